@@ -2,6 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "msgs/copykey.h"
@@ -33,6 +36,15 @@ int copykey_cmp (const copykey_t *a, const copykey_t *b)
 uint64_t copykey_hash (const copykey_t *key)
 {
     return get_le64 (key->digest) ^ ((uint64_t)key->domain << 32) ^ key->part;
+}
+
+uint64_t copykey_summand (const copykey_t *key, uint64_t birth)
+{
+    uint8_t packed[COPYKEY_LEN + 8];
+
+    copykey_pack (key, packed);
+    put_be64 (packed + COPYKEY_LEN, birth);
+    return XXH3_64bits (packed, sizeof packed);
 }
 
 char *copykey_text (const copykey_t *key, char out[COPYKEY_TEXT])

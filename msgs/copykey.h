@@ -32,6 +32,9 @@ void copykey_unpack (const uint8_t in[COPYKEY_LEN], copykey_t *key);
 int copykey_cmp (const copykey_t *a, const copykey_t *b);
 /* For hash tables: the digest is uniform already. */
 uint64_t copykey_hash (const copykey_t *key);
+/* Returns the share of one live copy in the digest of its store, which is the sum of
+ * these values. The protocol and the stored digests depend on this function. */
+uint64_t copykey_summand (const copykey_t *key, uint64_t birth);
 /* "sha256 hex", with "domain/" before and ".part" behind where they are not 0; OUT has
  * COPYKEY_TEXT bytes. Returns OUT. */
 #define COPYKEY_TEXT 88

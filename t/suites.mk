@@ -23,7 +23,7 @@ EXTENDED_TESTS += t/1080-sync.t t/1083-sync-archive.t
 # Replicas, crashes, scrub and disks
 SHELL_TESTS += t/2000-replicas.t t/3020-scrub.t t/3030-disks.t t/3140-kills.t t/3160-offline.t \
 	t/3165-index-directory.t t/3200-unreachable.t
-EXTENDED_TESTS += t/3012-metadata-pages.t
+EXTENDED_TESTS += t/3003-location-faults.t t/3012-metadata-pages.t
 EXTENDED_TESTS += t/3000-restart.t t/3002-location-table.t t/3010-damage.t t/3100-full.t \
 	t/3110-readonly.t t/3120-failing.t t/3130-disk-loss.t t/3135-vanished.t t/3136-worker-heals.t \
 	t/3150-quiet-scrub.t \

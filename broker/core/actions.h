@@ -144,6 +144,7 @@ typedef struct action_probe {
 typedef struct action_close {
     uint32_t worker;
     uint64_t conn;
+    bool recall; /* keep the connection, and only ask for a new hello */
 } action_close_t;
 
 typedef struct action_announce {

@@ -37,6 +37,7 @@ enum event_type {
     /* of storage */
     EVENT_IDLE, /* nobody else needs the tables, or had them for long: one page of a
                    listing is stored (core_waits) */
+    EVENT_TABLE_LOST, /* the location table has failed, or has been replaced */
     /* of the log */
     EVENT_EFFECTS,   /* effects: of entries that were applied, before all else */
     EVENT_REGROUPED, /* regrouped: an entry has moved these chunks to other groups */

@@ -2,7 +2,9 @@
 /* The interface through which the core queries the namespace and the location table.
  * The creator of a core supplies the implementation. The core calls it synchronously
  * during a step, on the storage thread, and a result stays true until the step ends.
- * The core also updates the location table through this interface. */
+ * The core also updates the location table through this interface. While that table
+ * fails, `chunk`, `extents`, `keep` and `apply` give DFS_EAGAIN, and EVENT_TABLE_LOST
+ * follows. */
 #ifndef BROKER_CORE_FACTS_H
 #define BROKER_CORE_FACTS_H
 
@@ -52,6 +54,10 @@ typedef struct core_facts {
     uint64_t (*bytes) (void *arg, uint32_t worker);
     /* Returns the last log index at the log time TIME_NS, or 0 if that is unknown. */
     uint64_t (*index_at) (void *arg, uint64_t time_ns);
+    /* Gets the digest of the intact copies in a STORE of WORKER. Returns false if it is
+     * not known. */
+    bool (*digest) (void *arg, uint32_t worker, const uint8_t store[16],
+                    uint64_t *digest);
     /* Declares that WORKER has exactly these N stores, and removes its replicas in
      * other stores or other incarnations. MARKS receives the applied sequence number of
      * each store, which is 0 for an unknown store. Returns DFS_OK or an error. */

@@ -23,6 +23,8 @@ enum planted_bug {
     BUG_PAGE_MISSING,      /* a listing counts as whole without one of its pages */
     BUG_SHORT_LIMIT,       /* the limit of an order to drop has 32 bits */
     BUG_FORGET_EARLY,      /* records go while a dead worker's replicas are unknown */
+    BUG_MARK_ALONE,        /* equal sequence numbers count as equal histories */
+    BUG_TABLE_TRUSTED,     /* an emptied location table counts as complete */
     BUGS_OF_REPLICAS,      /* the following bugs concern stripes */
     BUG_DROP_UNCHECKED = BUGS_OF_REPLICAS, /* replicas are dropped before the check */
     BUG_STRIPES_MIXED,  /* shards of different stripes are combined */

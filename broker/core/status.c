@@ -32,16 +32,6 @@ static bool may_accept_chunks (const core_t *core, const worker_t *worker)
              core->now < worker->condition_since + WRITES_WAIT));
 }
 
-/* Returns true if WORKER has chunks that the location table lacks. */
-static bool awaits_inventory (const worker_t *worker)
-{
-    for (size_t i = 0; i < worker->n_stores && !worker->synced; i++)
-        if (worker->stores[i].store.chunks > 0 &&
-            (worker->stores[i].blank || worker->stores[i].inventory))
-            return true;
-    return false;
-}
-
 static void count_workers (const core_t *core, core_status_t *out)
 {
     const core_policy_t *policy = policies_find (core, POLICY_DEFAULT);
@@ -56,9 +46,8 @@ static void count_workers (const core_t *core, core_status_t *out)
         out->workers_up += worker->state == WORKER_UP && !worker->member.bucket;
         accepting += may_accept_chunks (core, worker);
         uncertain += worker_uncertain (worker);
-        if (worker->state != WORKER_DEAD)
-            unlisted += awaits_inventory (worker);
-        else if (core->leader)
+        unlisted += worker_unlisted (worker);
+        if (worker->state == WORKER_DEAD && core->leader)
             out->unchecked |=
                 core->now < worker->since + DEATH_COUNTS || !damage_known (core);
     }
@@ -103,7 +92,7 @@ static bool any_awaits_inventory (const core_t *core)
     worker_t *const *all = members_all (core, &n);
 
     for (size_t i = 0; i < n; i++)
-        if (all[i]->state != WORKER_DEAD && awaits_inventory (all[i]))
+        if (worker_unlisted (all[i]))
             return true;
     return false;
 }

@@ -65,6 +65,8 @@ typedef struct core_store {
     uint64_t capacity;
     uint64_t used;
     uint64_t chunks;
+    uint64_t digest; /* of its live copies at LAST_SEQ; see copykey_summand */
+    bool has_digest; /* false for a worker of release 4 */
 } core_store_t;
 
 /* The sequence number up to which the location table has applied a store's changes. */

@@ -208,6 +208,7 @@ typedef struct journal_word {
     bool recheck_stalled;    /* the check of those files hangs */
     bool lacks_cache;        /* its metadata on a rotating disk exceeds the cache */
     bool locations_complete; /* all live workers have reported their replicas to it */
+    bool locations_fail;     /* it cannot store its location table */
     bool relays_fail;        /* it cannot open new connections to the leader */
     uint32_t traffic_mbit;   /* on the busiest network interface of its host */
     uint16_t connectivity;   /* higher is better; 0: not known */

@@ -272,7 +272,9 @@ static void close_conn (links_t *self, const action_t *action)
 {
     conn_t *conn = map_get (self->back.by_number, action->u.close.conn);
 
-    if (conn)
+    if (conn && action->u.close.recall)
+        backend_recall (self, conn);
+    else if (conn)
         backend_disconnect (self, conn);
 }
 

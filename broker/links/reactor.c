@@ -224,9 +224,6 @@ static void take_mail (links_t *self, mail_t *mail)
     case MAIL_DROPPED:
         pending_dropped (self, (mail_dropped_t *)mail);
         break;
-    case MAIL_FORGOTTEN:
-        backend_disconnect_all (self);
-        break;
     case MAIL_PROBE:
         probed (self, (mail_probe_t *)mail);
         break;

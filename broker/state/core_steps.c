@@ -33,6 +33,17 @@ void steps_idle (storage_t *self)
     step_with_pauses (self, &event);
 }
 
+/* The totals come first, because they make a leader hand over. */
+void steps_table_lost (storage_t *self)
+{
+    mail_totals_t *totals = mail_new (MAIL_TOTALS, sizeof *totals);
+
+    step (self, &(event_t){.type = EVENT_TABLE_LOST});
+    lookup_totals (&self->tables, totals);
+    mailbox_push (self->config.out, totals);
+    steps_tell (self);
+}
+
 void steps_take (storage_t *self, mail_event_t *mail)
 {
     event_t *event = &mail->event;

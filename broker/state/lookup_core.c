@@ -11,6 +11,13 @@
 #define EXTENTS_ARENA (64 * 1024 * 1024)
 #define ROWS_MAX      256 /* of one question */
 
+/* A fault of the location table says nothing about a chunk, and the table is about to
+ * be replaced. Returns DFS_EAGAIN for such a fault, and otherwise CODE. */
+static int table_code (const tables_t *tables, int code)
+{
+    return locations_failure (tables->locations, NULL) < 0 ? DFS_EAGAIN : code;
+}
+
 /* Returns whether FOUND is better than a copy on another disk of its worker. */
 static bool supersedes (const location_t *found, uint64_t birth, bool damaged)
 {
@@ -92,7 +99,7 @@ int lookup_chunk_facts (tables_t *tables, const copykey_t *key, core_chunk_t *ou
     }
     int n = locations_find (tables->locations, key, found, err);
     if (n < 0)
-        return n;
+        return fail (err, DFS_EAGAIN, "the location table is being rebuilt");
     int dropped = 0;
     for (int i = 0; i < n; i++) {
         if (lookup_is_dropped (tables, key, &found[i])) {
@@ -139,10 +146,8 @@ static int keep_stores (void *arg, uint32_t worker, const core_store_t *stores,
     }
     groups_touch (tables);
     int code = locations_keep (tables->locations, worker, kept, n, &err);
-    if (code < 0) {
-        log_error ("locations_broken", "worker=%u err=\"%s\"", worker, err.text);
-        return code;
-    }
+    if (code < 0)
+        return table_code (tables, code);
     for (size_t i = 0; i < n; i++) {
         marks[i] = (core_mark_t){.incarnation = kept[i].incarnation};
         memcpy (marks[i].id, kept[i].id, sizeof marks[i].id);
@@ -215,7 +220,8 @@ static int apply (void *arg, const event_changes_t *said, uint64_t *mark)
     groups_touch (tables);
     int code = said->inventory ? apply_inventory (tables, said, &err)
                                : apply_changes (tables, said, &err);
-    if (code < 0 && code != DFS_ESTALE)
+    code = table_code (tables, code);
+    if (code < 0 && code != DFS_ESTALE && code != DFS_EAGAIN)
         log_error ("locations_broken", "worker=%u err=\"%s\"", said->worker, err.text);
     if (locations_mark (tables->locations, said->worker, said->store, said->incarnation,
                         mark) != 1)
@@ -230,7 +236,7 @@ static int find_chunk (void *arg, const copykey_t *key, core_chunk_t *out)
     dfs_error_t err;
     int code = lookup_chunk (arg, key, out, &err);
 
-    if (code < 0)
+    if (code < 0 && code != DFS_EAGAIN)
         log_error ("lookup_failed", "err=\"%s\"", err.text);
     return code;
 }
@@ -375,6 +381,14 @@ static uint64_t count_bytes (void *arg, uint32_t worker)
     return bytes;
 }
 
+static bool find_digest (void *arg, uint32_t worker, const uint8_t store[16],
+                         uint64_t *digest)
+{
+    const tables_t *tables = arg;
+
+    return locations_digest (tables->locations, worker, store, digest);
+}
+
 static uint64_t find_index (void *arg, uint64_t time_ns)
 {
     tables_t *tables = arg;
@@ -393,6 +407,7 @@ core_facts_t lookup_facts (tables_t *tables)
                           .held = is_held,
                           .bytes = count_bytes,
                           .index_at = find_index,
+                          .digest = find_digest,
                           .keep = keep_stores,
                           .apply = apply};
 }

@@ -87,6 +87,7 @@ void lookup_totals (tables_t *tables, mail_totals_t *mail)
     mail->totals.reader_holds = namespace_reader_holds (tables->ns);
     namespace_reclaim_hold (tables->ns, &mail->hold);
     mail->applied = namespace_applied (tables->ns);
+    mail->locations_fail = tables->locations_fail;
     mail->disks = locations_held (tables->locations, &mail->n_disks);
     core_status (tables->core, &mail->core);
     mail->workers = core_all_workers (tables->core, &mail->n_workers);

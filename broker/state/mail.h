@@ -31,7 +31,6 @@ enum mail_kind {
     MAIL_APPLIED,   /* storage → reactor */
     MAIL_DURABLE,   /* storage → reactor */
     MAIL_CHECKED,   /* storage → reactor: what the namespace is like on the disk */
-    MAIL_FORGOTTEN, /* storage → reactor: where copies are is not known any more */
     MAIL_DIRECTORY, /* storage → reactor; empty the other way: asks for one */
     MAIL_ROLE,      /* journal → reactor */
     MAIL_DROPPED,   /* journal → reactor */
@@ -206,6 +205,7 @@ typedef struct mail_totals {
     namespace_totals_t totals;
     reclaim_hold_t hold;
     uint64_t applied;
+    bool locations_fail;     /* the location table cannot be stored */
     locations_held_t *disks; /* owned */
     size_t n_disks;
     core_status_t core;

@@ -289,9 +289,10 @@ static int open_tables (storage_t *self)
     int rc = storage_open_namespace (self, err);
     if (rc < 0)
         return rc;
-    self->tables.locations = locations_open (self->config.dir, err);
-    if (!self->tables.locations)
-        return err->code;
+    dfs_error_t why;
+    rc = locations_recover (&self->tables.locations, self->config.dir, &why);
+    if (rc < 0 && rc != DFS_EIO && !error_passes (rc)) /* these are tried again */
+        return fail_from (err, rc, &why);
     groups_attach (&self->tables);
     self->applied = namespace_applied (self->tables.ns);
     self->applied_term = namespace_term (self->tables.ns);

@@ -75,6 +75,8 @@ void storage_commit_locations (storage_t *self)
     storage_begins (self);
     if (self->tables.locations && locations_commit (self->tables.locations, &err) < 0)
         log_error ("locations_broken", "err=\"%s\"", err.text);
+    else
+        self->tables.locations_fail = false;
 }
 
 static int write_both (storage_t *self, dfs_error_t *err)

@@ -27,6 +27,8 @@ typedef struct tables {
     master_keys_t *master_keys;
     core_t *core;
     uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */
+    uint64_t locations_retry_at; /* when to replace a failed table again; 0: it works */
+    bool locations_fail;         /* their disk has failed, and no commit has followed */
     recount_pace_t recount;
     storage_t *pausing; /* set while its work may pause for lookups; see tables_pause */
 } tables_t;
@@ -121,6 +123,8 @@ void steps_take (storage_t *self, mail_event_t *mail);
 void steps_follow_entry (storage_t *self, uint64_t index);
 /* Nothing else needs the tables: the core may. */
 void steps_idle (storage_t *self);
+/* Reports that the location table has failed, or has been replaced. */
+void steps_table_lost (storage_t *self);
 /* The reactor gets what the core wants done. */
 void steps_tell (storage_t *self);
 /* If JOB is a completed Open that asks for it, orders workers to send its small files.

@@ -174,25 +174,26 @@ bool storage_wait_for_room (storage_t *self, dfs_error_t *err)
     return true;
 }
 
-/* The workers must report their replicas again, so the reactor is told that the table
- * was lost. The core cannot run without a table, so a broker that gets none stops. */
+/* The broker keeps applying the log and serving the namespace while it has no table. */
 void storage_recover_locations (storage_t *self)
 {
+    tables_t *tables = &self->tables;
+    const bool first = tables->locations_retry_at == 0;
     dfs_error_t err;
 
-    if (self->broken || locations_failure (self->tables.locations, &err) == DFS_OK)
+    if (self->broken || locations_failure (tables->locations, &err) == DFS_OK ||
+        clock_mono () < tables->locations_retry_at)
         return;
-    log_error ("locations_lost", "dir=%s err=\"%s\"", self->config.dir, err.text);
-    int rc = locations_recover (&self->tables.locations, self->config.dir, &err);
-    while (error_passes (rc) && !atomic_load (&self->stopping)) {
-        sleep_before_retry ();
-        rc = locations_recover (&self->tables.locations, self->config.dir, &err);
-    }
-    if (rc < 0) {
-        storage_give_up (self, &err);
-        storage_stop_reader (self);
-        return;
-    }
-    groups_attach (&self->tables);
-    mailbox_push (self->config.out, mail_new (MAIL_FORGOTTEN, sizeof (mail_t)));
+    if (first)
+        log_error ("locations_lost", "dir=%s err=\"%s\"", self->config.dir, err.text);
+    storage_begins (self);
+    const bool works =
+        locations_recover (&tables->locations, self->config.dir, NULL) >= 0;
+
+    tables->locations_fail |= !works || err.code != DFS_EDAMAGED;
+    tables->locations_retry_at = works ? 0 : clock_mono () + SEC;
+    groups_attach (tables);
+    groups_touch (tables);
+    if (first || works)
+        steps_table_lost (self);
 }

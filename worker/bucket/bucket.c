@@ -82,6 +82,7 @@ static size_t bucket_disks (store_t *store, store_disk_t *out, size_t max)
     *out = (store_disk_t){.incarnation = summary.incarnation,
                           .first_seq = summary.first_seq,
                           .last_seq = summary.next_seq - 1,
+                          .digest = summary.digest,
                           .capacity = capacity ? capacity : UNLIMITED,
                           .used = summary.bytes,
                           .disk_class = DISK_BUCKET,

@@ -23,6 +23,14 @@
 
 #define MAP_SIZE    (256 * GIB)
 #define SUMMARY_KEY "summary-1"
+#define SUMMARY_LEN offsetof (ledger_summary_t, digest)
+#define DIGEST_KEY  "digest"
+
+/* Release 0.4.0 does not update this record, so the record names its last change. */
+typedef struct saved_digest {
+    uint64_t next_seq;
+    uint64_t digest;
+} saved_digest_t;
 
 /* The table STANDBY lists the keys of those rows. Release 0.3.0 does not maintain it.
  */
@@ -122,6 +130,29 @@ static int step_in_key (ledger_t *self, kv_txn_t *txn, const copykey_t *key, row
 
 /* --- opening --- */
 
+/* Loads the digest, or computes it from the rows. Returns 1 or an error. */
+static int load_digest (ledger_t *self, kv_txn_t *txn, dfs_error_t *err)
+{
+    ledger_summary_t *summary = &self->committed;
+    saved_digest_t saved = {0};
+    row_t row = {0};
+    const void *value;
+    size_t len;
+    int rc = kv_get (self->kv, txn, INDEX_META, DIGEST_KEY, sizeof DIGEST_KEY, &value,
+                     &len, err);
+
+    if (rc == 1)
+        rc = unpack_value (value, len, &saved, sizeof saved, err);
+    summary->digest = saved.digest;
+    if (rc < 0 || saved.next_seq == summary->next_seq)
+        return rc;
+    summary->digest = 0;
+    while ((rc = seek_row (self, txn, &row.object, row.state != 0, &row, err)) == 1)
+        if (row.state == ROW_LIVE)
+            summary->digest += copykey_summand (&row.object.key, row.object.birth);
+    return rc < 0 ? rc : 1;
+}
+
 /* Returns 1 if the index has a summary, 0 if it is empty, or an error. */
 static int load (ledger_t *self, const char *path, const uint8_t disk_id[16],
                  dfs_error_t *err)
@@ -137,7 +168,9 @@ static int load (ledger_t *self, const char *path, const uint8_t disk_id[16],
     int rc = kv_get (self->kv, txn, INDEX_META, SUMMARY_KEY, sizeof SUMMARY_KEY, &value,
                      &len, err);
     if (rc == 1)
-        rc = unpack_value (value, len, summary, sizeof *summary, err);
+        rc = unpack_value (value, len, summary, SUMMARY_LEN, err);
+    if (rc == 1)
+        rc = load_digest (self, txn, err);
     kv_abort (&txn);
     if (rc == 1 && memcmp (summary->disk_id, disk_id, sizeof summary->disk_id) != 0)
         return fail (err, DFS_EDAMAGED, "the index belongs to another disk label");
@@ -355,6 +388,7 @@ int ledger_commit (ledger_t *self, dfs_error_t *err)
     const store_config_t *config = self->config;
     dfs_error_t *why = &self->failure;
     ledger_summary_t *draft = &self->draft;
+    const saved_digest_t saved = {draft->next_seq, draft->digest};
     uint64_t replicas = 0;
 
     for (size_t form = 0; form < FORMS; form++)
@@ -365,7 +399,9 @@ int ledger_commit (ledger_t *self, dfs_error_t *err)
         changes_write (self->kv, self->txn, &self->changes, draft->first_seq, why) ==
             DFS_OK &&
         put_value (self, INDEX_META, SUMMARY_KEY, sizeof SUMMARY_KEY, &self->draft,
-                   sizeof self->draft) == DFS_OK &&
+                   SUMMARY_LEN) == DFS_OK &&
+        put_value (self, INDEX_META, DIGEST_KEY, sizeof DIGEST_KEY, &saved,
+                   sizeof saved) == DFS_OK &&
         kv_commit (self->kv, &self->txn, why) == DFS_OK &&
         ledger_check (self, why) == DFS_OK) {
         pthread_mutex_lock (&self->lock);
@@ -408,6 +444,7 @@ static void account (ledger_t *self, const row_t *row, bool add)
     if (row->state == ROW_LIVE) {
         int form = object->encoding == ENCODING_PLAIN ? FORM_PLAIN : FORM_COMPRESSED;
 
+        self->draft.digest += sign * copykey_summand (&object->key, object->birth);
         form_usage_add (
             &self->draft.usage[form],
             &(form_usage_t){sign, sign * object->true_len, sign * object->stored_len});

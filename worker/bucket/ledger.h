@@ -35,7 +35,7 @@ typedef struct row {
 /* The `listed_day` of an index that is known to lack objects. */
 enum { LEDGER_OUTDATED = 0 };
 
-/* This struct is stored as it is. Another layout only causes a rebuild. */
+/* This struct is stored as it is, up to DIGEST. Another layout causes a rebuild. */
 typedef struct ledger_summary {
     uint8_t disk_id[16];
     uint64_t incarnation;
@@ -49,6 +49,7 @@ typedef struct ledger_summary {
     uint16_t listed_day;  /* of the last complete listing */
     bool complete;        /* false until the first listing has ended */
     bool labeled;         /* the bucket is known to have had the label */
+    uint64_t digest;      /* of the live rows; see copykey_summand */
 } ledger_summary_t;
 
 typedef struct ledger ledger_t;

@@ -247,6 +247,9 @@ static void take_listing (broker_link_t *self, peer_t *peer, position_t *positio
 {
     if (position->page == 0)
         position->stands = page->first;
+    /* The last page must announce every change that the pages may already include. */
+    if (page->end)
+        self->n_disks = store_disks (self->config.store, self->disks, LINK_DISKS);
     int rc = send_changes (self, peer, page->disk,
                            page->end ? position->stands : position->page, page->changes,
                            page->n, true, page->end);

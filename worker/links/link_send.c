@@ -48,6 +48,8 @@ static size_t fill_stores (const broker_link_t *self, Dfs__Store *stores,
         s->id.len = sizeof d->id;
         s->incarnation = d->incarnation;
         s->last_seq = d->last_seq;
+        s->has_digest = true;
+        s->digest = d->digest;
         s->first_seq = d->first_seq;
         s->has_capacity = s->has_used = s->has_chunks = true;
         s->capacity = d->capacity;

@@ -280,6 +280,7 @@ void store_describe (disk_t *disk, store_disk_t *out)
         out->capacity = disk_capacity (disk);
         out->used = disk->used;
         out->chunks = index_chunks (disk->index);
+        out->digest = index_digest (disk->index);
         memcpy (out->usage, index_usage (disk->index), sizeof out->usage);
         out->condition = disk->condition;
         if (disk->condition == CONDITION_OK && disk_full (disk))

@@ -272,6 +272,7 @@ typedef struct store_disk {
     uint64_t incarnation;
     uint64_t first_seq;
     uint64_t last_seq; /* durable */
+    uint64_t digest;   /* of the live copies after that change; see copykey_summand */
     uint64_t capacity; /* bytes that chunks may take */
     uint64_t used;     /* by records, live and not yet reclaimed */
     uint64_t chunks;

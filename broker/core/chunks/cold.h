@@ -18,8 +18,8 @@ bool cold_qualifies (core_t *core, const core_chunk_t *found, enum conversion ki
 /* Returns the log index before which the chunks of the group with SAMPLE must be born
  * to qualify for KIND, or 0 if none of them can. */
 uint64_t cold_limit (core_t *core, const core_chunk_t *sample, enum conversion kind);
-/* Returns whether one of the N regrouped KEYS may have got another policy. That excludes
- * the chunks that an upload or a deletion has regrouped. */
+/* Returns whether one of the N regrouped KEYS may have got another policy. That
+ * excludes the chunks that an upload or a deletion has regrouped. */
 bool cold_any_reassigned (core_t *core, const copykey_t *keys, size_t n);
 /* Returns whether the N ROWS of a peek show no read for AFTER_NS. */
 bool cold_is_unread (const core_t *core, const core_verified_t *rows, uint32_t n,

@@ -10,6 +10,7 @@
 #define DISPATCH_MAX 256 /* jobs examined in one call */
 #define BUSY_MAX     16  /* so many jobs that cannot start end a queue's turn */
 #define BUSY_DELAY   (20 * MS)
+#define LIST_DELAY   (200 * MS) /* between checks whether the inventories have ended */
 #define FAILED_DELAY (200 * MS)
 
 static void end_repair (core_t *core)
@@ -416,9 +417,11 @@ static void limit_queue (core_t *core, enum queue which)
 }
 
 /* Returns the time before which no job of queue Q may start. */
-static uint64_t held_until (const repair_t *self, int q)
+static uint64_t held_until (const core_t *core, int q)
 {
-    return q <= QUEUE_ONE ? 0 : self->hold_until;
+    if (q > QUEUE_URGENT && core->care->counts[q] > 0 && members_unlisted (core))
+        return core->now + LIST_DELAY;
+    return q <= QUEUE_ONE ? 0 : core->care->hold_until;
 }
 
 void repair_dispatch (core_t *core)
@@ -437,8 +440,8 @@ void repair_dispatch (core_t *core)
         list_t *queue = &self->queues[q];
         size_t failures = 0;
 
-        if (core->now < held_until (self, q)) {
-            core_alarm (core, TIMER_CARE, held_until (self, q));
+        if (core->now < held_until (core, q)) {
+            core_alarm (core, TIMER_CARE, held_until (core, q));
             break;
         }
         while (!list_empty (queue)) {
@@ -459,7 +462,7 @@ void repair_dispatch (core_t *core)
     }
     /* The remaining jobs are busy, or have entered a queue after its turn. */
     for (int q = QUEUE_RECHECK; q < QUEUE_SERVED; q++)
-        if (self->counts[q] > 0 && core->now >= held_until (self, q))
+        if (self->counts[q] > 0 && core->now >= held_until (core, q))
             core_alarm (core, TIMER_CARE, core->now + BUSY_DELAY);
     core->rang[TIMER_CARE] = false;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "broker/core/chunks/repair_private.h"
+#include "broker/core/chunks/verify.h"
 #include "broker/core/cluster/credit.h"
 
 #define RATE_PAUSE    (10 * SEC)
@@ -200,6 +201,17 @@ static void note_failed_shards (core_t *core, repair_order_t *order,
               copykey_text (&job->chunk->key, text), event->worker);
 }
 
+/* Questions the location of PART if the sender of EVENT says that it is missing. */
+static void note_missing (core_t *core, const repair_order_t *order,
+                          const event_order_t *event, uint16_t part)
+{
+    copykey_t key = order->job->chunk->key;
+
+    key.part = part;
+    if (event->code == DFS_ENOENT)
+        verify_doubt (core, event->worker, &key);
+}
+
 /* Handles the failure of a holder to send its shard to the Recode ORDER. */
 static void holder_failed (core_t *core, repair_order_t *order,
                            const event_order_t *event)
@@ -212,6 +224,7 @@ static void holder_failed (core_t *core, repair_order_t *order,
         if (found.shards[i].worker == event->worker &&
             health_shard (core, &found, &found.shards[i], FOR_ANY)) {
             order->job->suspects |= 1U << shard_index (&found.shards[i]);
+            note_missing (core, order, event, found.shards[i].part);
             if (!order->spare_sources)
                 fail_order (core, order, false, false);
             return;
@@ -240,6 +253,7 @@ bool repair_result (core_t *core, const event_order_t *event)
         return true;
     core_log (core, LOG_WARN, "replicate_failed", "worker=%u target=%u code=%d",
               event->worker, order->target, event->code);
+    note_missing (core, order, event, order->part);
     /* A missing or damaged replica is the source's fault. Any other failure may be the
      * fault of either worker. */
     fail_order (core, order, true,

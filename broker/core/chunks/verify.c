@@ -15,6 +15,10 @@
 #define DROPPING    2           /* likewise, and a log entry has dropped the replica */
 #define OMITTED     3
 
+#define DOUBT_DELAY (2 * SEC) /* a change that explains a missing copy arrives sooner  \
+                               */
+#define REFUTE_PAUSE (600 * SEC) /* between two inventories for missing copies */
+
 /* One request, with a row for each replica. */
 typedef struct verification {
     uint64_t id; /* also identifies its timer and the order to each worker */
@@ -263,11 +267,18 @@ static void add_replicas (core_t *core, verification_t *verification,
         add_result (verification, chunk, 0, DFS_ELOST);
 }
 
+static bool is_unknown (const core_t *core, const core_chunk_t *chunk)
+{
+    return health_redundancy (core, chunk, FOR_ANY) < chunk->replicas &&
+           members_unlisted (core);
+}
+
 /* Handles a client's Verify request. */
 void verify_event (core_t *core, const event_t *event)
 {
     const event_verify_t *request = &event->u.verify;
     verification_t *verification = memory_zalloc (sizeof *verification);
+    bool unknown = false;
 
     verification->session = request->session;
     verification->seq = request->seq;
@@ -283,12 +294,13 @@ void verify_event (core_t *core, const event_t *event)
         core_chunk_t found;
         int code = chunks_lookup (core, &request->keys[i], &found);
 
+        unknown |= code == DFS_EAGAIN || (code == DFS_OK && is_unknown (core, &found));
         if (code == DFS_OK)
             add_replicas (core, verification, &found);
         else
             add_result (verification, &found, 0, code);
     }
-    if (is_uncertain (core, verification)) {
+    if (unknown || is_uncertain (core, verification)) {
         reply (core, verification, DFS_EAGAIN);
         free_verification (verification);
         return;
@@ -323,6 +335,61 @@ void verify_peek (core_t *core, const core_verified_t *rows, size_t n,
     verify_rows (core, rows, n, true, done);
 }
 
+/* --- copies that are listed, but missing --- */
+
+void verify_doubt (core_t *core, uint32_t id, const copykey_t *key)
+{
+    worker_t *worker = members_find (core, id);
+
+    if (!worker || worker->doubted_at != 0 ||
+        (worker->refuted_at != 0 && core->now < worker->refuted_at + REFUTE_PAUSE))
+        return;
+    worker->doubted = *key;
+    worker->doubted_at = core->now;
+}
+
+/* Returns whether the table relies on the copy KEY on WORKER. */
+static bool is_listed (core_t *core, const worker_t *worker, const copykey_t *key)
+{
+    core_chunk_t found;
+
+    return worker->synced && facts_chunk (core, key, &found) == DFS_OK &&
+           (key->part ? health_has_shard (core, &found, worker->member.id, key->part)
+                      : health_has_replica (core, &found, FOR_READ, worker->member.id));
+}
+
+/* The same cause has probably taken other copies, so all are listed again. */
+static void on_doubt_peeked (core_t *core, const core_verified_t *row)
+{
+    worker_t *worker = members_find (core, row->worker);
+    char name[COPYKEY_TEXT];
+
+    if (row->code != DFS_ENOENT || !worker || !is_listed (core, worker, &row->key))
+        return;
+    core_log (core, LOG_WARN, "replica_missing", "worker=%s chunk=%s",
+              worker->member.name, copykey_text (&row->key, name));
+    worker->refuted_at = core->now;
+    worker->doubted_at = 0;
+    for (size_t i = 0; i < worker->n_stores; i++)
+        worker->stores[i].refuted = true;
+    members_recall (core, worker);
+}
+
+void verify_heartbeat (core_t *core, const event_t *event)
+{
+    worker_t *worker = members_find (core, event->u.heartbeat.worker);
+
+    if (!worker || !worker->doubted_at || core->now < worker->doubted_at + DOUBT_DELAY)
+        return;
+    const core_verified_t row = {.key = worker->doubted, .worker = worker->member.id};
+
+    worker->doubted_at = 0;
+    if (core->leader && is_listed (core, worker, &row.key))
+        verify_peek (core, &row, 1, on_doubt_peeked);
+}
+
+/* --- results --- */
+
 bool verify_result (core_t *core, const event_order_t *event)
 {
     verification_t *verification = map_get (core->verify, event->order);
@@ -343,6 +410,8 @@ bool verify_result (core_t *core, const event_order_t *event)
             else
                 result->code =
                     event->verified[i].code <= 0 ? event->verified[i].code : DFS_EPROTO;
+            if (result->code == DFS_ENOENT)
+                verify_doubt (core, result->worker, &result->key);
             result->bytes = event->verified[i].bytes;
             result->verified_at = event->verified[i].verified_at;
             result->read_day = event->verified[i].read_day;

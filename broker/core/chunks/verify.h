@@ -22,6 +22,13 @@ void verify_replicas (core_t *core, const core_verified_t *rows, size_t n,
 void verify_peek (core_t *core, const core_verified_t *rows, size_t n,
                   verify_done_f *done);
 
+/* Notes that WORKER has failed to provide the replica or shard KEY. If the
+ * table still lists that copy a little later, and the worker confirms that it is
+ * missing, an inventory corrects the table. The worker's heartbeats drive these steps.
+ */
+void verify_doubt (core_t *core, uint32_t worker, const copykey_t *key);
+core_event_f verify_heartbeat;
+
 /* Handles the result of an order. Returns false if the order is not a verify order. */
 bool verify_result (core_t *core, const event_order_t *event);
 core_timer_f verify_timer;

@@ -113,11 +113,87 @@ static void fail_inventory (core_t *core, const worker_t *worker, store_state_t 
     members_close (core, worker->member.id, worker->conn);
 }
 
+/* --- the comparison of digests --- */
+
+static void compare (core_t *core, worker_t *worker, store_state_t *store)
+{
+    const core_facts_t *facts = &core->config.facts;
+    const bool corrected = store->corrected;
+    uint64_t digest;
+
+    if (!store->claimed || store->mark < store->claim_seq)
+        return;
+    store->claimed = false;
+    /* At the number 0, the table is emptied anyway. */
+    if (store->mark != store->claim_seq || store->mark == 0 || store->refuted ||
+        store->inventory || PLANTED (BUG_MARK_ALONE) ||
+        !facts->digest (facts->arg, worker->member.id, store->store.id, &digest))
+        return;
+    store->corrected = false;
+    if (store->claim == digest || store->claim == digest + store->claim_error)
+        return;
+    core_log (core, LOG_WARN, corrected ? "worker_digest_wrong" : "locations_differ",
+              "worker=%s disk=%d mark=%llu", worker->member.name,
+              (int)(store - worker->stores), (unsigned long long)store->mark);
+    if (corrected) { /* another inventory would have the same result */
+        store->claim_error = store->claim - digest;
+        return;
+    }
+    store->refuted = true;
+    if (worker->welcomed)
+        members_recall (core, worker);
+}
+
+void changes_claim (core_t *core, worker_t *worker, store_state_t *store,
+                    const core_store_t *reported)
+{
+    if (!reported->has_digest || store->claimed ||
+        reported->last_seq < store->claim_seq)
+        return;
+    store->claimed = true;
+    store->claim = reported->digest;
+    store->claim_seq = reported->last_seq;
+    compare (core, worker, store);
+}
+
+void changes_heartbeat (core_t *core, const event_t *event)
+{
+    const event_heartbeat_t *beat = &event->u.heartbeat;
+    worker_t *worker = members_find (core, beat->worker);
+
+    if (!worker || beat->incarnation != worker->incarnation)
+        return;
+    if (worker->recall_at != 0 && core->now >= worker->recall_at)
+        members_recall (core, worker);
+    for (size_t i = 0; i < beat->n_stores && beat->stores && worker->welcomed; i++) {
+        const core_store_t *reported = &beat->stores[i];
+        store_state_t *store =
+            worker_store (worker, reported->id, reported->incarnation);
+
+        if (store)
+            changes_claim (core, worker, store, reported);
+    }
+}
+
+/* --- applying --- */
+
+/* The pages may include changes up to the worker's latest number, so the table matches
+ * no earlier digest. */
+static void end_inventory (store_state_t *store)
+{
+    store->inventory = store->pages > 0;
+    store->corrected = store->refuted;
+    store->claimed = store->refuted = false;
+    store->claim_seq = store->store.last_seq;
+}
+
 /* Updates STORE after the table has processed REPORT with the result CODE. MARK is the
  * applied sequence number. */
 static void finish_apply (core_t *core, worker_t *worker, store_state_t *store,
                           const event_changes_t *report, int code, uint64_t mark)
 {
+    if (code == DFS_EAGAIN)
+        return; /* EVENT_TABLE_LOST follows */
     if (code != DFS_OK && report->inventory) {
         fail_inventory (core, worker, store);
         return;
@@ -130,7 +206,7 @@ static void finish_apply (core_t *core, worker_t *worker, store_state_t *store,
     store->mark = mark;
     store->progress_at = core->now;
     if (report->inventory_end)
-        store->inventory = store->pages > 0;
+        end_inventory (store);
     if (!report->inventory || report->inventory_end)
         store->gaps = 0;
     else
@@ -141,11 +217,12 @@ static void finish_apply (core_t *core, worker_t *worker, store_state_t *store,
         grant_pages (core, worker, store);
     /* An inventory may have removed replicas that were never reported as gone. */
     core->any_lost |= report->inventory_end;
+    compare (core, worker, store);
     worker_check_synced (core, worker);
 }
 
-static void apply (core_t *core, worker_t *worker, store_state_t *store,
-                   const event_changes_t *report)
+static void apply_part (core_t *core, worker_t *worker, store_state_t *store,
+                        const event_changes_t *report)
 {
     const core_facts_t *facts = &core->config.facts;
     bool synced = worker->synced;
@@ -161,6 +238,24 @@ static void apply (core_t *core, worker_t *worker, store_state_t *store,
                                                      .worker = worker});
 }
 
+/* Stops at the number of a claim on the way, so that a busy disk is compared too. */
+static void apply (core_t *core, worker_t *worker, store_state_t *store,
+                   const event_changes_t *report)
+{
+    event_changes_t part = *report;
+
+    if (!report->inventory && store->claimed && store->claim_seq >= report->first_seq &&
+        store->claim_seq - report->first_seq < report->n)
+        part.n = store->claim_seq - report->first_seq + 1;
+    apply_part (core, worker, store, &part);
+    part.first_seq += part.n;
+    if (part.n == report->n || store->mark + 1 != part.first_seq)
+        return;
+    part.items += part.n;
+    part.n = report->n - part.n;
+    apply_part (core, worker, store, &part);
+}
+
 void changes_reset (core_t *core, const worker_t *worker, store_state_t *store)
 {
     const core_facts_t *facts = &core->config.facts;
@@ -172,7 +267,8 @@ void changes_reset (core_t *core, const worker_t *worker, store_state_t *store)
     uint64_t mark;
 
     memcpy (report.store, store->store.id, sizeof report.store);
-    if (facts->apply (facts->arg, &report, &mark) != DFS_OK)
+    const int code = facts->apply (facts->arg, &report, &mark);
+    if (code != DFS_OK && code != DFS_EAGAIN)
         fail_inventory (core, worker, store);
 }
 

@@ -15,6 +15,12 @@ extern const core_part_t changes_part;
 /* Starts STORE with an empty inventory, because the location table does not know it. */
 void changes_reset (core_t *core, const worker_t *worker, store_state_t *store);
 core_event_f changes_event;
+/* Compares the digest in REPORTED with the table, now or when the table reaches its
+ * sequence number. A difference makes STORE refuted. */
+void changes_claim (core_t *core, worker_t *worker, store_state_t *store,
+                    const core_store_t *reported);
+/* Does so for each store in a heartbeat. */
+core_event_f changes_heartbeat;
 /* changes_pending returns whether deferred reports wait for the tables to be idle.
  * changes_idle applies some of them, but at most one inventory page. */
 bool changes_pending (const core_t *core);

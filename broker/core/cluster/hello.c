@@ -8,6 +8,8 @@
 #include "broker/core/cluster/changes.h"
 #include "broker/core/cluster/members_private.h"
 
+#define RECALL_EVERY (2 * SEC)
+
 void members_closed (core_t *core, const event_t *event)
 {
     worker_t *worker = members_find (core, event->u.worker.id);
@@ -29,6 +31,34 @@ void members_close (core_t *core, uint32_t id, uint64_t conn)
 
     action->u.close.worker = id;
     action->u.close.conn = conn;
+}
+
+void members_recall (core_t *core, worker_t *worker)
+{
+    if (worker->recall_at == 0)
+        for (size_t i = 0; i < worker->n_stores; i++)
+            worker->stores[i].progress_at = core->now;
+    worker->welcomed = worker->synced = worker->synced_in_term = false;
+    worker->recall_at = core->now + RECALL_EVERY;
+    changes_discard (core, worker);
+    members_notify (core, worker, worker->state);
+    core->any_lost = true;
+    if (worker->conn != 0)
+        actions_add (core->out, ACTION_CLOSE)->u.close =
+            (action_close_t){worker->member.id, worker->conn, true};
+}
+
+void members_table_lost (core_t *core, const event_t *event)
+{
+    (void)event;
+    for (size_t i = 0; i < core->members->n_all; i++) {
+        worker_t *worker = core->members->all[i];
+
+        for (size_t k = 0; k < worker->n_stores && !PLANTED (BUG_TABLE_TRUSTED); k++)
+            worker->stores[k] = (store_state_t){.store = worker->stores[k].store,
+                                                .progress_at = core->now};
+        members_recall (core, worker);
+    }
 }
 
 static void update_address (core_t *core, worker_t *worker, const event_hello_t *hello)
@@ -55,7 +85,7 @@ static void update_address (core_t *core, worker_t *worker, const event_hello_t 
 }
 
 /* Replaces WORKER's stores with those in HELLO. A known store keeps its count of
- * gaps. */
+ * gaps, and the results of its comparisons. */
 static void update_stores (core_t *core, worker_t *worker, const event_hello_t *hello)
 {
     store_state_t stores[CORE_STORES] = {0};
@@ -70,6 +100,8 @@ static void update_stores (core_t *core, worker_t *worker, const event_hello_t *
         stores[i].store = *reported;
         stores[i].goal = reported->last_seq;
         stores[i].gaps = old ? old->gaps : 0;
+        stores[i].refuted = old && old->refuted;
+        stores[i].claim_error = old ? old->claim_error : 0;
         stores[i].progress_at = stores[i].gaps > 0 ? old->progress_at : core->now;
         worker->beat.capacity += reported->capacity;
         worker->beat.used += reported->used;
@@ -95,8 +127,11 @@ static void welcome (core_t *core, worker_t *worker)
 
     for (size_t i = 0; i < worker->n_stores; i++)
         stores[i] = worker->stores[i].store;
-    if (facts->keep (facts->arg, worker->member.id, stores, worker->n_stores, marks) !=
-        DFS_OK) {
+    const int code =
+        facts->keep (facts->arg, worker->member.id, stores, worker->n_stores, marks);
+    if (code == DFS_EAGAIN)
+        return; /* the worker is recalled when there is a table again */
+    if (code != DFS_OK) {
         /* Starting from an empty table would discard replicas whose records are only
          * temporarily unreadable. */
         members_close (core, worker->member.id, worker->conn);
@@ -111,7 +146,10 @@ static void welcome (core_t *core, worker_t *worker)
         store->blank = marks[i].seq == 0;
         /* If the table is ahead of the store, the store was rolled back. The table then
          * describes a different history, and only an inventory can correct it. */
-        store->listing = marks[i].seq > store->store.last_seq;
+        store->refuted |= store->mark > store->store.last_seq;
+        store->refuted &= !store->blank;
+        changes_claim (core, worker, store, &store->store);
+        store->listing = store->refuted;
         if (store->listing)
             marks[i].incarnation = 0;
     }
@@ -146,6 +184,7 @@ void members_hello (core_t *core, const event_t *event)
         worker_live (worker))
         members_set_state (core, worker, WORKER_SUSPECT);
     worker->conn = hello->conn;
+    worker->recall_at = 0;
     worker->welcomed = false;
     update_address (core, worker, hello);
     worker->incarnation = hello->incarnation;

@@ -80,18 +80,18 @@ bool worker_evacuating (const worker_t *worker)
     return worker->member.draining || worker->beat.condition == CONDITION_FAILING;
 }
 
+static bool store_caught_up (const store_state_t *store)
+{
+    return store->known && !store->inventory && !store->listing && !store->refuted &&
+           store->mark >= store->goal;
+}
+
 bool worker_caught_up (const worker_t *worker)
 {
-    if (!worker->has_hello)
-        return false;
-    for (size_t i = 0; i < worker->n_stores; i++) {
-        const store_state_t *store = &worker->stores[i];
-
-        if (!store->known || store->inventory || store->listing ||
-            store->mark < store->goal)
+    for (size_t i = 0; i < worker->n_stores; i++)
+        if (!store_caught_up (&worker->stores[i]))
             return false;
-    }
-    return true;
+    return worker->has_hello;
 }
 
 void worker_check_synced (core_t *core, worker_t *worker)
@@ -159,14 +159,40 @@ bool members_living_synced (const core_t *core)
 
 bool worker_behind (const core_t *core, const worker_t *worker)
 {
-    if (worker_caught_up (worker))
+    for (size_t i = 0; i < worker->n_stores; i++) {
+        const store_state_t *store = &worker->stores[i];
+
+        if (!store_caught_up (store) &&
+            (store->gaps >= GAPS_MAX ||
+             core->now > store->progress_at + BEHIND_TIMEOUT))
+            return true;
+    }
+    return false;
+}
+
+bool worker_unlisted (const worker_t *worker)
+{
+    /* A worker also times out while a failing table prevents its welcome. */
+    if (worker->synced ||
+        (worker->state == WORKER_DEAD && (worker->conn == 0 || worker->welcomed)))
         return false;
     for (size_t i = 0; i < worker->n_stores; i++) {
         const store_state_t *store = &worker->stores[i];
 
-        if (store->gaps >= GAPS_MAX || core->now > store->progress_at + BEHIND_TIMEOUT)
+        if (!store->known || store->refuted ||
+            (store->store.chunks > 0 && (store->blank || store->inventory)))
             return true;
     }
+    return false;
+}
+
+bool members_unlisted (const core_t *core)
+{
+    const members_t *self = core->members;
+
+    for (size_t i = 0; i < self->n_all; i++)
+        if (worker_unlisted (self->all[i]) && !worker_behind (core, self->all[i]))
+            return true;
     return false;
 }
 
@@ -178,7 +204,7 @@ bool members_caught_up (const core_t *core)
         if (self->all[i]->state != WORKER_DEAD && !worker_caught_up (self->all[i]) &&
             !worker_behind (core, self->all[i]))
             return false;
-    return self->n_all > 0;
+    return self->n_all > 0 && !members_unlisted (core);
 }
 
 uint64_t worker_read_backlog (const worker_t *worker)

@@ -31,6 +31,13 @@ typedef struct store_state {
     uint64_t page_limit;  /* inventory pages that the worker may send in total */
     bool broken;          /* further reports on this connection are ignored */
     bool known;           /* MARK has been read from the table */
+    /* The comparison of the table with the disk (changes.c). */
+    bool claimed; /* the table must have CLAIM when MARK reaches CLAIM_SEQ */
+    uint64_t claim;
+    uint64_t claim_seq;   /* no digest of an earlier number can be compared */
+    bool refuted;         /* they differ, and only an inventory can correct that */
+    bool corrected;       /* no comparison has followed that inventory yet */
+    uint64_t claim_error; /* the worker's digest differs from its inventory by this */
 } store_state_t;
 
 typedef struct worker {
@@ -71,6 +78,11 @@ typedef struct worker {
     bool eligible;       /* it is in members_eligible and gets new chunks */
     uint64_t last_reply; /* the last Placed reply that includes its address */
     bool damped;         /* it is up but damped, and counted in n_damped */
+
+    uint64_t recall_at;  /* when to ask for its hello again; 0: none is awaited */
+    copykey_t doubted;   /* a chunk that it may lack, although the table lists it */
+    uint64_t doubted_at; /* 0: there is none */
+    uint64_t refuted_at; /* when such a chunk last caused an inventory; 0: never */
 
     /* The bytes of its ingest window that are issued as credit. */
     uint64_t granted;
@@ -120,6 +132,11 @@ core_timer_f members_timer;
 void members_seen (core_t *core, uint32_t id);
 /* Asks the reactor to close a connection. The worker will then send a new hello. */
 void members_close (core_t *core, uint32_t id, uint64_t conn);
+/* Stops relying on the reports of WORKER, and asks it for a new hello. The worker stays
+ * connected and live. */
+void members_recall (core_t *core, worker_t *worker);
+/* Makes the replicas of all workers unknown until they have reported them again. */
+core_event_f members_table_lost;
 /* Extends the workers' timeouts when this step runs LATE ns after its scheduled
  * time. */
 void members_compensate_delay (core_t *core, uint64_t late);
@@ -171,6 +188,12 @@ bool worker_behind (const core_t *core, const worker_t *worker);
 /* Returns whether every worker that is neither dead nor behind has caught up. A replica
  * that is not in the location table is then absent or unusable. */
 bool members_caught_up (const core_t *core);
+/* Returns whether the location table may be wrong about any replica of the reachable
+ * WORKER, because an inventory is outstanding. */
+bool worker_unlisted (const worker_t *worker);
+/* Returns whether that is so for a worker that is not behind. A shortage of replicas in
+ * the table then proves nothing, and any decision that rests on one must wait. */
+bool members_unlisted (const core_t *core);
 /* Sets the condition of WORKER until its next heartbeat, for example after it refused a
  * chunk because of its disk. */
 void members_set_condition (core_t *core, worker_t *worker, int condition);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "broker/core/chunks/health.h"
+#include "broker/core/chunks/verify.h"
 
 /* --- choosing a replica --- */
 
@@ -104,6 +105,9 @@ static int plan_piece (core_t *core, const core_session_t *session,
     int code = DFS_OK;
     worker_t *worker = route_pick (core, session, piece, chunk, &code);
 
+    /* A refusal goes to the client, which then avoids that worker. */
+    if (piece->n_avoid > 0 && !piece->second)
+        verify_doubt (core, piece->avoid[piece->n_avoid - 1], &chunk->key);
     if (!worker)
         route_stripe (core, piece, chunk, stored, plan, &code);
     if (!worker && code != DFS_OK)

@@ -42,9 +42,14 @@ void core_commit (core_t *core, core_commit_t *request)
         /* A client that must prove possession may not learn that the chunk exists. */
         if (request->code == DFS_EINVAL && request->prove)
             request->code = DFS_OK, copies = 0;
-        if (!policy_enough (core, policy, copies) ||
-            (request->prove &&
-             !uploads_sent (core, request->session, &request->keys[i])))
+        const bool enough = policy_enough (core, policy, copies);
+        const bool proved =
+            !request->prove || uploads_sent (core, request->session, &request->keys[i]);
+
+        /* The client may be unable to send the chunk again. */
+        if (proved && !enough && members_unlisted (core))
+            request->code = DFS_EAGAIN;
+        else if (!proved || !enough)
             request->missing[request->n_missing++] = (uint32_t)i;
         else if (copies < request->copies)
             request->copies = copies;

@@ -282,6 +282,8 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
 
     if (code == DFS_OK && !pin->prove && health_length_differs (&found, pin->length))
         code = DFS_EINVAL;
+    if (code == DFS_EAGAIN) /* the new location table triggers a retry */
+        return wait (core, pin, session, false);
     if (code != DFS_OK) {
         refuse (core, pin, code == DFS_EINVAL ? code : DFS_EUNAVAIL);
         return true;
@@ -346,7 +348,8 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
                 core_alarm (core, TIMER_PLACE, slow_until);
                 return wait (core, pin, session, false);
             }
-            if (policy_enough (core, policy,
+            if (members_unlisted (core) ||
+                policy_enough (core, policy,
                                total + members_freeing (core, pin->length))) {
                 core_alarm (core, TIMER_PLACE, core->now + CONGESTED_DELAY);
                 return wait (core, pin, session, false);

@@ -101,6 +101,12 @@ static void add_repeated_damage (const links_t *links, condition_list_t *list,
                        name, node->host, node->data[0]);
 }
 
+static void add_failing_table (condition_list_t *list, const char *name)
+{
+    condition_add (list, COND_BROKER_DISK_FAULT, name,
+                   "broker %s cannot store its location table", name);
+}
+
 static void check_self (links_t *links, const journal_stats_t *journal,
                         condition_list_t *list)
 {
@@ -117,6 +123,8 @@ static void check_self (links_t *links, const journal_stats_t *journal,
                        "writes are refused, because the leader cannot store metadata");
     if (links->check->damage_repeats)
         add_repeated_damage (links, list, name);
+    if (links->check->locations_fail)
+        add_failing_table (list, name);
     if (links->check->lacks_cache)
         add_lack_of_cache (list, name);
     if (links->time.ahead)
@@ -149,6 +157,8 @@ static void check_peer (links_t *links, const journal_member_t *m,
                   "copy of the metadata that it needs to catch up");
     if (m->word.damage_repeats)
         add_repeated_damage (links, list, m->name);
+    if (m->word.locations_fail)
+        add_failing_table (list, m->name);
     if (m->word.lacks_cache)
         add_lack_of_cache (list, m->name);
     if (m->clock_known && !links->time.ahead &&

@@ -13,7 +13,7 @@ static bool is_complete (const mail_totals_t *totals)
     for (size_t i = 0; i < totals->n_workers; i++)
         if (totals->workers[i].state != WORKER_DEAD && !totals->workers[i].caught_up)
             return false;
-    return true;
+    return !totals->locations_fail;
 }
 
 static void hand_over (links_t *links)
@@ -38,11 +38,13 @@ void location_check_update (links_t *links, const mail_totals_t *totals)
     state_check_t *self = links->check;
     const bool complete = is_complete (totals);
 
-    if (complete != self->locations_complete) {
+    if (complete != self->locations_complete ||
+        totals->locations_fail != self->locations_fail) {
+        self->locations_fail = totals->locations_fail;
         self->locations_complete = complete;
         state_check_publish (links);
     }
-    if (totals->core.rebuilding && links->role == JOURNAL_LEADER &&
-        links->now >= self->handover_at)
+    if ((totals->core.rebuilding || totals->locations_fail) &&
+        links->role == JOURNAL_LEADER && links->now >= self->handover_at)
         hand_over (links);
 }

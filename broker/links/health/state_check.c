@@ -27,6 +27,7 @@ void state_check_publish (links_t *links)
                            .recheck_stalled = self->recheck_stalled,
                            .lacks_cache = self->lacks_cache,
                            .locations_complete = self->locations_complete,
+                           .locations_fail = self->locations_fail,
                            .relays_fail = self->relays_fail,
                            .traffic_mbit = self->traffic.mbit,
                            .connectivity = self->connectivity,

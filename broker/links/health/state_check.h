@@ -22,6 +22,7 @@ typedef struct state_check {
     bool recheck_stalled;    /* likewise */
     bool lacks_cache;        /* likewise */
     bool locations_complete; /* likewise; see location_check.h */
+    bool locations_fail;     /* likewise */
     uint64_t handover_at;    /* earliest time of that module's next handover */
     bool diverged;           /* a majority has a different namespace */
     uint64_t wanted;         /* the core awaits the confirmation of this entry */

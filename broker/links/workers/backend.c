@@ -35,14 +35,16 @@ void backend_disconnect (links_t *self, conn_t *conn)
         links_step (self, &event);
 }
 
-void backend_disconnect_all (links_t *self)
+void backend_recall (links_t *self, conn_t *conn)
 {
-    size_t n;
-    void **all = map_all (self->workers, &n);
+    static char text[] = "the broker has to learn the replicas again: send Hello";
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Status status = DFS__STATUS__INIT;
 
-    for (size_t i = 0; i < n; i++)
-        backend_disconnect (self, all[i]);
-    free (all);
+    status.code = DFS_ESTALE;
+    status.text = text;
+    env.status = &status;
+    backend_send (self, conn, &env);
 }
 
 void backend_reap_closed (links_t *self)
@@ -169,7 +171,9 @@ int backend_parse_store (const Dfs__Store *in, core_store_t *out, dfs_error_t *e
                           .last_seq = in->last_seq,
                           .capacity = in->capacity,
                           .used = in->used,
-                          .chunks = in->chunks};
+                          .chunks = in->chunks,
+                          .digest = in->digest,
+                          .has_digest = in->has_digest};
     memcpy (out->id, in->id.data, sizeof out->id);
     return DFS_OK;
 }

@@ -26,9 +26,8 @@ void backend_order_all (links_t *self, const ProtobufCMessage *order);
 /* Removes a worker's connection and reports that to the core. The worker must send a
  * new Hello. */
 void backend_disconnect (links_t *self, conn_t *conn);
-/* Removes all connections after the location table was lost. Each worker then sends a
- * new Hello and reports all its replicas. */
-void backend_disconnect_all (links_t *self);
+/* Asks a worker for a new Hello, and keeps its connection. */
+void backend_recall (links_t *self, conn_t *conn);
 
 link_handler_f backend_hello, backend_ping, backend_changes, backend_stream_ready,
     backend_send_refused, backend_yielded, backend_traced, backend_credit,

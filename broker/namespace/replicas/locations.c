@@ -57,7 +57,7 @@ static int apply_report (locations_t *self, disk_t *disk, int kind,
         (gone || kind == DFS__LOCATION_KIND__LOCATION_DAMAGED || row->n == ROW_HOLDERS))
         return DFS_OK;
     if (known)
-        disks_tally (disk, slot, -1);
+        disks_tally (self, disk, slot, -1);
     if (gone) {
         memmove (slot, slot + 1, (--row->n - at) * sizeof *slot);
         return row_store (self, err);
@@ -68,7 +68,7 @@ static int apply_report (locations_t *self, disk_t *disk, int kind,
     slot->part = key->part;
     slot->disk = disk->record.number;
     slot->epoch = disk->record.epoch;
-    disks_tally (disk, slot, 1);
+    disks_tally (self, disk, slot, 1);
     return row_store (self, err);
 }
 
@@ -114,6 +114,7 @@ int locations_inventory_begin (locations_t *self, uint32_t worker,
         disk->record.epoch++;
         disk->record.current = (disk_tally_t){0};
     }
+    disk->listed_digest = 0;
     disk->listing = disk->dirty = true;
     return DFS_OK;
 }
@@ -157,6 +158,8 @@ int locations_inventory_end (locations_t *self, uint32_t worker,
     record->live = record->current;
     record->live_epoch = record->epoch;
     record->seq = seq;
+    disk->digest = disk->listed_digest;
+    disk->lacks_digest = false;
     disk->listing = false;
     disk->dirty = true;
     return DFS_OK;

@@ -65,7 +65,8 @@ void locations_abandon (locations_t **self_p);
 /* Returns the error that has made the table unusable, or DFS_OK. */
 int locations_failure (const locations_t *self, dfs_error_t *err);
 /* Replaces an unusable table: with its last commit if the disk was full, and otherwise
- * with an empty table. *SELF_P is NULL after an error, and the call may be repeated. */
+ * with an empty table. If *SELF_P is NULL, it opens the table. After an error, *SELF_P
+ * is a table that refuses all lookups, and the call may be repeated. */
 int locations_recover (locations_t **self_p, const char *dir, dfs_error_t *err);
 /* Commits and syncs all changes. If the disk has no space, they stay in memory. */
 int locations_commit (locations_t *self, dfs_error_t *err);
@@ -77,6 +78,9 @@ uint64_t locations_dirty_bytes (const locations_t *self);
 /* Returns 1 and the applied sequence number of a store, or 0 if it is unknown. */
 int locations_mark (locations_t *self, uint32_t worker, const uint8_t store[16],
                     uint64_t incarnation, uint64_t *seq);
+/* Gets the digest of a store at that number. Returns false if it is not known. */
+bool locations_digest (const locations_t *self, uint32_t worker,
+                       const uint8_t store[16], uint64_t *digest);
 /* Declares that WORKER has exactly these N stores. Its replicas in other stores or
  * other incarnations are gone. A removed worker has no stores. */
 int locations_keep (locations_t *self, uint32_t worker, const locations_store_t *stores,

@@ -66,7 +66,8 @@ static int check_rows (check_t *self, dfs_error_t *err)
         if ((rc = row_load (table, &key, err)) < 0)
             return rc;
         for (size_t i = 0; i < row->n; i++)
-            disks_tally (recomputed_disk (self, disks_of (table, &row->holders[i])),
+            disks_tally (table,
+                         recomputed_disk (self, disks_of (table, &row->holders[i])),
                          &row->holders[i], 1);
         sum += row->hash;
         passed_sum +=
@@ -97,6 +98,9 @@ static void check_disks (check_t *self)
                 counted->live.bytes);
         expect (self, "listed replicas of disk", stored->number, stored->current.copies,
                 counted->current.copies);
+        if (!disk->lacks_digest)
+            expect (self, "digest of disk", stored->number, disk->digest,
+                    recomputed_disk (self, disk)->digest);
     }
 }
 

@@ -11,6 +11,13 @@ typedef struct store_key {
     uint8_t store[16];
 } store_key_t;
 
+/* The table `meta` has this record under the number of each disk. Release 4 ignores it,
+ * so it is valid only while the record of the disk equals OF. */
+typedef struct digest_record {
+    disk_record_t of;
+    uint64_t digest;
+} digest_record_t;
+
 static store_key_t store_key (uint32_t worker, const uint8_t store[16])
 {
     store_key_t key = {.worker = worker};
@@ -75,18 +82,26 @@ void disks_note_dead (locations_t *self, uint64_t n)
     self->state.passed_sum = 0;
 }
 
+static int delete_record (locations_t *self, size_t table, const uint8_t number[4],
+                          dfs_error_t *err)
+{
+    mapped_record_t record;
+    const int rc = mapped_get (self->db, table, number, 4, &record, err);
+
+    return rc <= 0 ? rc : mapped_delete (self->db, table, number, 4, err);
+}
+
 static int remove_disk (locations_t *self, disk_t *disk, dfs_error_t *err)
 {
     const store_key_t key = store_key (disk->record.worker, disk->record.store);
-    mapped_record_t record;
     uint8_t number[4];
 
     put_be32 (number, disk->record.number);
     disks_note_dead (self, disk->record.live.copies);
     map_take (self->by_store, map_hash_bytes (&key, sizeof key), &key);
     free (map_remove (self->by_number, disk->record.number));
-    const int rc = mapped_get (self->db, L_DISK, number, sizeof number, &record, err);
-    return rc <= 0 ? rc : mapped_delete (self->db, L_DISK, number, sizeof number, err);
+    const int rc = delete_record (self, L_DISK, number, err);
+    return rc < 0 ? rc : delete_record (self, L_META, number, err);
 }
 
 int disks_need (locations_t *self, uint32_t worker, const uint8_t store[16],
@@ -110,13 +125,77 @@ static void add_to (disk_tally_t *tally, const row_holder_t *holder, int sign)
     tally->bytes += (uint64_t)((int64_t)holder->stored * sign);
 }
 
-void disks_tally (disk_t *disk, const row_holder_t *holder, int sign)
+/* A worker does not count a damaged replica as live. */
+static uint64_t summand (const locations_t *self, const row_holder_t *holder)
 {
+    copykey_t key = row_key_unpack (self->row.key);
+
+    key.part = holder->part;
+    return holder->damaged ? 0 : copykey_summand (&key, holder->birth);
+}
+
+void disks_tally (const locations_t *self, disk_t *disk, const row_holder_t *holder,
+                  int sign)
+{
+    const uint64_t change = (uint64_t)(int64_t)sign * summand (self, holder);
+
     add_to (&disk->record.live, holder, sign);
-    if (holder->epoch == disk->record.epoch)
+    disk->digest += change;
+    if (holder->epoch == disk->record.epoch) {
         add_to (&disk->record.current, holder, sign);
+        disk->listed_digest += change;
+    }
+    if (bookmark_covers (&self->state.position, self->row.key)) {
+        add_to (&disk->passed, holder, sign);
+        disk->passed_digest += change;
+    }
     disk->dirty = true;
 }
+
+/* --- the recount --- */
+
+void disks_begin_recount (locations_t *self)
+{
+    size_t cursor = 0;
+
+    self->tallying = true;
+    for (disk_t *disk; (disk = map_next (self->by_number, &cursor));) {
+        disk->passed = (disk_tally_t){0};
+        disk->passed_digest = 0;
+    }
+}
+
+void disks_pass_row (locations_t *self)
+{
+    for (size_t i = 0; i < self->row.n; i++) {
+        const row_holder_t *holder = &self->row.holders[i];
+        disk_t *disk = disks_of (self, holder);
+
+        add_to (&disk->passed, holder, 1);
+        disk->passed_digest += summand (self, holder);
+    }
+}
+
+int disks_end_recount (locations_t *self, dfs_error_t *err)
+{
+    size_t cursor = 0;
+
+    if (!self->tallying)
+        return DFS_OK;
+    for (disk_t *disk; (disk = map_next (self->by_number, &cursor));) {
+        if (disk->lacks_digest) {
+            disk->digest = disk->passed_digest;
+            disk->lacks_digest = false;
+            disk->dirty = true;
+        }
+        if (disk->digest != disk->passed_digest ||
+            memcmp (&disk->passed, &disk->record.live, sizeof disk->passed) != 0)
+            return mapped_damaged (self->db, "the totals of a disk are wrong", err);
+    }
+    return DFS_OK;
+}
+
+/* --- saving and loading --- */
 
 int disks_flush (locations_t *self, dfs_error_t *err)
 {
@@ -132,7 +211,29 @@ int disks_flush (locations_t *self, dfs_error_t *err)
         disk->dirty = false;
         rc = mapped_put (self->db, L_DISK, number, sizeof number, &disk->record,
                          sizeof disk->record, err);
+        if (rc == DFS_OK && !disk->lacks_digest)
+            rc = mapped_put (self->db, L_META, number, sizeof number,
+                             &(digest_record_t){disk->record, disk->digest},
+                             sizeof (digest_record_t), err);
     }
+    return rc;
+}
+
+/* Starts a recount if DISK has no valid digest. */
+static int load_digest (locations_t *self, disk_t *disk, dfs_error_t *err)
+{
+    digest_record_t saved = {0};
+    mapped_record_t found;
+    uint8_t number[4];
+
+    put_be32 (number, disk->record.number);
+    const int rc = mapped_get (self->db, L_META, number, sizeof number, &found, err);
+    if (rc > 0 && found.len == sizeof saved)
+        memcpy (&saved, found.value, sizeof saved);
+    disk->digest = saved.digest;
+    disk->lacks_digest = memcmp (&saved.of, &disk->record, sizeof saved.of) != 0;
+    if (disk->lacks_digest && !self->read_only)
+        locations_doubt (self);
     return rc;
 }
 
@@ -149,7 +250,11 @@ int disks_load (locations_t *self, dfs_error_t *err)
         memcpy (&record, found.value, sizeof record);
         if (disks_seek (self, record.worker, record.store))
             return mapped_damaged (self->db, "a disk has two records", err);
-        disks_add (self, &record)->dirty = false;
+        disk_t *disk = disks_add (self, &record);
+
+        disk->dirty = false;
+        if ((rc = load_digest (self, disk, err)) < 0)
+            return rc;
         put_be32 (from, record.number + 1);
     }
     return rc;
@@ -165,6 +270,15 @@ int locations_mark (locations_t *self, uint32_t worker, const uint8_t store[16],
 
     *seq = known ? disk->record.seq : 0;
     return known;
+}
+
+bool locations_digest (const locations_t *self, uint32_t worker,
+                       const uint8_t store[16], uint64_t *digest)
+{
+    const disk_t *disk = disks_seek (self, worker, store);
+
+    *digest = disk ? disk->digest : 0;
+    return disk && !disk->lacks_digest;
 }
 
 bool locations_on_disk (const locations_t *self, const location_t *copy,
@@ -190,7 +304,7 @@ int locations_keep (locations_t *self, uint32_t worker, const locations_store_t 
 {
     size_t n_disks;
     void **disks = map_all (self->by_number, &n_disks);
-    int rc = DFS_OK;
+    int rc = locations_failure (self, err);
 
     for (size_t i = 0; rc == DFS_OK && i < n_disks; i++) {
         disk_t *disk = disks[i];

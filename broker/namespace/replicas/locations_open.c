@@ -233,11 +233,16 @@ int locations_recover (locations_t **self_p, const char *dir, dfs_error_t *err)
     const int failure = *self_p ? locations_failure (*self_p, &why) : DFS_OK;
 
     locations_abandon (self_p);
-    if (failure < 0 && !error_full (failure) &&
-        delete_all (join (path, dir, "/locations"), &why, &why) < 0)
-        return fail_from (err, why.code, &why);
-    *self_p = locations_open (dir, &why);
-    return *self_p ? DFS_OK : fail_from (err, why.code, &why);
+    if (failure == DFS_OK || error_passes (failure) ||
+        delete_all (join (path, dir, "/locations"), &why, &why) == DFS_OK)
+        *self_p = locations_open (dir, &why);
+    /* The commit of a new table shows whether the disk works again. */
+    if (*self_p)
+        return failure < 0 ? locations_commit (*self_p, err) : DFS_OK;
+    *self_p = memory_zalloc (sizeof **self_p);
+    (*self_p)->db = mapped_failed (&why);
+    disks_init (*self_p);
+    return fail_from (err, why.code, &why);
 }
 
 /* --- committing --- */
@@ -262,7 +267,7 @@ int locations_commit (locations_t *self, dfs_error_t *err)
 
 uint64_t locations_dirty_bytes (const locations_t *self)
 {
-    return mapped_dirty_bytes (self->db);
+    return mapped_failure (self->db, NULL) < 0 ? 0 : mapped_dirty_bytes (self->db);
 }
 
 void locations_close (locations_t **self_p)

@@ -120,7 +120,7 @@ void previous_import_disks (const previous_t *self, locations_t *to)
                                 .current = disk->tally};
 
         memcpy (record.store, disk->store, sizeof record.store);
-        disks_add (to, &record);
+        disks_add (to, &record)->lacks_digest = true;
         if (disk->number > to->state.next_disk)
             to->state.next_disk = disk->number;
         to->state.unmoved_sum += disk->sum;

@@ -37,6 +37,11 @@ typedef struct disk_record {
 
 typedef struct disk {
     disk_record_t record;
+    uint64_t digest;        /* of its intact holders; see copykey_summand */
+    uint64_t listed_digest; /* of those that the running inventory has listed */
+    bool lacks_digest;      /* DIGEST is unknown until a recount or an inventory ends */
+    disk_tally_t passed;    /* the holders in the rows that the recount has passed */
+    uint64_t passed_digest;
     bool listing; /* an inventory is in progress */
     bool dirty;   /* RECORD differs from the transaction */
 } disk_t;
@@ -94,6 +99,7 @@ struct locations {
     char *path;
     mapped_t *db;
     bool read_only;
+    bool tallying; /* the recount has tallied the disks since its first row */
     table_state_t state;
     table_state_t saved; /* STATE as the transaction has it */
     map_t *by_number;    /* owns the disks */
@@ -120,8 +126,14 @@ disk_t *disks_of (const locations_t *self, const row_holder_t *holder);
 /* Finds a store. If it is unknown or has another incarnation, it starts empty. */
 int disks_need (locations_t *self, uint32_t worker, const uint8_t store[16],
                 uint64_t incarnation, disk_t **out, dfs_error_t *err);
-/* Adds HOLDER to the totals of DISK, or subtracts it if SIGN is -1. */
-void disks_tally (disk_t *disk, const row_holder_t *holder, int sign);
+/* Adds HOLDER of self->row to the totals of DISK, or subtracts it if SIGN is -1. */
+void disks_tally (const locations_t *self, disk_t *disk, const row_holder_t *holder,
+                  int sign);
+/* The recount tallies the disks from the rows. It calls the second function for each
+ * self->row. The last one fails if the results differ from the stored totals. */
+void disks_begin_recount (locations_t *self);
+void disks_pass_row (locations_t *self);
+int disks_end_recount (locations_t *self, dfs_error_t *err);
 /* Notes that N holders have died, which the recount must find. */
 void disks_note_dead (locations_t *self, uint64_t n);
 

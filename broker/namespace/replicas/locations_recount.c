@@ -61,6 +61,9 @@ int locations_pass (locations_t *self, const copykey_t *key, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
+    if (!state->position.set)
+        disks_begin_recount (self);
+    disks_pass_row (self);
     state->passed_sum += row->hash;
     state->position.set = true;
     memcpy (state->position.key, row->key, ROW_KEY);
@@ -80,6 +83,10 @@ int locations_pass_end (locations_t *self, dfs_error_t *err)
     if (state->passed_sum != state->sum || state->dead_holders != 0)
         return mapped_damaged (self->db, "its rows are not those that were written",
                                err);
+    if (!state->position.set)
+        disks_begin_recount (self);
+    if (disks_end_recount (self, err) < 0)
+        return locations_failure (self, err);
     if (state->migrating)
         log_info ("locations_migrated", "dir=%s", self->path);
     state->doubted = state->migrating = false;

@@ -39,6 +39,15 @@ struct mapped {
 /* Returns 0, MDB_NOTFOUND or another LMDB code. */
 typedef int (step_f) (mapped_t *self);
 
+mapped_t *mapped_failed (const dfs_error_t *why)
+{
+    mapped_t *self = memory_zalloc (sizeof *self);
+
+    self->n_tables = MAPPED_TABLES;
+    self->failure = *why;
+    return self;
+}
+
 int mapped_failure (const mapped_t *self, dfs_error_t *err)
 {
     if (self->failure.code < 0 && err)

@@ -35,6 +35,8 @@ typedef struct mapped_record {
  * NULL after an error, which is DFS_EDAMAGED if the file is unusable. */
 mapped_t *mapped_open (const char *dir, const char *const *tables, size_t n,
                        enum mapped_mode mode, dfs_error_t *err);
+/* Returns an environment without a file, which refuses all calls with the error WHY. */
+mapped_t *mapped_failed (const dfs_error_t *why);
 /* Discards uncommitted changes. */
 void mapped_close (mapped_t **self_p);
 /* Returns the code of the first error, or DFS_OK. */

@@ -49,6 +49,8 @@ static void test_planted (void **state)
         [BUG_PAGE_MISSING] = test_listings,
         [BUG_SHORT_LIMIT] = test_reclaim,
         [BUG_FORGET_EARLY] = test_dead_worker,
+        [BUG_MARK_ALONE] = test_rollbacks,
+        [BUG_TABLE_TRUSTED] = test_discarded_table,
     };
 
     (void)state;
@@ -78,6 +80,7 @@ int main (void)
         cmocka_unit_test (test_rebalance), cmocka_unit_test (test_storm),
         cmocka_unit_test (test_stale),     cmocka_unit_test (test_disks_of_uploads),
         cmocka_unit_test (test_listings),  cmocka_unit_test (test_dead_worker),
+        cmocka_unit_test (test_rollbacks), cmocka_unit_test (test_discarded_table),
         cmocka_unit_test (test_planted),   cmocka_unit_test (test_diverged_leader),
     };
 

@@ -45,5 +45,7 @@ void test_storm (void **state);
 void test_stale (void **state);
 void test_disks_of_uploads (void **state);
 void test_listings (void **state);
+void test_rollbacks (void **state);
+void test_discarded_table (void **state);
 
 #endif

@@ -233,3 +233,82 @@ void test_listings (void **state)
     }
     EXPECT (listed > 0 && garbled > 0 && asked > 0);
 }
+
+/* Workers return with an earlier state, often after another broker has seen them reuse
+ * their sequence numbers. The table of a new leader may be of either history. */
+void test_rollbacks (void **state)
+{
+    (void)state;
+    FOR_SEEDS (20)
+    {
+        world_config_t config = reclaim_config (seed);
+
+        config.remove = 0;
+        config.digests = true;
+        world_t *world = world_new (&config);
+        rng_t *rng = world_rng (world);
+
+        world_finish (world, 120 * SEC);
+        for (int i = 0; i < 3; i++) {
+            const size_t worker = rng_below (rng, config.workers);
+
+            world_down (world, worker, DOWN_KILLED);
+            world_run (world, world_now (world) + 100 * MS + rng_below (rng, SEC));
+            world_roll_back (world, worker, 1 + rng_below (rng, 10),
+                             rng_below (rng, 4));
+            world_up (world, worker, BACK_WHOLE);
+            world_run (world, world_now (world) + 100 * MS + rng_below (rng, SEC));
+            if (rng_below (rng, 2))
+                world_new_leader (world, 0);
+            world_run (world, world_now (world) + 30 * SEC);
+            EXPECT (world_has_copies (world, config.replicas));
+        }
+        reclaim_settle (world, config.replicas);
+        EXPECT (world_table_is_true (world));
+        world_destroy (&world);
+    }
+}
+
+static void discard_table (world_t *world)
+{
+    core_status_t status;
+
+    world_discard_table (world);
+    core_status (world_core (world), &status);
+    EXPECT (status.rebuilding && status.lost == 0);
+    world_run (world, world_now (world) + 10 * MS + rng_below (world_rng (world), SEC));
+}
+
+/* The leader loses its table again and again, which fails no request. Once the clients
+ * are done, it causes no copy either. */
+void test_discarded_table (void **state)
+{
+    (void)state;
+    FOR_SEEDS (20)
+    {
+        const world_config_t config = {.seed = seed,
+                                       .workers = 4,
+                                       .clients = 10,
+                                       .chunks = 20,
+                                       .replicas = 2,
+                                       .min_replicas = 2,
+                                       .think = 4 * SEC,
+                                       .digests = true,
+                                       .fetch = true};
+        world_t *world = world_new (&config);
+        const world_stats_t *stats = world_stats (world);
+
+        world_run (world, SEC);
+        for (int i = 0; i < 6; i++)
+            discard_table (world);
+        world_finish (world, 120 * SEC);
+        EXPECT (stats->fetch_lost + stats->refusals + stats->missing == 0);
+        const uint64_t copied = stats->replicated;
+        world_new_leader (world, 0); /* the workers answer it with long delays */
+        world_run (world, world_now (world) + 5 * SEC);
+        discard_table (world);
+        world_run (world, world_now (world) + 10 * SEC);
+        EXPECT (stats->replicated == copied && world_table_is_true (world));
+        world_destroy (&world);
+    }
+}

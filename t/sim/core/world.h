@@ -54,6 +54,7 @@ typedef struct world_config {
     uint32_t garbled;   /* per mille of pages of listings that nobody can read */
     uint64_t capacity;  /* of a worker; 0: plenty */
     uint64_t window;    /* ingest window; 0: the core's default */
+    bool digests;       /* heartbeats have the digests of the disks, as hellos do */
     bool fetch;         /* clients read back what they committed */
     core_config_t core; /* of reclaim and such; seed, now and window are set */
     uint32_t remove;    /* percent of clients that take their file away again */
@@ -98,6 +99,13 @@ void world_full (world_t *self, size_t worker, bool full);
 void world_slow (world_t *self, size_t worker, uint32_t times);
 /* One disk of a worker that is up is gone, or comes back empty; the worker says so. */
 void world_lose_disk (world_t *self, size_t worker, size_t disk, bool replaced);
+/* A worker that is down loses up to N of the latest changes of each disk, and keeps its
+ * incarnations. It then reuses at least as many sequence numbers if REUSE is set. */
+void world_roll_back (world_t *self, size_t worker, size_t n, bool reuse);
+/* The leader's location table is replaced with an empty one. */
+void world_discard_table (world_t *self);
+/* Returns whether the leader's table lists exactly the replicas that exist. */
+bool world_table_is_true (world_t *self);
 /* The leader's clock has jumped, or is back. */
 void world_clock (world_t *self, bool off);
 /* Every worker of RACK is cut off, or back. */
@@ -171,6 +179,7 @@ typedef struct world_stats {
     uint64_t garbled;    /* pages of listings that nobody could read */
     uint64_t asked;      /* times that a worker asked for more pages */
     uint64_t disks_lost;
+    uint64_t rollbacks;
     uint64_t most_timers;
     uint64_t most_chunks; /* in the core's memory */
     int last_refusal;

@@ -104,7 +104,7 @@ static void commit (world_t *self, size_t c)
             check_durable (self, client->chunks[i], ask.copies);
         world_at (self, self->now + world_delay (self, MS), committed, arg);
     } else {
-        self->stats.missing++;
+        self->stats.missing += ask.code != DFS_EAGAIN;
         for (size_t i = 0; i < ask.n_missing; i++)
             client->steps[missing[i]] = STEP_TODO;
         later (self, c, 10 * MS);

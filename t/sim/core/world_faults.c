@@ -58,6 +58,43 @@ void world_up (world_t *self, size_t w, enum world_back how)
     worker_begin (self, w);
 }
 
+/* Makes disk D hold what its changes describe. */
+static void replay (world_t *self, size_t w, size_t d)
+{
+    const sim_disk_t *disk = &self->workers[w].disks[d];
+
+    for (size_t i = 0; i < disk->n_changes; i++) {
+        const core_change_t *change = &disk->changes[i];
+        sim_chunk_t *chunk = &self->chunks[world_chunk (self, &change->key)];
+
+        self->workers[w].used -= chunk->stored[w] ? chunk->length : 0;
+        chunk->stored[w] =
+            change->kind == CHANGE_STORED || change->kind == CHANGE_RENEWED;
+        chunk->birth[w] = change->birth;
+        self->workers[w].used += chunk->stored[w] ? chunk->length : 0;
+    }
+}
+
+void world_roll_back (world_t *self, size_t w, size_t n, bool reuse)
+{
+    self->stats.rollbacks++;
+    for (size_t d = 0; d < WORLD_DISKS; d++) {
+        sim_disk_t *disk = &self->workers[w].disks[d];
+        const sim_disk_t before = *disk;
+
+        if (before.n_changes == 0)
+            continue;
+        empty_disk (self, w, d);
+        disk->incarnation = before.incarnation;
+        disk->n_changes = before.n_changes > n ? before.n_changes - n : 1;
+        replay (self, w, d);
+        const core_change_t last = disk->changes[disk->n_changes - 1];
+        const size_t end = before.n_changes + rng_below (&self->rng, 3);
+        while (reuse && disk->n_changes < end)
+            world_say_change (self, w, &last);
+    }
+}
+
 void world_lose_disk (world_t *self, size_t w, size_t d, bool replaced)
 {
     sim_worker_t *worker = &self->workers[w];

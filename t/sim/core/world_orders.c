@@ -218,7 +218,7 @@ static void tell (world_t *self, void *arg)
 
         if (disk->gone)
             continue;
-        if (disk->sent < disk->first)
+        if (disk->refuted || disk->sent < disk->first)
             worker_list (self, telling->worker, d);
         else
             worker_changes (self, telling->worker, d);
@@ -239,8 +239,10 @@ static void welcome (world_t *self, const action_welcome_t *welcome)
         size_t d = welcome->marks[i].id[1] - 1;
         sim_disk_t *disk = &worker->disks[d];
 
-        CHECK (self, welcome->marks[i].incarnation == disk->incarnation);
-        disk->sent = disk->acked = disk->acked_before = welcome->marks[i].seq;
+        disk->refuted = welcome->marks[i].incarnation != disk->incarnation;
+        CHECK (self, !disk->refuted || self->stats.rollbacks > 0);
+        disk->sent = disk->acked = disk->acked_before =
+            disk->refuted ? 0 : welcome->marks[i].seq;
         disk->listing = false;
         disk->given = welcome->marks[i].pages;
         CHECK (self, disk->sent <= disk->n_changes);

@@ -56,6 +56,7 @@ typedef struct sim_table {
 
 typedef struct sim_disk {
     bool gone;
+    bool refuted; /* the welcome has asked for an inventory */
     uint64_t incarnation;
     core_change_t *changes; /* number i + 1 */
     size_t n_changes;

@@ -140,6 +140,42 @@ void world_touch (world_t *self, const sim_chunk_t *chunk)
         sim_groups_touch (self->old.table.groups, (size_t)(chunk - self->chunks));
 }
 
+void world_discard_table (world_t *self)
+{
+    for (uint32_t worker = 1; worker <= self->config.workers; worker++)
+        for (uint8_t disk = 1; disk <= WORLD_DISKS; disk++)
+            forget (self, &self->leader.table, worker, disk);
+    world_feed (self, &(event_t){.type = EVENT_TABLE_LOST});
+}
+
+bool world_table_is_true (world_t *self)
+{
+    for (size_t i = 0; i < self->n_chunks; i++)
+        for (size_t w = 0; w < self->config.workers; w++)
+            if (self->chunks[i].stored[w] !=
+                !!self->leader.table.disk[cell (self, i, w)])
+                return false;
+    return true;
+}
+
+static bool find_digest (void *arg, uint32_t worker, const uint8_t store[16],
+                         uint64_t *digest)
+{
+    const sim_asker_t *asker = arg;
+    const sim_table_t *table = world_table (asker->world, asker->core);
+
+    *digest = 0;
+    for (size_t i = 0; i < asker->world->n_chunks; i++) {
+        const size_t at = cell (asker->world, i, worker - 1);
+
+        if (table->disk[at] != store[1])
+            continue;
+        const copykey_t key = world_key (i);
+        *digest += copykey_summand (&key, table->birth[at]);
+    }
+    return true;
+}
+
 static int keep_stores (void *arg, uint32_t worker, const core_store_t *stores,
                         size_t n, core_mark_t *marks)
 {
@@ -275,6 +311,7 @@ core_facts_t world_facts (sim_asker_t *asker)
                           .exact = is_exact,
                           .held = is_held,
                           .bytes = count_bytes,
+                          .digest = find_digest,
                           .keep = keep_stores,
                           .apply = apply};
 }

@@ -18,6 +18,8 @@ static void arrive (world_t *self, void *arg)
         msg->event.u.order.verified = (const void *)msg->items;
     if (msg->what == SAID_HELLO)
         msg->event.u.hello.stores = msg->stores;
+    if (msg->what == SAID_BEAT)
+        msg->event.u.heartbeat.stores = msg->stores;
     world_feed (self, &msg->event);
     /* Heartbeats reach who led before as well. */
     if (msg->what == SAID_BEAT && self->old.core)
@@ -87,8 +89,16 @@ static core_store_t store_of (const world_t *self, size_t w, size_t d)
         .last_seq = disk->n_changes,
         .capacity = capacity_of (self) / WORLD_DISKS,
         .used = worker->used / WORLD_DISKS,
+        .has_digest = true,
     };
 
+    for (size_t i = 0; i < self->n_chunks; i++) {
+        if (!self->chunks[i].stored[w] || self->chunks[i].disk[w] != d)
+            continue;
+        const copykey_t key = world_key (i);
+        store.chunks++;
+        store.digest += copykey_summand (&key, self->chunks[i].birth[w]);
+    }
     name_disk (w, d, store.id);
     return store;
 }
@@ -273,6 +283,8 @@ static void beat (world_t *self, void *arg)
     msg->event.u.heartbeat.worker = (uint32_t)w + 1;
     msg->event.u.heartbeat.incarnation = worker->process;
     worker->beat++;
+    for (size_t d = 0; self->config.digests && d < WORLD_DISKS; d++)
+        msg->stores[msg->event.u.heartbeat.n_stores++] = store_of (self, w, d);
     msg->event.u.heartbeat.capacity = capacity_of (self);
     msg->event.u.heartbeat.used = worker->used;
     msg->event.u.heartbeat.condition = worker->full ? CONDITION_FULL : CONDITION_OK;

@@ -38,6 +38,7 @@ void index_freeze (index_t *self, const position_t *position,
     self->hot_log = log;
     self->cold_position = *position;
     self->cold_chunks = self->chunks;
+    self->cold_digest = self->digest;
     memcpy (self->cold_usage, self->usage, sizeof self->usage);
     self->cold_upkeep = self->upkeep;
     self->unsaved = false;

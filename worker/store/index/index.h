@@ -88,6 +88,8 @@ size_t index_pending (const index_t *self);
 uint64_t index_chunks (const index_t *self); /* live ones */
 /* Returns the counters of the live copies, indexed by enum stored_form; borrowed. */
 const form_usage_t *index_usage (const index_t *self);
+/* Returns the sum of copykey_summand over the live copies. */
+uint64_t index_digest (const index_t *self);
 
 /* A checkpoint in three steps: freeze (locked; not while one is frozen that could not
  * be written: write that one again first), write (NOT locked, one thread), thaw

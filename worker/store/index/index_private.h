@@ -38,6 +38,7 @@ struct index {
     uint64_t cold_chunks;
     form_usage_t usage[FORMS];
     form_usage_t cold_usage[FORMS];
+    uint64_t digest, cold_digest;
     bool unsaved;       /* something other than an entry needs a checkpoint */
     uint64_t first_seq; /* of the changes that are kept */
     uint64_t cold_first_seq;

@@ -12,7 +12,8 @@
 #define USAGE_KEY    "usage"
 #define USAGE_ROWS   16 /* the offset of the counters */
 #define USAGE_ROW    24
-#define USAGE_CRC    (USAGE_ROWS + FORMS * USAGE_ROW)
+#define USAGE_DIGEST (USAGE_ROWS + FORMS * USAGE_ROW)
+#define USAGE_CRC    (USAGE_DIGEST + 8)
 #define USAGE_PACKED (USAGE_CRC + 4)
 
 /* The data shards of a stripe share the chunk's true length in proportion to their
@@ -42,6 +43,12 @@ void index_usage_count (index_t *self, const copykey_t *key, const entry_t *entr
     usage->copies += (uint64_t)sign;
     usage->true_bytes += (uint64_t)sign * true_bytes (key, entry);
     usage->stored_bytes += (uint64_t)sign * entry->stored_len;
+    self->digest += (uint64_t)sign * copykey_summand (key, entry->birth);
+}
+
+uint64_t index_digest (const index_t *self)
+{
+    return self->digest;
 }
 
 const form_usage_t *index_usage (const index_t *self)
@@ -61,6 +68,7 @@ int index_usage_write (index_t *self, kv_txn_t *txn, dfs_error_t *err)
         put_le64 (row + 8, self->cold_usage[form].true_bytes);
         put_le64 (row + 16, self->cold_usage[form].stored_bytes);
     }
+    put_le64 (value + USAGE_DIGEST, self->cold_digest);
     put_le32 (value + USAGE_CRC, digest_crc32c (0, value, USAGE_CRC));
     return kv_put (self->kv, txn, INDEX_META, USAGE_KEY, strlen (USAGE_KEY), value,
                    sizeof value, err);
@@ -80,6 +88,7 @@ static bool unpack_usage (index_t *self, const uint8_t *value, size_t len)
                                            .true_bytes = get_le64 (row + 8),
                                            .stored_bytes = get_le64 (row + 16)};
     }
+    self->digest = get_le64 (value + USAGE_DIGEST);
     return true;
 }
 

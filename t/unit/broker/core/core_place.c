@@ -569,6 +569,7 @@ static void test_disk_replaced (void **state)
     store.id[0] = (uint8_t)a;
     event.u.hello = (event_hello_t){
         .worker = a, .conn = 77, .incarnation = 5, .stores = &store, .n_stores = 1};
+    c.forgotten = 1ULL << a; /* the table has no mark for a new incarnation */
     cluster_step (&c, event);
     cluster_know (&c, 1, 1000, 0, 2, 1ULL << b);
     assert_int_equal (cluster_commit (&c, 1, 1, 0).code, DFS_EMISSING);
