@@ -50,8 +50,10 @@ EXTENDED_TESTS += t/3510-tiers.t t/3515-bucket-servers.t t/3516-bucket-worker.t 
 SHELL_TESTS += t/4010-brokers.t t/4035-resize.t t/4045-follower-reads.t t/4046-relay.t t/4050-agree.t
 EXTENDED_TESTS += t/4052-heal.t
 EXTENDED_TESTS += t/4020-chaos.t t/4030-replace.t t/4040-partition.t t/4047-handover.t \
+	t/4058-clocks.t t/4059-clocks-upgrade.t \
 	t/4048-follower-states.t t/4049-feed-filter.t t/4060-five.t t/4070-journal-full.t \
 	t/4055-majority.t t/4075-journal-damage.t t/4080-namespace-hangs.t t/4085-frozen.t
+EXTRA_DIST += t/lib/clocks.sh
 
 # Metadata backups and recovery
 SHELL_TESTS += t/3600-resurrect.t t/6530-backup.t

@@ -31,6 +31,9 @@ static void check_worker (const core_status_t *s, const core_worker_status_t *w,
         condition_add (list, COND_WORKER_NOT_READY, name, "worker %s %s", name,
                        w->state == WORKER_SUSPECT ? "sends no heartbeats"
                                                   : "has not joined yet");
+    else if (w->refuses)
+        condition_add (list, COND_WORKER_NOT_READY, name,
+                       "worker %s refuses all chunks", name);
     else if (w->behind)
         condition_add (list, COND_CHUNKS_UNCHECKED, name,
                        "%s is behind in reporting its chunks, so its replicas are not "

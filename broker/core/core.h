@@ -82,6 +82,7 @@ typedef struct core_worker_status {
     uint64_t heard;         /* monotonic time of the last sign, 0 never */
     bool caught_up;         /* its changes are applied up to what it announced */
     bool behind;            /* it does not get there: nobody waits for that */
+    bool refuses;           /* it has lately refused every chunk that was granted */
     bool drained;           /* draining, and nothing depends on its copies */
     uint32_t flaps;         /* times that it came and went, of late */
     uint64_t damped_ns;     /* because of that it gets nothing new for so long */

@@ -13,6 +13,9 @@
 #include "broker/core/uploads/uploads.h"
 #include "common/memory.h"
 
+#define REFUSALS_MIN   8 /* in a row */
+#define REFUSALS_SHOWN (30 * SEC)
+
 /* A death counts that long at least: what it took is not known at once. */
 #define DEATH_COUNTS (1500 * MS)
 
@@ -163,6 +166,8 @@ size_t core_workers (const core_t *core, core_worker_status_t *out, size_t max)
         to->heard = worker->heard;
         to->caught_up = worker_caught_up (worker);
         to->behind = worker_behind (core, worker);
+        to->refuses = worker->refusals >= REFUSALS_MIN &&
+                      core->now - worker->refused_at < REFUSALS_SHOWN;
         to->granted = worker->granted;
         to->leaving = damage_leaving (core, worker->member.id);
         to->awaited_ns = worker->awaited ? worker_wait_left (core, worker) : 0;

@@ -4,6 +4,10 @@
 #include "broker/links/limits/throttle.h"
 #include "broker/links/transport/reply.h"
 
+#define REFUSAL_SHOWN                                                                  \
+    (5 * SEC) /* a worker's reason explains failures for this long                     \
+               */
+
 /* What became of ITEM, if that is nothing good. */
 #define put_code(self, item, failure)                                                  \
     (message_tell (item, code, failure),                                               \
@@ -57,6 +61,8 @@ void act_durable (links_t *self, const action_t *action)
 {
     const action_durable_t *a = &action->u.durable;
     Dfs__Durable durable = DFS__DURABLE__INIT;
+    const session_t *session = clients_get (self->clients, a->session);
+    conn_t *conn = session ? session->conn : NULL;
 
     for (size_t i = 0; i < a->n; i++) {
         const core_durable_t *d = &a->items[i];
@@ -67,6 +73,9 @@ void act_durable (links_t *self, const action_t *action)
         item->key = links_key (self, &d->key);
         item->copies = d->copies;
         put_code (self, item, d->code);
+        if (d->code == DFS_EAGAIN && conn && conn->refused_at &&
+            self->now - conn->refused_at < REFUSAL_SHOWN)
+            item->text = conn->refusal;
     }
     reply_to_session_id (self, a->session, 0, &durable.base);
 }

@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "msgs/auth/grant.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
 
 #define DROP_BURST  20        /* log lines about dropped messages per second */
 #define SUSPEND_GAP (5 * SEC) /* a longer gap between wakeups means a suspension */
@@ -29,30 +30,28 @@ uint64_t links_time_since (const links_t *self, uint64_t since)
     return self->now - (since > self->resumed_at ? since : self->resumed_at);
 }
 
-void links_advance_log_time (links_t *self, uint64_t time)
-{
-    if (time <= self->log_time)
-        return;
-    self->log_time = time;
-    self->log_time_at = clock_boot ();
-}
-
-/* A clock that no majority has confirmed may be far ahead, and log time can never go
- * back. Until the clock is confirmed, log time therefore advances from its last value
- * by the elapsed time. */
 uint64_t links_log_time (links_t *self)
 {
-    uint64_t wall = clock_wall (), boot = clock_boot ();
+    timekeeper_t *time = &self->time;
+    const uint64_t before = time->time, jumped_at = time->jumped_at;
+    const uint64_t leaped_at = time->leaped_at;
 
-    if (timekeeper_confirmed (&self->time))
-        links_advance_log_time (
-            self, timekeeper_log_time (timekeeper_now (&self->time, wall, boot),
-                                       self->log_time, boot - self->log_time_at));
-    else if (self->log_time)
-        links_advance_log_time (self, self->log_time + (boot - self->log_time_at));
-    else if (self->role == JOURNAL_LEADER)
-        return wall;
-    return self->log_time;
+    time->reversible = self->level >= FEATURE_CLOCK_LEAPS;
+    const uint64_t now = timekeeper_read (time, clock_wall (), clock_boot ());
+
+    if (time->jumped_at != jumped_at)
+        log_error ("clock_jumped", "seconds=%lld",
+                   (long long)time->jump / (long long)SEC);
+    if (time->leaped_at != leaped_at && self->role == JOURNAL_LEADER)
+        log_info ("log_time_leaped", "seconds=%lld",
+                  (long long)(now - before) / (long long)SEC);
+    return now;
+}
+
+void links_clock_applied (links_t *self, const log_clock_t *clock)
+{
+    links_log_time (self);
+    timekeeper_applied (&self->time, clock, self->leads);
 }
 
 bool links_expiry_suspended (const links_t *self)

@@ -60,8 +60,6 @@ struct links {
     uint64_t started;    /* monotonic */
     uint64_t tick_at;    /* monotonic: next tick of the one-second timer */
     timekeeper_t time;
-    uint64_t log_time;    /* never decreases */
-    uint64_t log_time_at; /* CLOCK_BOOTTIME when log_time was set */
     uint64_t log_index;   /* last applied entry */
     bool directory_due;   /* the registry lacks changes of applied entries */
     bounds_t bounds;      /* current limits of the namespace */
@@ -153,11 +151,10 @@ void links_wake (links_t *self, uint64_t now);
  * process's last suspension does not count, because messages from that period may still
  * be unread. */
 uint64_t links_time_since (const links_t *self, uint64_t since);
-/* Returns the current log time. Log time follows the wall clock, but it is never
- * earlier than an applied entry. */
+/* Returns the current log time, which goes back after a correction of the clocks. */
 uint64_t links_log_time (links_t *self);
-/* Advances the log time to TIME, unless it is already later. */
-void links_advance_log_time (links_t *self, uint64_t time);
+/* Notes the clocks of the log after the last applied entry. */
+void links_clock_applied (links_t *self, const log_clock_t *clock);
 /* Returns true while irreversible work must wait, because the clock or the namespace is
  * not trusted. That work is pruning, expiry, and marking chunks for deletion. */
 bool links_expiry_suspended (const links_t *self);

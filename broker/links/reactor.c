@@ -53,7 +53,7 @@ static void applied (links_t *self, const mail_applied_t *mail)
 {
     self->log_index = mail->index;
     self->directory_due = mail->directory_follows;
-    links_advance_log_time (self, mail->time_ns);
+    links_clock_applied (self, &mail->clock);
     const bool keys_changed = self->bounds.keys.serial != mail->bounds.keys.serial;
     self->bounds = mail->bounds;
     if (keys_changed)
@@ -257,17 +257,6 @@ static bool drain_mail (links_t *self)
 
 /* --- time --- */
 
-static void look_at_clock (links_t *self)
-{
-    if (!timekeeper_check_jump (&self->time, clock_wall (), clock_boot ()))
-        return;
-    if (self->time.jump)
-        log_error ("clock_jumped", "seconds=%lld",
-                   (long long)self->time.jump / (long long)SEC);
-    else
-        log_info ("clock_back", "seconds=0");
-}
-
 static void forget_sessions (links_t *self)
 {
     session_t *gone[1024]; /* the rest a second later */
@@ -292,7 +281,10 @@ static void tick (links_t *self)
     self->tick_at = self->now + SEC;
     forget_sessions (self);
     stall_tick (self);
+    const bool had_jumped = self->time.jump;
     state_check_tick (self);
+    if (had_jumped && !self->time.jump && !self->time.ahead)
+        log_info ("clock_back", "seconds=0");
     key_check_update (self);
     connectivity_tick (self);
     maintenance_scan (self);
@@ -394,7 +386,7 @@ void *links_run (void *arg)
         if (rc < 0 && errno != EINTR)
             break;
         links_wake (self, clock_mono ());
-        look_at_clock (self);
+        links_log_time (self);
         daemon_beat ();
         if (items[ITEM_STOP].revents && !self->stopping) {
             self->stopping = true;

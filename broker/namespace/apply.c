@@ -11,6 +11,7 @@
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/admin/catalog_ops.h"
 #include "broker/namespace/admin/cluster_keys.h"
+#include "broker/namespace/admin/leap.h"
 #include "broker/namespace/admin/mutes.h"
 #include "broker/namespace/admin/policy.h"
 #include "broker/namespace/admin/upgrade.h"
@@ -280,15 +281,12 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
         if (entry->has_hash_index && entry->has_hash && entry->hash.len == 16)
             state_hash_said (ns, entry->hash_index, entry->hash.data);
         uint64_t before = ns->counters[C_TIME];
-        if (entry->time_ns > before)
-            ns->counters[C_TIME] = entry->time_ns;
-        op.time = ns->counters[C_TIME];
-        uint64_t passed = before ? op.time - before : 0;
-        ns->counters[C_RUNNING] += passed < PAUSE_NS ? passed : PAUSE_NS;
+        const int corrected = leap_apply (&op, entry, err);
         op.session = ns->touched.session = entry->session;
         op.user = op.asker = entry->user;
         attr = entry->attr;
-        rc = apply_entry (&op, entry, result, err);
+        rc = corrected < 0 ? corrected : apply_entry (&op, entry, result, err);
+        ns->directory |= corrected > 0;
         if (rc == 0)
             rc = time_index_add (&op, before, err);
         if (rc == 0)

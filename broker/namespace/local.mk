@@ -135,6 +135,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/admin/catalog_ops.c broker/namespace/admin/catalog_ops.h \
 	broker/namespace/admin/policy.c broker/namespace/admin/policy.h \
 	broker/namespace/admin/cluster_keys.c broker/namespace/admin/cluster_keys.h \
+	broker/namespace/admin/leap.c broker/namespace/admin/leap.h broker/namespace/log_clock.h \
 	broker/namespace/admin/mutes.c broker/namespace/admin/mutes.h \
 	broker/namespace/admin/seed.c \
 	broker/namespace/admin/upgrade.c broker/namespace/admin/upgrade.h \

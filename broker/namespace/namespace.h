@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "broker/namespace/log_clock.h"
 #include "broker/namespace/reclaim_rows.h"
 #include "common/arena.h"
 #include "common/error.h"
@@ -463,6 +464,9 @@ bool namespace_has_quotas (const namespace_t *self);
 bool namespace_leads (const namespace_t *self);
 /* Log time of the last entry. */
 uint64_t namespace_time (const namespace_t *self);
+log_clock_t namespace_clock (const namespace_t *self);
+/* Returns the log time TIME without the unconfirmed leaps. */
+uint64_t namespace_confirmed (const namespace_t *self, uint64_t time);
 void namespace_identity (const namespace_t *self, uint8_t cluster_id[16],
                          uint32_t *incarnation);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Drives the core on the storage thread, which also owns the tables that the core
  * queries (lookup_core.c). Events arrive from the reactor, and the resulting actions
- * are mailed back to it. The time that the core sees never goes backward. */
+ * are mailed back to it. The monotonic time of the core never goes backward. */
 #include <stdlib.h>
 
 #include "broker/state/groups.h"
@@ -10,9 +10,14 @@
 
 static void step (storage_t *self, event_t *event)
 {
+    const log_clock_t log = namespace_clock (self->tables.ns);
+
     event->now = self->clock.now;
     event->log_time = self->clock.log_time;
-    event->clock_off = self->clock.clock_off;
+    /* That log time is outdated if an entry has corrected it since. */
+    event->clock_off =
+        self->clock.clock_off ||
+        log_clock_leap (&self->log_clock, log.time, log.running) < -LEAP_NOISE_NS;
     event->log_index = namespace_applied (self->tables.ns);
     core_step (self->tables.core, event, self->actions);
     self->stepped = true;
@@ -52,6 +57,7 @@ void steps_take (storage_t *self, mail_event_t *mail)
         self->clock.now = event->now;
     self->clock.log_time = event->log_time;
     self->clock.clock_off = event->clock_off;
+    self->log_clock = namespace_clock (self->tables.ns);
     if (event->type == EVENT_ROLE)
         self->epoch = event->u.role;
     if (event->type == EVENT_TICK)

@@ -40,7 +40,7 @@ void history_space_update (history_space_t *self, namespace_t *ns,
 {
     namespace_totals_t totals;
 
-    if (now < self->check_at)
+    if (now < self->check_at && self->check_at - now <= CHECK_EVERY)
         return;
     self->check_at = now + CHECK_EVERY;
     self->down_to = UINT64_MAX;

@@ -68,7 +68,7 @@ mail_directory_t *lookup_directory (tables_t *tables, uint64_t asked, dfs_error_
     mail->seeded = namespace_seeded (ns);
     mail->level = namespace_level (ns);
     mail->index = namespace_applied (ns);
-    mail->time_ns = namespace_time (ns);
+    mail->clock = namespace_clock (ns);
     mail->running_ns = namespace_running (ns, 0);
     mail->bounds = lookup_bounds (tables);
     if (mail->seeded && fill_directory (ns, mail, err) < 0) {

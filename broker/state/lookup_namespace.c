@@ -5,7 +5,6 @@
 #include "msgs/features.h"
 #include "msgs/reason.h"
 
-#include "common/clock.h"
 
 int lookup_moment (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
@@ -55,7 +54,7 @@ int lookup_audit (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 
 int lookup_account (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
-    return namespace_account (tables->ns, job->env->account, job->user, clock_wall (),
+    return namespace_account (tables->ns, job->env->account, job->user, job->log_time,
                               job->out, out, err);
 }
 

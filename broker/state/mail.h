@@ -81,7 +81,7 @@ typedef struct mail_applied {
     mail_t head;
     arena_t *arena;   /* holds the results */
     uint64_t index;   /* applied up to here */
-    uint64_t time_ns; /* log time of the last entry */
+    log_clock_t clock;
     bounds_t bounds;
     size_t n; /* rows of proposals made here; others are not listed */
     applied_row_t *rows;
@@ -178,7 +178,7 @@ typedef struct mail_directory {
     uint32_t incarnation;
     uint32_t level; /* in force */
     uint64_t index;
-    uint64_t time_ns;
+    log_clock_t clock;
     uint64_t running_ns; /* the leader updates it periodically */
     bounds_t bounds;
     Dfs__Member **members;

@@ -163,7 +163,7 @@ static void apply (storage_t *self, mail_entries_t *mail)
         self->dirty_since = clock_mono ();
     self->catalog_changed |= changed != 0;
     out->index = namespace_applied (self->tables.ns);
-    out->time_ns = namespace_time (self->tables.ns);
+    out->clock = namespace_clock (self->tables.ns);
     out->bounds = lookup_bounds (&self->tables);
     namespace_hash (self->tables.ns, out->hash);
     namespace_checked (self->tables.ns, &out->check);

@@ -90,6 +90,7 @@ struct storage {
     uint64_t recount_at;       /* when the last slice of the recount ended */
     /* the core (core_steps.c) */
     event_t clock;      /* times of the last event from the reactor */
+    log_clock_t log_clock; /* of the namespace at that event */
     event_role_t epoch; /* that the core was told */
     actions_t *actions; /* that the reactor has not got yet */
     bool stepped;       /* since the reactor was told */

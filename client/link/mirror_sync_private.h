@@ -38,7 +38,7 @@ struct mirror_sync {
     uint64_t source_inode; /* the inode that the source path led to */
     bool source_encrypted;
     uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */
-    uint64_t full_compare_began;   /* wall-clock start of the last full comparison */
+    uint64_t served_check;    /* check_ns when the last full comparison began */
     bool partial;                  /* the last plan was incomplete */
     bool active;                   /* this daemon holds the lock of the mirror */
     uint64_t inode;                /* the mirror's directory, which carries that lock */

@@ -37,7 +37,7 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
         record->version = report->version;
         record->remove_max = 0;
         record->omitted = link_settings_omitted (report->self->settings);
-        if (report->self->full_compare_began > record->check_ns)
+        if (report->self->served_check == record->check_ns)
             record->check_ns = 0;
     }
     if (report->self->as_of)
@@ -316,7 +316,7 @@ static int check_source (mirror_sync_t *self, dfs_error_t *err)
 static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err)
 {
     link_dir_t *dirs = NULL;
-    uint64_t began = clock_wall ();
+    const uint64_t check = self->record.check_ns;
     size_t n = 0;
 
     if (self->last_error[0] || self->partial || self->record.check_ns ||
@@ -342,7 +342,7 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
                                     &(link_tree_t){self->local, self->path}, err);
     if (rc == 0 && !incremental && !self->partial) {
         self->full_compare_at = clock_mono ();
-        self->full_compare_began = began;
+        self->served_check = check;
         log_info ("compared_all", "path=%s seconds=%.1f", self->quoted_path,
                   (double)self->compare_ns / (double)SEC);
     }

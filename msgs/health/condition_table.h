@@ -50,9 +50,10 @@ X (METADATA_EXCEEDS_CACHE, WARNING, NONE, 0,
    "Move the data directory of broker NAME to an SSD, add memory to its host, or raise "
    "MemoryMax of its unit.")
 X (CLOCK_WRONG, WARNING, DEGRADES, 0,
-   "The clock of a broker has jumped, or differs from those of the other brokers.",
-   "Correct the clock on the host of broker NAME, and run NTP there. If the new time "
-   "is right, run 'dfs-cluster restart DIR NAME'.")
+   "The clock of a broker has just jumped, or differs from those of the other brokers "
+   "or from the time of the metadata log.",
+   "Correct the clock on the host of broker NAME, and run NTP there. If all clocks are "
+   "right and the format level is below 5, run 'dfs-client admin upgrade'.")
 
 /* --- workers and chunks --- */
 
@@ -60,8 +61,10 @@ X (WORKER_DEAD, WARNING, NONE, 0,
    "A worker is dead. Repair replaces its replicas, unless it is expected back.",
    "Start the worker with 'dfs-cluster start DIR NAME', or replace or remove it.")
 X (WORKER_NOT_READY, WARNING, BLOCKS, 0,
-   "A worker sends no heartbeats or has not joined yet, but does not count as dead.",
-   "Start the worker with 'dfs-cluster start DIR NAME'. If it runs, check its host.")
+   "A worker sends no heartbeats, has not joined yet or refuses all chunks, but does "
+   "not count as dead.",
+   "Start the worker with 'dfs-cluster start DIR NAME'. If it runs, check its host and "
+   "its log, and restart it.")
 X (TOO_FEW_WORKERS, WARNING, BLOCKS, 0,
    "Fewer workers are up than the default policy has replicas.",
    "Start the missing workers with 'dfs-cluster start DIR', or add workers.")

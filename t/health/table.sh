@@ -37,7 +37,7 @@ row METADATA_EXCEEDS_CACHE 'rotating_disk b3' 'kernel_says /sys/fs/cgroup/system
     'kernel_says /sys/fs/cgroup/system.slice/memory.max max' object=b3
 row METADATA_EXCEEDS_CACHE.host 'rotating_disk b1' 'kernel_says /proc/meminfo "MemAvailable: 16 kB"' 'rm kernel/proc/meminfo' object=b1
 row CLOCK_WRONG 'own_clock b3 --brokers 3 && lead b1' 'clock_ahead 3600' 'clock_ahead 0' object=b3 manual
-row CLOCK_WRONG.jump 'own_clock b1' 'clock_ahead 60' 'with_clock printed restart' object=b1
+row CLOCK_WRONG.jump 'own_clock b1 --brokers 3 && lead b1' 'clock_ahead 60' 'clock_ahead 0' object=b1 manual
 
 # Workers, repair, conversions and retention.
 subject workers

@@ -54,8 +54,9 @@ static int delete_object (bucket_t *self, const row_t *expired, dfs_error_t *err
 }
 
 /* Deletes at most MAX objects whose quarantine began before BEFORE. A failure is
- * reported until its object has been deleted. */
-static int delete_expired (bucket_t *self, uint64_t before, size_t max,
+ * reported until its object has been deleted. FUTURE also deletes those with a time in
+ * the future, which is from a wrong clock. */
+static int delete_expired (bucket_t *self, uint64_t before, bool future, size_t max,
                            dfs_error_t *err)
 {
     int rc = DFS_OK, refusals = 0;
@@ -69,7 +70,9 @@ static int delete_expired (bucket_t *self, uint64_t before, size_t max,
             break;
         if (rc == 0 || row.since > self->refused_at)
             self->refused_at = 0;
-        if (rc == 0 || row.since >= (row.state == ROW_DELETING ? began : before) ||
+        if (rc == 0 ||
+            (row.since >= (row.state == ROW_DELETING ? began : before) &&
+             !(future && row.since > clock_wall () + DAY)) ||
             (rc = bucket_usable (self, ACCESS_DELETE, err)) < 0 ||
             (rc = bucket_check_owner (self, true, err)) < 0)
             break;
@@ -87,7 +90,7 @@ static int delete_expired (bucket_t *self, uint64_t before, size_t max,
 int bucket_reclaim (store_t *store, uint64_t before, dfs_error_t *err)
 {
     dfs_error_t why;
-    int rc = delete_expired (bucket_of (store), before, SIZE_MAX, &why);
+    int rc = delete_expired (bucket_of (store), before, false, SIZE_MAX, &why);
 
     return rc < 0 ? fail (err, rc, "%s", why.text) : rc;
 }
@@ -141,7 +144,9 @@ static int scrub_rows (bucket_t *self, __typeof__ (ledger_next) *next, uint64_t 
          rc = next (self->ledger, &row.object, &row, err)) {
         bool due =
             row.state == ROW_LIVE
-                ? row.verified_at < since || (unlisted && row.listing != listing)
+                ? row.verified_at < since ||
+                      (since && row.verified_at > clock_wall ()) ||
+                      (unlisted && row.listing != listing)
                 : row.state == ROW_STANDBY &&
                       ledger_find (self->ledger, &row.object.key, &live, NULL) == 0;
         dfs_error_t why;
@@ -357,19 +362,19 @@ void *bucket_keeper_main (void *arg)
     uint64_t grace = self->config.grace ? self->config.grace : DAY;
     uint64_t scrub_retry = RETRY;
     schedule_t schedule = {0};
+    clock_watch_t clock = {0};
     dfs_error_t err;
 
     while (bucket_pause (self, TICK)) {
-        uint64_t wall = clock_wall ();
-
+        clock_watch_check (&clock, clock_wall (), clock_boot ());
         if (bucket_usable (self, ACCESS_READ, NULL) < 0) {
             scrub_retry = RETRY;
             schedule.scrub_at = 0;
             continue;
         }
         if (clock_mono () >= schedule.delete_at &&
-            delete_expired (self, wall > grace ? wall - grace : 0, DELETIONS_MAX,
-                            &err) < 0)
+            delete_expired (self, clock_watch_cutoff (&clock, grace),
+                            clock.steady >= grace, DELETIONS_MAX, &err) < 0)
             schedule.delete_at = clock_mono () + RETRY;
         if (clock_mono () < schedule.scrub_at)
             continue;

@@ -152,10 +152,11 @@ static uint64_t log_time_at (const directory_t *self, uint64_t now)
     return self->log_time + (now > self->heard_at ? now - self->heard_at : 0);
 }
 
-void directory_set_log_time (directory_t *self, uint64_t log_time_ns, uint64_t now)
+void directory_set_log_time (directory_t *self, uint64_t log_time_ns, bool leader,
+                             uint64_t now)
 {
     pthread_mutex_lock (&self->lock);
-    if (log_time_ns > log_time_at (self, now)) {
+    if (leader || (log_time_ns && log_time_ns < log_time_at (self, now))) {
         self->log_time = log_time_ns;
         self->heard_at = now;
     }

@@ -54,9 +54,10 @@ void directory_set_failed (directory_t *self, uint32_t id);
 /* Returns and forgets the last such ID, or returns 0. */
 uint32_t directory_take_failed (directory_t *self);
 
-/* Log time as last heard, going on with the monotonic clock NOW; 0 when never heard. It
- * never goes back. */
-void directory_set_log_time (directory_t *self, uint64_t log_time_ns, uint64_t now);
+/* Log time as last heard, going on with the monotonic clock NOW; 0 when never heard.
+ * The LEADER sets it. Other brokers can only lower it, which expires no grant. */
+void directory_set_log_time (directory_t *self, uint64_t log_time_ns, bool leader,
+                             uint64_t now);
 uint64_t directory_log_time (directory_t *self, uint64_t now);
 
 /* The format level of the cluster, or 0 until a broker has reported it. */

@@ -15,6 +15,11 @@ enum { BURST = 64 };
 
 /* --- what brokers tell --- */
 
+static bool leads (const peer_t *peer, const char *leader)
+{
+    return leader && strcmp (leader, peer->node->name) == 0;
+}
+
 /* A broker tells its epoch, and who leads (NULL: not known there). Only one that leads
  * makes an epoch the highest: orders of those before it are refused from then on. What
  * one says that is behind does not count. */
@@ -24,7 +29,7 @@ static int read_epoch (broker_link_t *self, peer_t *peer, const Dfs__Epoch *epoc
     uint32_t incarnation;
     uint64_t term;
     int rc = DFS_OK;
-    if (leader && strcmp (leader, peer->node->name) == 0)
+    if (leads (peer, leader))
         rc = epoch_see (self->config.epoch, epoch->incarnation, epoch->term, err);
     if (rc < 0 && rc != DFS_ESTALE)
         return rc;
@@ -132,7 +137,8 @@ static int on_welcome (broker_link_t *self, peer_t *peer, const Dfs__Envelope *e
     directory_set_keys (self->config.directory, keys, w->n_grant_keys);
     set_leader (self, peer, w->leader);
     if (w->has_log_time_ns && !peer->stale)
-        directory_set_log_time (self->config.directory, w->log_time_ns, self->now);
+        directory_set_log_time (self->config.directory, w->log_time_ns,
+                                leads (peer, w->leader), self->now);
     if (!peer->welcomed)
         atomic_fetch_add (&self->welcomed, 1);
     peer->welcomed = true;
@@ -368,7 +374,8 @@ void peer_listen (broker_link_t *self, peer_t *peer)
             choose_session (self, directory_self (self->config.directory));
         }
         if (a->has_log_time_ns)
-            directory_set_log_time (self->config.directory, a->log_time_ns, self->now);
+            directory_set_log_time (self->config.directory, a->log_time_ns,
+                                    leads (peer, a->leader), self->now);
         if (peer->welcomed && a->has_level)
             peer_level (self, a->level);
     }

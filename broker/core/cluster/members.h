@@ -87,6 +87,8 @@ typedef struct worker {
     /* The bytes of its ingest window that are issued as credit. */
     uint64_t granted;
     uint64_t inflow; /* the part of GRANTED that waits for no earlier target */
+    uint32_t refusals; /* of valid grants, since it last stored a granted chunk */
+    uint64_t refused_at;
     /* The bytes of reads ordered from it since its last heartbeat. */
     uint64_t ordered;
     /* The credit of the repair orders to it that have ended since then. */

@@ -95,8 +95,9 @@ void stripe_audit_flush (core_t *core)
         return;
     if (interval > core->config.pass_ns)
         interval = core->config.pass_ns;
-    /* A new leader repeats the span that the previous one may not have finished. */
-    if (self->done == 0 && core->log_time > interval)
+    /* A new leader repeats the span that the previous one may not have finished. So
+     * does a leader whose log time has gone back. */
+    if ((self->done == 0 || self->done > core->log_time) && core->log_time > interval)
         self->done = core->log_time - interval;
     if (!self->running && core->log_time > self->done + interval) {
         if (policies_have_code (core)) {

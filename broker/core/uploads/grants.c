@@ -99,6 +99,8 @@ static void settle (core_t *core, grant_slot_t *slot, enum slot_state state)
     slot->settled_at = core->now;
     if (worker)
         credit_release (worker, slot->grant->credit);
+    if (worker && state == SLOT_STORED)
+        worker->refusals = 0;
     update_receiver (core, slot->grant);
     core_ring (core, TIMER_PLACE);
 }
@@ -346,6 +348,18 @@ static bool sender_is_wrong (int code)
     return code == DFS_EDAMAGED || code == DFS_EINVAL || code == DFS_EPROTO;
 }
 
+/* Overload passes, and disks and the network have their own conditions. */
+static void count_refusal (core_t *core, const event_refused_t *event)
+{
+    worker_t *worker = members_find (core, event->worker);
+
+    if (!worker || event->code == DFS_EAGAIN || event->code == DFS_EUNAVAIL ||
+        condition_of (event->code) != CONDITION_OK)
+        return;
+    worker->refusals++;
+    worker->refused_at = core->now;
+}
+
 static void refused_pin (core_t *core, pin_t *pin, const event_refused_t *event)
 {
     active_grant_t *active = pin->grant;
@@ -358,6 +372,7 @@ static void refused_pin (core_t *core, pin_t *pin, const event_refused_t *event)
             grants_fail (core, pin, pin->prove ? DFS_EDAMAGED : event->code);
             return;
         }
+        count_refusal (core, event);
         lose (core, active, i);
         recheck (core, pin);
         return;

@@ -251,6 +251,8 @@ bool datagrams_send (datagrams_t *self, const char *name, enum peers_kind kind,
     return rc >= 0 && peer->confirmed_at && now - peer->confirmed_at < within;
 }
 
+#define AGE_MAX (300 * SEC)
+
 static uint64_t age_of (struct msghdr *msg)
 {
     struct timespec at;
@@ -259,7 +261,8 @@ static uint64_t age_of (struct msghdr *msg)
             memcpy (&at, CMSG_DATA (c), sizeof at);
             uint64_t arrived = (uint64_t)at.tv_sec * SEC + (uint64_t)at.tv_nsec;
             uint64_t now = clock_wall ();
-            return now > arrived ? now - arrived : 0;
+            /* A larger difference comes from a change of the clock. */
+            return now - arrived < AGE_MAX ? now - arrived : 0;
         }
     return 0;
 }

@@ -134,6 +134,13 @@ static void check_self (links_t *links, const journal_stats_t *journal,
                        "the clock of broker %s has jumped by %lld s: pruning and "
                        "expiry are suspended",
                        name, (long long)links->time.jump / (long long)SEC);
+    if (llabs (links->time.lead) > LEAP_SMALL_NS)
+        condition_add (
+            list, COND_CLOCK_WRONG, name,
+            "the time of the metadata log, which dates new files, is %lld s %s "
+            "the clocks of the brokers",
+            llabs (links->time.lead) / (long long)SEC,
+            links->time.lead > 0 ? "ahead of" : "behind");
 }
 
 static void check_peer (links_t *links, const journal_member_t *m,

@@ -3,9 +3,13 @@
  * simulate any clock. */
 #include "broker/links/health/timekeeper.h"
 
+#include <stdlib.h>
+#include <sys/param.h>
+
 #include "common/units.h"
 
-#define JUMP         (5 * SEC) /* tolerance; NTP adjustments are far smaller */
+#define SETTLE       (7 * SEC) /* after this time, no known offset is older than a jump */
+#define ENTRY_EVERY  (3600 * SEC) /* a restart loses the running time since an entry */
 #define SLEW_DIVISOR 8         /* log time that is ahead runs slower by one eighth */
 
 void timekeeper_start (timekeeper_t *self, uint64_t wall, uint64_t boot)
@@ -15,7 +19,7 @@ void timekeeper_start (timekeeper_t *self, uint64_t wall, uint64_t boot)
 
 static bool within_tolerance (int64_t a, int64_t b)
 {
-    return a - b > -(int64_t)JUMP && a - b < (int64_t)JUMP;
+    return llabs (a - b) < LEAP_NOISE_NS;
 }
 
 static size_t count_near (const int64_t *offsets, size_t n, int64_t at)
@@ -34,6 +38,8 @@ bool timekeeper_compare (timekeeper_t *self, const int64_t *offsets, size_t n,
     bool trusted = self->ahead == 0;
     int64_t far = 0;
 
+    if (voters == 1 || self->boot - self->jumped_at >= SETTLE)
+        self->jump = 0;
     self->ahead = self->shift = 0;
     self->no_quorum = 1 + n < majority;
     if (self->no_quorum || 1 + count_near (offsets, n, 0) >= majority)
@@ -49,37 +55,101 @@ bool timekeeper_compare (timekeeper_t *self, const int64_t *offsets, size_t n,
     return trusted;
 }
 
+/* --- log time --- */
+
+/* Clocks that are behind must not date files in the past, where lifecycle rules would
+ * delete them. Confirmed time therefore goes back only if the clocks insist. */
+static bool may_go_back (const timekeeper_t *self, uint64_t target)
+{
+    const int64_t leap = log_clock_leap (&self->log, target, self->running);
+
+    /* A delayed message makes the clock of its sender seem behind. */
+    if (self->lead < LEAP_NOISE_NS || (self->shift && self->leads_for < SETTLE))
+        return false;
+    if (!self->reversible)
+        return target >= self->log.time;
+    return leap >= 0 || log_clock_undoes (&self->log, leap) || !self->log.measured ||
+           log_clock_is_new (&self->log) ||
+           self->leads_for >= MIN ((uint64_t)self->lead, LEAP_CONFIRM_NS);
+}
+
+/* A large leap that cannot be taken back needs a restart. */
+static bool may_go_forward (const timekeeper_t *self)
+{
+    return self->reversible || !self->followed || -self->lead <= LEAP_SMALL_NS;
+}
+
+/* Moves log time, which has just advanced by ELAPSED, toward TARGET. */
+static void follow (timekeeper_t *self, uint64_t target, uint64_t elapsed)
+{
+    const bool led = self->lead >= LEAP_NOISE_NS;
+
+    self->lead = (int64_t)(self->time - target);
+    self->leads_for = led ? self->leads_for + elapsed : 0;
+    if (self->lead <= 0 ? may_go_forward (self) : may_go_back (self, target)) {
+        if (llabs (self->lead) > LEAP_SMALL_NS)
+            self->leaped_at = self->boot;
+        self->time = target;
+        self->lead = 0;
+        self->followed = true;
+    } else if (self->lead > 0 && (!self->reversible || self->lead < LEAP_NOISE_NS))
+        self->time -= MIN (elapsed / SLEW_DIVISOR, (uint64_t)self->lead);
+}
+
+uint64_t timekeeper_read (timekeeper_t *self, uint64_t wall, uint64_t boot)
+{
+    const uint64_t elapsed = boot - self->boot;
+    const int64_t jump = (int64_t)(wall - self->wall - elapsed);
+
+    if (!within_tolerance (jump, 0)) {
+        self->jump = jump;
+        self->jumped_at = boot;
+    }
+    self->wall = wall;
+    self->boot = boot;
+    if (self->log.time == 0)
+        return wall + (uint64_t)self->shift;
+    self->time += elapsed;
+    self->running += elapsed;
+    if (!self->jump && !self->no_quorum && (self->ahead == 0 || self->shift != 0))
+        follow (self, wall + (uint64_t)self->shift, elapsed);
+    else
+        self->lead = 0;
+    return self->time;
+}
+
+void timekeeper_applied (timekeeper_t *self, const log_clock_t *log, bool own)
+{
+    const bool is_new =
+        log->time != self->log.time || log->running != self->log.running;
+
+    self->log = *log;
+    if (!is_new || (own && log->measured))
+        return;
+    self->time = log->measured ? log->time : MAX (self->time, log->time);
+    self->running = log->running;
+}
+
+/* The state machine can discount a leap only after it has seen it. */
+static bool has_unrecorded_leap (const timekeeper_t *self)
+{
+    return self->reversible && (self->time < self->log.time ||
+                                llabs (log_clock_leap (&self->log, self->time,
+                                                       self->running)) > LEAP_SMALL_NS);
+}
+
 bool timekeeper_untrusted (const timekeeper_t *self)
 {
-    return self->jump || self->ahead || self->no_quorum;
+    return self->jump || self->ahead || self->no_quorum || has_unrecorded_leap (self);
 }
 
-bool timekeeper_check_jump (timekeeper_t *self, uint64_t wall, uint64_t boot)
+bool timekeeper_needs_entry (const timekeeper_t *self)
 {
-    int64_t jump = (int64_t)(wall - self->wall) - (int64_t)(boot - self->boot);
-    bool trusted = self->jump == 0;
-    bool good = jump > -(int64_t)JUMP && jump < (int64_t)JUMP;
-
-    self->jump = good ? 0 : jump;
-    if (good) {
-        self->wall = wall;
-        self->boot = boot;
-    }
-    return trusted != good;
+    return has_unrecorded_leap (self) ||
+           (self->reversible && self->running >= self->log.running + ENTRY_EVERY);
 }
 
-bool timekeeper_confirmed (const timekeeper_t *self)
+bool timekeeper_leaped (const timekeeper_t *self, uint64_t period)
 {
-    return !self->no_quorum && (self->ahead == 0 || self->shift != 0);
-}
-
-uint64_t timekeeper_now (const timekeeper_t *self, uint64_t wall, uint64_t boot)
-{
-    return self->jump == 0 ? wall + (uint64_t)self->shift
-                           : self->wall + (boot - self->boot);
-}
-
-uint64_t timekeeper_log_time (uint64_t now, uint64_t last, uint64_t elapsed)
-{
-    return now > last ? now : last + elapsed - elapsed / SLEW_DIVISOR;
+    return self->leaped_at && self->boot - self->leaped_at < period;
 }

@@ -22,6 +22,7 @@
 #define SEED_ARENA        (16 * 1024 * 1024)
 #define SNAPSHOT_INTERVAL (10 * SEC)   /* between scans for expired snapshots */
 #define DOWNTIME_MIN      (3600 * SEC) /* a longer gap in the log means downtime */
+#define LEAP_HOLD         (3600 * SEC) /* after a leap that the log cannot discount */
 #define DAY               (24 * 3600 * SEC)
 
 /* At format level 1, retention is measured by the wall clock. After downtime, the
@@ -29,7 +30,7 @@
  * startup, because a later leader would see only an active log. */
 static void delay_pruning (links_t *links)
 {
-    uint64_t last = links->registry->directory->time_ns;
+    uint64_t last = links->registry->directory->clock.time;
 
     if (links->level < FEATURE_HISTORY_QUEUES && last &&
         clock_wall () > last + DOWNTIME_MIN)
@@ -292,7 +293,7 @@ void maintenance_directory_received (links_t *links, mail_directory_t *mail)
         delay_pruning (links);
     if (mail->index > links->log_index)
         links->log_index = mail->index;
-    links_advance_log_time (links, mail->time_ns);
+    links_clock_applied (links, &mail->clock);
     bool current =
         links->role == JOURNAL_LEADER && self->last_reply >= self->role_request;
     if (!mail->seeded) {
@@ -378,8 +379,10 @@ static void expire (links_t *links, const mail_chores_t *mail)
     Dfs__OpSessionExpire expired = DFS__OP_SESSION_EXPIRE__INIT;
     uint64_t ids[CHORES_SESSIONS];
 
-    /* Clients of the previous leader may not have contacted this broker yet. */
-    if (links->now - links->registry->leader_since < SESSION_TIMEOUT)
+    /* Clients of the previous leader may not have contacted this broker yet, and a
+     * leap makes every session seem idle. */
+    if (links->now - links->registry->leader_since < SESSION_TIMEOUT ||
+        timekeeper_leaped (&links->time, SESSION_TIMEOUT))
         return;
     /* A session that is still known here is only idle. */
     for (size_t i = 0; i < mail->n_sessions; i++) {
@@ -429,11 +432,19 @@ void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
         step.max_records = STEP_RECORDS;
         pending_propose_internal (links, &step.base, NULL, false);
     }
+    if (timekeeper_needs_entry (&links->time)) {
+        const Dfs__OpSessionExpire nothing = DFS__OP_SESSION_EXPIRE__INIT;
+
+        pending_propose_internal (links, &nothing.base, NULL, false);
+    }
     /* Expiry and pruning are irreversible, so they must not rely on a wrong clock. */
     if (links_expiry_suspended (links))
         return;
     expire (links, mail);
-    if (mail->expiry) {
+    /* Below FEATURE_CLOCK_LEAPS, only the leader knows that the date is in doubt. */
+    const timekeeper_t *time = &links->time;
+    const bool holds = !time->reversible && timekeeper_leaped (time, LEAP_HOLD);
+    if (mail->expiry && !holds && time->lead <= LEAP_SMALL_NS) {
         Dfs__OpExpire apply = DFS__OP_EXPIRE__INIT;
 
         apply.max_records = STEP_RECORDS;
@@ -441,7 +452,7 @@ void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
     }
     if (mail->boundary.index)
         propose_snapshot (links, &mail->boundary);
-    if (mail->snapshot[0]) {
+    if (mail->snapshot[0] && !holds) {
         Dfs__OpSnapshotRemove remove = DFS__OP_SNAPSHOT_REMOVE__INIT;
 
         remove.name = (char *)(uintptr_t)mail->snapshot;
@@ -451,7 +462,8 @@ void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
     if (mail->prune) {
         Dfs__OpPrune prune = DFS__OP_PRUNE__INIT;
 
-        prune.up_to_time_ns = prune.now_ns = mail->prune_now;
+        prune.now_ns = mail->prune_now;
+        prune.up_to_time_ns = time->reversible ? UINT64_MAX : prune.now_ns;
         prune.max_records = STEP_RECORDS;
         prune.has_now_ns = prune.has_from = true;
         prune.has_down_to = mail->room.down_to < UINT64_MAX;

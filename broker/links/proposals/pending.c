@@ -193,6 +193,8 @@ void change_propose (links_t *links, pending_change_t *change)
     dfs__entry__init (&entry);
     entry.version = 1;
     entry.time_ns = links_log_time (links);
+    if (links->time.reversible)
+        message_set (&entry, running_ns, links->time.running);
     if (change->session) {
         message_set (&entry, session, change->session);
         message_set (&entry, request, change->request);

@@ -43,6 +43,8 @@ typedef struct conn {
     bool watches;               /* subscribes to the change feed */
     bool missed;                /* the last feed message could not be sent */
     struct feed_filter *filter; /* owned; NULL if the client gets the whole feed */
+    char refusal[200];          /* why a worker last refused a chunk of this client */
+    uint64_t refused_at;        /* monotonic */
     /* The state of frontend_flush.c. */
     Dfs__MountState *mount; /* owned; the last report, if the client is a mount */
     uint32_t flush_number;  /* of this client's last Flush */

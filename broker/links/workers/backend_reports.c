@@ -242,7 +242,13 @@ int backend_refused (links_t *self, conn_t *conn, job_t *job)
     links_step (self, &event);
     truncate_text (in->text);
     message_set (in, worker, conn->worker);
+    const session_t *client = clients_get (self->clients, in->session);
     if (sender)
         backend_notify (self, sender, &in->base);
+    else if (client && client->conn && in->text && !other) {
+        snprintf (client->conn->refusal, sizeof client->conn->refusal,
+                  "worker %.40s refused a chunk: %.130s", conn->name, in->text);
+        client->conn->refused_at = self->now;
+    }
     return DFS_OK;
 }

@@ -58,7 +58,7 @@ static Dfs__WebAccount *copy_account (op_t *op, const Dfs__User *user,
     web->sessions = arena_need (op->scratch, (n + 1) * sizeof *web->sessions);
     web->n_sessions = 0;
     for (size_t i = 0; i < n; i++)
-        if (account_session_is_live (user, user->web->sessions[i], op->time) &&
+        if (account_session_is_live (user, user->web->sessions[i], op_confirmed (op)) &&
             !ends_session (request, user->web->sessions[i]))
             web->sessions[web->n_sessions++] = user->web->sessions[i];
     return web;

@@ -28,7 +28,7 @@ int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err)
         arena_need (op->scratch, (old->n_logouts + 1) * sizeof *list);
     size_t n = 0, first = 0;
     for (size_t i = 0; i < old->n_logouts; i++)
-        if (old->logouts[i]->expires >= op->time / SEC)
+        if (old->logouts[i]->expires >= op_confirmed (op) / SEC)
             list[n++] = old->logouts[i];
     list[n++] = (Dfs__OpLogout *)(uintptr_t)request;
     if (n > LOGOUTS_MAX) { /* replace the oldest logout by a cutoff time */

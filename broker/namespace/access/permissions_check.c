@@ -59,7 +59,8 @@ static int is_recent_own (view_t *view, arena_t *arena, uint32_t user, uint64_t 
     Dfs__RecInode *rec;
     int rc = inode_read (view, arena, id, &rec, err);
 
-    if (rc <= 0 || !rec->has_born_ns || now >= rec->born_ns + RECENT_NS)
+    if (rc <= 0 || !rec->has_born_ns || now >= rec->born_ns + RECENT_NS ||
+        (now && rec->born_ns > now + RECENT_NS))
         return rc < 0 ? rc : 0;
     return principal_program_key (view->catalog, user)
                ? (rec->via ? rec->via : rec->by) == user

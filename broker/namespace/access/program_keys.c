@@ -224,15 +224,17 @@ static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *req
         user.owner = owner->id;
     }
     if (request->has_expires_ns) {
-        if (old->expires_ns && old->expires_ns <= op->time)
-            user.has_disabled = user.disabled = false;
+        if (old->expired || (old->expires_ns && old->expires_ns <= op->time))
+            user.has_disabled = user.disabled = user.has_expired = false;
         user.has_expires_ns = request->expires_ns != 0;
         user.expires_ns = request->expires_ns;
     }
     /* The leader sends an empty update. The key may have been extended in the meantime.
      */
-    if (user.expires_ns && user.expires_ns <= op->time)
+    if (user.expires_ns && user.expires_ns <= op->time && !user.disabled) {
         set_field (&user, disabled, true);
+        set_field (&user, expired, true);
+    }
     return users_write (op, &user, err);
 }
 

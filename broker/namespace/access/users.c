@@ -77,7 +77,7 @@ static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *e
     if (!keys)
         return fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_KEYS);
     for (size_t i = 0; i < user->n_keys; i++)
-        if (!is_obsolete (user->keys[i], op->time))
+        if (!is_obsolete (user->keys[i], op_confirmed (op)))
             keys[n++] = user->keys[i];
     if (key && n >= USER_KEYS_MAX)
         return fail_reason (err, DFS_ETOOBIG, REASON_USER_KEY_LIMIT, user->name,
@@ -235,9 +235,10 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     case DFS__USER_STEP__USER_DISABLE:
         rc = check_last_admin (catalog, old, err);
         set_field (&user, disabled, true);
+        user.has_expired = false;
         break;
     case DFS__USER_STEP__USER_ENABLE:
-        user.has_disabled = user.disabled = 0;
+        user.has_disabled = user.disabled = user.has_expired = 0;
         break;
     case DFS__USER_STEP__USER_REMOVE:
         rc = check_last_admin (catalog, old, err);

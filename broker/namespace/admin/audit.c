@@ -47,7 +47,7 @@ static int expire_old (op_t *op, dfs_error_t *err)
         const Dfs__RecAudit *rec = decode (op, &k, &v, err);
         if (!rec)
             return DFS_EDAMAGED;
-        if (rec->time_ns + RETENTION_NS >= op->time)
+        if (rec->time_ns + RETENTION_NS >= op_confirmed (op))
             return 0;
         memcpy (key, k.mv_data, sizeof key);
         rc = table_del (op, T_AUDIT, key, sizeof key, err);
@@ -106,7 +106,7 @@ int audit_write_assignment (op_t *op, uint32_t policy, reason_path_t path,
         Dfs__RecAudit *rec = decode (op, &k, &v, err);
         if (!rec)
             return DFS_EDAMAGED;
-        if (rec->time_ns + RUN_NS <= op->time)
+        if (rec->time_ns + RUN_NS <= op->time || rec->time_ns > op->time)
             break;
         index = get_be64 (k.mv_data);
         if (is_run (rec, op->user, policy)) {

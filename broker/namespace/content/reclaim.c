@@ -65,6 +65,8 @@ static int add_row (op_t *op, enum table table, const copykey_t *key, dfs_error_
     Dfs__RecFree rec = DFS__REC_FREE__INIT;
 
     rec.time_ns = op->time;
+    if (namespace_clock (op->ns).measured)
+        set_field (&rec, running_ns, op->ns->counters[C_RUNNING]);
     return table_write (op, table, row, reclaim_key (row, op->index, key), &rec.base,
                         PUT_NEW, err);
 }

@@ -2,6 +2,7 @@
 /* Chunks, and what waits to be reclaimed, read by the owner's thread. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/reclaim.h"
@@ -34,6 +35,20 @@ uint64_t namespace_drop_limit (namespace_t *self, const copykey_t *key, uint32_t
     return limit;
 }
 
+/* Returns the log time that gives REC its age in running time, so that no leap changes
+ * a grace period. A row without a running time counts from the upgrade at the latest.
+ */
+static uint64_t row_time (const namespace_t *self, const Dfs__RecFree *rec)
+{
+    const log_clock_t clock = namespace_clock (self);
+
+    if (rec->has_running_ns)
+        return clock.time - MIN (clock.running - rec->running_ns, clock.time);
+    return clock.measured
+               ? MIN (rec->time_ns, self->seed->raised_ns) + clock.unconfirmed
+               : rec->time_ns;
+}
+
 uint64_t namespace_chunk_since (namespace_t *self, const copykey_t *key,
                                 const chunk_facts_t *facts)
 {
@@ -48,7 +63,7 @@ uint64_t namespace_chunk_since (namespace_t *self, const copykey_t *key,
         return 0;
     Dfs__RecFree *rec = dfs__rec_free__unpack (NULL, len, value);
     if (rec)
-        time = rec->time_ns;
+        time = row_time (self, rec);
     dfs__rec_free__free_unpacked (rec, NULL);
     return time;
 }
@@ -150,8 +165,8 @@ int namespace_chunks (namespace_t *self, const copykey_t *after, chunk_row_t *ou
     return damaged ? fail (err, DFS_EDAMAGED, "cannot decode a chunk record") : (int)n;
 }
 
-static bool read_row (enum chunk_list list, const MDB_val *k, const MDB_val *v,
-                      reclaim_row_t *out)
+static bool read_row (const namespace_t *self, enum chunk_list list, const MDB_val *k,
+                      const MDB_val *v, reclaim_row_t *out)
 {
     const uint8_t *key = k->mv_data;
 
@@ -177,7 +192,7 @@ static bool read_row (enum chunk_list list, const MDB_val *k, const MDB_val *v,
         return false;
     out->index = get_be64 (key);
     copykey_unpack (key + 8, &out->key);
-    out->time_ns = rec->time_ns;
+    out->time_ns = row_time (self, rec);
     dfs__rec_free__free_unpacked (rec, NULL);
     return true;
 }
@@ -206,7 +221,7 @@ int namespace_reclaim_rows (namespace_t *self, enum chunk_list list,
         rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     bool good = true;
     while (good && rc == 0 && n < max) {
-        good = read_row (list, &k, &v, &out[n]);
+        good = read_row (self, list, &k, &v, &out[n]);
         n += good;
         rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }

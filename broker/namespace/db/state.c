@@ -65,6 +65,21 @@ void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t
     view->restore_index = C_RESTORE_INDEX < n ? counters[C_RESTORE_INDEX] : 0;
 }
 
+log_clock_t namespace_clock (const namespace_t *self)
+{
+    return (log_clock_t){.time = self->counters[C_TIME],
+                         .running = self->counters[C_RUNNING],
+                         .unconfirmed = self->counters[C_UNCONFIRMED],
+                         .measured = self->counters[C_TRIAL_END] != 0};
+}
+
+uint64_t namespace_confirmed (const namespace_t *self, uint64_t time)
+{
+    const uint64_t unconfirmed = self->counters[C_UNCONFIRMED];
+
+    return time > unconfirmed ? time - unconfirmed : 0;
+}
+
 uint64_t namespace_running (const namespace_t *self, uint64_t now)
 {
     const uint64_t time = self->counters[C_TIME], passed = now > time ? now - time : 0;

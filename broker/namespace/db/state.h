@@ -98,13 +98,17 @@ enum counter {
     C_THINNED,   /* rows of moment before this second are one a minute */
     C_COUNTING,  /* job that counts what was there before level 2; 0: all is counted */
     C_QUOTAS,    /* directories that have one */
-    C_HISTORY_BYTES, /* of RecPast.bytes in due... */
-    C_KEPT_BYTES,    /* ...and in kept */
-    C_RESTORE_JOB,   /* the running JOB_ROLLBACK, or 0 */
-    C_RESTORE_ROOT,  /* the inode whose tree it blocks, or 0 */
-    C_RESTORE_INDEX, /* the log index of its first change, or 0 */
-    C_FIRST_TRACKED, /* older directories have no rows in policy_below */
+    C_HISTORY_BYTES,  /* of RecPast.bytes in due... */
+    C_KEPT_BYTES,     /* ...and in kept */
+    C_RESTORE_JOB,    /* the running JOB_ROLLBACK, or 0 */
+    C_RESTORE_ROOT,   /* the inode whose tree it blocks, or 0 */
+    C_RESTORE_INDEX,  /* the log index of its first change, or 0 */
+    C_FIRST_TRACKED,  /* older directories have no rows in policy_below */
     C_VERSION_NUMBER, /* the last one that was generated */
+    C_UNCONFIRMED,    /* the sum of the forward leaps that have not lasted yet */
+    C_ON_TRIAL,       /* the part of that sum which is confirmed... */
+    C_TRIAL_END,      /* ...at this running time; 0 before running time is measured */
+    C_LEAP_FROM,      /* the log time before the last forward leap */
     C_COUNT,
 };
 
@@ -299,6 +303,12 @@ typedef struct op {
     bool released;  /* it has released a legal hold */
     struct expiry_note *notes; /* what may change in `expiry` (expiry_table.h) */
 } op_t;
+
+/* Returns the confirmed time of OP, which decides all deletions by date. */
+static inline uint64_t op_confirmed (const op_t *op)
+{
+    return namespace_confirmed (op->ns, op->time);
+}
 
 /* Reads the identity that the seed entry left. */
 int state_load_seed (namespace_t *ns, dfs_error_t *err);

@@ -271,6 +271,7 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
         const ProtobufCMessageDescriptor *type = types[table];
         if (table == T_META)
             type = k.mv_size == 5   ? &dfs__rec_state__descriptor
+                   : k.mv_size == 6 ? NULL
                    : k.mv_size == 7 ? &dfs__rec_reclaim__descriptor
                    : k.mv_size == 8 ? &dfs__rec_count__descriptor
                                     : &dfs__rec_seed__descriptor;
@@ -283,7 +284,7 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
             else
                 fputs (" cannot be decoded", file);
             protobuf_c_message_free_unpacked (rec, NULL);
-        } else if (table == T_INLINE_DATA) {
+        } else if (table == T_INLINE_DATA || table == T_META) {
             fputs (": ", file);
             print_hex (file, v.mv_data, v.mv_size);
         } else if (table == T_ALIAS && v.mv_size == 8)

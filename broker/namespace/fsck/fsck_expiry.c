@@ -45,6 +45,9 @@ static void check_due (fsck_t *f, uint64_t id)
         plan.due == EXPIRY_NEVER || plan.key.bucket.rec->expiry_job ||
         expiry_get (&f->view, id, &queued, NULL) < 0)
         return;
+    /* A retry or the end of a lock may have been dated before log time went back. */
+    if (f->counters[C_TRIAL_END] && queued != EXPIRY_NEVER)
+        return;
     const uint64_t due = expiry_plan_time (&plan, now, f->counters[C_RUNNING]);
     if (queued > due && queued > now + EXPIRY_RETRY_NS)
         fsck_fault (f, "expiry: the row of inode %" PRIu64 " is late or missing", id);

@@ -126,7 +126,8 @@ static void tally_past_log (fsck_t *f, const uint8_t *key, size_t len, void *rec
             f, "past_log: the record replaced by log entry %" PRIu64 " is listed twice",
             index);
     tally_add (f->map, TALLY_PAST, name, n + 8, 1);
-    if (index > f->applied || past->time_ns > f->counters[C_TIME] ||
+    if (index > f->applied ||
+        (past->time_ns > f->counters[C_TIME] && !f->counters[C_TRIAL_END]) ||
         past->running_ns > f->counters[C_RUNNING])
         fsck_fault (f,
                     "past_log: the index or time of entry %" PRIu64

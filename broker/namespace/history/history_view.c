@@ -3,6 +3,7 @@
  * a time or a snapshot name into a log index. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "broker/namespace/db/catalog.h"
@@ -122,6 +123,10 @@ int namespace_moment (namespace_t *self, const Dfs__Moment *asked, uint64_t now_
                         : asked->time_ns;
     dfs__moment_reply__init (out);
     out->now_ns = now_ns;
+    /* NOW_NS may contain a leap that is not in the log yet. */
+    set_field (
+        out, confirmed_ns,
+        namespace_confirmed (self, MIN (now_ns, self->counters[C_TIME] + PAUSE_NS)));
     out->index = asked->index ? asked->index : self->applied;
     if (rc == 0 && asked->snapshot) {
         rc = snapshot_find (&self->view, self->leaf, asked->snapshot, &out->index, err);

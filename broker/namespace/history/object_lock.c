@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the locks of object versions. A lock keeps the date that was requested,
- * but only its deadline decides when it ends. */
+ * but only its deadline decides when it ends. The exception is a date that was set
+ * during an unconfirmed leap, because its deadline may be too early. */
 #include "broker/namespace/history/object_lock.h"
 
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/history/planted.h"
 #include "msgs/retention.h"
 #include "msgs/transport/envelope.h"
@@ -20,15 +22,24 @@ uint64_t object_lock_end (const Dfs__RecInode *rec)
     return !rec->lock ? 0 : rec->lock->hold ? UINT64_MAX : rec->lock->deadline;
 }
 
+static uint64_t time_left (const op_t *op, const Dfs__ObjectLock *lock)
+{
+    if (lock->deadline > running (op))
+        return lock->deadline - running (op);
+    return lock->awaits_date && lock->until_ns > op_confirmed (op)
+               ? lock->until_ns - op_confirmed (op)
+               : 0;
+}
+
 bool object_lock_is_active (const op_t *op, const Dfs__RecInode *rec)
 {
-    return object_lock_end (rec) > running (op);
+    return rec->lock && (rec->lock->hold || time_left (op, rec->lock));
 }
 
 static bool is_retained (const op_t *op, const Dfs__ObjectLock *lock)
 {
     return PLANTED_HISTORY (LOCK_BUG_TRUSTS_CLOCK) ? lock->until_ns > op->time
-                                                   : lock->deadline > running (op);
+                                                   : time_left (op, lock) > 0;
 }
 
 /* Checks that the retention of LOCK may end now. */
@@ -40,7 +51,7 @@ static int check_override (op_t *op, const Dfs__ObjectLock *lock, bool bypass,
     if (!bypass || (lock->mode != DFS__RETENTION_MODE__RETENTION_GOVERNANCE &&
                     !PLANTED_HISTORY (LOCK_BUG_BYPASSES_COMPLIANCE)))
         return fail_reason (err, DFS_EPERM, REASON_VERSION_RETAINED, lock->mode,
-                            lock->deadline - running (op));
+                            time_left (op, lock));
     op->bypassed = true;
     return 0;
 }
@@ -81,14 +92,15 @@ int object_lock_check_new (op_t *op, const Dfs__RecBucket *bucket,
     return 0;
 }
 
-/* The deadline cannot overflow, because running time never exceeds log time. */
 static void set_retention (const op_t *op, Dfs__ObjectLock *lock,
                            Dfs__RetentionMode mode, uint64_t until)
 {
     set_field (lock, mode, mode);
     set_field (lock, until_ns, until);
     set_field (lock, deadline,
-               until > op->time ? running (op) + (until - op->time) : 0);
+               until > op->time ? lock_end (op->ns, running (op), until - op->time)
+                                : 0);
+    lock->has_awaits_date = lock->awaits_date = op_confirmed (op) < op->time;
 }
 
 static void attach (Dfs__RecInode *rec, Dfs__ObjectLock *lock)
@@ -107,9 +119,11 @@ void object_lock_start (op_t *op, const Dfs__RecBucket *bucket,
 
     if (asked && asked->has_mode)
         set_retention (op, lock, asked->mode, asked->until_ns);
-    else if (standard && !imported)
+    else if (standard && !imported) {
         set_retention (op, lock, standard->mode,
                        op->time + retention_period (standard));
+        lock->has_awaits_date = lock->awaits_date = false; /* a period is exact */
+    }
     if (asked && asked->has_hold)
         set_field (lock, hold, asked->hold);
     attach (rec, lock);
@@ -132,7 +146,8 @@ static int change_retention (op_t *op, const Dfs__OpObjectLock *request, bool ma
     if (request->has_mode)
         set_retention (op, lock, request->mode, request->until_ns);
     else
-        lock->has_mode = lock->has_until_ns = lock->has_deadline = false;
+        lock->has_mode = lock->has_until_ns = lock->has_deadline =
+            lock->has_awaits_date = lock->awaits_date = false;
     if (!request->has_mode || lock->deadline < least)
         lock->deadline = least;
     return 0;

@@ -11,6 +11,15 @@
 /* Records the entry that OP applies, if it is the first one in its second. BEFORE is
  * the log time of the previous entry. */
 int time_index_add (op_t *op, uint64_t before, dfs_error_t *err);
+/* Notes that log time has gone back BY nanoseconds, and dates the entries after the log
+ * time *FROM that much earlier. Lowers *FROM to the end of the last second with an
+ * entry that keeps its date, or to 0. REVOCABLE says that the clocks may now be behind.
+ */
+int time_index_rewind (op_t *op, uint64_t by, bool revocable, uint64_t *from,
+                       dfs_error_t *err);
+/* Takes the last rewind back if it is revocable and about as large as the forward LEAP.
+ * Returns how much later the log times from *FROM on are now, 0 or a negative code. */
+int64_t time_index_revoke (op_t *op, uint64_t leap, uint64_t *from, dfs_error_t *err);
 /* Finds the last log index, up to APPLIED, whose log time is in or before the second of
  * TIME_NS. Returns 1 and sets *INDEX, 0 if the time precedes all rows, or a negative
  * code. */

@@ -98,6 +98,8 @@ static int plan_hidden (view_t *view, arena_t *arena, const key_facts_t *facts,
     plan->target = subject.target;
     plan->unlocked = object_lock_end (rec);
     plan->due = rules_due (facts->lifecycle, &subject, NULL);
+    if (rec->lock && rec->lock->awaits_date && rec->lock->until_ns > plan->due)
+        plan->due = rec->lock->until_ns;
     return 0;
 }
 
@@ -197,9 +199,9 @@ int expiry_describe (view_t *view, arena_t *scratch, const Dfs__RecInode *rec,
 
 static int queue (op_t *op, const expiry_plan_t *plan, dfs_error_t *err)
 {
-    return expiry_set (op, plan->version.inode,
-                       expiry_plan_time (plan, op->time, op->ns->counters[C_RUNNING]),
-                       err);
+    return expiry_set (
+        op, plan->version.inode,
+        expiry_plan_time (plan, op_confirmed (op), op->ns->counters[C_RUNNING]), err);
 }
 
 int expiry_update (op_t *op, uint64_t inode, dfs_error_t *err)
@@ -211,7 +213,7 @@ int expiry_update (op_t *op, uint64_t inode, dfs_error_t *err)
     if (rc == 0)
         rc = queue (op, &plan, err);
     else if (!op->view->broken)
-        rc = expiry_set (op, inode, op->time + EXPIRY_RETRY_NS, err);
+        rc = expiry_set (op, inode, op_confirmed (op) + EXPIRY_RETRY_NS, err);
     arena_destroy (&arena);
     return rc;
 }

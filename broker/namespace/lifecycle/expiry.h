@@ -30,8 +30,8 @@ rule_subject_t expiry_subject (enum rule_target target, const char *key,
  * a mirror. Returns 0, or a negative code such as DFS_EAGAIN. */
 int expiry_plan (view_t *view, arena_t *arena, uint64_t inode, expiry_plan_t *out,
                  dfs_error_t *err);
-/* Returns the log time for the row of PLAN, at the log time TIME and the running time
- * RUNNING. */
+/* Returns the confirmed time for the row of PLAN, at the confirmed time TIME and the
+ * running time RUNNING. */
 uint64_t expiry_plan_time (const expiry_plan_t *plan, uint64_t time, uint64_t running);
 /* Sets expires_ns and expiry_rule in ATTR, from ARENA, if REC is a current file that a
  * rule will expire. The time counts real days, even if the rules have shorter ones. */

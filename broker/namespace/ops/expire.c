@@ -4,6 +4,7 @@
  * would. Each row is removed or moves into the future, so the leader never repeats an
  * entry in vain. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/lifecycle/expiry.h"
@@ -18,7 +19,7 @@ bool namespace_expiry_due (namespace_t *self, uint64_t now)
 
     return state_begin (self, NULL) == 0 && !self->counters[C_RESTORE_JOB] &&
            expiry_first (&self->view, &due, &inode, NULL) > 0 &&
-           (due <= now || due <= self->counters[C_TIME]);
+           due <= namespace_confirmed (self, MAX (now, self->counters[C_TIME]));
 }
 
 static int abort_upload (op_t *op, const where_t *upload, dfs_error_t *err)
@@ -50,16 +51,16 @@ static int expire (op_t *op, uint64_t inode, unsigned *cost, dfs_error_t *err)
     expiry_plan_t plan;
     int rc = expiry_plan (op->view, op->scratch, inode, &plan, err);
     const uint64_t due =
-        expiry_plan_time (&plan, op->time, op->ns->counters[C_RUNNING]);
+        expiry_plan_time (&plan, op_confirmed (op), op->ns->counters[C_RUNNING]);
 
     for (size_t i = 0; rc == 0 && plan.due != EXPIRY_NEVER && i < plan.key.len; i++)
         *cost += plan.key.path[i] == '/';
-    if (rc == 0 && due > op->time)
+    if (rc == 0 && due > op_confirmed (op))
         return expiry_set (op, inode, due, err);
     if (rc == 0 && (rc = expiry_set (op, inode, EXPIRY_NEVER, err)) == 0)
         rc = carry_out (op, &plan, err);
     if (rc < 0 && !op->view->broken)
-        return expiry_set (op, inode, op->time + EXPIRY_RETRY_NS, err);
+        return expiry_set (op, inode, op_confirmed (op) + EXPIRY_RETRY_NS, err);
     return rc;
 }
 
@@ -78,7 +79,7 @@ int op_expire (op_t *op, const Dfs__OpExpire *request, dfs_error_t *err)
     op->scratch = arena_new (EXPIRY_ARENA); /* holds the records of one row */
     do {
         rc = expiry_first (op->view, &due, &inode, err);
-        if (rc <= 0 || due > op->time)
+        if (rc <= 0 || due > op_confirmed (op))
             break;
         arena_reset (op->scratch);
         rc = expire (op, inode, &cost, err);

@@ -143,6 +143,11 @@ static int expire_one (op_t *op, uint64_t id, dfs_error_t *err)
     int rc = read_session (op, id, &rec, err);
     if (rc <= 0)
         return rc;
+    if (rec->seen_ns >
+        op->time) { /* log time has gone back, so the wait begins again */
+        rec->seen_ns = op->time;
+        return write_session (op, id, rec, err);
+    }
     uint64_t silent = op->time - rec->seen_ns;
     if (rec->expired) {
         uint8_t key[KEY_MAX];

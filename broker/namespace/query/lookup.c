@@ -279,7 +279,8 @@ uint64_t namespace_index_at (namespace_t *self, uint64_t time_ns)
     uint64_t index;
 
     if (ready (self, NULL) < 0 ||
-        time_index_find (&self->view, time_ns, self->applied, &index, NULL) <= 0)
+        time_index_find (&self->view, namespace_confirmed (self, time_ns),
+                         self->applied, &index, NULL) <= 0)
         return 0;
     return index;
 }
@@ -355,14 +356,16 @@ size_t namespace_idle_sessions (namespace_t *self, uint64_t time_ns, uint64_t *f
     if (!cursor)
         return 0;
     MDB_val k = {.mv_size = key_id (key, *from), .mv_data = key}, v;
-    uint64_t tombstone = time_ns > TOMBSTONE_NS ? time_ns - TOMBSTONE_NS : 0;
+    uint64_t tombstone =
+        time_ns > TOMBSTONE_NS ? namespace_confirmed (self, time_ns - TOMBSTONE_NS) : 0;
     int rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     for (; rc == 0 && n < max && looked < SESSIONS_LOOKED; looked++) {
         if (looked % 256 == 0)
             arena_reset (self->scratch);
         Dfs__RecSession *rec = dfs__rec_session__unpack (
             arena_allocator (self->scratch), v.mv_size, v.mv_data);
-        if (rec && rec->seen_ns < (rec->expired ? tombstone : time_ns))
+        if (rec && (rec->seen_ns < (rec->expired ? tombstone : time_ns) ||
+                    rec->seen_ns > self->counters[C_TIME]))
             out[n++] = get_be64 (k.mv_data);
         rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }

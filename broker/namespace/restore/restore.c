@@ -48,7 +48,8 @@ bool restore_needs_leader (const Dfs__RecJob *job, uint64_t now)
 {
     if (!job->restore)
         return job->seen_ns + LEVEL2_ABANDONED_NS < now;
-    return job->restore->index || job->seen_ns + ABANDONED_NS < now;
+    return job->restore->index || job->seen_ns + ABANDONED_NS < now ||
+           job->seen_ns > now + ABANDONED_NS; /* log time has gone back */
 }
 
 /* --- the passes --- */

@@ -5,6 +5,8 @@
 #include "broker/namespace/retention/retention.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "broker/namespace/db/catalog.h"
@@ -14,6 +16,8 @@
 #include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/retention/snapshot.h"
+#include "common/map.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/features.h"
 
@@ -28,20 +32,6 @@ static uint32_t snapshots_wanted (const Dfs__PolicyKeep *keep, int class)
     const uint32_t counts[CLASSES] = {keep->hourly, keep->daily, keep->weekly,
                                       keep->monthly, keep->yearly};
     return counts[class];
-}
-
-/* Returns the sequence number of the hour, day, week, month or year that contains
- * SECOND. */
-static uint64_t period_number (uint64_t second, int class)
-{
-    static const uint64_t lengths[] = {HOUR, DAY, WEEK};
-    time_t time = (time_t)second;
-    struct tm tm = {0};
-    if (class < 3) /* the Unix epoch was a Thursday */
-        return (second + (class == 2 ? WEEK - MONDAY : 0)) / lengths[class];
-    gmtime_r (&time, &tm);
-    return class == 4 ? (uint64_t)tm.tm_year
-                      : (uint64_t)tm.tm_year * 12 + (uint64_t)tm.tm_mon;
 }
 
 /* Returns the first second of the period that contains SECOND. */
@@ -60,18 +50,81 @@ static uint64_t period_start (uint64_t second, int class)
     return (uint64_t)timegm (&tm);
 }
 
-bool retention_schedule_keeps (const catalog_t *catalog, uint32_t policy, uint64_t time,
-                               uint64_t now)
+/* Adds STEP to the counts of the classes to which the scheduled snapshot REC belongs,
+ * and returns the counts of its policy. A snapshot with an unconfirmed date does not
+ * count, so it displaces no other. */
+static const int *count (map_t *counts, const Dfs__RecSnapshot *rec, uint64_t confirmed,
+                         int step)
 {
-    const Dfs__Policy *p = catalog_policy (catalog, policy);
-    const Dfs__PolicyKeep *keep = p && p->keep ? p->keep : &none;
-    uint64_t second = time / SEC;
-    for (int i = 0; i < CLASSES; i++)
-        if (period_start (second, i) == second &&
-            period_number (now / SEC, i) - period_number (second, i) <
-                snapshots_wanted (keep, i))
+    int *n = map_get (counts, rec->policies[0]);
+
+    if (!n) {
+        n = memory_zalloc (CLASSES * sizeof *n);
+        map_put (counts, rec->policies[0], n);
+    }
+    for (int i = 0; i < CLASSES && rec->time_ns <= confirmed; i++)
+        if (period_start (rec->time_ns / SEC, i) == rec->time_ns / SEC)
+            n[i] += step;
+    return n;
+}
+
+/* Returns true if its schedule requires REC, given the numbers of NEWER snapshots. The
+ * snapshot of a current period always stays, or it would be taken again. */
+static bool schedule_keeps (const catalog_t *catalog, const Dfs__RecSnapshot *rec,
+                            const int newer[CLASSES], uint64_t now)
+{
+    const Dfs__Policy *p = catalog_policy (catalog, rec->policies[0]);
+    const uint64_t second = rec->time_ns / SEC;
+
+    for (int i = 0; i < CLASSES; i++) {
+        const uint32_t wanted = snapshots_wanted (p && p->keep ? p->keep : &none, i);
+        if (wanted && period_start (second, i) == second &&
+            ((uint32_t)newer[i] < wanted || period_start (now / SEC, i) == second))
             return true;
+    }
     return false;
+}
+
+static bool is_scheduled (const Dfs__RecSnapshot *rec)
+{
+    return rec->rule && rec->n_policies == 1;
+}
+
+static int next_snapshot (namespace_t *self, snapshot_row_t *row)
+{
+    arena_reset (self->leaf);
+    return snapshot_next (&self->view, self->leaf, row->index, row->name, row, NULL);
+}
+
+/* Snapshots are ordered by their log index, which no clock affects. */
+bool namespace_snapshot_ended (namespace_t *self, uint64_t now, char name[256])
+{
+    const uint64_t running = self->counters[C_RUNNING];
+    const uint64_t confirmed = namespace_confirmed (self, now);
+    snapshot_row_t row = {.index = 0};
+    bool ended = false;
+    int rc;
+
+    if (state_begin (self, NULL) < 0 || table_size (&self->view, T_SNAPSHOT) == 0)
+        return false;
+    map_t *counts = map_new (0);
+    while ((rc = next_snapshot (self, &row)) > 0)
+        if (is_scheduled (row.rec))
+            count (counts, row.rec, confirmed, 1);
+    row = (snapshot_row_t){.index = 0};
+    while (rc == 0 && !ended && next_snapshot (self, &row) > 0) {
+        const Dfs__RecSnapshot *rec = row.rec;
+        const bool displaced =
+            is_scheduled (rec) &&
+            !schedule_keeps (&self->catalog, rec, count (counts, rec, confirmed, -1),
+                             now);
+        ended = (displaced || (rec->has_ends && rec->ends <= running)) &&
+                rec->locked <= running;
+    }
+    map_destroy (&counts, free);
+    if (ended)
+        memcpy (name, row.name, strlen (row.name) + 1);
+    return ended;
 }
 
 /* Returns true if the schedule of POLICY has already made the snapshot of the boundary
@@ -83,8 +136,7 @@ static bool has_snapshot (namespace_t *self, uint32_t policy, uint64_t time)
     int rc;
 
     do {
-        arena_reset (self->leaf);
-        rc = snapshot_next (&self->view, self->leaf, row.index, row.name, &row, NULL);
+        rc = next_snapshot (self, &row);
     } while (rc > 0 && !(row.rec->rule && row.rec->time_ns == time &&
                          snapshot_has_policy (row.rec, policy)));
     return rc != 0;

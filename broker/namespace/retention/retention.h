@@ -13,9 +13,5 @@ int op_policy_past (op_t *op, const Dfs__OpPolicyPast *request, dfs_error_t *err
  * from the policy that it replaces. Returns DFS_EPERM if UPDATED would weaken a lock.
  */
 int retention_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err);
-/* Returns true if, at log time NOW, the schedule of POLICY still requires the snapshot
- * of the period boundary TIME. */
-bool retention_schedule_keeps (const catalog_t *catalog, uint32_t policy, uint64_t time,
-                               uint64_t now);
 
 #endif

@@ -17,7 +17,6 @@
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/job.h"
-#include "broker/namespace/retention/retention.h"
 #include "msgs/path.h"
 
 enum {
@@ -272,27 +271,4 @@ uint64_t namespace_reader_holds (namespace_t *self)
     if (state_begin (self, NULL) == 0)
         count_snapshots (&self->view, true, 1, &n, &err);
     return n;
-}
-
-bool namespace_snapshot_ended (namespace_t *self, uint64_t now, char name[256])
-{
-    snapshot_row_t row = {.index = 0};
-    uint64_t running = self->counters[C_RUNNING];
-    if (state_begin (self, NULL) < 0 || table_size (&self->view, T_SNAPSHOT) == 0)
-        return false;
-    for (;;) {
-        arena_reset (self->leaf);
-        if (snapshot_next (&self->view, self->leaf, row.index, row.name, &row, NULL) <=
-            0)
-            return false;
-        const Dfs__RecSnapshot *rec = row.rec;
-        bool expired = (rec->has_ends && rec->ends <= running) ||
-                       (rec->rule && rec->n_policies == 1 &&
-                        !retention_schedule_keeps (&self->catalog, rec->policies[0],
-                                                   rec->time_ns, now));
-        if (expired && rec->locked <= running) {
-            strcpy (name, row.name);
-            return true;
-        }
-    }
 }

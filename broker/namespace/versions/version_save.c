@@ -83,7 +83,9 @@ static void identify (op_t *op, const version_change_t *change, Dfs__RecInode *r
     }
     if (version_change_is_null (change))
         set_field (rec, alias, ((ProtobufCBinaryData){sizeof null - 1, null}));
-    if (change->number > *last && change->number <= op->time + COUNTER_LEAD_NS)
+    /* The counter itself is far ahead after log time has gone back. */
+    if ((change->number > *last && change->number <= op->time + COUNTER_LEAD_NS) ||
+        (change->number == *last + 1 && namespace_clock (op->ns).measured))
         *last = change->number;
 }
 

@@ -10,6 +10,7 @@
 
 #include "client/gateway/http/errors.h"
 #include "client/gateway/web/files.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/clock.h"
@@ -39,13 +40,14 @@ static void derive_key (char *secret, const char *path, uint8_t key[DIGEST_LEN])
 /* The keys of expired links would otherwise use up the user's limit. */
 static void remove_expired_keys (dfs_t *dfs)
 {
+    const uint64_t now = client_confirmed_time (dfs);
     access_keys_t keys = {0};
     dfs_error_t err;
 
     access_keys_list (dfs, &keys, &err);
     for (size_t i = 0; i < keys.n; i++) {
         const access_key_t *key = &keys.all[i];
-        if (key->expires_ns && key->expires_ns < clock_wall () &&
+        if (key->expires_ns && key->expires_ns < now &&
             names_is_download_link (key->name))
             dfs_program_remove (dfs, key->name, &err);
     }

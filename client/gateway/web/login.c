@@ -30,13 +30,13 @@ typedef struct spent {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static spent_t used_links, ended_sessions;
-/* The start time of the process. Older links are refused, because they may have been
- * used before the restart. */
+/* The start time of the process, by the boot clock. Older links are refused, because
+ * they may have been used before the restart. */
 static uint64_t started;
 
 static void __attribute__ ((constructor)) record_start (void)
 {
-    started = clock_wall () / SEC;
+    started = clock_boot ();
 }
 
 /* Returns true if the token ID is not in SELF. With an EXPIRES that is not 0 it adds
@@ -216,7 +216,8 @@ void login_begin (const gateway_t *gateway, request_t *request)
     dfs_t *dfs = good ? backend_dfs (gateway->backend, &err) : NULL;
     if (dfs)
         dfs_login_take (dfs, gateway->node->name, text, &login, &err);
-    good = good && (err.code < 0 || (expires - LOGIN_SECONDS >= started &&
+    const uint64_t start = (clock_wall () - (clock_boot () - started)) / SEC;
+    good = good && (err.code < 0 || (expires - LOGIN_SECONDS >= start &&
                                      spend (&used_links, id, expires)));
     const dfs_session_options_t options = login_session_options (gateway, request);
     /* Below format level 4 the brokers record no session, and the first token stays. */

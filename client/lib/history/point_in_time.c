@@ -41,6 +41,33 @@ int dfs_moment (dfs_t *dfs, const char *when, dfs_moment_t *moment, dfs_error_t 
     return rc;
 }
 
+static int use_confirmed (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+{
+    if (reply->body_case != DFS__ENVELOPE__BODY_MOMENT_REPLY)
+        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    const Dfs__MomentReply *body = reply->moment_reply;
+
+    *(uint64_t *)arg = body->has_confirmed_ns ? body->confirmed_ns : body->now_ns;
+    return 0;
+}
+
+uint64_t client_confirmed_time (dfs_t *dfs)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Moment body = DFS__MOMENT__INIT;
+    uint64_t time = 0;
+    dfs_error_t err;
+    call_t call;
+
+    if (call_begin (&call, dfs, &err) < 0)
+        return 0;
+    env.body_case = DFS__ENVELOPE__BODY_MOMENT;
+    env.moment = &body;
+    call_ask (&call, &env, 0, use_confirmed, &time, &err);
+    call_end (&call);
+    return time;
+}
+
 int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)
 {
     Dfs__Envelope *reply;

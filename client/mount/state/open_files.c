@@ -232,7 +232,10 @@ int open_files_catch_up (open_file_t *file, const dfs_attr_t *attr, dfs_error_t 
     dfs_attr_t cached;
 
     dfs_file_stat (file->file, &cached, NULL);
-    return attr->layout > cached.layout || attr->ctime_ns > cached.ctime_ns
+    /* A cached time in the future proves nothing, because a clock was wrong. */
+    return attr->layout > cached.layout || attr->ctime_ns > cached.ctime_ns ||
+                   (attr->ctime_ns != cached.ctime_ns &&
+                    cached.ctime_ns > (int64_t)clock_wall ())
                ? revalidate (file, err)
                : 0;
 }

@@ -26,6 +26,12 @@ t_sim_namespace_lock_sim_SOURCES = t/sim/namespace/lock_sim.c $(lock_world) $(ns
 t_sim_namespace_lock_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_sim_namespace_lock_sim_LDADD = $(ns_libs)
 
+UNIT_TESTS += t/sim/namespace/clock_sim
+t_sim_namespace_clock_sim_SOURCES = t/sim/namespace/clock_sim.c $(ns_buckets)
+t_sim_namespace_clock_sim_LDADD = $(broker_libs) $(ns_libs)
+t_sim_namespace_clock_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=namespace_confirmed \
+	-Wl,--wrap=time_index_rewind
+
 UNIT_TESTS += t/sim/namespace/version_sim
 t_sim_namespace_version_sim_SOURCES = t/sim/namespace/version_sim.c \
 	t/unit/broker/namespace/ns_versioning.c t/unit/broker/namespace/ns_versioning.h \

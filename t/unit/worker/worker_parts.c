@@ -415,11 +415,13 @@ static void directory_keeps_members_and_log_time (void **state)
     assert_int_equal (out.port, 11);
     assert_false (directory_member (d, 2, &out));
     assert_int_equal (directory_log_time (d, 50), 0);
-    directory_set_log_time (d, 1000, 50);
+    directory_set_log_time (d, 1000, true, 50);
     assert_int_equal (directory_log_time (d, 60), 1010);
     assert_int_equal (directory_log_time (d, 40), 1000); /* a moment read earlier */
-    directory_set_log_time (d, 900, 70);                 /* never back */
+    directory_set_log_time (d, 5000, false, 70); /* a follower cannot raise it */
     assert_int_equal (directory_log_time (d, 70), 1020);
+    directory_set_log_time (d, 900, true, 70);
+    assert_int_equal (directory_log_time (d, 80), 910);
     grant_key_t keys[] = {{.id = 3}, {.id = 4}};
     uint8_t key[32];
     directory_set_keys (d, keys, 2);

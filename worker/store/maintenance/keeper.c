@@ -98,18 +98,44 @@ static uint64_t short_of (disk_t *self)
     return room < want ? want - room : 0;
 }
 
+/* Returns the time before which a replica has been in quarantine for AGE. Stamps in the
+ * future are older than the last change of the clock, and expire after all others. */
+static uint64_t cutoff (disk_t *self, const clock_watch_t *clock, uint64_t age)
+{
+    pthread_mutex_lock (&self->lock);
+    const bool only_future =
+        index_may_expire (self->index, UINT64_MAX) &&
+        !index_may_expire (self->index, clock_wall () + GRACE_SHORT);
+    pthread_mutex_unlock (&self->lock);
+    return only_future && clock->steady >= age ? UINT64_MAX
+                                               : clock_watch_cutoff (clock, age);
+}
+
+/* Keeps a jump of the clock from making the scrub overdue, or damage recent for long.
+ */
+static void check_clock (disk_t *self, clock_watch_t *clock)
+{
+    const int64_t jump = clock_watch_check (clock, clock_wall (), clock_boot ());
+
+    if (jump)
+        self->scrubbed_at =
+            MIN (self->scrubbed_at + (uint64_t)MAX (jump, 0), clock->wall);
+    if (self->damaged_at > clock->wall)
+        self->damaged_at = clock->wall;
+}
+
 /* Copies in quarantine were condemned for a grace, or others were hashed in their
  * place: that they stay on is a courtesy, which ends where the room is needed. */
-static void quarantine (disk_t *self, uint64_t now)
+static void quarantine (disk_t *self, const clock_watch_t *clock)
 {
     const store_config_t *config = self->config;
     uint64_t grace = config->grace ? config->grace : GRACE;
     uint64_t least = config->grace_short ? config->grace_short : GRACE_SHORT;
     dfs_error_t err = {0};
-    int64_t n = disk_reclaim (self, now > grace ? now - grace : 0, UINT64_MAX, &err);
+    int64_t n = disk_reclaim (self, cutoff (self, clock, grace), UINT64_MAX, &err);
     uint64_t lack = short_of (self);
     if (n >= 0 && lack > 0 && least < grace) {
-        n = disk_reclaim (self, now > least ? now - least : 0, lack, &err);
+        n = disk_reclaim (self, cutoff (self, clock, least), lack, &err);
         if (n > 0)
             log_info ("quarantine_cut_short", "disk=%s chunks=%lld", self->dir,
                       (long long)n);
@@ -144,12 +170,12 @@ static void background_scrub (disk_t *self, uint64_t rate, uint64_t now, uint64_
 
 /* Failures here are those of the disk, which the next write meets too; only damage and
  * lack of space are ordinary. */
-static void tend (disk_t *self, uint64_t now, uint64_t since, bool scrub)
+static void tend (disk_t *self, const clock_watch_t *clock, uint64_t since, bool scrub)
 {
     const store_config_t *config = self->config;
     uint64_t rate = config->compact_rate ? config->compact_rate : COMPACT_RATE;
     dfs_error_t err = {0};
-    quarantine (self, now);
+    quarantine (self, clock);
     pthread_mutex_lock (&self->lock);
     uint64_t capacity = disk_capacity (self);
     bool crowded = self->used > capacity / 100 * 85;
@@ -161,7 +187,7 @@ static void tend (disk_t *self, uint64_t now, uint64_t since, bool scrub)
         log_warn ("compaction_failed", "disk=%s err=\"%s\"", self->dir, err.text);
     uint64_t scrub_rate = __atomic_load_n (&config->scrub_rate, __ATOMIC_RELAXED);
     if (scrub_rate && scrub)
-        background_scrub (self, scrub_rate, now, since);
+        background_scrub (self, scrub_rate, clock->wall, since);
 }
 
 /* Runs a step of a requested pass, and sets *REST to the pause before the next one. */
@@ -198,6 +224,8 @@ void *keeper_main (void *arg)
     uint64_t batches = 0, rest = 0;
     unsigned tries = 0;
     test_chunks_t test_chunks = {0};
+    clock_watch_t clock = {0};
+    check_clock (self, &clock);
     while (wait_turn (self, rest)) {
         bool pass, begins, urgent;
         if (!look (self, &pass, &begins, &urgent)) {
@@ -230,8 +258,8 @@ void *keeper_main (void *arg)
             log_warn ("scrub_failed", "disk=%s err=\"%s\"", self->dir, err.text);
         now = clock_mono ();
         if (now - last >= CHECKPOINT_EVERY) {
-            tend (self, clock_wall (), now - last < 10 * SEC ? now - last : 10 * SEC,
-                  !pass);
+            check_clock (self, &clock);
+            tend (self, &clock, now - last < 10 * SEC ? now - last : 10 * SEC, !pass);
             spare_keep (self);
             test_chunks_sweep (&test_chunks, self, now);
             disk_watch (self);

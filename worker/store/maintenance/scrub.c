@@ -13,13 +13,11 @@
 #include "worker/store/disk/store_private.h"
 
 #define AUDIT_STEP (16 * MIB)
-#define CLOCK_SLACK (24 * 3600 * SEC) /* a later time is from a clock that was wrong   \
-                                       */
 
+/* A time in the future is from a clock that was wrong. */
 static bool is_due (uint64_t verified_at, uint64_t since)
 {
-    return !verified_at || verified_at < since ||
-           verified_at > clock_wall () + CLOCK_SLACK;
+    return !verified_at || verified_at < since || verified_at > clock_wall ();
 }
 
 /* Returns the next volume with records to verify, or NULL. *LIMIT is the end of those

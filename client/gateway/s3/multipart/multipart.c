@@ -22,6 +22,7 @@
 #include "client/gateway/s3/storage/versions.h"
 #include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/log.h"
@@ -112,12 +113,13 @@ int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after,
 typedef struct stale_list {
     char **paths;
     size_t n;
+    uint64_t now;
 } stale_list_t;
 
 static int collect_stale (const char *name, const dfs_stat_t *st, void *arg)
 {
     stale_list_t *stale = arg;
-    if (st->type != DFS_DIRECTORY || st->ctime_ns + WEEK > clock_wall ())
+    if (st->type != DFS_DIRECTORY || st->ctime_ns + WEEK > stale->now)
         return 0;
     stale->paths = memory_realloc (stale->paths, (stale->n + 1) * sizeof *stale->paths);
     stale->paths[stale->n++] = path_of (name, NULL);
@@ -134,6 +136,7 @@ static void sweep (dfs_t *dfs)
     if ((before && now - before < SWEEP_EVERY) ||
         !atomic_compare_exchange_strong (&last, &before, now))
         return;
+    stale.now = client_confirmed_time (dfs);
     dfs_list (dfs, MULTIPART_DIR, NULL, collect_stale, &stale, NULL);
     for (size_t i = 0; i < stale.n; i++) {
         if (dfs_unlink (dfs, stale.paths[i], true, NULL) == 0)

@@ -17,6 +17,7 @@
 #include "broker/links/health/timekeeper.h"
 #include "broker/links/workers/backend.h"
 #include "broker/state/storage_private.h"
+#include "common/clock.h"
 #include "common/rng.h"
 #include "common/units.h"
 
@@ -316,35 +317,46 @@ static void a_lost_user (void **state)
     mailbox_destroy (&storage.in, NULL);
 }
 
-/* Slow tuning is followed; a jump is not, until the clock is back. */
+/* Slow tuning is followed. A large jump is followed only if it can be taken back. */
 static void clock_that_jumps (void **state)
 {
-    timekeeper_t t;
+    const uint64_t day = 86400 * SEC;
     uint64_t wall = 1000000 * SEC, boot = 50 * SEC;
+    timekeeper_t t;
 
     (void)state;
     timekeeper_start (&t, wall, boot);
+    timekeeper_applied (&t, &(log_clock_t){.time = wall}, false);
     for (int i = 0; i < 100; i++) {
         wall += SEC + SEC / 10; /* a second too fast every ten */
         boot += SEC;
-        assert_false (timekeeper_check_jump (&t, wall, boot));
-        assert_int_equal (t.jump, 0);
-        assert_int_equal (timekeeper_now (&t, wall, boot), wall);
+        assert_int_equal (timekeeper_read (&t, wall, boot), wall);
+        assert_false (timekeeper_untrusted (&t));
     }
-    uint64_t true_wall = wall;
-    wall += 86400 * SEC;
-    assert_true (timekeeper_check_jump (&t, wall, boot));
-    assert_int_equal (t.jump, 86400 * SEC);
-    wall += 10 * SEC;
-    boot += 10 * SEC;
-    true_wall += 10 * SEC;
-    assert_false (timekeeper_check_jump (&t, wall, boot));
-    assert_int_equal (timekeeper_now (&t, wall, boot), true_wall);
-    wall = true_wall - 3600 * SEC;
-    assert_false (timekeeper_check_jump (&t, wall, boot));
-    assert_int_equal (timekeeper_now (&t, wall, boot), true_wall);
-    assert_true (timekeeper_check_jump (&t, true_wall + SEC, boot));
-    assert_int_equal (t.jump, 0);
+    assert_int_equal (timekeeper_read (&t, wall + day, boot), wall);
+    assert_true (timekeeper_untrusted (&t));
+    timekeeper_compare (&t, NULL, 0, 1);
+    assert_int_equal (timekeeper_read (&t, wall + day, boot), wall);
+    t.reversible = true;
+    assert_int_equal (timekeeper_read (&t, wall + day, boot), wall + day);
+    assert_true (timekeeper_untrusted (&t) && timekeeper_needs_entry (&t));
+}
+
+static void a_jump_makes_no_stamp_old (void **state)
+{
+    const uint64_t hour = 3600 * SEC, day = 24 * hour;
+    clock_watch_t watch = {0};
+
+    (void)state;
+    clock_watch_check (&watch, 10 * day, day);
+    assert_int_equal (clock_watch_cutoff (&watch, day), 0);
+    clock_watch_check (&watch, 10 * day + hour, day + hour);
+    assert_int_equal (clock_watch_cutoff (&watch, day), 9 * day + hour);
+    assert_int_equal (clock_watch_check (&watch, 400 * day, 2 * day), 389 * day);
+    clock_watch_check (&watch, 401 * day - hour, 3 * day - hour);
+    assert_int_equal (clock_watch_cutoff (&watch, day), 0);
+    clock_watch_check (&watch, 401 * day, 3 * day);
+    assert_int_equal (clock_watch_cutoff (&watch, day), 400 * day);
 }
 
 static void sessions_end (void **state)
@@ -494,6 +506,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (sessions_end),
         cmocka_unit_test (clock_that_jumps),
+        cmocka_unit_test (a_jump_makes_no_stamp_old),
         cmocka_unit_test (who_is_who),
         cmocka_unit_test (slow_peer),
         cmocka_unit_test (an_unconfirmed_read),

@@ -38,7 +38,7 @@ static void clocks_of_others (void **state)
         int64_t offsets[4];
         for (size_t k = 0; k < cases[i].n; k++)
             offsets[k] = cases[i].offsets[k] * s;
-        timekeeper_start (&t, 1000 * SEC, 10 * SEC);
+        timekeeper_start (&t, 9000 * SEC, 10 * SEC);
         bool other = timekeeper_compare (&t, offsets, cases[i].n, cases[i].voters);
         assert_int_equal (t.ahead, cases[i].ahead * s);
         assert_int_equal (t.shift, cases[i].shift * s);
@@ -46,10 +46,10 @@ static void clocks_of_others (void **state)
         assert_int_equal (other, cases[i].ahead != 0);
         assert_int_equal (timekeeper_untrusted (&t),
                           cases[i].ahead || cases[i].no_quorum);
-        assert_int_equal (timekeeper_confirmed (&t),
-                          !cases[i].no_quorum && (!cases[i].ahead || cases[i].shift));
-        assert_int_equal (timekeeper_now (&t, 10000 * SEC, 9010 * SEC),
-                          (10000 + cases[i].shift) * s);
+        timekeeper_applied (&t, &(log_clock_t){.time = 100 * SEC}, false);
+        const bool follows = !cases[i].no_quorum && (!cases[i].ahead || cases[i].shift);
+        assert_int_equal (timekeeper_read (&t, 18000 * SEC, 9010 * SEC),
+                          (follows ? 18000 + cases[i].shift : 9100) * s);
         /* The clocks agree again. */
         memset (offsets, 0, sizeof offsets);
         other = timekeeper_compare (&t, offsets, cases[i].voters - 1, cases[i].voters);
@@ -58,21 +58,16 @@ static void clocks_of_others (void **state)
     }
 }
 
-/* One entry from a clock that was far ahead must not stall timeouts until real time
- * catches up. */
+/* Below FEATURE_CLOCK_LEAPS, log time that is ahead runs slower, but does not stop. */
 static void log_time_goes_on (void **state)
 {
-    const uint64_t year = 365ULL * 24 * 3600 * SEC, now = 1000 * SEC;
+    timekeeper_t t;
+
     (void)state;
-    assert_int_equal (timekeeper_log_time (now, 0, 0), now);
-    assert_int_equal (timekeeper_log_time (now, now - SEC, 2 * SEC), now);
-    assert_int_equal (timekeeper_log_time (now, now + year, 0), now + year);
-    assert_int_equal (timekeeper_log_time (now, now + year, 800 * SEC),
-                      now + year + 700 * SEC);
-    uint64_t last = now + 60 * SEC; /* real time catches up with a small lead */
-    for (uint64_t s = 0; s < 8 * 60; s++)
-        last = timekeeper_log_time (now + s * SEC, last, SEC);
-    assert_in_range (last, now + 479 * SEC, now + 481 * SEC);
+    timekeeper_start (&t, 1000 * SEC, 0);
+    timekeeper_applied (&t, &(log_clock_t){.time = 5000 * SEC}, false);
+    assert_int_equal (timekeeper_read (&t, 1800 * SEC, 800 * SEC), 5700 * SEC);
+    assert_int_equal (timekeeper_read (&t, 41000 * SEC, 40000 * SEC), 41000 * SEC);
 }
 
 static hash_vote_t word (uint64_t index, uint8_t what)

@@ -156,6 +156,8 @@ static void check_reasons (ns_fixture_t *fx, const Dfs__Entry *entry,
 Dfs__OpResult *ns_apply_entry (ns_fixture_t *fx, Dfs__Entry *entry)
 {
     dfs_error_t err = {0};
+    if (fx->date)
+        fx->date (entry);
     size_t len = dfs__entry__get_packed_size (entry);
     uint8_t *data = malloc (len);
     dfs__entry__pack (entry, data);

@@ -22,6 +22,7 @@ typedef struct ns_fixture {
     uint64_t request; /* the next one */
     uint64_t done_below;
     uint32_t level; /* of the seed: the highest */
+    void (*date) (Dfs__Entry *entry); /* sets the times of each entry, unless NULL */
 } ns_fixture_t;
 
 int ns_setup (void **state);    /* seeded: policies 1 (2 copies) and 2 (3 copies) */
