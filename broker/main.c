@@ -10,7 +10,6 @@
 #include "broker/broker.h"
 #include "broker/context.h"
 #include "broker/namespace/fsck/dump.h"
-#include "broker/restart_check.h"
 #include "common/daemon/daemon_options.h"
 #include "common/daemon/recheck.h"
 #include "common/daemon/restart.h"
@@ -307,7 +306,7 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
     log_setup (node->name, level < 0 ? cluster->log_level : (unsigned)level);
     log_set_slow (cluster->slow_ns);
     restart_enable (argv);
-    restart_check_watch_locks ();
+    restart_watch_locks ();
     broker_t *broker = broker_new (broker_context_open (), cluster, node, level);
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);

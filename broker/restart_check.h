@@ -24,8 +24,5 @@ typedef struct restart_check {
 /* Records that the broker has opened the present namespace file. Any thread. */
 void restart_check_note_database (restart_check_t *self);
 void restart_check_start (restart_check_t *self, journal_t *journal);
-/* Starts a thread for the life of the process, which restarts the broker if a damaged
- * lock file of LMDB has blocked another thread. */
-void restart_check_watch_locks (void);
 
 #endif

@@ -53,7 +53,7 @@ common_libcommon_a_SOURCES = \
 	common/daemon/daemon_options.c common/daemon/daemon_options.h \
 	common/daemon/incidents.c common/daemon/incidents.h \
 	common/daemon/fatal.c common/daemon/fatal.h \
-	common/daemon/restart.c common/daemon/restart.h \
+	common/daemon/lock_watch.c common/daemon/restart.c common/daemon/restart.h \
 	common/daemon/recheck.c common/daemon/recheck.h
 common_libs = common/libcommon.a $(CRYPTO_LIBS) $(LMDB_LIBS) $(ISAL_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 include_HEADERS += common/dfs_error.h

@@ -22,7 +22,7 @@ test_expect_success 'a missing key degrades the health until it is back' '
 test_expect_success 'the loss of single files is noticed and repaired, also while nothing is written' '
     rm c/data/b3/journal/0000000000000001.wal c/data/w1/volumes/*.vol &&
     wait_until 60 grep "deleted, replaced.*01.wal" c/logs/b3.log && wait_until 60 grep -i "deleted" c/logs/w1.log &&
-    wait_until 60 test -e c/data/b3/damage && wait_until 60 health_is ok && copies_verified 2
+    wait_until 60 test -e c/data/b3/last-damage && wait_until 60 health_is ok && copies_verified 2
 '
 
 test_expect_success 'a worker acknowledges nothing in a directory that is gone, and uses it when it is back' '

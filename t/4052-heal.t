@@ -14,7 +14,7 @@ serves () {
 }
 made=0
 lead () {
-    rm -f c/data/b?/damage && wait_until 60 health_is ok && wait_until 60 leads_when_asked "$1" && serves &&
+    rm -f c/data/b?/last-damage && wait_until 60 health_is ok && wait_until 60 leads_when_asked "$1" && serves &&
         cluster_clean c && truncate -s 0 c/logs/*.log
 }
 # Flips one bit in every stored copy of the name.

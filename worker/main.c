@@ -328,8 +328,10 @@ static int with_config (const cluster_t *cluster, const options_t *options,
     int rc;
     if (run_offline (cluster, node, options, &rc, &err))
         return rc < 0 ? failure (&err) : 0;
-    if (!options->common.check)
+    if (!options->common.check) {
         restart_enable (options->argv);
+        restart_watch_locks ();
+    }
     tune_memory ();
     void *ctx = context_open ();
     worker_t *worker = worker_new (ctx, cluster, node, options->common.level);

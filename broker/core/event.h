@@ -88,8 +88,8 @@ typedef struct event_heartbeat {
     uint64_t chunks;
     uint32_t disk_permille;
     uint64_t stream_queued;
-    uint64_t interval_ns;           /* 0: the configured one */
-    uint64_t away_ns;               /* it stops in order and is back so soon; 0: no */
+    uint64_t interval_ns; /* 0: the configured one */
+    uint64_t away_ns;     /* it stops in order and is back so soon; 0: no */
     uint64_t relayed[COUNTERS_IN (RELAYED)]; /* only for the status */
     uint64_t received_ns;           /* by the wall clock; 0: no heartbeat has arrived */
     char trouble[CORE_TROUBLE_MAX]; /* of a disk, for a person; empty: none */
@@ -97,7 +97,7 @@ typedef struct event_heartbeat {
     bool has_usage;                 /* false for an older worker */
     event_disk_t disks[CORE_STORES]; /* only for the status */
     size_t n_disks;
-    const core_store_t *stores;     /* last_seq of each, may be NULL */
+    const core_store_t *stores; /* last_seq of each, may be NULL */
     size_t n_stores;
 } event_heartbeat_t;
 
@@ -217,7 +217,7 @@ typedef struct event_fetch {
     uint64_t seq;
     const event_piece_t *pieces;
     size_t n;
-    bool stored; /* the client accepts stored forms, and thus data shards */
+    bool stored;      /* the client accepts stored forms, and thus data shards */
     bool all_or_none; /* if any piece has no worker, refuse with DFS_ENOTLEADER */
     /* Only for a prefetch, which has no reply and reads only replicas. The step stores
      * the worker of each piece here, and leaves 0 if there is none. */
@@ -282,7 +282,7 @@ typedef struct event {
         event_regrouped_t regrouped;
         event_proposed_t proposed;
         uint64_t confirmed; /* a log index */
-        copykey_t hot; /* of the chunk or one of its shards */
+        copykey_t hot;      /* of the chunk or one of its shards */
     } u;
 } event_t;
 

@@ -251,7 +251,6 @@ typedef struct journal_stats {
     uint64_t last_index;
     uint64_t committed;
     uint64_t follower_reads; /* growth of the others' `reads` since the last election */
-    bool repaired;           /* journal_open has repaired damage */
     enum journal_role role;
     char leader[JOURNAL_NAME]; /* name; "": not known */
     enum journal_part part;    /* of this broker */

@@ -1,65 +1,54 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Each line of the file is the time of an incident in seconds, the latest first. A time
- * in the future comes from a wrong clock or from damage, and does not count. */
+/* The size of the file is the count, and its modification time is that of the last
+ * incident. Counting thus needs no free block, and reading needs only a cached inode.
+ */
 #include "common/daemon/incidents.h"
 
-#include <inttypes.h>
-#include <pthread.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/clock.h"
-#include "common/io.h"
 #include "common/log.h"
-#include "common/memory.h"
 #include "common/units.h"
 
-#define PATH "%s/damage"
-enum { LIMIT = 3, WEEK_SECONDS = 7 * 24 * 3600, FILE_MAX = 128 };
+enum { WEEK_SECONDS = 7 * 24 * 3600 };
 
 static atomic_bool repeated;
 
-static size_t load_recent (const char *path, uint64_t *times, size_t max)
+unsigned incidents_count (const char *dir)
 {
-    void *text;
-    size_t len, n = 0;
+    char path[PATH_MAX];
+    struct stat st;
 
-    if (io_slurp (path, FILE_MAX, &text, &len, NULL) < 0)
+    snprintf (path, sizeof path, "%s/" INCIDENTS_FILE, dir);
+    if (stat (path, &st) < 0 ||
+        llabs ((long long)(clock_wall () / SEC) - st.st_mtime) >= WEEK_SECONDS)
         return 0;
-    const uint64_t now = clock_wall () / SEC;
-    for (char *at = text; n < max && (times[n] = strtoull (at, &at, 10));)
-        n += times[n] <= now && now - times[n] < WEEK_SECONDS;
-    free (text);
-    return n;
+    return (unsigned)st.st_size;
 }
 
 void incidents_add (const char *dir)
 {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    uint64_t times[LIMIT] = {clock_wall () / SEC};
-    char text[FILE_MAX], *path = memory_printf (PATH, dir);
-    dfs_error_t err;
-    size_t len = 0;
+    const unsigned count = incidents_count (dir) + 1;
+    char path[PATH_MAX];
 
-    pthread_mutex_lock (&lock);
-    const size_t n = 1 + load_recent (path, times + 1, LIMIT - 1);
-    for (size_t i = 0; i < n; i++)
-        len +=
-            (size_t)snprintf (text + len, sizeof text - len, "%" PRIu64 "\n", times[i]);
-    if (io_replace (path, text, len, 0600, &err) < 0)
-        log_warn ("damage_not_counted", "err=\"%s\"", err.text);
-    pthread_mutex_unlock (&lock);
-    free (path);
+    snprintf (path, sizeof path, "%s/" INCIDENTS_FILE, dir);
+    const int fd = open (path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    const bool saved = fd >= 0 && ftruncate (fd, count) == 0;
+
+    if (fd >= 0)
+        close (fd);
+    log_warn ("disk_incident", "disk=%s count=%u saved=%d", dir, count, saved);
 }
 
 void incidents_refresh (const char *dir)
 {
-    char *path = memory_printf (PATH, dir);
-    uint64_t times[LIMIT];
-
-    repeated = load_recent (path, times, LIMIT) == LIMIT;
-    free (path);
+    repeated = incidents_count (dir) >= INCIDENTS_LIMIT;
 }
 
 bool incidents_repeated (void)

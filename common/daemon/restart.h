@@ -23,5 +23,8 @@ void restart_note_stopping (void);
  * if the disk fails or is full, or if a file is damaged. It returns for other errors,
  * and for damage that several starts in a row have not repaired. */
 void restart_after (const dfs_error_t *err);
+/* Starts a thread for the life of the process, which restarts the daemon if a damaged
+ * lock file of LMDB has blocked another thread. */
+void restart_watch_locks (void);
 
 #endif

@@ -38,7 +38,7 @@ X (BROKER_DISK_UNRELIABLE, WARNING, DEGRADES, 0,
    "A broker has found damage in its files at least three times in a week.",
    "Check the disk and the memory of the host. Then run 'dfs-cluster stop DIR NAME', "
    "mount an empty disk, and run 'dfs-cluster replace --apply DIR NAME'. To keep the "
-   "disk, delete the file named damage in the data directory.")
+   "disk, delete the file last-damage in the data directory.")
 X (METADATA_DAMAGED, WARNING, BLOCKS, 0,
    "The metadata of a broker is corrupt, or differs from that of the other brokers.",
    "Wait while broker NAME fetches a copy. If it makes no progress, check its log and "

@@ -139,7 +139,6 @@ class Cluster:
     def __init__(self):
         self.nodes = {name: Node(name) for name in BROKERS + WORKERS + ["g1"]}
         self.command = Program("client")
-        self.tolerated = set()  # codes of conditions that do not count against the health
         self.last_status = {}
 
     def start(self):
@@ -174,9 +173,7 @@ class Cluster:
         for node in self.nodes.values():
             if node.has_exited():
                 raise Violation(f"{node.name} exited with {node.process.returncode}: {node.log.read_text(errors='replace').splitlines()[-1]}")
-        status = self.status()
-        codes = {row["code"] for row in status.get("conditions", [])}
-        return codes <= self.tolerated if codes else status.get("health") == "ok"
+        return self.status().get("state") == "OK"
 
     def wait_for_health(self):
         """Asks twice, because the status can be older than the latest restart."""

@@ -102,7 +102,7 @@ class DiskCase:
         if not eventually(node.has_exited, 2):
             return
         message = node.log.read_text(errors="replace").splitlines()[-1]
-        commands = re.findall(r"'(dfs-c[^']*)'", message)
+        commands = re.findall(r"'(dfs-[^']*)'", message)
         require(commands, f"no remedy is printed: {message}")
         for command in commands:
             note(f"remedy: {command}")
@@ -119,6 +119,19 @@ class DiskCase:
             self.cluster.wait_for_health()
         found = damaged()
         require(not found, f"the health is ok, but verify finds {found}")
+
+    def check_backups(self):
+        client("admin", "backup", "create", "backup")
+        client("admin", "backup", "check", "backup")
+        if self.plan.get("file", "").startswith("name"):  # the namespace, or a backup of it
+            backup = self.cluster.nodes[self.node.name.replace("b", "w")].data / "names"
+            require(eventually(lambda: client("admin", "backup", "check", backup, check=False).returncode == 0), f"{backup} stays damaged")
+
+    def check_incidents(self):
+        """No intact node may have found damage. The count is reset, as an administrator who keeps the disk would do."""
+        (self.node.data / "last-damage").unlink(missing_ok=True)
+        blamed = list(Path("c/data").glob("*/last-damage"))
+        require(not blamed, f"an intact node has found damage: {blamed}")
 
     def run(self, workload):
         cluster, name, then = self.cluster, self.node.name, self.plan["then"]
@@ -145,9 +158,9 @@ class DiskCase:
         cluster.wait_for_health()
         with workload.paused():
             self.check_replicas()
-        client("admin", "backup", "create", "backup")
-        client("admin", "backup", "check", "backup")
+        self.check_backups()
         cluster.wait_for_health()
         with cluster.without(self.other, kill=True):
             workload.check_everything()
         cluster.wait_for_health()
+        self.check_incidents()

@@ -32,7 +32,7 @@ row METADATA_DAMAGED 'three_brokers' 'alter_metadata b3' 'rmdir c/data/b3/state.
 row BROKER_DISK_UNRELIABLE 'three_brokers && damage_metadata b3 && damage_metadata b3' 'damage_metadata b3' \
     'printed stop && mv c/data/b3 damaged && printed replace' object=b3
 row BROKER_DISK_UNRELIABLE.kept 'three_brokers && damage_metadata b3 && damage_metadata b3' 'damage_metadata b3' \
-    'rm c/data/b3/damage' object=b3 manual
+    'rm c/data/b3/last-damage' object=b3 manual
 row METADATA_EXCEEDS_CACHE 'rotating_disk b3' 'kernel_says /sys/fs/cgroup/system.slice/memory.max 65536' \
     'kernel_says /sys/fs/cgroup/system.slice/memory.max max' object=b3
 row METADATA_EXCEEDS_CACHE.host 'rotating_disk b1' 'kernel_says /proc/meminfo "MemAvailable: 16 kB"' 'rm kernel/proc/meminfo' object=b1

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/daemon/incidents.h"
 #include "common/clock.h"
 #include "common/daemon/recheck.h"
 #include "common/units.h"
@@ -92,7 +93,7 @@ static void check_scrub (const broker_link_t *self, condition_list_t *list, size
 
     if (!disk->usable || disk->condition >= CONDITION_READ_ONLY)
         return;
-    if (disk->incidents >= STORE_INCIDENTS)
+    if (disk->incidents >= INCIDENTS_LIMIT)
         add (self, list, i, COND_DAMAGE_FOUND,
              "the disk has had repeated damage or errors (see the log of the worker)");
     if (disk->chunks > 0 && disk->scrubbed_at &&

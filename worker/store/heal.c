@@ -9,6 +9,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/daemon/incidents.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
@@ -157,7 +158,7 @@ static bool has_failed (disk_t *disk)
 
 static void start_attempt (store_t *store, healer_t *self, disk_t *disk, uint64_t now)
 {
-    if (disk->incidents >= STORE_INCIDENTS && self->reopened_at &&
+    if (disk->incidents >= INCIDENTS_LIMIT && self->reopened_at &&
         now < self->reopened_at + UNRELIABLE_GAP)
         return;
     if (!self->failed_at) {

@@ -262,10 +262,6 @@ enum store_fault {
     STORE_FAULT_BUCKET_OWNER,
 };
 
-/* A disk is unreliable after so many incidents, if no pause between two of them has
- * lasted STORE_INCIDENT_DAYS. An incident is damage or a reopening. */
-enum { STORE_INCIDENTS = 3, STORE_INCIDENT_DAYS = 7 };
-
 typedef struct store_disk {
     char dir[256];
     uint8_t id[16];

@@ -7,6 +7,7 @@
 #include "broker/journal/engine/journal_private.h"
 #include "broker/journal/engine/offline.h"
 #include "broker/journal/engine/survey.h"
+#include "common/daemon/incidents.h"
 #include "common/daemon/recheck.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -28,7 +29,8 @@ int integrity_open (journal_t *self, const journal_config_t *config,
     survey_release (&survey);
     if (!self->wal)
         return err->code;
-    self->stats.repaired = survey.damage.code != DFS_OK;
+    if (survey.damage.code != DFS_OK)
+        incidents_add (self->data);
     self->vote = survey.witness.vote;
     self->floor = survey.witness.floor;
     self->witnessed_conf = survey.witness.members.conf_index;

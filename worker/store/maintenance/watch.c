@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Watches a disk for changed files. It keeps the times of the last scrub and the last
- * incident as the modification times of two files, and the number of incidents as the
- * size of the second one. No data depends on them, so the files are not synced. On an
- * idle disk, the checks use only cached inodes. */
+/* Watches a disk for changed files, and counts its incidents. The time of the last
+ * scrub is the modification time of a file, which is not synced. On an idle disk, the
+ * checks use only cached inodes. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -10,16 +9,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/daemon/incidents.h"
 #include "common/clock.h"
 #include "common/daemon/recheck.h"
-#include "common/log.h"
 #include "common/units.h"
 #include "msgs/node.h"
 #include "worker/store/disk/disk.h"
 
-#define SCRUB_FILE  "last-scrub"
-#define DAMAGE_FILE "last-damage"
-#define INDEX_FILE  "data.mdb"
+#define SCRUB_FILE "last-scrub"
+#define INDEX_FILE "data.mdb"
 #define IDLE_RECORD                                                                    \
     (30ULL * 24 * 3600 * SEC) /* between records of scrubs that read nothing */
 
@@ -62,23 +60,13 @@ static uint64_t touch (const disk_t *self, const char *name)
 
 static void count_incidents (disk_t *self)
 {
-    char path[PATH_SIZE];
-    struct stat st;
-
-    if (stat (path_of (self, DAMAGE_FILE, path), &st) < 0)
-        st = (struct stat){0};
-    const long long age = llabs ((long long)(clock_wall () / SEC) - st.st_mtime);
-    off_t count = age < STORE_INCIDENT_DAYS * 86400LL ? st.st_size : 0;
+    const int64_t age = (int64_t)(clock_wall () - modified_at (self, INCIDENTS_FILE));
 
     if (atomic_exchange (&self->damage_found, false) &&
-        (count == 0 || age >= INCIDENT_SECONDS)) {
-        touch (self, DAMAGE_FILE);
-        if (truncate (path, ++count) == 0)
-            log_warn ("disk_incident", "disk=%s count=%lld", self->dir,
-                      (long long)count);
-    }
-    self->incidents = (unsigned)count;
-    self->damaged_at = modified_at (self, DAMAGE_FILE);
+        llabs (age / (int64_t)SEC) >= INCIDENT_SECONDS)
+        incidents_add (self->dir);
+    self->incidents = incidents_count (self->dir);
+    self->damaged_at = modified_at (self, INCIDENTS_FILE);
 }
 
 void disk_watch_start (disk_t *self)
@@ -102,7 +90,7 @@ void disk_forget_damage (disk_t *self, uint64_t since)
 
     if (self->damage_found || !self->damaged_at || self->damaged_at >= since)
         return;
-    unlink (path_of (self, DAMAGE_FILE, path));
+    unlink (path_of (self, INCIDENTS_FILE, path));
     self->damaged_at = 0;
     self->incidents = 0;
 }
