@@ -31,6 +31,9 @@ typedef struct dfs_moment {
  * - "@" and seconds since 1970, or "@GMT-2026.12.24-17.00.00"
  * - the name of a snapshot */
 int dfs_moment (dfs_t *dfs, const char *when, dfs_moment_t *moment, dfs_error_t *err);
+/* Sets *TIME_NS to the time of the cluster without its recent leaps, which may come
+ * from wrong clocks. Use this time to decide whether data is old enough to delete. */
+int dfs_confirmed_time (dfs_t *dfs, uint64_t *time_ns, dfs_error_t *err);
 /* Makes all later calls on DFS read the cluster as it was at VERSION, or its current
  * state if VERSION is 0. dfs_clone takes its source from that version. Changes always
  * apply to the current state. The cluster retains the version while the handle keeps

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The functions of libdfs that the programs of dfs use beyond the public API, mostly to
+/* The functions of libdfs that dfs-client and dfs-link use beyond the public API, to
  * mirror trees between clusters. They may include no other private header of the
  * library.
  *
@@ -512,9 +512,5 @@ char *remote_user_invitation (const dfs_t *dfs, const char *cluster, dfs_error_t
 int join_as_remote_user (const Dfs__Invitation *card, const char *config,
                          const char *user, const keypair_t *pair, char **name,
                          dfs_error_t *err);
-
-/* Returns the confirmed time of the cluster, which decides deletions by date. After a
- * failure it returns 0, at which nothing has expired. */
-uint64_t client_confirmed_time (dfs_t *dfs);
 
 #endif

@@ -10,7 +10,7 @@
 
 #include "client/gateway/http/errors.h"
 #include "client/gateway/web/files.h"
-#include "client/lib/internal.h"
+#include "client/lib/dfs_past.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/clock.h"
@@ -40,10 +40,12 @@ static void derive_key (char *secret, const char *path, uint8_t key[DIGEST_LEN])
 /* The keys of expired links would otherwise use up the user's limit. */
 static void remove_expired_keys (dfs_t *dfs)
 {
-    const uint64_t now = client_confirmed_time (dfs);
+    uint64_t now;
     access_keys_t keys = {0};
     dfs_error_t err;
 
+    if (dfs_confirmed_time (dfs, &now, &err) < 0)
+        return;
     access_keys_list (dfs, &keys, &err);
     for (size_t i = 0; i < keys.n; i++) {
         const access_key_t *key = &keys.all[i];

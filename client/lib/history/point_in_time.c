@@ -51,21 +51,20 @@ static int use_confirmed (void *arg, const Dfs__Envelope *reply, dfs_error_t *er
     return 0;
 }
 
-uint64_t client_confirmed_time (dfs_t *dfs)
+int dfs_confirmed_time (dfs_t *dfs, uint64_t *time_ns, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Moment body = DFS__MOMENT__INIT;
-    uint64_t time = 0;
-    dfs_error_t err;
     call_t call;
+    int rc = call_begin (&call, dfs, err);
 
-    if (call_begin (&call, dfs, &err) < 0)
-        return 0;
+    if (rc < 0)
+        return rc;
     env.body_case = DFS__ENVELOPE__BODY_MOMENT;
     env.moment = &body;
-    call_ask (&call, &env, 0, use_confirmed, &time, &err);
+    rc = call_ask (&call, &env, 0, use_confirmed, time_ns, err);
     call_end (&call);
-    return time;
+    return rc;
 }
 
 int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)

@@ -22,7 +22,7 @@
 #include "client/gateway/s3/storage/versions.h"
 #include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_encryption.h"
-#include "client/lib/internal.h"
+#include "client/lib/dfs_past.h"
 #include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/log.h"
@@ -136,7 +136,8 @@ static void sweep (dfs_t *dfs)
     if ((before && now - before < SWEEP_EVERY) ||
         !atomic_compare_exchange_strong (&last, &before, now))
         return;
-    stale.now = client_confirmed_time (dfs);
+    if (dfs_confirmed_time (dfs, &stale.now, NULL) < 0)
+        return;
     dfs_list (dfs, MULTIPART_DIR, NULL, collect_stale, &stale, NULL);
     for (size_t i = 0; i < stale.n; i++) {
         if (dfs_unlink (dfs, stale.paths[i], true, NULL) == 0)
