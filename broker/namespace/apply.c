@@ -286,7 +286,8 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
         op.user = op.asker = entry->user;
         attr = entry->attr;
         rc = corrected < 0 ? corrected : apply_entry (&op, entry, result, err);
-        ns->directory |= corrected > 0;
+        if (corrected > 0) /* any entry can carry a correction */
+            ns->directory = ns->directory_asked = true;
         if (rc == 0)
             rc = time_index_add (&op, before, err);
         if (rc == 0)

@@ -11,6 +11,7 @@
 
 #include "broker/state/groups.h"
 #include "common/clock.h"
+#include "common/daemon/incidents.h"
 #include "common/log.h"
 #include "common/units.h"
 
@@ -187,6 +188,8 @@ void storage_recover_locations (storage_t *self)
     if (first)
         log_error ("locations_lost", "dir=%s err=\"%s\"", self->config.dir, err.text);
     storage_begins (self);
+    if (first && err.code == DFS_EDAMAGED)
+        incidents_add (self->config.dir);
     const bool works =
         locations_recover (&tables->locations, self->config.dir, NULL) >= 0;
 

@@ -14,7 +14,7 @@ void storage_fail (storage_t *self, enum storage_fault fault, const dfs_error_t 
     if (fault == STORAGE_DAMAGED || (first && fault != STORAGE_NO_FAULT))
         self->fault = fault;
     if (first)
-        storage_condemn (self, err->text);
+        self->config.failed (err, self->config.arg);
 }
 
 void storage_condemn (storage_t *self, const char *why)
@@ -210,7 +210,7 @@ int storage_check (storage_t *self, const journal_copy_t *copy, dfs_error_t *err
         namespace_verify (copy->path, copy->index, copy->progress, copy->arg, err);
 
     if (rc == DFS_EDAMAGED && copy->own)
-        self->config.failed (err, self->config.arg);
+        storage_condemn (self, err->text);
     return rc < 0 ? rc : check_identity (self, copy->path, copy->index, err);
 }
 

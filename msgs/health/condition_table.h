@@ -35,7 +35,7 @@ X (BROKER_DISK_FAULT, WARNING, BLOCKS, 0,
    "Free space on the disk of broker NAME, or replace the disk if the kernel log "
    "shows errors.")
 X (BROKER_DISK_UNRELIABLE, WARNING, DEGRADES, 0,
-   "A broker has found damage in its files at least three times in a week.",
+   "A broker has found damage in its files three times, less than a week apart.",
    "Check the disk and the memory of the host. Then run 'dfs-cluster stop DIR NAME', "
    "mount an empty disk, and run 'dfs-cluster replace --apply DIR NAME'. To keep the "
    "disk, delete the file last-damage in the data directory.")

@@ -96,7 +96,7 @@ static void add_repeated_damage (const links_t *links, condition_list_t *list,
 
     if (node)
         condition_add (list, COND_BROKER_DISK_UNRELIABLE, name,
-                       "broker %s has found damage at least three times in a week, on "
+                       "broker %s has found damage repeatedly, on "
                        "the disk of %s:%s",
                        name, node->host, node->data[0]);
 }
