@@ -99,7 +99,7 @@ class Node(Program):
 
     def start(self):
         with self.log.open("ab") as log:
-            self.process = subprocess.Popen(self.command, env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command, env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         # dfs-cluster would take a zombie for a running node.
         threading.Thread(target=self.process.wait, daemon=True).start()
 
