@@ -292,7 +292,6 @@ static int start_storage (void *ctx, dfs_error_t *err)
 
     memcpy (config.cluster_id, self->cluster->id, sizeof config.cluster_id);
     memcpy (config.handle_key, self->handle_key, sizeof config.handle_key);
-    heal_make_space (&self->heal);
     self->storage = storage_open (&config, err);
     if (!self->storage)
         heal_storage_closed (&self->heal);

@@ -55,16 +55,21 @@ static int remove_entry (const char *path, const struct stat *st, int type,
     return remove (path);
 }
 
-void heal_finish (const heal_t *self)
+static void remove_tree (const heal_t *self, const char *name)
 {
     char path[PATH_MAX];
 
-    if (access (path_of (self, ASIDE, path), F_OK) < 0)
+    if (access (path_of (self, name, path), F_OK) < 0)
         return;
     if (nftw (path, remove_entry, 4, FTW_DEPTH | FTW_PHYS) < 0)
         log_warn ("namespace_not_removed", "err=\"%s\"", strerror (errno));
     else
         log_info ("namespace_removed", "path=%s", path);
+}
+
+void heal_finish (const heal_t *self)
+{
+    remove_tree (self, ASIDE);
 }
 
 /* The directory stays, because it tells the next start to fetch a copy. */
@@ -91,13 +96,15 @@ bool heal_resume (const heal_t *self, uint64_t applied)
     return applied == 0 && access (path_of (self, ASIDE, path), F_OK) == 0;
 }
 
+/* A namespace that only stands in for a damaged one must not displace it. */
 static void set_aside (const heal_t *self)
 {
+    const char *name = size_of (self, ASIDE "/data.mdb") ? ASIDE "/later" : ASIDE;
     char from[PATH_MAX], to[PATH_MAX];
     dfs_error_t err;
 
-    heal_finish (self);
-    if (io_rename (path_of (self, "namespace", from), path_of (self, ASIDE, to), &err) <
+    remove_tree (self, name);
+    if (io_rename (path_of (self, "namespace", from), path_of (self, name, to), &err) <
             0 ||
         io_sync_dir (self->dir, &err) < 0) {
         log_error ("namespace_not_set_aside", "err=\"%s\"", err.text);

@@ -51,6 +51,15 @@ static int check_data (restart_check_t *self, dfs_error_t *err)
     return journal_recheck (self->journal, err);
 }
 
+/* Without such a broker, a damaged namespace may be the best one that is left. */
+static bool has_intact_peer (const restart_check_t *self)
+{
+    journal_stats_t journal;
+
+    journal_stats (self->journal, &journal);
+    return journal_other_well (&journal) != 0;
+}
+
 static int check (void *arg, dfs_error_t *err)
 {
     restart_check_t *self = arg;
@@ -68,7 +77,8 @@ static int check (void *arg, dfs_error_t *err)
         return err->code;
     heal_label (self->heal, self->cluster->id, name);
     incidents_refresh (dir);
-    heal_make_space (self->heal);
+    if (has_intact_peer (self))
+        heal_make_space (self->heal);
     cluster_t *fresh = node_files_check (self->cluster, "broker", name, err);
     if (!fresh)
         return err->code;

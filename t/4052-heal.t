@@ -66,6 +66,11 @@ test_expect_success 'a broker without metadata stores entries and votes, also af
     dfs-cluster stop c b2 b3 && dfs-cluster start c b2 && serves
 '
 
+test_expect_success 'damage to its empty namespace does not displace the one that was set aside' '
+    dfs-cluster stop c b1 && echo again >c/data/b1/namespace/data.mdb && dfs-cluster start c b1 &&
+    grep -x damaged c/data/b1/namespace.damaged/data.mdb && serves
+'
+
 test_expect_success 'it heals without a leader, if only its own log can win the election' '
     dfs-cluster stop c b2 && rmdir c/data/b1/state.part && dfs-cluster start c b3 &&
     dfs-client stat /$made && dfs-cluster start c b2 && heals b1
