@@ -16,8 +16,11 @@ void guard_escape (void)
 
 static void on_fault (int signal, siginfo_t *info, void *context)
 {
-    (void)info;
     (void)context;
+    if (info->si_code <= 0) { /* the signal was sent, and says nothing about a file */
+        sigaction (signal, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+        raise (signal);
+    }
     guard_escape ();
     /* The access is repeated, and then reaches the previous handler. */
     sigaction (signal, signal == SIGBUS ? &before_bus : &before_segv, NULL);
