@@ -2,7 +2,12 @@
 /* Answers the requests of clients on the storage thread, or passes them to the reader
  * thread or the backup thread. */
 #include "broker/state/storage_private.h"
+#include "common/clock.h"
+#include "common/units.h"
 #include "msgs/features.h"
+
+#define BATCH_MAX  16
+#define BATCH_TIME (MS / 10) /* a lookup that waits for the disk ends its batch */
 
 static int check_paths (namespace_t *ns, job_t *job, const ProtobufCBinaryData *paths,
                         const uint64_t *bases, size_t n, dfs_error_t *err)
@@ -40,20 +45,20 @@ static int check_gateway (namespace_t *ns, job_t *job, dfs_error_t *err)
     }
 }
 
-void storage_do_job (storage_t *self, job_t *job)
+/* Returns true if JOB has an answer whose pages the caller must confirm. Otherwise it
+ * has passed JOB on. */
+static bool answer (storage_t *self, job_t *job)
 {
     if (self->broken && !self->reading) { /* an installation has failed */
         job_refuse (job, DFS_EUNAVAIL,
                     "the metadata database of this broker has failed");
         mailbox_push (self->config.out, job);
-        return;
+        return false;
     }
     dfs_error_t err;
     if (check_gateway (self->tables.ns, job, &err) < 0) {
-        storage_check_reads (self);
         job_refuse (job, err.code, err.text);
-        mailbox_push (self->config.out, job);
-        return;
+        return true;
     }
     bool list = job->env->body_case == DFS__ENVELOPE__BODY_LIST;
     bool known = storage_reader_knows (self, job);
@@ -62,7 +67,7 @@ void storage_do_job (storage_t *self, job_t *job)
     if (job->lost) { /* it is back from the reader */
         const bool confirmed = lookup_lost_confirm (&self->tables, job);
         mailbox_push (confirmed ? self->config.out : self->in, job);
-        return;
+        return false;
     }
     if (list || job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
         if (!known)
@@ -71,12 +76,12 @@ void storage_do_job (storage_t *self, job_t *job)
         if (list && job->env->list->lost)
             lookup_lost_begin (&self->tables, job);
         mailbox_push (self->reader_in, job);
-        return;
+        return false;
     }
     /* A page of a listing may take long, so lookups do not wait for it. */
     if (known && atomic_load (&self->listings) == 0) {
         mailbox_push (self->reader_in, job);
-        return;
+        return false;
     }
     if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
         job->in_force = lookup_keys_in_force (&self->tables);
@@ -84,20 +89,38 @@ void storage_do_job (storage_t *self, job_t *job)
             backups_will_copy (self->backups, job->env->backup))
             storage_commit (self); /* a backup copies only what is durable */
         backups_push (self->backups, job);
-        return;
+        return false;
     }
     lookup_job (&self->tables, job);
     steps_prefetch (self, job);
+    return true;
+}
+
+void storage_do_job (storage_t *self, job_t *job)
+{
+    if (!answer (self, job))
+        return;
     storage_check_reads (self);
     mailbox_push (self->config.out, job);
 }
 
+/* Waiting lookups share most of their pages, so they are confirmed together. */
 void storage_answer_lookup (storage_t *self)
 {
-    job_t *job = mailbox_pop (self->lookups);
+    job_t *answered[BATCH_MAX], *job = mailbox_pop (self->lookups);
+    size_t n = 0;
 
-    if (job)
-        storage_do_job (self, job);
+    if (!job)
+        return;
+    const uint64_t end = clock_mono () + BATCH_TIME;
+    while (job) {
+        if (answer (self, job))
+            answered[n++] = job;
+        job = n < BATCH_MAX && clock_mono () < end ? mailbox_pop (self->lookups) : NULL;
+    }
+    storage_check_reads (self);
+    for (size_t i = 0; i < n; i++)
+        mailbox_push (self->config.out, answered[i]);
 }
 
 void tables_pause (tables_t *tables)

@@ -134,9 +134,9 @@ void steps_prefetch (storage_t *self, job_t *job);
 
 /* storage_jobs.c. Takes JOB. */
 void storage_do_job (storage_t *self, job_t *job);
-/* Answers the oldest job in the queue of lookups, if there is one. */
+/* Answers the oldest jobs in the queue of lookups, if there are any. */
 void storage_answer_lookup (storage_t *self);
-/* Lets one lookup interrupt work that reads the records of many chunks. It does nothing
+/* Lets lookups interrupt work that reads the records of many chunks. It does nothing
  * unless TABLES->pausing is set. */
 void tables_pause (tables_t *tables);
 

@@ -294,18 +294,19 @@ static void push_event (rig_t *self, const event_t *event)
     storage_push (self->storage, &mail_event_new (event)->head);
 }
 
-/* The Fetch reads the records of three chunks. Without pauses, only the first two
+/* The Fetch reads the records of many chunks. Without pauses, only two batches of
  * lookups could be answered before the request that follows the Fetch. */
 static void lookups_interrupt_a_step_of_the_core (void **state)
 {
-    enum { LOOKUPS = 4 };
+    enum { LOOKUPS = 40 };
     rig_t *self = *state;
-    const event_piece_t pieces[LOOKUPS - 1] = {
-        {.test = true}, {.test = true}, {.test = true}};
+    event_piece_t pieces[LOOKUPS - 1];
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Stat body = DFS__STAT__INIT;
     job_t *jobs[1 + LOOKUPS];
 
+    for (int i = 0; i < LOOKUPS - 1; i++)
+        pieces[i] = (event_piece_t){.test = true};
     env.body_case = DFS__ENVELOPE__BODY_STAT;
     env.stat = &body;
     start (self);
