@@ -109,6 +109,7 @@ static int start_disk (journal_t *self, dfs_error_t *err)
 {
     self->writer = writer_new (&(writer_config_t){.wal = self->wal,
                                                   .dir = self->dir,
+                                                  .witness = self->witness,
                                                   .done = engine_written,
                                                   .point_done = engine_point_done,
                                                   .failed = engine_write_failed,

@@ -75,18 +75,14 @@ void integrity_work (journal_t *self)
     raft_point_t members;
     const bool changed =
         raft_driver_members (self->driver, self->witnessed_conf, &members);
-    dfs_error_t err;
 
     if (!complete && !changed)
         return;
-    witness_state_t *state = witness_edit (self->witness);
     if (changed)
-        state->members = members;
-    self->witnessed_conf = state->members.conf_index;
-    self->floor = state->floor = raft_driver_floor (self->driver);
-    if (witness_save (self->witness, true, &err) < 0)
-        engine_fail (self, &err);
-    else if (complete)
+        self->witnessed_conf = members.conf_index;
+    self->floor = raft_driver_floor (self->driver);
+    writer_witness (self->writer, changed ? &members : NULL, self->floor);
+    if (complete)
         log_info ("journal_complete", "last=%" PRIu64, wal_last (self->wal));
 }
 

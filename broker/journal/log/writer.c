@@ -36,6 +36,9 @@ struct writer {
     uint64_t trim;
     bool point_due;
     point_t point;
+    bool witness_due;
+    raft_point_t members;
+    entry_id_t floor;
     bool busy;
     bool stuck;
     bool stop;
@@ -76,20 +79,35 @@ typedef struct errand {
     uint64_t trim; /* 0: none */
     bool point_due;
     point_t point;
+    bool witness_due;
 } errand_t;
 
 /* The lock is held. */
 static errand_t take_errand (writer_t *self)
 {
-    errand_t errand = {self->trim, self->point_due, self->point};
+    errand_t errand = {self->trim, self->point_due, self->point, self->witness_due};
     self->trim = 0;
-    self->point_due = false;
+    self->point_due = self->witness_due = false;
     return errand;
+}
+
+static int save_witness (writer_t *self, dfs_error_t *err)
+{
+    witness_state_t *state = witness_edit (self->config.witness);
+
+    pthread_mutex_lock (&self->lock);
+    if (self->members.conf_len)
+        state->members = self->members;
+    state->floor = self->floor;
+    pthread_mutex_unlock (&self->lock);
+    return witness_save (self->config.witness, true, err);
 }
 
 static void do_errand (writer_t *self, const errand_t *errand)
 {
     dfs_error_t err;
+    if (errand->witness_due && save_witness (self, &err) < 0)
+        self->config.failed (&err, self->config.arg);
     if (errand->point_due) {
         int rc = point_save (self->config.dir, POINT_FILE, &errand->point, &err);
         if (rc == DFS_OK)
@@ -176,7 +194,7 @@ static int write_batch (writer_t *self, batch_t *b, dfs_error_t *err)
 /* The lock is held. */
 static bool ordered (const writer_t *self)
 {
-    return self->filling->n_ends || self->trim || self->point_due;
+    return self->filling->n_ends || self->trim || self->point_due || self->witness_due;
 }
 
 static void *run (void *arg)
@@ -248,6 +266,17 @@ void writer_point (writer_t *self, const point_t *point)
     pthread_mutex_lock (&self->lock);
     self->point = *point;
     self->point_due = true;
+    pthread_cond_signal (&self->wake);
+    pthread_mutex_unlock (&self->lock);
+}
+
+void writer_witness (writer_t *self, const raft_point_t *members, entry_id_t floor)
+{
+    pthread_mutex_lock (&self->lock);
+    if (members)
+        self->members = *members;
+    self->floor = floor;
+    self->witness_due = true;
     pthread_cond_signal (&self->wake);
     pthread_mutex_unlock (&self->lock);
 }

@@ -14,6 +14,7 @@ typedef struct writer writer_t;
 typedef struct writer_config {
     wal_t *wal;      /* borrowed; appended to by this thread alone */
     const char *dir; /* for the point; borrowed */
+    witness_t *witness; /* borrowed */
     /* N more appends (calls of writer_append), in order, are durable. */
     void (*done) (size_t n, void *arg);
     /* The point that was ordered is durable, or (not SAVED) there is no room for it. */
@@ -30,6 +31,8 @@ void writer_destroy (writer_t **self_p);
 void writer_append (writer_t *self, const wal_entry_t *entries, size_t n);
 /* Keeps POINT for the next start; one at a time. */
 void writer_point (writer_t *self, const point_t *point);
+/* Saves FLOOR in the witness, and MEMBERS too unless it is NULL. */
+void writer_witness (writer_t *self, const raft_point_t *members, entry_id_t floor);
 /* Entries up to INDEX are not needed any more. */
 void writer_trim (writer_t *self, uint64_t index);
 /* Nothing is ordered and not done: the owner may use the log itself. */
