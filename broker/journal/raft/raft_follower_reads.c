@@ -34,7 +34,7 @@ bool driver_follower_read (raft_driver_t *self, uint64_t now, uint64_t cookie)
     const char *address;
 
     if (!leader_of (self, &address) || self->stuck || self->abstains ||
-        self->floor.term)
+        self->floor.term || self->config.lacks_state)
         return false;
     /* A random first round keeps a reply to an earlier process from matching. */
     if (self->asked == 0)
