@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="A damaged metadata log heals, and no acknowledged change is lost"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/releases.sh"
 
 # flip DIRECTORY TEXT: flips one bit of the log entry that contains TEXT.
 flip () {
@@ -72,6 +73,22 @@ test_expect_success 'it refuses to start without an acknowledged entry, and name
 
 test_expect_success 'the printed command recovers it' '
     dfs-cluster recover --apply one && dfs-client stat /applied && dfs-client mkdir /afterwards
+'
+
+test_expect_success OLD 'release 4 runs on a rebuilt log, and its changes do not look like damage' '
+    cluster_down one && export DFS_CONFIG=$PWD/back/cluster.cfg && release 4 cluster_up back --brokers 3 --workers 2 &&
+    dfs-cluster stop back b1 && dfs-cluster start back b1 && dfs-client mkdir /upgraded &&
+    wait_until 60 grep -q upgraded back/data/b1/namespace/data.mdb && dfs-cluster stop back b1 &&
+    flip back/data/b1 upgraded && dfs-cluster start back b1 && dfs-cluster stop back b1 &&
+    release 4 dfs-cluster start back b1 && wait_until 60 leads_when_asked b1 && dfs-client mkdir /downgraded &&
+    dfs-cluster kill back b1 KILL && dfs-cluster start back b1 && wait_until 60 leads_when_asked b1 &&
+    dfs-client stat /downgraded && test "$(repairs back/logs/b1.log)" = 1
+'
+
+test_expect_success OLD 'it supplies the namespace that a rebuilt log needs' '
+    dfs-cluster stop back b1 && rm -r back/data/b1/namespace && dfs-cluster start back b1 &&
+    wait_until 60 leads_when_asked b1 && grep state_fetching back/logs/b1.log &&
+    dfs-client stat /upgraded && test "$(repairs back/logs/b1.log)" = 1
 '
 
 test_done

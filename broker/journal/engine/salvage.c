@@ -20,6 +20,7 @@ typedef struct scan {
     salvage_t *out;
     const witness_state_t *witness;
     bool linked;       /* no hole lies between the kept entries and this record */
+    bool whole;        /* the last record is linked, and no file is cut after it */
     bool reached;      /* a record ends at or after the witnessed end */
     uint64_t next_seq; /* the log continues in this unread segment, or 0 */
     entry_id_t bound;  /* of the entries that may have been acknowledged */
@@ -92,6 +93,7 @@ static void scan_records (scan_t *scan, const segment_header_t *header,
     record_t record;
 
     scan->linked &= scan->next_seq == header->seq;
+    scan->whole &= size == header->size;
     if (scan->next_seq == header->seq)
         scan->next_seq = 0;
     for (uint64_t at = hole; at + RECORD_HEADER <= size; at = MAX (at + 8, hole)) {
@@ -105,6 +107,7 @@ static void scan_records (scan_t *scan, const segment_header_t *header,
         scan->linked &= at == hole;
         scan->out->epoch = record.epoch;
         take_record (scan, &record);
+        scan->whole = scan->linked && size == header->size;
         if (log_end_reached (end, header->seq, at))
             raise_bound (scan, &record);
         hole = at + record_size (record.len);
@@ -149,8 +152,9 @@ int salvage_read (salvage_t *self, const char *dir, const witness_state_t *witne
                   dfs_error_t *err)
 {
     scan_t scan = {.out = self, .witness = witness, .bound = witness->end.last};
-    const bool current = witness->boot == WITNESS_CLOSED ||
-                         (witness->boot && witness->boot == witness_boot ());
+    const bool current =
+        witness->end.seq && (witness->boot == WITNESS_CLOSED ||
+                             (witness->boot && witness->boot == witness_boot ()));
     int rc = segment_list (dir, &self->seqs, &self->n_seqs, err);
 
     if (rc == DFS_ENOENT)
@@ -162,7 +166,7 @@ int salvage_read (salvage_t *self, const char *dir, const witness_state_t *witne
         rc = scan_segment (&scan, dir, self->seqs[i], err);
     self->last.index = raft_tail_last (&self->entries);
     self->last.term = term_at (self, self->last.index);
-    if (scan.bound.index < self->base.index ||
+    if (scan.bound.index < self->base.index || (!witness->end.seq && !scan.whole) ||
         (!current && (!scan.reached || scan.next_seq || scan.unreadable.code)))
         scan.bound = (entry_id_t){witness->vote.term, UINT64_MAX};
     if (entry_id_before (scan.bound, witness->floor))

@@ -119,6 +119,27 @@ static int give_up (const log_survey_t *self, const char *why, dfs_error_t *err)
         self->damage.text, why);
 }
 
+/* Without a current witness, only entries that the point covers can be discarded. A
+ * later one may have changed the set of brokers. */
+static int plan_without_witness (log_survey_t *self, dfs_error_t *err)
+{
+    witness_state_t *witness = &self->witness;
+    salvage_t *salvage = &self->salvage;
+
+    witness->members = (raft_point_t){0};
+    witness->end = (log_end_t){0};
+    salvage_release (salvage);
+    *salvage = (salvage_t){.base = {self->point.at.term, self->point.at.index}};
+    if (salvage_read (salvage, self->log.dir, witness, err) < 0)
+        return err->code;
+    witness->end.epoch = salvage->epoch;
+    if (self->vote_lost || !salvage->base.index || salvage->floor.term ||
+        salvage->last.index < self->applied.index ||
+        salvage->last.term > witness->vote.term)
+        return give_up (self, "the witness file is missing or out of date", err);
+    return DFS_OK;
+}
+
 /* Chooses the new point, and reads the entries that follow it. */
 static int plan (log_survey_t *self, dfs_error_t *err)
 {
@@ -134,7 +155,7 @@ static int plan (log_survey_t *self, dfs_error_t *err)
     if (salvage_read (salvage, self->log.dir, witness, err) < 0)
         return err->code;
     if (salvage->epoch > witness->end.epoch || salvage->last.term > witness->vote.term)
-        return give_up (self, "the witness file is out of date", err);
+        return plan_without_witness (self, err);
     if (stays)
         return DFS_OK;
     if (at->conf_index < witness->members.conf_index)
@@ -174,8 +195,13 @@ int survey_run (log_survey_t *self, dfs_error_t *err)
         self->witness.vote = vote;
     else if (note_damage (self, err, err) < 0)
         return err->code;
-    if (point_rc < 0 || open_log (self, &found) < 0)
-        return note_damage (self, &found, err) < 0 ? err->code : plan (self, err);
+    if (point_rc < 0 || open_log (self, &found) < 0) {
+        if (note_damage (self, &found, err) == DFS_OK)
+            return plan (self, err);
+        return point_rc == DFS_OK && found.code == DFS_EDAMAGED
+                   ? plan_without_witness (self, err)
+                   : err->code;
+    }
     const log_end_t end = wal_end (self->wal);
     if (end.last.term <= self->witness.vote.term &&
         !(self->vote_lost && end.epoch > self->witness.end.epoch + 1))

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 #include <sys/stat.h>
 
 #include "broker/journal/engine/survey.h"
+#include "broker/journal/log/segment.h"
 #include "broker/journal/raft/raft_driver.h"
 #include "common/memory.h"
 #include "common/rng.h"
@@ -69,6 +71,8 @@ static void next_term (void)
 {
     model.vote = (vote_t){model.vote.term + 1, 1 + below (3)};
     CHECK (vote_save (model.dir, &model.vote, &err) == 0);
+    if (!model.witness)
+        return;
     witness_edit (model.witness)->vote = model.vote;
     CHECK (witness_save (model.witness, true, &err) == 0);
 }
@@ -349,6 +353,48 @@ static void test_power_cut (void **state)
     }
 }
 
+/* Release 4 leaves no witness, or an old one. A repair must then lose nothing. */
+static void test_after_release_4 (void **state)
+{
+    unsigned rebuilt[2] = {0};
+    log_survey_t survey;
+    uint64_t epoch;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 400; seed++) {
+        begin (seed);
+        stop (false);
+        witness_destroy (&model.witness);
+        open_log (false);
+        write_history ();
+        stop (false);
+        open_log (false);
+        CHECK (wal_begin (model.wal, &epoch, &err) == 0);
+        stop (false);
+        char *path = memory_printf ("%s/" WITNESS_FILE, model.data);
+        CHECK (seed % 2 || unlink (path) == 0);
+        free (path);
+        CHECK (start (&survey) == 0 && !survey.damage.code);
+        char segment[PATH_MAX];
+        segment_path (model.dir, wal_end (survey.wal).seq, segment, sizeof segment);
+        survey_release (&survey);
+        damage_file (segment, seed % 2 || below (2) ? FLIP : TRUNCATE);
+        faults_arm (IO_UNLINK, 1 + (int64_t)below (8), EROFS);
+        start (&survey);
+        const bool damaged = survey.damage.code != 0;
+        survey_release (&survey);
+        faults_arm (IO_OPEN, 0, 0);
+        if (start (&survey) == 0 && !survey.witness.floor.term) {
+            check_log (&survey);
+            rebuilt[seed % 2] += damaged;
+        }
+        survey_release (&survey);
+        finish ();
+    }
+    printf ("# rebuilt=%u,%u\n", rebuilt[0], rebuilt[1]);
+    assert_true (rebuilt[0] && rebuilt[1]);
+}
+
 /* Only two brokers have the last entries, and one of them loses its journal. */
 static void test_waits_for_peer (void **state)
 {
@@ -395,6 +441,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_search),
         cmocka_unit_test (test_power_cut),
+        cmocka_unit_test (test_after_release_4),
         cmocka_unit_test (test_waits_for_peer),
     };
 
