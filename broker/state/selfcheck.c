@@ -157,6 +157,10 @@ static void finish (selfcheck_t *self, int result, const dfs_error_t *err)
     memset (record_scan_of (self->storage->tables.ns), 0, sizeof (record_scan_t));
     if (result < 0)
         log_error ("namespace_unread", "err=\"%s\"", err->text);
+    if (result == DFS_ENOMEM || result == DFS_EUNAVAIL) { /* no evidence of damage */
+        self->delay = START_DELAY;
+        return;
+    }
     self->saved.altered = result == SCAN_ALTERED;
     self->saved.finished = result == SCAN_INTACT ? clock_wall () : 0;
     save (self);
