@@ -28,7 +28,7 @@
 /* In the job record, `sources` is the stack of directories, and `after` is the path of
  * the name that is being visited. For each directory, `made` holds the progress on the
  * visited name: NAME_DONE, NAME_CURRENT or a log index. The dentries that ended at or
- * before that index still have to be deleted.
+ * before that index still have to be visited.
  *
  * During the sweep, the only directory is 0, its progress is the table, and `after` is
  * the next key. */
@@ -119,6 +119,23 @@ static size_t last_name_offset (const Dfs__RecJob *job)
     while (n > 0 && job->after.data[n - 1] != '/')
         n--;
     return n;
+}
+
+/* A name that ended after AT stays, but can lead to records that ended before. */
+static uint64_t visit_limit (const op_t *op, uint64_t at)
+{
+    if (PLANTED_HISTORY (LOCK_BUG_KEEPS_NAMELESS))
+        return at;
+    return op->view->level >= FEATURE_ERASE_NAMELESS ? op->index : at;
+}
+
+/* Former names can form a cycle. */
+static bool is_entered (const Dfs__RecJob *job, uint64_t dir)
+{
+    for (size_t i = 0; i < job->n_sources; i++)
+        if (job->sources[i] == dir)
+            return true;
+    return false;
 }
 
 static void descend (const erase_t *e, uint64_t dir)
@@ -233,7 +250,7 @@ static int next_name (const erase_t *e, dfs_error_t *err)
     if (rc > 0 && offset + names.len - 8 < PATH_MAX_LEN) {
         memcpy (job->after.data + offset, names.key + 8, names.len - 8);
         job->after.len = offset + names.len - 8;
-        job->made[top] = job->at;
+        job->made[top] = visit_limit (e->op, job->at);
         return 0;
     }
     job->after.len = offset;
@@ -253,12 +270,13 @@ static int must_empty (const erase_t *e, const Dfs__RecDentry *dentry, uint64_t 
     uint8_t key[KEY_MAX];
     const void *value;
     size_t len;
-    uint64_t last;
+    uint64_t last, until = end > e->job->at ? UINT64_MAX : e->job->at;
 
-    if (e->state->emptied == dentry->inode)
+    if (e->state->emptied == dentry->inode ||
+        (end > e->job->at && is_entered (e->job, dentry->inode)))
         return 0;
     int rc = past_last (e->op->view, T_PAST_INODE, key, key_id (key, dentry->inode),
-                        e->job->at, &value, &len, &last, err);
+                        until, &value, &len, &last, err);
     if (rc <= 0)
         return rc < 0 ? rc : 1;
     const Dfs__RecInode *rec =
@@ -279,9 +297,8 @@ static int has_later_name (const erase_t *e, uint64_t id, uint64_t moved,
     const void *value;
     uint64_t end;
 
-    for (size_t i = 0; i < e->job->n_sources; i++)
-        if (e->job->sources[i] == id) /* former names can form a cycle */
-            return 1;
+    if (is_entered (e->job, id))
+        return 1;
     int rc = past_last (e->op->view, T_PAST_INODE, key, n, UINT64_MAX, &value, &len,
                         &end, err);
     if (rc <= 0 || end <= moved)
@@ -305,10 +322,10 @@ static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
     arena_t *arena = e->op->ns->item;
     const void *value;
     size_t len;
-    uint64_t end;
+    uint64_t end, limit = visit_limit (e->op, e->job->at);
     Dfs__RecInode *now;
-    int rc = past_last (e->op->view, T_PAST_DENTRY, key, n,
-                        *at < e->job->at ? *at : e->job->at, &value, &len, &end, err);
+    int rc = past_last (e->op->view, T_PAST_DENTRY, key, n, *at < limit ? *at : limit,
+                        &value, &len, &end, err);
     if (rc <= 0) {
         *at = NAME_CURRENT;
         return rc;
@@ -342,7 +359,7 @@ static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
     }
     if (rc < 0 || (deleted && (rc = drop_versions (e, id, err)) <= 0))
         return rc;
-    rc = drop (e, T_PAST_DENTRY, key, n, end, err);
+    rc = end > e->job->at ? 0 : drop (e, T_PAST_DENTRY, key, n, end, err);
     *at = end > 2 ? end - 1 : NAME_CURRENT;
     if (rc > 0 && e->state && !(e->job->one_name && e->job->n_sources == 1))
         rc = mark_pruned (e, get_be64 (key), end, err);
@@ -463,7 +480,7 @@ int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
     uint64_t at = request->up_to ? request->up_to : UINT64_MAX;
     if (job.erase && at > op->index)
         at = op->index;
-    uint64_t made = place.name_len ? at : NAME_DONE;
+    uint64_t made = place.name_len ? visit_limit (op, at) : NAME_DONE;
     job.kind = DFS__JOB_KIND__JOB_ERASE;
     set_field (&job, at, at);
     job.has_one_name = job.one_name = place.name_len > 0;

@@ -265,6 +265,31 @@ static void an_erasure_of_the_root_reaches_files_without_any_name (void **state)
     assert_int_equal (history_records (w), 0);
 }
 
+static void an_erasure_of_older_history_reaches_files_deleted_later (void **state)
+{
+    world_t *w = *state;
+    Dfs__OpErase *body = message_new (w->arena, op_erase);
+
+    for (int i = 0; i < 2; i++) {
+        put (w, "/p/dir/file");
+        put (w, "/p/moved");
+    }
+    message_set (body, up_to, w->index);
+    const node_t *node = tree_find (w->tree, "/p/dir/file");
+    const uint64_t of_one_file = history_records (w) / 2;
+    move (w, "/p/moved", "/moved");
+    remove_tree (w, "/moved");
+    remove_tree (w, "/p");
+    const uint64_t records = history_records (w);
+    ns_text (&body->path, "/p");
+    assert_ok (submit (w, body));
+    while (leader_work (w))
+        continue;
+    assert_true (of_one_file > 0);
+    assert_int_equal (history_records (w), records - of_one_file);
+    assert_null (read_version (w, node, body->up_to, false));
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown (f, setup, teardown)
 
 int main (void)
@@ -278,6 +303,7 @@ int main (void)
         TEST (an_erasure_reaches_files_whose_later_names_have_expired),
         TEST (a_later_name_in_a_snapshot_keeps_the_file),
         TEST (an_erasure_of_the_root_reaches_files_without_any_name),
+        TEST (an_erasure_of_older_history_reaches_files_deleted_later),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
