@@ -102,11 +102,22 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error
     return rc;
 }
 
+/* An entry that crashes must not pass for damage, because a recovery would then give up
+ * intact metadata for an older backup. */
 static void on_crash (int number)
 {
     static const char text[] = "dfs-broker: the metadata or the log causes a crash\n";
+    static const char advice[] = "dfs-broker: a log entry causes a crash: to give up "
+                                 "this entry and all later ones, add --before ";
+    char digits[21], *end = digits + sizeof digits, *at = end;
 
     (void)number;
+    *--at = '\n';
+    for (uint64_t n = restore_applying; n; n /= 10)
+        *--at = (char)('0' + n % 10);
+    if (restore_applying && write (STDERR_FILENO, advice, sizeof advice - 1) > 0 &&
+        write (STDERR_FILENO, at, (size_t)(end - at)) > 0)
+        _exit (1);
     _exit (write (STDERR_FILENO, text, sizeof text - 1) < 0 ? 1 : STATUS_DAMAGED);
 }
 

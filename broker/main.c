@@ -286,14 +286,13 @@ static const metrics_server_family_t families[] = {
     {0},
 };
 
-static void name_backup (const cluster_t *cluster, const cluster_node_t *node)
+static void name_backup (const cluster_t *cluster)
 {
     fprintf (stderr,
-             "%sdfs-broker: no other broker has the metadata: to restore the backup "
-             "that the workers keep in their 'names' directories, run 'dfs-broker "
-             "--config \"%s\" --node %s --set-aside' and 'dfs-cluster recover --apply "
-             "\"%s\"'\n",
-             log_priority (LOG_ERROR), cluster->path, node->name, cluster->dir);
+             "%sdfs-broker: no other broker has the metadata: to continue from its "
+             "intact part, or from the backup in the file 'names' of a worker, run "
+             "'dfs-cluster recover --apply \"%s\"'\n",
+             log_priority (LOG_ERROR), cluster->dir);
 }
 
 static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
@@ -320,7 +319,7 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
     if (rc < 0)
         rc = fatal_first_error (broker_fatal (broker), &err);
     if (rc < 0 && broker_restart (broker, &err))
-        name_backup (cluster, node);
+        name_backup (cluster);
     if (rc == 0)
         daemon_end_in_time ();
     metrics_server_stop (&figures);

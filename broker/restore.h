@@ -13,8 +13,8 @@ typedef struct restore_result {
     uint8_t cluster_id[16];
     uint64_t index; /* the backup is complete up to this log index */
     uint64_t time_ns;
-    uint64_t entries; /* log entries after the copy of the namespace */
-    uint64_t cut;     /* ignored bytes at the end, left by a crash */
+    uint64_t entries;      /* log entries after the copy of the namespace */
+    uint64_t cut;          /* ignored bytes at the end, left by a crash */
     uint64_t recovery_key; /* the ID of the key in force, or 0 */
     bool entry_failed;     /* the log entry after INDEX cannot be applied */
     bool encrypted;
@@ -34,6 +34,9 @@ int restore_check (const char *file, const key_list_t *keys, uint64_t before,
  * can reach, or 0. */
 int restore_replay (const char *dir, uint64_t before, restore_result_t *out,
                     dfs_error_t *err);
+
+/* The log entry that is being applied to a verified copy, or 0. */
+extern volatile uint64_t restore_applying;
 
 typedef struct restore_source {
     const char *file; /* a backup, or NULL for the broker's own metadata and log */

@@ -18,6 +18,8 @@
 #define RESULT_ARENA (8 * MIB)
 #define COMMIT_EVERY 4096 /* log entries per commit */
 
+volatile uint64_t restore_applying;
+
 /* Returns true if all entries before the requested one are applied. */
 static bool has_arrived (const load_t *load)
 {
@@ -79,11 +81,11 @@ static int apply_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err
     if (has_arrived (load))
         return fail (err, DFS_ECANCELED, "the requested log entry was reached");
     arena_reset (load->arena);
+    restore_applying = entry->index;
     int rc = namespace_apply (load->ns, entry->index, entry->term, entry->data,
                               entry->len, load->arena, &result, err);
+    restore_applying = 0;
     load->entry_failed = rc == DFS_EDAMAGED || rc == DFS_EINTERNAL || rc == DFS_ENOMEM;
-    if (load->entry_failed) /* the source is intact, and an older one is no remedy */
-        err->code = DFS_EINTERNAL;
     if (rc < 0)
         return namespace_entry_failed (entry->index, err);
     if (namespace_checked (load->ns, &check) &&

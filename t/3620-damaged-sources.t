@@ -12,6 +12,9 @@ flip () {
     perl -e '$text = shift; undef $/; for (@ARGV) { open F, "+<", $_ or die; $data = <F>;
         while ($data =~ /\Q$text/g) { seek F, $-[0], 0; print F substr ($text, 0, 1) ^ "\1"; $n++ } close F } exit !$n' "$@"
 }
+overwrite () { # FILE…
+    for file; do echo damaged >"$file" || return 1; done
+}
 worker_has () { # TEXT
     dfs-cluster restart c w1 && wait_until 60 grep -q "$1" c/data/w1/names
 }
@@ -46,6 +49,8 @@ test_expect_success 'recover stops before an entry of a backup' '
     dfs-client mkdir /first && worker_has first && dfs-client mkdir /second && worker_has second &&
     dfs-client stat --json /second >stat.json && entry=$(json version stat.json) &&
     fails_with 4 "no recovery is needed" dfs-cluster recover --apply --before $entry c && dfs-cluster stop c &&
+    mv c/data/b1 away &&
+    fails_with 7 "before $entry" with_bug BADENTRY_UNDECODABLE=second dfs-cluster recover --apply c && mv away c/data/b1 &&
     fails_with 2 "before needs" dfs-broker --node b1 --before $entry &&
     dfs-cluster recover --apply --before $entry c >out && grep "b1: its metadata already includes" out &&
     dfs-client stat /first && test_expect_code 3 dfs-client stat /second && cluster_down c
@@ -55,13 +60,19 @@ test_expect_success 'an entry fails on every broker, and recover names the optio
     rm -r c && cluster_make c --brokers 3 --workers 2 && patient && with_bug BADENTRY_FAILS=poison dfs-cluster start "$PWD/c" &&
     dfs-client mkdir /precious && { dfs-client mkdir /poison & } && client=$! && wait_until 60 failing_entry &&
     entry=$(failing_entry) && { kill $client; kill_nodes; } &&
+    fails_with 1 "add --before $entry" with_bug BADENTRY_CRASHES=poison dfs-cluster recover --apply c &&
     fails_with 4 "add .--before $entry" with_bug BADENTRY_FAILS=poison dfs-cluster recover --apply c &&
     with_bug BADENTRY_FAILS=poison dfs-cluster recover --apply --before $entry c && is_restored &&
     test_expect_code 3 dfs-client stat /poison
 '
 
+test_expect_success 'logs that the brokers can rebuild need no recovery' '
+    dfs-cluster stop c && overwrite c/data/b?/journal/* && dfs-cluster recover c >out && grep "no recovery is needed" out &&
+    dfs-cluster start c && dfs-client mkdir /rebuilt
+'
+
 test_expect_success 'recover continues from a broker although all logs are unusable' '
-    dfs-cluster stop c && for file in c/data/b?/journal/*; do echo damaged >$file || return 1; done && rm -f c/data/w?/names* &&
+    dfs-cluster stop c && overwrite c/data/b?/journal/* c/data/b?/witness && rm -f c/data/w?/names* &&
     dfs-cluster recover --apply c >out && grep "with the metadata of broker" out && is_restored
 '
 

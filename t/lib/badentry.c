@@ -2,6 +2,8 @@
 /* A preloaded library that gives a broker a bug. LMDB fails to store any key with the
  * text in $BADENTRY_FAILS. A log entry with the text in $BADENTRY_DIVERGES is applied
  * with another first letter of that text, which leaves consistent but wrong metadata.
+ * One with the text in $BADENTRY_UNDECODABLE cannot be decoded, and a key with the text
+ * in $BADENTRY_CRASHES aborts the program.
  */
 #include <dlfcn.h>
 #include <lmdb.h>
@@ -24,6 +26,8 @@ EXPORT int mdb_cursor_put (MDB_cursor *cursor, MDB_val *key, MDB_val *data,
     __typeof__ (mdb_cursor_put) *real;
 
     *(void **)&real = dlsym (RTLD_NEXT, "mdb_cursor_put");
+    if (find ("BADENTRY_CRASHES", key->mv_data, key->mv_size))
+        abort ();
     return find ("BADENTRY_FAILS", key->mv_data, key->mv_size)
                ? MDB_BAD_VALSIZE
                : real (cursor, key, data, flags);
@@ -41,6 +45,8 @@ protobuf_c_message_unpack (const ProtobufCMessageDescriptor *descriptor,
     uint8_t altered[1024];
 
     *(void **)&real = dlsym (RTLD_NEXT, "protobuf_c_message_unpack");
+    if (find ("BADENTRY_UNDECODABLE", data, len))
+        return NULL;
     if (!found || len > sizeof altered)
         return real (descriptor, allocator, len, data);
     memcpy (altered, data, len);

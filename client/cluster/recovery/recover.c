@@ -175,7 +175,7 @@ static nodes_t *choose (recovery_t *self, const char *role, const finding_t *one
     return self->nodes;
 }
 
-/* Takes INPUT, which is a shell command or NULL. */
+/* Takes INPUT, which is a shell command that prints the backup, or NULL. */
 static int run_step (recovery_t *self, const finding_t *broker, const char *options,
                      uint64_t before, char *input)
 {
@@ -183,6 +183,8 @@ static int run_step (recovery_t *self, const finding_t *broker, const char *opti
 
     host.input = input;
     const int status = hosts_run (&host, 1, 0);
+    if (input) /* only this step can verify the content of an encrypted backup */
+        self->rejected = sources_reject (&self->sources, self->source, &host);
     remote_clear (&host);
     return status;
 }
@@ -206,11 +208,7 @@ static int restore_backup (recovery_t *self)
     free (keys);
     free (read);
     remote_clear (&from);
-    const int status =
-        run_step (self, self->first, options, self->sources.before, input);
-    /* Only this step can verify the content of an encrypted backup. */
-    self->rejected = sources_reject (&self->sources, self->source, status);
-    return status;
+    return run_step (self, self->first, options, self->sources.before, input);
 }
 
 /* Creates the new log if necessary, and starts the brokers that have it. */
@@ -320,16 +318,16 @@ static int recover (recovery_t *self)
     if (rc == DFS_EEXIST && !self->apply) {
         tool_say ("%s\n", err.text);
         return self->sources.backup
-                   ? sources_check_backup (&self->sources, self->sources.backup)
+                   ? sources_check_backup (&self->sources, self->sources.backup, NULL)
                    : 0;
     }
     if (rc < 0 || !self->first)
         return tool_fail (NULL, &err);
-    int status = self->source && self->source != self->first
-                     ? sources_check_backup (&self->sources, self->source)
-                     : 0;
+    int status =
+        self->source && self->source != self->first
+            ? sources_check_backup (&self->sources, self->source, &self->rejected)
+            : 0;
     if (status != 0) {
-        self->rejected = sources_reject (&self->sources, self->source, status);
         if (!self->rejected)
             tool_error (NULL,
                         "cannot use this backup: name another source with --from");

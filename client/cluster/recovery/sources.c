@@ -291,8 +291,13 @@ void sources_find (sources_t *self, nodes_t *nodes, uint64_t before)
     rank (self);
 }
 
-bool sources_reject (sources_t *self, const finding_t *worker, int status)
+bool sources_reject (sources_t *self, const finding_t *worker, const remote_t *step)
 {
+    const int status = step->status;
+
+    /* Such a backup is intact, and --before loses less than an older source. */
+    if (!step->answered || (step->err && strstr (step->err, "cannot apply log entry")))
+        return false;
     if (status != STATUS_DAMAGED && !(self->before && status == STATUS_NOT_FOUND))
         return false;
     tool_error (
@@ -306,7 +311,7 @@ bool sources_reject (sources_t *self, const finding_t *worker, int status)
 
 /* The worker's host gets no key, so only the checksums of an encrypted backup are
  * verified. */
-int sources_check_backup (const sources_t *self, const finding_t *worker)
+int sources_check_backup (sources_t *self, const finding_t *worker, bool *rejected)
 {
     remote_t host = sources_step (self->nodes, worker->node,
                                   worker->previous ? "--check --previous" : "--check",
@@ -330,6 +335,8 @@ int sources_check_backup (const sources_t *self, const finding_t *worker)
                                            : "chosen",
                   summary, worker->node->config->name, n);
     print_errors (&host);
+    if (rejected)
+        *rejected = sources_reject (self, worker, &host);
     free (summary);
     remote_clear (&host);
     return status;

@@ -37,13 +37,14 @@ typedef struct sources {
 
 /* Prints the state of each broker. The caller frees SELF->all. */
 void sources_find (sources_t *self, nodes_t *nodes, uint64_t before);
-/* Drops the backup of WORKER, and returns true, if the exit STATUS of its check or its
- * restore means that only another source can help. */
-bool sources_reject (sources_t *self, const finding_t *worker, int status);
+/* Drops the backup of WORKER, and returns true, if the result of STEP, its check or its
+ * restore, means that only another source can help. */
+bool sources_reject (sources_t *self, const finding_t *worker, const remote_t *step);
 /* Returns true if A has newer metadata than B. */
 bool sources_is_newer (const finding_t *a, const finding_t *b);
-/* Verifies the backup on WORKER, and prints a summary. Returns an exit status. */
-int sources_check_backup (const sources_t *self, const finding_t *worker);
+/* Verifies the backup on WORKER, and prints a summary. Returns an exit status. Unless
+ * REJECTED is NULL, it gets the result of sources_reject. */
+int sources_check_backup (sources_t *self, const finding_t *worker, bool *rejected);
 /* Chooses only NODE, and returns the command that runs the step OPTIONS on its host.
  * BEFORE is passed on unless it is 0. The caller passes the result to remote_clear. */
 remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options,
