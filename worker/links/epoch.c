@@ -10,6 +10,7 @@
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/thread/thread_pool.h"
 #include "worker/links/epoch.h"
 
 enum { PATH_LEN = 4096, TEXT_MAX = 64 };
@@ -19,9 +20,12 @@ struct epoch {
     pthread_mutex_t disk; /* one writer of the files at a time */
     uint32_t incarnation;
     uint64_t term;
+    thread_pool_t *saver; /* NULL if it could not start */
     char **dirs;
     size_t n;
 };
+
+static thread_task_f save_current;
 
 static int compare (uint32_t incarnation, uint64_t term, uint32_t than_incarnation,
                     uint64_t than_term)
@@ -98,6 +102,7 @@ epoch_t *epoch_open (const char *const *dirs, size_t n)
         assert (self->dirs[i]);
     }
     load_all (self);
+    self->saver = thread_pool_new_serial (save_current, NULL, NULL, NULL);
     return self;
 }
 
@@ -106,6 +111,7 @@ void epoch_close (epoch_t **self_p)
     epoch_t *self = *self_p;
     if (!self)
         return;
+    thread_pool_destroy (&self->saver);
     for (size_t i = 0; i < self->n; i++)
         free (self->dirs[i]);
     free (self->dirs);
@@ -144,30 +150,49 @@ static int keep (epoch_t *self, uint32_t incarnation, uint64_t term, dfs_error_t
     return kept ? DFS_OK : rc;
 }
 
+static void save_current (void *task, void *unused)
+{
+    epoch_t *self = task;
+    uint32_t incarnation;
+    uint64_t term;
+
+    (void)unused;
+    pthread_mutex_lock (&self->disk);
+    epoch_get (self, &incarnation, &term);
+    keep (self, incarnation, term, NULL);
+    pthread_mutex_unlock (&self->disk);
+}
+
+static void adopt (epoch_t *self, uint32_t incarnation, uint64_t term)
+{
+    pthread_mutex_lock (&self->lock);
+    self->incarnation = incarnation;
+    self->term = term;
+    pthread_mutex_unlock (&self->lock);
+    log_info ("epoch", "epoch=%u.%" PRIu64, incarnation, term);
+}
+
 int epoch_see (epoch_t *self, uint32_t incarnation, uint64_t term, dfs_error_t *err)
 {
-    uint32_t seen_incarnation;
-    uint64_t seen_term;
-    epoch_get (self, &seen_incarnation, &seen_term);
-    if (compare (incarnation, term, seen_incarnation, seen_term) == 0)
+    const int order = compare (incarnation, term, self->incarnation, self->term);
+
+    if (order == 0)
         return DFS_OK;
-    pthread_mutex_lock (&self->disk);
-    epoch_get (self, &seen_incarnation, &seen_term);
-    int order = compare (incarnation, term, seen_incarnation, seen_term);
-    int rc = DFS_OK;
     if (order < 0)
-        rc = fail (err, DFS_ESTALE,
-                   "epoch %u.%" PRIu64 " is outdated: the current epoch is %u.%" PRIu64,
-                   incarnation, term, seen_incarnation, seen_term);
-    else if (order > 0)
-        rc = keep (self, incarnation, term, err);
-    if (order > 0 && rc == DFS_OK) {
-        pthread_mutex_lock (&self->lock);
-        self->incarnation = incarnation;
-        self->term = term;
-        pthread_mutex_unlock (&self->lock);
-        log_info ("epoch", "epoch=%u.%" PRIu64, incarnation, term);
+        return fail (err, DFS_ESTALE,
+                     "epoch %u.%" PRIu64
+                     " is outdated: the current epoch is %u.%" PRIu64,
+                     incarnation, term, self->incarnation, self->term);
+    /* A fault of this disk may have caused the election, if the leader shared it. */
+    if (incarnation == self->incarnation && self->saver) {
+        adopt (self, incarnation, term);
+        thread_pool_schedule (self->saver, self, 0);
+        return DFS_OK;
     }
+    pthread_mutex_lock (&self->disk);
+    const int rc = keep (self, incarnation, term, err);
+    if (rc == DFS_OK)
+        adopt (self, incarnation, term);
     pthread_mutex_unlock (&self->disk);
     return rc;
 }

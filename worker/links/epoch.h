@@ -17,9 +17,9 @@ typedef struct epoch epoch_t;
 epoch_t *epoch_open (const char *const *dirs, size_t n);
 void epoch_close (epoch_t **self_p);
 
-/* An order or a broker speaks with this epoch. Returns 0; a higher one than ever seen
- * is first made durable (it waits for the disk: this happens once per election).
- * DFS_ESTALE for a lower one, the disk's code when a higher one could not be kept. */
+/* Accepts the epoch of an order or a leader, or returns DFS_ESTALE for a lower one. A
+ * higher term is saved in the background. A higher incarnation is saved first, and is
+ * refused if that fails. Only one thread may call this. */
 int epoch_see (epoch_t *self, uint32_t incarnation, uint64_t term, dfs_error_t *err);
 /* The highest so far; 0, 0 when none. */
 void epoch_get (epoch_t *self, uint32_t *incarnation, uint64_t *term);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Parts of the worker that need no socket. */
 #include <fcntl.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "common/io.h"
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/frames/frame.h"
@@ -355,6 +357,16 @@ static void a_damaged_epoch_is_one_of_several (void **state)
     }
 }
 
+static int wait_for_thaw (enum io_op op, int fd, const char *path, const char *path2,
+                          uint64_t offset, uint64_t len, const struct iovec *iov, int n,
+                          void *frozen)
+{
+    (void)op, (void)fd, (void)path, (void)path2, (void)offset, (void)len, (void)iov;
+    (void)n;
+    assert_int_equal (pthread_mutex_lock (frozen), 0);
+    return pthread_mutex_unlock (frozen);
+}
+
 static void epoch_never_goes_back (void **state)
 {
     (void)state;
@@ -396,6 +408,21 @@ static void epoch_never_goes_back (void **state)
         assert_int_equal (epoch_see (epoch, 2, 1, &err), DFS_OK);
         epoch_close (&epoch);
     }
+    /* Elections do not wait for a frozen disk, which gets the last term later. */
+    static pthread_mutex_t frozen = PTHREAD_ERRORCHECK_MUTEX_INITIALIZER_NP;
+    static const io_hook_t hook = {.before = wait_for_thaw, .arg = &frozen};
+    epoch = epoch_open (dirs, 2);
+    io_set_hook (&hook);
+    pthread_mutex_lock (&frozen);
+    assert_int_equal (epoch_see (epoch, 2, 2, &err), DFS_OK);
+    assert_int_equal (epoch_see (epoch, 2, 3, &err), DFS_OK);
+    assert_int_equal (epoch_see (epoch, 2, 2, &err), DFS_ESTALE);
+    pthread_mutex_unlock (&frozen);
+    epoch_close (&epoch);
+    io_set_hook (NULL);
+    epoch = epoch_open (dirs, 2);
+    assert_int_equal (epoch_see (epoch, 2, 2, &err), DFS_ESTALE);
+    epoch_close (&epoch);
     unlink (path);
     rmdir (dir);
 }

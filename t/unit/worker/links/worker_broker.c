@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -57,10 +58,13 @@ static void verify_order_rehashes (void **state)
     assert_int_equal (rig_wait (rig, ORDER_RESULT, 0, NULL)->code, DFS_OK);
     char path[128], text[64] = "";
     snprintf (path, sizeof path, "%s/data/w1/epoch", rig->dir);
-    FILE *file = fopen (path, "r");
-    assert_non_null (file);
-    assert_non_null (fgets (text, sizeof text, file));
-    fclose (file);
+    for (int i = 0; i < 60000 && strcmp (text, "1 9\n") != 0; i++) {
+        FILE *file = fopen (path, "r");
+        assert_non_null (file);
+        assert_non_null (fgets (text, sizeof text, file));
+        fclose (file);
+        usleep (1000);
+    }
     assert_string_equal (text, "1 9\n");
 }
 
