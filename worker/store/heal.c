@@ -19,6 +19,7 @@
 #include "worker/store/disk/store_private.h"
 #include "worker/store/maintenance/move.h"
 #include "worker/store/maintenance/tiers.h"
+#include "worker/store/records/scan.h"
 
 #define AWAITED_FOR    (10 * SEC) /* then the brokers replace the disk's replicas */
 #define RETRY_MAX      (60 * SEC)
@@ -50,6 +51,21 @@ static int probe_writing (const disk_t *disk, dfs_error_t *err)
     return rc;
 }
 
+/* A volume that has been removed meanwhile is left to the opening. */
+static int probe_reading (const disk_t *disk, dfs_error_t *err)
+{
+    char path[512];
+
+    volume_path (disk, disk->unreadable_volume, path, sizeof path);
+    const int fd = io_open (path, O_RDONLY, 0, err);
+    if (fd < 0)
+        return fd == DFS_ENOENT ? DFS_OK : fd;
+    const bool readable = scan_reads (fd);
+
+    io_close (fd);
+    return readable ? DFS_OK : fail (err, DFS_EIO, "cannot read %s", path);
+}
+
 /* A disk that fails the probe stays open, so that its replicas can still be read. */
 static int probe (disk_t *disk, dfs_error_t *err)
 {
@@ -58,6 +74,8 @@ static int probe (disk_t *disk, dfs_error_t *err)
     int rc =
         mark_expect (disk->dir, config->cluster_id, "worker", config->node, &mark, err);
 
+    if (rc == DFS_OK && disk->unreadable_volume)
+        rc = probe_reading (disk, err);
     if (rc == DFS_OK)
         rc = probe_writing (disk, err);
     return error_full (rc) && spare_give (disk) ? probe_writing (disk, err) : rc;

@@ -10,7 +10,6 @@
 #include "common/log.h"
 #include "worker/store/disk/store_private.h"
 #include "worker/store/records/content.h"
-#include "worker/store/records/scan.h"
 
 #define VERIFY_STEP (1024 * 1024)
 #define SAME_PLACE  (1024 * 1024)
@@ -69,7 +68,7 @@ static int not_read (store_chunk_t *chunk, const volume_t *vol, int code,
                      dfs_error_t *err, const char *what)
 {
     bool bad = error_kind (code) == ERROR_DAMAGE ||
-               (code == DFS_EIO && vol && scan_reads (vol->fd));
+               (code == DFS_EIO && vol && volume_check_readable (chunk->disk, vol));
     char text[COPYKEY_TEXT];
     if (bad)
         return damaged (chunk, code == DFS_EIO ? code : DFS_EDAMAGED, err, what);

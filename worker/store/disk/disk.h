@@ -112,6 +112,7 @@ typedef struct disk {
     atomic_uint handles;   /* open chunks and appends */
     atomic_bool reopening; /* it is not usable, but the brokers still count it */
     atomic_uint_fast64_t awaited_until; /* it is not given up before this time */
+    atomic_uint unreadable_volume;      /* the probe must read it; 0: none */
 
     /* patience: no lock */
     atomic_uint_fast64_t busy[DISK_WAITS]; /* clock_mono when a write began; 0: none */
@@ -408,6 +409,9 @@ int volume_check_header (disk_t *self, volume_t *vol, dfs_error_t *err);
  * with an older copy. Without THOROUGH, it reads nothing if the size is as expected.
  * The caller holds the lock. */
 int volume_check (disk_t *self, volume_t *vol, bool thorough, dfs_error_t *err);
+/* After a read error, returns true if other parts of VOL are readable, and otherwise
+ * fails the disk. The caller has VOL in use, and does not hold the lock. */
+bool volume_check_readable (disk_t *self, const volume_t *vol);
 
 /* --- index_place.c: NOT locked --- */
 

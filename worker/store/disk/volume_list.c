@@ -115,6 +115,20 @@ int volume_check (disk_t *self, volume_t *vol, bool thorough, dfs_error_t *err)
     return fail_from (err, DFS_EIO, &why);
 }
 
+bool volume_check_readable (disk_t *self, const volume_t *vol)
+{
+    dfs_error_t why;
+
+    if (scan_reads (vol->fd))
+        return true;
+    fail (&why, DFS_EIO, "cannot read volume %08x: Input/output error", vol->number);
+    self->unreadable_volume = vol->number;
+    pthread_mutex_lock (&self->lock);
+    disk_fail (self, DFS_EIO, why.text);
+    pthread_mutex_unlock (&self->lock);
+    return false;
+}
+
 static int add_file (disk_t *self, uint32_t number, dfs_error_t *err)
 {
     char path[512];

@@ -215,6 +215,8 @@ int scrub_volume (disk_t *disk, volume_t *vol, uint64_t limit, uint64_t budget,
     volume_forget_pages (vol, start, limit - start);
     while (rc == DFS_OK && offset < limit && step.spent < budget)
         rc = verify_item (&step, &offset, err);
+    if (rc == DFS_EIO)
+        volume_check_readable (disk, vol);
     if (offset > start)
         volume_forget_pages (vol, start, offset - start);
     /* A damaged replica must be on record before its volume counts as verified. */

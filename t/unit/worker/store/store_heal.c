@@ -34,7 +34,7 @@ typedef struct file {
     size_t len;
 } file_t;
 
-static atomic_bool planted, failing;
+static atomic_bool planted, failing, unreadable;
 
 /* NOLINTBEGIN(*-reserved-identifier) */
 __typeof__ (volume_check) __real_volume_check, __wrap_volume_check;
@@ -49,8 +49,12 @@ static int fail_io (enum io_op op, int fd, const char *path, const char *path2,
                     uint64_t offset, uint64_t len, const struct iovec *iov, int n,
                     void *arg)
 {
-    (void)fd, (void)path, (void)path2, (void)offset, (void)len, (void)iov, (void)n;
+    struct stat st;
+
+    (void)path, (void)path2, (void)offset, (void)len, (void)iov, (void)n;
     (void)arg;
+    if (unreadable && op == IO_PREAD && fstat (fd, &st) == 0 && st.st_size > PAGE)
+        return EIO; /* the label is smaller, and stays readable */
     return failing && (op == IO_FDATASYNC || op == IO_FSYNC) ? EIO : 0;
 }
 
@@ -296,11 +300,43 @@ static void other_disks_serve_and_the_cache_forgets (void **state)
     storetest_end (&t);
 }
 
+static void a_disk_fails_while_it_is_unreadable (void **state)
+{
+    (void)state;
+    for (int by_scrub = 0; by_scrub < 2; by_scrub++) {
+        store_disk_t disk;
+        dfs_error_t err;
+        storetest_t t;
+
+        storetest_init (&t, 1);
+        storetest_open (&t);
+        put_range (&t, 0, 3);
+        disk_checkpoint (t.store->disks[0], NULL);
+        unreadable = true;
+        if (by_scrub) /* it logs the error, and continues with the next volume */
+            store_scrub (t.store, GIB, UINT64_MAX, &err);
+        else
+            assert_int_equal (storetest_check (&t, 1, size_of (1)), DFS_EIO);
+        for (int tries = 0; t.store->healers[0].retry_at == 0; tries++) {
+            assert_true (tries < 60000);
+            store_heal (t.store);
+            usleep (1000);
+        }
+        store_disks (t.store, &disk, 1);
+        assert_int_equal (disk.condition, CONDITION_FAILING);
+        assert_true (t.store->disks[0]->usable);
+        unreadable = false;
+        assert_int_equal (wait_for_health (&t).chunks, 3);
+        storetest_end (&t);
+    }
+}
+
 int main (void)
 {
     static const io_hook_t hook = {.before = fail_io};
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (other_disks_serve_and_the_cache_forgets),
+        cmocka_unit_test (a_disk_fails_while_it_is_unreadable),
         cmocka_unit_test (every_fault_heals),
         cmocka_unit_test (the_search_finds_unchecked_volumes),
     };
