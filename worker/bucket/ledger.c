@@ -100,23 +100,31 @@ static void pack_key (const object_t *object, uint8_t key[ROW_KEY])
     put_be64 (key + COPYKEY_LEN, object->id);
 }
 
-/* Reads the first row at or after FROM, or only after it if SKIP is set. */
-static int seek_row (ledger_t *self, kv_txn_t *txn, const object_t *from, bool skip,
-                     row_t *row, dfs_error_t *err)
+/* Reads the first row of TABLE at or after the key K, which may be empty. */
+static int read_row (ledger_t *self, kv_txn_t *txn, size_t table, MDB_val k, row_t *row,
+                     dfs_error_t *err)
 {
-    uint8_t key[ROW_KEY + 1] = {0};
-    MDB_val k = {.mv_size = skip ? ROW_KEY + 1 : ROW_KEY, .mv_data = key}, v;
     kv_cursor_t *cursor;
+    MDB_val v;
+    int rc = kv_cursor_open (txn, table, &cursor);
 
-    pack_key (from, key);
-    int rc = kv_cursor_open (txn, INDEX_CHUNKS, &cursor);
     if (rc == 0) {
-        rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+        rc = kv_cursor_get (cursor, &k, &v, k.mv_size ? MDB_SET_RANGE : MDB_FIRST);
         kv_cursor_close (cursor);
     }
     if (rc != 0)
         return rc == MDB_NOTFOUND ? 0 : kv_fail_write (self->kv, err, rc, "read a row");
     return unpack_value (v.mv_data, v.mv_size, row, sizeof *row, err);
+}
+
+/* Reads the first row at or after FROM, or only after it if SKIP is set. */
+static int seek_row (ledger_t *self, kv_txn_t *txn, const object_t *from, bool skip,
+                     row_t *row, dfs_error_t *err)
+{
+    uint8_t key[ROW_KEY + 1] = {0};
+
+    pack_key (from, key);
+    return read_row (self, txn, INDEX_CHUNKS, (MDB_val){ROW_KEY + skip, key}, row, err);
 }
 
 static int step_in_key (ledger_t *self, kv_txn_t *txn, const copykey_t *key, row_t *row,
@@ -326,28 +334,12 @@ int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *
     return rc < 0 ? index_failure (self, &why, err) : rc;
 }
 
-static int read_oldest (ledger_t *self, kv_txn_t *txn, row_t *row, dfs_error_t *err)
-{
-    kv_cursor_t *cursor;
-    MDB_val k, v;
-    int rc = kv_cursor_open (txn, INDEX_QUARANTINE, &cursor);
-
-    if (rc == 0) {
-        rc = kv_cursor_get (cursor, &k, &v, MDB_FIRST);
-        kv_cursor_close (cursor);
-    }
-    if (rc != 0)
-        return rc == MDB_NOTFOUND
-                   ? 0
-                   : kv_fail_write (self->kv, err, rc, "read the quarantine");
-    return unpack_value (v.mv_data, v.mv_size, row, sizeof *row, err);
-}
-
 int ledger_oldest (ledger_t *self, row_t *row, dfs_error_t *err)
 {
     dfs_error_t why;
     kv_txn_t *txn = kv_begin (self->kv, false, &why);
-    int rc = txn ? read_oldest (self, txn, row, &why) : why.code;
+    int rc = txn ? read_row (self, txn, INDEX_QUARANTINE, (MDB_val){0}, row, &why)
+                 : why.code;
 
     kv_abort (&txn);
     return rc < 0 ? index_failure (self, &why, err) : rc;
