@@ -103,6 +103,8 @@ static void update_stores (core_t *core, worker_t *worker, const event_hello_t *
         stores[i].refuted = old && old->refuted;
         stores[i].claim_error = old ? old->claim_error : 0;
         stores[i].progress_at = stores[i].gaps > 0 ? old->progress_at : core->now;
+        /* Repair must not wait forever for an inventory that keeps restarting. */
+        stores[i].gaps += old && old->inventory && !old->broken;
         worker->beat.capacity += reported->capacity;
         worker->beat.used += reported->used;
         worker->beat.chunks += reported->chunks;

@@ -246,12 +246,28 @@ static void test_silent (void **state)
     cluster_free (&c);
 }
 
+static void test_restarts (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    make (&c);
+    for (uint64_t conn = 21; conn < 29; conn++) {
+        assert_false (look (&c).behind);
+        assert_true (send_page (&c, conn, 0, false));
+        idle (&c);
+        join (&c, 1, conn + 1, 10);
+    }
+    assert_true (look (&c).behind);
+    cluster_free (&c);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_window),      cmocka_unit_test (test_missing_page),
         cmocka_unit_test (test_begins_anew), cmocka_unit_test (test_behind),
-        cmocka_unit_test (test_silent),
+        cmocka_unit_test (test_silent),      cmocka_unit_test (test_restarts),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
