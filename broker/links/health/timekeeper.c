@@ -10,7 +10,8 @@
 
 #define SETTLE       (7 * SEC) /* after this time, no known offset is older than a jump */
 #define ENTRY_EVERY  (3600 * SEC) /* a restart loses the running time since an entry */
-#define SLEW_DIVISOR 8         /* log time that is ahead runs slower by one eighth */
+#define GAP_MAX      (3600 * SEC)
+#define SLEW_DIVISOR 8 /* log time that is ahead runs slower by one eighth */
 
 void timekeeper_start (timekeeper_t *self, uint64_t wall, uint64_t boot)
 {
@@ -98,7 +99,10 @@ static void follow (timekeeper_t *self, uint64_t target, uint64_t elapsed)
 
 uint64_t timekeeper_read (timekeeper_t *self, uint64_t wall, uint64_t boot)
 {
-    const uint64_t elapsed = boot - self->boot;
+    /* The kernel takes the length of a sleep from the hardware clock, which may be
+     * wrong. A long gap between readings is therefore a jump, and ends no lock. */
+    const uint64_t gap = boot - self->boot;
+    const uint64_t elapsed = self->reversible && gap > GAP_MAX ? 0 : gap;
     const int64_t jump = (int64_t)(wall - self->wall - elapsed);
 
     if (!within_tolerance (jump, 0)) {

@@ -28,7 +28,7 @@ static void check_lock (fsck_t *f, uint64_t id, const Dfs__RecInode *rec)
                     "inode %" PRIu64 ": it has a lock, but is no version in a bucket "
                     "with object lock",
                     id);
-    for (int by = LOCKED_BY_POLICY; by <= LOCKED_BY_RECOUNT; by++)
+    for (int by = LOCKED_BY_POLICY; by <= LOCKED_BY_LAST; by++)
         if (object_lock_row ((enum locked_by)by, id, rec, key) &&
             !has_row (f, T_LOCKED, key, sizeof key))
             fsck_fault (f, "locked: a row of inode %" PRIu64 " is missing", id);
@@ -74,7 +74,7 @@ static void check_locked_row (fsck_t *f, const uint8_t *key, size_t len, void *u
 
     (void)unused;
     if (inode_read (&f->view, f->arena, id, &rec, NULL) <= 0 ||
-        get_be64 (key) < LOCKED_BY_POLICY || get_be64 (key) > LOCKED_BY_RECOUNT ||
+        get_be64 (key) < LOCKED_BY_POLICY || get_be64 (key) > LOCKED_BY_LAST ||
         !object_lock_row ((enum locked_by)get_be64 (key), id, rec, expected) ||
         memcmp (key, expected, sizeof expected) != 0)
         fsck_fault (f, "locked: a row does not match the lock of inode %" PRIu64, id);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the locks of object versions. A lock keeps the date that was requested,
  * but only its deadline decides when it ends. The exception is a date that was set
- * during an unconfirmed leap, because its deadline may be too early. */
+ * while log time was unconfirmed, because its deadline may be too early. */
 #include "broker/namespace/history/object_lock.h"
 
 #include <string.h>
@@ -95,12 +95,15 @@ int object_lock_check_new (op_t *op, const Dfs__RecBucket *bucket,
 static void set_retention (const op_t *op, Dfs__ObjectLock *lock,
                            Dfs__RetentionMode mode, uint64_t until)
 {
+    const log_clock_t clock = namespace_clock (op->ns);
+
     set_field (lock, mode, mode);
     set_field (lock, until_ns, until);
     set_field (lock, deadline,
                until > op->time ? lock_end (op->ns, running (op), until - op->time)
                                 : 0);
-    lock->has_awaits_date = lock->awaits_date = op_confirmed (op) < op->time;
+    lock->has_awaits_date = lock->awaits_date =
+        clock.unconfirmed || (clock.measured && log_clock_is_new (&clock));
 }
 
 static void attach (Dfs__RecInode *rec, Dfs__ObjectLock *lock)
@@ -179,15 +182,19 @@ int object_lock_change (op_t *op, const Dfs__OpObjectLock *request, bool manages
 bool object_lock_row (enum locked_by by, uint64_t id, const Dfs__RecInode *rec,
                       uint8_t key[LOCKED_KEY_LEN])
 {
-    if (!rec || object_lock_end (rec) == 0)
-        return false;
-    const uint64_t owner = by == LOCKED_BY_KEY      ? rec->key_id
-                           : by == LOCKED_BY_POLICY ? rec->policy
-                           : rec->has_recount_from  ? LOCKED_RECOUNTING
-                                                    : 0;
+    const bool dated = by > LOCKED_BY_RECOUNT;
+    const int kind = (int)by - (dated ? LOCKED_DATED : 0);
 
-    put64 (put64 (put64 (put64 (key, by), owner), object_lock_end (rec)), id);
-    return owner != 0;
+    if (!rec || !rec->lock || (dated && !rec->lock->awaits_date))
+        return false;
+    const uint64_t end = dated ? rec->lock->until_ns : object_lock_end (rec);
+    const uint64_t owner = kind == LOCKED_BY_KEY      ? rec->key_id
+                           : kind == LOCKED_BY_POLICY ? rec->policy
+                           : rec->has_recount_from    ? LOCKED_RECOUNTING
+                                                      : 0;
+
+    put64 (put64 (put64 (put64 (key, by), owner), end), id);
+    return owner != 0 && end != 0;
 }
 
 int object_lock_index (op_t *op, uint64_t id, const Dfs__RecInode *old,
@@ -195,7 +202,7 @@ int object_lock_index (op_t *op, uint64_t id, const Dfs__RecInode *old,
 {
     int rc = 0;
 
-    for (int by = LOCKED_BY_POLICY; rc == 0 && by <= LOCKED_BY_RECOUNT; by++) {
+    for (int by = LOCKED_BY_POLICY; rc == 0 && by <= LOCKED_BY_LAST; by++) {
         uint8_t before[LOCKED_KEY_LEN], after[LOCKED_KEY_LEN];
         const bool had = object_lock_row ((enum locked_by)by, id, old, before);
         const bool has = object_lock_row ((enum locked_by)by, id, rec, after);
@@ -210,16 +217,25 @@ int object_lock_index (op_t *op, uint64_t id, const Dfs__RecInode *old,
     return rc;
 }
 
-int object_lock_exists (namespace_t *ns, enum locked_by by, uint64_t owner,
-                        dfs_error_t *err)
+static int ends_after (namespace_t *ns, uint64_t kind, uint64_t owner, uint64_t now,
+                       dfs_error_t *err)
 {
     uint8_t key[LOCKED_KEY_LEN];
     MDB_val k, v;
 
+    put64 (put64 (put64 (put64 (key, kind), owner), now + 1), 0);
+    const int rc = table_seek (&ns->view, T_LOCKED, key, sizeof key, &k, &v, err);
+    return rc <= 0 ? rc : k.mv_size == sizeof key && memcmp (k.mv_data, key, 16) == 0;
+}
+
+int object_lock_exists (namespace_t *ns, enum locked_by by, uint64_t owner,
+                        dfs_error_t *err)
+{
     if (PLANTED_HISTORY (by == LOCKED_BY_KEY ? LOCK_BUG_SHREDS_VERSIONS
                                              : LOCK_BUG_VERSIONS_LOSE_REPLICAS))
         return 0;
-    put64 (put64 (put64 (put64 (key, by), owner), ns->counters[C_RUNNING] + 1), 0);
-    const int rc = table_seek (&ns->view, T_LOCKED, key, sizeof key, &k, &v, err);
-    return rc <= 0 ? rc : k.mv_size == sizeof key && memcmp (k.mv_data, key, 16) == 0;
+    const int rc = ends_after (ns, by, owner, ns->counters[C_RUNNING], err);
+    return rc != 0 ? rc
+                   : ends_after (ns, (uint64_t)by + LOCKED_DATED, owner,
+                                 namespace_confirmed (ns, ns->counters[C_TIME]), err);
 }

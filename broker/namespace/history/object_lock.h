@@ -40,9 +40,15 @@ int object_lock_check_delete (op_t *op, const Dfs__RecInode *rec, bool bypass,
 /* --- the table `locked` --- */
 
 /* During a recount, a version also depends on policies that its record does not name.
- * All such versions have the owner LOCKED_RECOUNTING. */
-enum locked_by { LOCKED_BY_POLICY = 1, LOCKED_BY_KEY = 2, LOCKED_BY_RECOUNT = 3 };
-enum { LOCKED_KEY_LEN = 32, LOCKED_RECOUNTING = 1 };
+ * All such versions have the owner LOCKED_RECOUNTING. A lock that awaits its date has
+ * each row again, with that date and with LOCKED_DATED added to its kind. */
+enum locked_by {
+    LOCKED_BY_POLICY = 1,
+    LOCKED_BY_KEY = 2,
+    LOCKED_BY_RECOUNT = 3,
+    LOCKED_BY_LAST = 6
+};
+enum { LOCKED_KEY_LEN = 32, LOCKED_RECOUNTING = 1, LOCKED_DATED = 3 };
 
 /* Writes the key of the row that the inode ID with the record REC (may be NULL) has.
  * Returns false if it has none. */

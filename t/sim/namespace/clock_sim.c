@@ -11,6 +11,7 @@
 #include "broker/links/health/timekeeper.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/history/time_index.h"
 #include "common/rng.h"
 #include "msgs/transport/envelope.h"
@@ -335,7 +336,7 @@ static void run (uint64_t seed)
         check_present ();
         promise (user ("key")->disabled, "the key expires during an outage");
     }
-    pass (2 * LEAP_CONFIRM_NS + PERIOD, 2 * HOUR);
+    pass (2 * LEAP_CONFIRM_NS + PERIOD, HOUR);
     promise (!ns_stat (w.fx, "/rules/object") && ns_refs (w.fx, 'B') == 0,
              "expiry resumes");
     promise (delete_version (w.fx, 0, "/locks/object", 0, true) == 0, "the lock ends");
@@ -376,8 +377,22 @@ static void a_lock_from_a_leap_lasts_until_its_date (void **state)
     set_clocks (w.n, 0, false);
     pass (2 * DAY - HOUR, HOUR);
     assert_code (delete_version (w.fx, 0, "/locks/object", 0, true), DFS_EPERM);
+    assert_int_equal (object_lock_exists (w.fx->ns, LOCKED_BY_POLICY, 1, NULL), 1);
     pass (HOUR, HOUR);
+    assert_int_equal (object_lock_exists (w.fx->ns, LOCKED_BY_POLICY, 1, NULL), 0);
     assert_ok (delete_version (w.fx, 0, "/locks/object", 0, true));
+    end ();
+}
+
+static void a_jump_of_the_boot_clock_ends_no_lock (void **state)
+{
+    (void)state;
+    begin (1);
+    lock ("/locks/object", PERIOD);
+    pass (YEAR, YEAR);
+    pass (40 * SECOND, 4 * SECOND);
+    assert_int_equal (w.brokers[w.leader].time, w.now);
+    assert_code (delete_version (w.fx, 0, "/locks/object", 0, true), DFS_EPERM);
     end ();
 }
 
@@ -410,6 +425,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (promises_hold),
         cmocka_unit_test (a_lock_from_a_leap_lasts_until_its_date),
+        cmocka_unit_test (a_jump_of_the_boot_clock_ends_no_lock),
         cmocka_unit_test (a_confirmed_leap_is_corrected_too),
         cmocka_unit_test (the_planted_bugs_are_found),
     };

@@ -42,7 +42,7 @@ static Dfs__Op *prune (world_t *w)
 {
     Dfs__OpPrune *body = message_new (w->arena, op_prune);
 
-    body->up_to_time_ns = log_time (w);
+    body->up_to_time_ns = log_time (w) > w->latest ? log_time (w) : w->latest;
     body->max_records = step_size (w);
     message_set (body, now_ns, log_time (w));
     return world_op (w, body);

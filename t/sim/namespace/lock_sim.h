@@ -67,6 +67,7 @@ typedef struct world {
     tally_t *tally;
     step_t *steps; /* by log index */
     uint64_t index, time, running;
+    uint64_t latest;     /* the highest log time so far */
     const tree_t *tree;  /* the last one that was observed */
     const node_t *focus; /* operations prefer this path and its ancestors */
     uint64_t sessions[ACTORS];

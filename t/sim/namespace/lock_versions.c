@@ -100,8 +100,10 @@ static const char *read_promised (world_t *w, const version_promise_t *p,
         namespace_policy (w->fx.ns, attr->policy, w->fx.arena, &policy, NULL), 1);
     if (version.rec->lock)
         now->lock = *version.rec->lock;
-    if (now->lock.until_ns > w->time)
-        now->deadline = w->running + (now->lock.until_ns - w->time);
+    /* Log time that goes back extends only a lock that awaits its date. */
+    const uint64_t time = now->lock.awaits_date ? w->time : w->latest;
+    if (now->lock.until_ns > time)
+        now->deadline = w->running + (now->lock.until_ns - time);
     now->redundant = policy->replicas > 1;
     now->encrypted = read_has_key (w, &(node_t){.key = attr->key_id});
     return read_content (w, attr, p->redundant, &now->content);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "broker/namespace/db/state.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 #include "t/sim/namespace/lock_sim.h"
 #include "t/unit/broker/any_message.h"
@@ -115,6 +116,11 @@ const Dfs__OpResult *world_apply (world_t *w, enum actor actor, Dfs__Op *op)
     const uint64_t passed = w->fx.time > w->time ? w->fx.time - w->time : 0;
     w->time += passed;
     w->running += passed < HOUR ? passed : HOUR;
+    if (namespace_level (w->fx.ns) >= FEATURE_CLOCK_LEAPS) {
+        message_set (&entry, running_ns, w->running);
+        w->time = w->fx.time;
+    }
+    w->latest = w->time > w->latest ? w->time : w->latest;
     step_t *step = &w->steps[++w->index];
     *step = (step_t){op, actor, 0, w->time, w->running, NULL};
 
