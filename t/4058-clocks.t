@@ -3,6 +3,7 @@
 test_description="A corrected clock leaves no trace"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/clocks.sh"
+. "$srcdir/t/lib/gateway.sh"
 
 # has_snapshot SECONDS: the schedule has taken the snapshot of the hour that is that far ahead.
 has_snapshot () {
@@ -44,6 +45,14 @@ test_expect_success 'their correction needs no command' '
 test_expect_success 'a follower whose clock was corrected is trusted as the leader' '
     set_clock 20 b3 && boot b3 && wait_until 60 health_is ok &&
     set_clock 0 b3 && wait_until 60 leads_when_asked b3 && no_trace
+'
+
+test_expect_success 'a gateway with a wrong clock serves S3 clients and sessions' '
+    cluster_down c && rm -r c && cluster_make c --workers 1 --replicas 1 --gateways 1 && patient &&
+    set_clock 0 b1 w1 && set_clock -$year g1 && boot b1 w1 && boot g1 &&
+    web=http://127.0.0.1:$(gateway_port c g1 web) && s3_key job &&
+    wait_until 60 s3_curl -o buckets "$s3/" && login && api_is 200 GET status &&
+    set_clock $year g1 && s3_curl -o buckets "$s3/" && api_is 200 GET status && login
 '
 
 test_expect_success 'the cluster stops cleanly' '

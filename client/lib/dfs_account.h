@@ -28,6 +28,8 @@ int dfs_account_invited (dfs_t *dfs, const char *secret, char *name, dfs_error_t
 
 /* --- logging in at a gateway: dfs_account(3) --- */
 
+/* Sets *TIME_NS to the time of the cluster, by which sessions and keys expire. */
+int dfs_cluster_time (dfs_t *dfs, uint64_t *time_ns, dfs_error_t *err);
 /* Describes a new session. Each text has at most 63 printable bytes. */
 typedef struct dfs_session_options {
     const char *gateway;           /* the name of the gateway */

@@ -22,6 +22,7 @@ struct look {
     pthread_t thread;
     uint64_t interval_ns;
     uint32_t timeout_ms;
+    void (*also) (dfs_t *dfs);
     int event;
     pthread_mutex_t lock; /* what follows */
     pthread_cond_t wake;
@@ -103,6 +104,10 @@ static void *run (void *arg)
             self->news.err = err;
         }
         tell (self);
+        pthread_mutex_unlock (&self->lock);
+        if (dfs && self->also)
+            self->also (dfs);
+        pthread_mutex_lock (&self->lock);
         until (self, begun + self->interval_ns);
     }
     pthread_mutex_unlock (&self->lock);
@@ -114,7 +119,7 @@ static void *run (void *arg)
     return NULL;
 }
 
-look_t *look_new (uint64_t interval_ns, uint32_t timeout_ms)
+look_t *look_new (uint64_t interval_ns, uint32_t timeout_ms, void (*also) (dfs_t *dfs))
 {
     look_t *self = calloc (1, sizeof *self);
     pthread_condattr_t clock;
@@ -123,6 +128,7 @@ look_t *look_new (uint64_t interval_ns, uint32_t timeout_ms)
     assert (self);
     self->interval_ns = interval_ns;
     self->timeout_ms = timeout_ms;
+    self->also = also;
     self->event = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
     assert (self->event >= 0);
     pthread_mutex_init (&self->lock, NULL);

@@ -22,8 +22,9 @@ typedef struct look_news {
 } look_news_t;
 
 /* One look every INTERVAL_NS. TIMEOUT_MS: for a broker that leads to answer, before any
- * other one is asked (0: the library's own). */
-look_t *look_new (uint64_t interval_ns, uint32_t timeout_ms);
+ * other one is asked (0: the library's own). ALSO, unless it is NULL, runs in the
+ * thread after each reply of the leader. */
+look_t *look_new (uint64_t interval_ns, uint32_t timeout_ms, void (*also) (dfs_t *dfs));
 /* False when the thread is caught in a question: it is left behind, and the program
  * should end by _exit. */
 bool look_destroy (look_t **self_p);

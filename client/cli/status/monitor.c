@@ -126,7 +126,7 @@ int verb_monitor (tool_call_t *call)
     uint32_t timeout = tool_common.timeout_ms;
     if (timeout == 0 && w.view.full)
         timeout = LEADER_MS;
-    w.look = look_new (interval * MS, timeout);
+    w.look = look_new (interval * MS, timeout, NULL);
     int status = watch (&w, args->count);
     terminal_restore ();
     dfs_status_clear (&w.old);

@@ -10,7 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_account.h"
 #include "common/clock.h"
+#include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
 
@@ -19,6 +21,8 @@
 #define MAX_AGE     (10 * SEC)
 #define POLL_MS     500
 #define MAX_WORKERS 4096
+#define TIME_EVERY  (5 * SEC)
+#define TIME_NOISE  (5 * (int64_t)SEC) /* clocks that differ less agree */
 
 /* The last byte counters of a worker. They reset when the worker restarts. */
 typedef struct counter {
@@ -46,6 +50,39 @@ struct status_cache {
     status_cache_sample_t samples[STATUS_CACHE_SAMPLES];
     size_t n_samples, next_sample;
 };
+
+/* The time of the cluster minus the boot clock, or 0. It is static because the poller
+ * may outlive the cache. */
+static atomic_ullong time_offset;
+
+static void ask_time (dfs_t *dfs)
+{
+    static uint64_t due;
+    static bool differed;
+    const uint64_t began = clock_boot ();
+    uint64_t time;
+    dfs_error_t err;
+
+    if (began < due || dfs_cluster_time (dfs, &time, &err) < 0 ||
+        clock_boot () - began >= TIME_NOISE)
+        return;
+    const int64_t ahead = (int64_t)(clock_wall () - time);
+    const bool differs = llabs (ahead) >= TIME_NOISE;
+
+    time_offset = time - began;
+    due = differs ? 0 : began + TIME_EVERY;
+    if (differs && !differed)
+        log_info ("clock_differs", "seconds=%lld", (long long)ahead / (long long)SEC);
+    differed = differs;
+}
+
+uint64_t status_cache_now (void)
+{
+    const uint64_t offset = time_offset, own = clock_wall ();
+    const uint64_t time = offset + clock_boot ();
+
+    return offset && llabs ((int64_t)(own - time)) >= TIME_NOISE ? time : own;
+}
 
 static void mean_add (mean_t *self, uint64_t value)
 {
@@ -138,7 +175,7 @@ status_cache_t *status_cache_new (const char *cluster)
     pthread_mutex_init (&self->lock, NULL);
     self->cluster = cluster;
     self->started = clock_wall ();
-    self->look = look_new (INTERVAL, LEADER_MS);
+    self->look = look_new (INTERVAL, LEADER_MS, ask_time);
     int rc = pthread_create (&self->thread, NULL, run_thread, self);
     assert (rc == 0);
     (void)rc;

@@ -36,6 +36,9 @@ bool status_cache_destroy (status_cache_t **self_p);
  * quickly. */
 typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void *arg);
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
+/* Returns the time of the cluster in ns since 1970, or that of this host until a broker
+ * has replied. */
+uint64_t status_cache_now (void);
 /* Adds the latency of a client's request to the sample in progress. */
 void status_cache_add_latency (status_cache_t *self, uint64_t ns);
 /* Copies the samples, oldest first, and returns their number. */

@@ -39,8 +39,11 @@ const failure_t *auth_request (s3_t *s3, bool by_host)
 {
     const head_t *sent = request_head (s3->request);
     signature_claim_t claim;
-    const failure_t *failure = signature_parse (sent, clock_wall () / SEC, &claim);
+    const failure_t *failure =
+        signature_parse (sent, status_cache_now () / SEC, &claim);
 
+    if (failure == &FAILURE_SKEWED) /* the wrong clock may be that of a single broker */
+        failure = signature_parse (sent, clock_wall () / SEC, &claim);
     s3->anonymous = failure == &FAILURE_ACCESS_DENIED;
     if (s3->anonymous)
         return NULL;

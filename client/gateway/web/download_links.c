@@ -13,7 +13,6 @@
 #include "client/lib/dfs_past.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
-#include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/rng.h"
 #include "common/units.h"
@@ -128,7 +127,7 @@ int download_links_create (api_call_t *call)
     if (!readable)
         return call->err.code;
     remove_expired_keys (call->dfs);
-    return create_link (call, path, inode, clock_wall () + lifetime);
+    return create_link (call, path, inode, status_cache_now () + lifetime);
 }
 
 static int check_link (const gateway_t *gateway, const char *id, const char *token,
@@ -148,8 +147,8 @@ static int check_link (const gateway_t *gateway, const char *id, const char *tok
     strcpy (identity, found.identity);
     derive_key (found.secret, path, key);
     format_purpose (inode, purpose);
-    return *found.identity &&
-                   token_check (key, purpose, token, clock_wall () / SEC, &token_id)
+    return *found.identity && token_check (key, purpose, token,
+                                           status_cache_now () / SEC, &token_id)
                ? 0
                : DFS_ENOENT;
 }

@@ -43,7 +43,7 @@ static void __attribute__ ((constructor)) record_start (void)
  * the token, and then also returns false if SELF is full. */
 static bool spend (spent_t *self, uint64_t id, uint64_t expires)
 {
-    const uint64_t now = clock_wall () / SEC;
+    const uint64_t now = status_cache_now () / SEC;
     size_t vacant = SPENT_MAX;
     bool fresh = true;
 
@@ -85,7 +85,7 @@ static bool read_cookie (const gateway_t *gateway, char *text, char as[TOKEN_USE
         return false;
     *dot = 0;
     session_purpose (dot + 1, purpose);
-    if (!token_check (gateway->key, purpose, text, clock_wall () / SEC, &id) ||
+    if (!token_check (gateway->key, purpose, text, status_cache_now () / SEC, &id) ||
         !token_parse (dot + 1, &id, &expires) || !spend (&ended_sessions, id, 0))
         return false;
     strcpy (as, dot + 1);
@@ -138,8 +138,8 @@ bool login_check_metrics (const gateway_t *gateway, const head_t *head,
     if (gateway->node->gateway.metrics_open || has_cookie (gateway, head, as))
         return true;
     return given && strncasecmp (given, "Bearer ", 7) == 0 &&
-           token_check (gateway->key, TOKEN_METRICS, given + 7, clock_wall () / SEC,
-                        &id);
+           token_check (gateway->key, TOKEN_METRICS, given + 7,
+                        status_cache_now () / SEC, &id);
 }
 
 static void set_cookie (const gateway_t *gateway, request_t *request,
@@ -160,7 +160,7 @@ void login_set_session (const gateway_t *gateway, request_t *request, const char
     char purpose[COOKIE], session[TOKEN_TEXT], cookie[COOKIE];
 
     session_purpose (token, purpose);
-    token_make (gateway->key, purpose, clock_wall () / SEC + seconds, session);
+    token_make (gateway->key, purpose, status_cache_now () / SEC + seconds, session);
     snprintf (cookie, sizeof cookie, "%s.%s", session, token);
     set_cookie (gateway, request, "", cookie, (unsigned)seconds);
 }
@@ -171,7 +171,8 @@ void login_remember_browser (const gateway_t *gateway, request_t *request,
     char purpose[COOKIE], token[TOKEN_TEXT];
 
     snprintf (purpose, sizeof purpose, BROWSER_PURPOSE, name);
-    token_make (gateway->key, purpose, clock_wall () / SEC + BROWSER_SECONDS, token);
+    token_make (gateway->key, purpose, status_cache_now () / SEC + BROWSER_SECONDS,
+                token);
     set_cookie (gateway, request, BROWSER_SUFFIX, token, BROWSER_SECONDS);
 }
 
@@ -182,7 +183,8 @@ bool login_knows_browser (const gateway_t *gateway, const head_t *head,
 
     snprintf (purpose, sizeof purpose, BROWSER_PURPOSE, name);
     return find_cookie (gateway, head, BROWSER_SUFFIX, id, TOKEN_TEXT) &&
-           token_check (gateway->key, purpose, id, clock_wall () / SEC, &(uint64_t){0});
+           token_check (gateway->key, purpose, id, status_cache_now () / SEC,
+                        &(uint64_t){0});
 }
 
 dfs_session_options_t login_session_options (const gateway_t *gateway,
@@ -216,7 +218,7 @@ void login_begin (const gateway_t *gateway, request_t *request)
     dfs_t *dfs = good ? backend_dfs (gateway->backend, &err) : NULL;
     if (dfs)
         dfs_login_take (dfs, gateway->node->name, text, &login, &err);
-    const uint64_t start = (clock_wall () - (clock_boot () - started)) / SEC;
+    const uint64_t start = (status_cache_now () - (clock_boot () - started)) / SEC;
     good = good && (err.code < 0 || (expires - LOGIN_SECONDS >= start &&
                                      spend (&used_links, id, expires)));
     const dfs_session_options_t options = login_session_options (gateway, request);
@@ -264,7 +266,7 @@ void login_end (const gateway_t *gateway, request_t *request)
 
     if (has_cookie (gateway, request_head (request), as) &&
         token_parse (as, &id, &expires))
-        spend (&ended_sessions, id, clock_wall () / SEC + SESSION_SECONDS);
+        spend (&ended_sessions, id, status_cache_now () / SEC + SESSION_SECONDS);
     set_cookie (gateway, request, "", "", 0);
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_logout (dfs, as, &err) : err.code;

@@ -6,7 +6,6 @@
 #include "client/gateway/web/manage.h"
 #include "client/lib/dfs_account.h"
 #include "client/tool/output.h"
-#include "common/clock.h"
 #include "msgs/config/cluster.h"
 
 static int add_user (const dfs_user_t *user, void *arg)
@@ -19,7 +18,8 @@ static int add_user (const dfs_user_t *user, void *arg)
     for (size_t i = 0; i < user->n_keys; i++) {
         const dfs_key_t *key = &user->keys[i];
         machines += !key->invitation;
-        invitations += key->invitation && !key->used_ns && key->ends_ns > clock_wall ();
+        invitations +=
+            key->invitation && !key->used_ns && key->ends_ns > status_cache_now ();
     }
     json_array_append_new (
         arg,

@@ -9,7 +9,6 @@
 #include "client/lib/access/users.h"
 #include "client/lib/dfs_account.h"
 #include "client/lib/session/client.h"
-#include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
 #include "common/rng.h"
@@ -227,10 +226,14 @@ static int start_session (dfs_t *dfs, Dfs__AccountStep step, Dfs__OpAccount body
     Dfs__WebSession session = DFS__WEB_SESSION__INIT;
     uint8_t key[32], digest[DIGEST_LEN];
     dfs_login_t made = {0};
+    uint64_t now;
+    int rc = dfs_cluster_time (dfs, &now, err);
 
+    if (rc < 0)
+        return rc;
     rng_secret (key, sizeof key);
-    token_make_for_user (key, TOKEN_SESSION, body.user,
-                         clock_wall () / SEC + options->seconds, made.token);
+    token_make_for_user (key, TOKEN_SESSION, body.user, now / SEC + options->seconds,
+                         made.token);
     token_parse (made.token, &session.id, &session.expires);
     digest_sha256 (made.token, strlen (made.token), digest);
     message_set (&session, digest, ((ProtobufCBinaryData){sizeof digest, digest}));
@@ -238,7 +241,7 @@ static int start_session (dfs_t *dfs, Dfs__AccountStep step, Dfs__OpAccount body
     session.browser = TEXT (options->browser);
     body.gateway = TEXT (options->gateway);
     body.session = &session;
-    const int rc = change (dfs, step, &body, err);
+    rc = change (dfs, step, &body, err);
     if (rc == 0)
         *login = made;
     explicit_bzero (key, sizeof key);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Resolves a point in time to a version, selects the version that a handle reads, and
  * reports the space that history uses. Any thread may call these functions. */
+#include "client/lib/dfs_account.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/history/time_spec.h"
 #include "client/lib/internal.h"
@@ -41,17 +42,23 @@ int dfs_moment (dfs_t *dfs, const char *when, dfs_moment_t *moment, dfs_error_t 
     return rc;
 }
 
-static int use_confirmed (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+typedef struct times {
+    uint64_t *now, *confirmed;
+} times_t;
+
+static int use_times (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
 {
     if (reply->body_case != DFS__ENVELOPE__BODY_MOMENT_REPLY)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
     const Dfs__MomentReply *body = reply->moment_reply;
+    const times_t *times = arg;
 
-    *(uint64_t *)arg = body->has_confirmed_ns ? body->confirmed_ns : body->now_ns;
+    *times->now = body->now_ns;
+    *times->confirmed = body->has_confirmed_ns ? body->confirmed_ns : body->now_ns;
     return 0;
 }
 
-int dfs_confirmed_time (dfs_t *dfs, uint64_t *time_ns, dfs_error_t *err)
+static int ask_times (dfs_t *dfs, times_t times, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Moment body = DFS__MOMENT__INIT;
@@ -62,9 +69,19 @@ int dfs_confirmed_time (dfs_t *dfs, uint64_t *time_ns, dfs_error_t *err)
         return rc;
     env.body_case = DFS__ENVELOPE__BODY_MOMENT;
     env.moment = &body;
-    rc = call_ask (&call, &env, 0, use_confirmed, time_ns, err);
+    rc = call_ask (&call, &env, 0, use_times, &times, err);
     call_end (&call);
     return rc;
+}
+
+int dfs_confirmed_time (dfs_t *dfs, uint64_t *time_ns, dfs_error_t *err)
+{
+    return ask_times (dfs, (times_t){&(uint64_t){0}, time_ns}, err);
+}
+
+int dfs_cluster_time (dfs_t *dfs, uint64_t *time_ns, dfs_error_t *err)
+{
+    return ask_times (dfs, (times_t){time_ns, &(uint64_t){0}}, err);
 }
 
 int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)

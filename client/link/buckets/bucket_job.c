@@ -8,7 +8,6 @@
 
 #include "client/link/buckets/version_expiry.h"
 #include "client/link/planner/list_stream.h"
-#include "common/clock.h"
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
@@ -46,15 +45,16 @@ static int may_delete (uint64_t n, void *arg, dfs_error_t *err)
     bucket_job_t *self = arg;
     const link_buckets_t *round = self->round;
     unexpired_t counts = {.versions = self->dest.versions, .deleted = n};
+    uint64_t now;
     int rc = 0;
 
     self->incomplete |= !self->may_remove;
     if (!self->may_remove)
         return 0;
     if (link_is_mass_deletion (n, counts.versions) && self->source &&
-        self->source->settings->lifecycle->n_rules > 0)
-        rc = version_count_unexpired (&self->sync, self->source, clock_wall (), &counts,
-                                      err);
+        self->source->settings->lifecycle->n_rules > 0 &&
+        (rc = dfs_confirmed_time (self->sync.buckets.from, &now, err)) == 0)
+        rc = version_count_unexpired (&self->sync, self->source, now, &counts, err);
     if (rc == 0)
         rc = round->may_delete (counts.deleted, counts.versions, round->arg, err);
     return rc < 0 ? rc : 1;

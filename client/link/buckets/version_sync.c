@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/clock.h"
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/version_id.h"
@@ -19,6 +18,7 @@ typedef struct visit {
     remote_object_t *extra; /* the first versions that only the destination has */
     size_t n_extra, extra_cap;
     version_counts_t counts;
+    uint64_t now; /* in a merge, the confirmed time of the destination */
 } visit_t;
 
 int version_sync_selects (const version_sync_t *self, const version_pair_t *pair,
@@ -184,7 +184,7 @@ static int unite_missing (visit_t *self, const version_pair_t *pair, dfs_error_t
     remote_object_t version = *pair->source;
 
     if (pair->base && !version.lock.legal_hold &&
-        !is_retained (&version.lock, clock_wall ()))
+        !is_retained (&version.lock, self->now))
         return 0;
     if (strcmp (version.alias, VERSION_NULL) == 0)
         *version.alias = 0;
@@ -201,7 +201,7 @@ static int unite_version (const version_pair_t *pair, void *arg, dfs_error_t *er
     if (!source || !dest)
         return source ? unite_missing (self, pair, err) : 0;
     const dfs_object_lock_t lock =
-        version_stronger_lock (&source->lock, &dest->lock, clock_wall ());
+        version_stronger_lock (&source->lock, &dest->lock, self->now);
     if (!version_has_same_lock (&lock, &dest->lock))
         rc = version_queue_lock (self->queue, dest, &lock, err);
     /* Hashes under different keys cannot show whether the destination has changed too.
@@ -215,8 +215,10 @@ static int unite_version (const version_pair_t *pair, void *arg, dfs_error_t *er
 int version_sync_unite (const version_sync_t *self, dfs_error_t *err)
 {
     visit_t visit = {.sync = self, .each = unite_version};
-    const int rc = visit_all (&visit, err);
+    int rc = dfs_confirmed_time (self->buckets.to, &visit.now, err);
 
+    if (rc == 0)
+        rc = visit_all (&visit, err);
     visit_clear (&visit);
     return rc;
 }

@@ -14,7 +14,6 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/signature/form_policy.h"
 #include "client/gateway/s3/storage/ingest.h"
-#include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"
 #include "msgs/key_path.h"
@@ -73,7 +72,7 @@ const failure_t *post_open (s3_t *s3)
         return &FAILURE_FORM_KEY;
     if ((failure = auth_form (s3)) ||
         (policy && (failure = form_policy_check (s3->form, policy, s3->bucket,
-                                                 clock_wall () / SEC))))
+                                                 status_cache_now () / SEC))))
         return failure;
     s3->key = key_path_concat (key, "", "");
     key_escape_decode (s3->key);

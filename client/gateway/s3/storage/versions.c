@@ -10,7 +10,6 @@
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/iso_time.h"
 #include "client/gateway/s3/storage/headers.h"
-#include "common/clock.h"
 #include "common/units.h"
 
 #define MODE  "x-amz-object-lock-mode"
@@ -69,7 +68,7 @@ const failure_t *versions_read_lock (s3_t *s3, dfs_object_lock_t *lock)
         return refuse_header (s3, MODE, "GOVERNANCE or COMPLIANCE");
     if (until && !documents_retain_until (until, &lock->until_ns))
         return refuse_header (s3, UNTIL, ISO_TIME_FORM);
-    if (until && lock->until_ns <= clock_wall ())
+    if (until && lock->until_ns <= status_cache_now ())
         return &FAILURE_DATE_PASSED;
     /* A public grant does not allow data that the bucket's owner cannot delete. */
     return s3->anonymous && versions_is_locked (lock) ? &FAILURE_ACCESS_DENIED : NULL;

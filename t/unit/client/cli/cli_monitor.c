@@ -195,7 +195,7 @@ static void nobody_waits_for_a_broker (void **state)
     dfs_status_t status;
     look_news_t news = {0};
     assert_int_equal (pipe (gate), 0);
-    look_t *look = look_new (10 * MS, 1000);
+    look_t *look = look_new (10 * MS, 1000, NULL);
     struct pollfd item = {look_fd (look), POLLIN, 0};
     while (!look_take (look, &status, &news))
         assert_true (poll (&item, 1, 60000) >= 0);
