@@ -11,12 +11,12 @@ common_libcommon_a_SOURCES = \
 	common/io.c common/io.h \
 	common/host.c common/host.h \
 	common/kv.c common/kv.h \
-	common/kv_copy.c common/kv_copy.h \
+	common/kv_file/copy.c common/kv_file/copy.h \
 	common/kv_cursor.c common/kv_page.h common/kv_private.h \
 	common/kv_sums.c common/kv_sums.h \
 	common/kv_tree.c common/kv_txn.c \
 	common/page_cache.c common/page_cache.h \
-	common/kv_verify.c common/kv_verify.h \
+	common/kv_file/verify.c common/kv_file/verify.h \
 	common/list.h \
 	common/log.c common/log.h \
 	common/log_queue.c common/log_queue.h \

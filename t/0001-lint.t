@@ -91,7 +91,7 @@ test_expect_success 'that check finds an unused function, and accepts an inlined
     )
 '
 
-test_expect_success 'only common/kv*.c call LMDB, so that every access is verified' '
+test_expect_success 'only common/kv* calls LMDB, so that every access is verified' '
     sources | grep -v "^common/kv" | xargs grep -nowE "mdb_[a-z0-9_]+|kv_private" | grep -v mdb_strerror | none
 '
 

@@ -8,7 +8,7 @@
 
 #include "broker/namespace/db/tables.h"
 #include "common/io.h"
-#include "common/kv_copy.h"
+#include "common/kv_file/copy.h"
 #include "common/memory.h"
 #include "msgs/level.h"
 

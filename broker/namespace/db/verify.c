@@ -6,7 +6,7 @@
 
 #include "broker/namespace/db/state_hash.h"
 #include "common/bytes.h"
-#include "common/kv_verify.h"
+#include "common/kv_file/verify.h"
 #include "msgs/level.h"
 
 typedef struct content {

@@ -11,7 +11,7 @@
 #include "common/error.h"
 
 /* Returns DFS_EDAMAGED unless the file PATH has intact trees, is at the log INDEX, and
- * has records that add up to its state hash. PROGRESS is as in common/kv_verify.h. */
+ * has records that add up to its state hash. PROGRESS is as in common/kv_file/verify.h. */
 int namespace_verify (const char *path, uint64_t index,
                       bool (*progress) (size_t bytes, void *arg), void *arg,
                       dfs_error_t *err);

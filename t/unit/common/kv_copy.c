@@ -15,7 +15,7 @@
 
 #include "common/bytes.h"
 #include "common/io.h"
-#include "common/kv_copy.h"
+#include "common/kv_file/copy.h"
 #include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"

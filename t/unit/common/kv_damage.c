@@ -11,7 +11,7 @@
 
 #include "common/hash/digest.h"
 #include "common/io.h"
-#include "common/kv_copy.h"
+#include "common/kv_file/copy.h"
 #include "common/kv_private.h"
 #include "common/rng.h"
 #include "common/units.h"

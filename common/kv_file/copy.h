@@ -3,8 +3,8 @@
  * trees, which costs one random read for each page that is not cached. This copy reads
  * the file once from start to end, and bypasses the page cache. Any thread may call it.
  */
-#ifndef COMMON_KV_COPY_H
-#define COMMON_KV_COPY_H
+#ifndef COMMON_KV_FILE_COPY_H
+#define COMMON_KV_FILE_COPY_H
 
 #include <stdatomic.h>
 

@@ -3,7 +3,7 @@
  * new number of a page is its old number less the free pages before it, so each page
  * can be rewritten on its own. A read transaction keeps the writer from reusing the
  * pages. Each page is verified as it comes from the disk. */
-#include "common/kv_copy.h"
+#include "common/kv_file/copy.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * each leaf is compared with the keys above it. The memory is eight bytes for each
  * page.
  */
-#include "common/kv_verify.h"
+#include "common/kv_file/verify.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

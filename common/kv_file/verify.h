@@ -2,8 +2,8 @@
 /* Reads all records of a compact copy of an LMDB environment, and checks the trees that
  * lead to them. It does not use LMDB, so no content of the file can crash it. Any
  * thread that may wait can call it. */
-#ifndef COMMON_KV_VERIFY_H
-#define COMMON_KV_VERIFY_H
+#ifndef COMMON_KV_FILE_VERIFY_H
+#define COMMON_KV_FILE_VERIFY_H
 
 #include "common/kv.h"
 
