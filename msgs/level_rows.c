@@ -241,6 +241,7 @@ const level_field_t level_fields[] = {
     {&dfs__store__descriptor, "usage", LEVEL_FIRST},
     {&dfs__store__descriptor, "moved_down", LEVEL_FIRST},
     {&dfs__store__descriptor, "moved_up", LEVEL_FIRST},
+    {&dfs__store__descriptor, "digest", LEVEL_FIRST},
     {&dfs__verify_result__descriptor, "read_day", LEVEL_FIRST},
     {&dfs__verify_result__descriptor, "read_days", LEVEL_FIRST},
 
