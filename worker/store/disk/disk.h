@@ -463,6 +463,7 @@ void *commit_main (void *arg);
 int commit_note (disk_t *self, int type, const copykey_t *key, const entry_t *entry,
                  uint64_t birth, uint64_t upload, const uint64_t *cookie,
                  dfs_error_t *err);
+#define RELEASE_TIME 1 /* a quarantine that began so long ago has ended */
 /* Queues the `gone` record of a copy that has moved to another disk. The copy gets no
  * grace period. Locked. */
 int commit_release (disk_t *self, const copykey_t *key, const entry_t *entry,

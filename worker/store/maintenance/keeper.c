@@ -107,8 +107,9 @@ static uint64_t cutoff (disk_t *self, const clock_watch_t *clock, uint64_t age)
         index_may_expire (self->index, UINT64_MAX) &&
         !index_may_expire (self->index, clock_wall () + GRACE_SHORT);
     pthread_mutex_unlock (&self->lock);
-    return only_future && clock->steady >= age ? UINT64_MAX
-                                               : clock_watch_cutoff (clock, age);
+    if (only_future && clock->steady >= age)
+        return UINT64_MAX;
+    return MAX (clock_watch_cutoff (clock, age), RELEASE_TIME + 1);
 }
 
 /* Keeps a jump of the clock from making the scrub overdue, or damage recent for long.

@@ -19,7 +19,6 @@
 #define SOON         (3 * MS)
 #define LATER_FACTOR 2
 #define LATER_MAX    (250 * MS)
-#define RELEASE_TIME 1 /* a quarantine that began so long ago has ended */
 
 /* --- what others call --- */
 
