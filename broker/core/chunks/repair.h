@@ -78,6 +78,8 @@ enum repair_block repair_blocked (core_t *core, const copykey_t *key);
 
 /* Returns whether an order for CHUNK is in flight. */
 bool repair_in_flight (const chunk_t *chunk);
+/* Returns whether the job of CHUNK runs or is about to, and has not failed yet. */
+bool repair_imminent (const chunk_t *chunk);
 /* The number of jobs relative to max_repairs. Jobs that cannot make progress do not
  * count, and are discarded if there are too many. */
 enum repair_load {

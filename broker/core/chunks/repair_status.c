@@ -145,6 +145,14 @@ bool repair_in_flight (const chunk_t *chunk)
     return chunk->job && chunk->job->n_orders > 0;
 }
 
+bool repair_imminent (const chunk_t *chunk)
+{
+    const repair_job_t *job = chunk->job;
+
+    return job && job->failures == 0 && job->block == BLOCK_NONE &&
+           (job->queue <= QUEUE_URGENT || job->queue == QUEUE_RUNNING);
+}
+
 bool repair_settled (const core_t *core)
 {
     return repair_backlog (core) == 0 && core->now >= core->care->hold_until &&

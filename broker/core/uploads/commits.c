@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks that every chunk of a Commit or Stage request is durable before the request is
  * proposed. The check runs on the storage thread, between two steps of the core. */
+#include "broker/core/chunks/repair.h"
 #include "broker/core/uploads/uploads.h"
 
 /* Stores the number of durable replicas of KEY under POLICY in *COPIES. Returns
@@ -21,6 +22,15 @@ static int count_replicas (core_t *core, const core_policy_t *policy,
     if (PLANTED (BUG_DISK_KEPT) && chunk && chunk->claim.promised > *copies)
         *copies = chunk->claim.promised;
     return length > 0 && health_length_differs (&found, length) ? DFS_EINVAL : DFS_OK;
+}
+
+/* Returns true if KEY may soon have its replicas again without the client. */
+static bool may_return (core_t *core, const copykey_t *key)
+{
+    const chunk_t *chunk = chunks_find (core, key);
+
+    return members_unlisted (core) ||
+           (chunk && chunk->claim.promised && repair_imminent (chunk));
 }
 
 void core_commit (core_t *core, core_commit_t *request)
@@ -47,7 +57,7 @@ void core_commit (core_t *core, core_commit_t *request)
             !request->prove || uploads_sent (core, request->session, &request->keys[i]);
 
         /* The client may be unable to send the chunk again. */
-        if (proved && !enough && members_unlisted (core))
+        if (proved && !enough && may_return (core, &request->keys[i]))
             request->code = DFS_EAGAIN;
         else if (!proved || !enough)
             request->missing[request->n_missing++] = (uint32_t)i;

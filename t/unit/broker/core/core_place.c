@@ -683,9 +683,9 @@ static void test_commit (void **state)
     answer = cluster_commit (&c, 1, 1, 0);
     assert_int_equal (answer.code, DFS_OK);
     assert_int_equal (answer.copies, 2);
-    /* A damaged copy does not count. */
+    /* A damaged copy does not count. The commit waits for its repair. */
     cluster_change (&c, b, CHANGE_DAMAGED, 1, 1000);
-    assert_int_equal (cluster_commit (&c, 1, 1, 0).n_missing, 1);
+    assert_int_equal (cluster_commit (&c, 1, 1, 0).code, DFS_EAGAIN);
     cluster_change (&c, b, CHANGE_STORED, 1, 1000);
     /* Not uploaded now: the tables know. */
     cluster_know (&c, 2, 10, 1, 2, 1 << 1 | 1 << 3);
