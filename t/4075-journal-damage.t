@@ -45,6 +45,11 @@ test_expect_success 'a broker that has lost an acknowledged entry waits for the 
     wait_until 60 health_is ok && wait_until 60 grep journal_complete c/logs/b2.log
 '
 
+# A third repair on one disk would raise BROKER_DISK_UNRELIABLE.
+test_expect_success 'each repair counts as an incident' '
+    grep "disk_incident .*count=2" c/logs/b2.log && rm c/data/b1/last-damage c/data/b2/last-damage c/data/b3/last-damage
+'
+
 test_expect_success 'running brokers find and repair damage' '
     dfs-client mkdir /running && wait_until 60 has_applied b1 running &&
     before=$(repairs c/logs/b1.log) && flip c/data/b1 running && rm c/data/b2/journal/vote c/data/b3/witness &&
