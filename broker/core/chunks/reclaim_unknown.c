@@ -11,6 +11,7 @@
 
 #include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
+#include "broker/core/cluster/policies.h"
 #include "broker/core/shape.h"
 #include "msgs/reason.h"
 #include "msgs/test_chunk.h"
@@ -26,6 +27,7 @@ enum unknown_phase { UNKNOWN_IDLE, UNKNOWN_COUNT, UNKNOWN_MARK };
 typedef struct unknown_count {
     uint64_t all;
     uint64_t unexplained; /* unknown ones that no operator has accepted */
+    uint64_t single;      /* those of them whose chunk has no other replica */
     uint64_t future;
 } unknown_count_t;
 
@@ -131,8 +133,12 @@ static void count_copy (core_t *core, const core_chunk_t *chunk, uint32_t worker
     /* The table may lack the last deletions of a worker that died before this term. */
     if (holder && !holder->synced_in_term)
         return;
-    count->unexplained += is_unknown (core, chunk, birth) && birth > self->accepted &&
-                          chunk->key.domain != TEST_CHUNK_DOMAIN;
+    if (!is_unknown (core, chunk, birth) || birth <= self->accepted ||
+        chunk->key.domain == TEST_CHUNK_DOMAIN)
+        return;
+    count->unexplained++;
+    count->single +=
+        holder && !holder->member.bucket && chunk->n_copies + chunk->n_shards == 1;
 }
 
 static bool count_chunk (core_t *core, const reclaim_row_t *row,
@@ -165,6 +171,32 @@ static bool mark_chunk (core_t *core, const reclaim_row_t *row,
     return true;
 }
 
+static bool is_many (uint64_t unknown, const unknown_count_t *count)
+{
+    return unknown > TOLERATED && unknown * TOLERATED_ONE_IN > count->all;
+}
+
+/* A disk that was absent or rolled back returns with chunks that were deleted
+ * meanwhile. Chunks that the metadata has forgotten would be on other workers too. */
+static bool one_worker_is_outdated (core_t *core)
+{
+    size_t n, outdated = 0, current = 0;
+    worker_t *const *all = members_all (core, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        const unknown_count_t *count = count_of (core->unknown, all[i]->member.id);
+
+        if (is_many (count->unexplained - count->single, count))
+            return false;
+        if (is_many (count->unexplained, count))
+            outdated++;
+        else
+            current += count->all > 0 && !all[i]->member.bucket;
+    }
+    return outdated == 1 && current >= 2 && members_all_synced (core) &&
+           !policies_accept_one (core);
+}
+
 /* Pauses reclaim if the replicas of some worker suggest that the metadata is outdated.
  * Returns whether it did. */
 static bool hold_if_suspicious (core_t *core)
@@ -180,8 +212,7 @@ static bool hold_if_suspicious (core_t *core)
         if (count->future > 0)
             fail_reason (&why, DFS_OK, REASON_PAUSE_NEWER_REPLICAS, name,
                          count->future);
-        else if (count->unexplained > TOLERATED &&
-                 count->unexplained * TOLERATED_ONE_IN > count->all)
+        else if (is_many (count->unexplained, count) && !one_worker_is_outdated (core))
             fail_reason (&why, DFS_OK, REASON_PAUSE_UNKNOWN_REPLICAS,
                          count->unexplained, count->all, name);
         else

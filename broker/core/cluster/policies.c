@@ -47,6 +47,17 @@ bool policies_have_code (const core_t *core)
     return false;
 }
 
+bool policies_accept_one (const core_t *core)
+{
+    const core_policy_t *policy;
+    size_t cursor = 0;
+
+    while ((policy = map_next (core->policies, &cursor)))
+        if (policy->min_replicas == 1)
+            return true;
+    return false;
+}
+
 bool policy_enough (const core_t *core, const core_policy_t *policy, uint32_t copies)
 {
     return copies >= policy->replicas ||

@@ -15,6 +15,8 @@ void policies_set (core_t *core, const core_policy_t *policy);
 const core_policy_t *policies_find (const core_t *core, uint32_t id);
 /* Returns whether any policy has an erasure code. */
 bool policies_have_code (const core_t *core);
+/* Returns whether any policy accepts a write with one replica. */
+bool policies_accept_one (const core_t *core);
 /* Returns whether COPIES replicas suffice for now. Fewer than the policy requires
  * suffice if they reach its minimum and at least as many workers are dead as replicas
  * are missing. */

@@ -315,6 +315,7 @@ static size_t note (const cluster_core_t *c, uint64_t *tokens, size_t n, size_t 
     for (size_t i = 0; (action = cluster_action (c, ACTION_PROPOSE, i)); i++) {
         tokens[n++] = action->u.propose.token;
         made[action->u.propose.what] += action->u.propose.n;
+        made[PROPOSE_HOLD] += action->u.propose.what == PROPOSE_HOLD; /* no items */
     }
     return n;
 }
@@ -558,6 +559,39 @@ static void test_freed_while_stuck (void **state)
     cluster_free (&c);
 }
 
+/* Returns true if reclaim pauses for unknown chunks, whose holders alternate between
+ * the sets EVEN and ODD. Otherwise it must mark them. */
+static bool pauses (size_t workers, uint32_t min_replicas, uint64_t even, uint64_t odd)
+{
+    const core_config_t config = {
+        .seed = 1, .upload_timeout_ns = SEC, .reclaim_grace_ns = 4 * SEC};
+    size_t made[PROPOSE_HOLD + 1];
+    cluster_core_t c;
+
+    cluster_make (&c, &config, workers, 2, min_replicas, NULL);
+    cluster_know (&c, 100, 100, 1, 2, 1 << 1 | 1 << 2);
+    cluster_know (&c, 101, 100, 1, 2, 1 << 1 | 1 << workers);
+    for (uint64_t i = 0; i < 100; i++)
+        cluster_know (&c, i, 100, 0, 0, i % 2 ? odd : even);
+    lead (&c, NULL, 0);
+    rounds (&c, 8 * SEC, ALL, made);
+    cluster_free (&c);
+    assert_true ((made[PROPOSE_HOLD] > 0) != (made[PROPOSE_CONDEMN] > 0));
+    return made[PROPOSE_HOLD] > 0;
+}
+
+static void test_outdated_worker (void **state)
+{
+    enum { W1 = 1 << 1, W2 = 1 << 2 };
+
+    (void)state;
+    assert_false (pauses (3, 2, W1, W1));
+    assert_true (pauses (3, 2, W1 | W2, W1 | W2));
+    assert_true (pauses (3, 2, W1, W2));
+    assert_true (pauses (3, 1, W1, W1));
+    assert_true (pauses (2, 2, W1, W1));
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -575,6 +609,7 @@ int main (void)
         cmocka_unit_test (test_condemned_while_stuck),
         cmocka_unit_test (test_freed_while_stuck),
         cmocka_unit_test (test_verify_leaving),
+        cmocka_unit_test (test_outdated_worker),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
