@@ -70,7 +70,7 @@ broker_t *broker_new (void *zmq, const cluster_t *cluster, const cluster_node_t 
     self->level = level;
     self->lock_fd = -1;
     self->heal.dir = node->data[0];
-    self->heal.has_peers = cluster->n_brokers > 1;
+    self->heal.lists_peers = cluster->n_brokers > 1;
     self->fatal = fatal_new ();
     pthread_mutex_init (&self->sync, NULL);
     pthread_mutex_init (&self->reading, NULL);
@@ -465,7 +465,7 @@ void broker_reload (void *ctx)
     if (self->level < 0)
         log_set_level (cluster->log_level);
     log_set_slow (cluster->slow_ns);
-    self->heal.has_peers = cluster->n_brokers > 1;
+    self->heal.lists_peers = cluster->n_brokers > 1;
     links_reload (self->links, cluster);
     if (peerlist_reload (self->peers, &err) < 0)
         log_error ("reload_failed", "err=\"%s\"", err.text);
@@ -485,5 +485,6 @@ fatal_t *broker_fatal (const broker_t *self)
 bool broker_restart (broker_t *self, dfs_error_t *err)
 {
     heal_restart (&self->heal, err);
-    return err->code == DFS_EDAMAGED && !self->heal.has_peers && self->lock_fd >= 0;
+    return err->code == DFS_EDAMAGED && !heal_has_peers (&self->heal) &&
+           self->lock_fd >= 0;
 }

@@ -102,7 +102,7 @@ dist_man_MANS += doc/man/dfs-broker.8
 bin_PROGRAMS += broker/dfs-broker
 broker_dfs_broker_SOURCES = common/daemon/getpid.c broker/main.c broker/broker.c broker/broker.h \
 	broker/data_dir.c broker/fence.c broker/fence.h \
-	broker/heal.c broker/heal.h \
+	broker/heal.c broker/heal.h broker/remove_tree.c broker/remove_tree.h \
 	broker/restart_check.c broker/restart_check.h \
 	broker/restore.c broker/restore.h broker/peerlist.c broker/peerlist.h broker/context.c broker/context.h \
 	broker/restore_load.c broker/restore_load.h
@@ -172,7 +172,7 @@ EXTRA_DIST += t/bench/scale.py t/bench/scale_cluster.py t/bench/page_cache.py
 EXTRA_DIST += t/bench/report.py t/bench/report_chart.py t/bench/report_tables.py
 EXTRA_PROGRAMS += t/bench/time
 t_bench_time_SOURCES = t/bench/time.c t/bench/time_lmdb.c t/bench/time_lmdb.h broker/restore.c \
-	broker/restore_load.c
+	broker/restore_load.c broker/remove_tree.c
 t_bench_time_LDADD = $(broker_libs)
 check_PROGRAMS += t/bench/listing_bench
 t_bench_listing_bench_SOURCES = t/bench/listing_bench.c t/unit/broker/broker_rig.c

@@ -3,8 +3,6 @@
  * finds the damage again. */
 #include "broker/heal.h"
 
-#include <errno.h>
-#include <ftw.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,7 +12,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "broker/journal/engine/offline.h"
 #include "broker/namespace/db/record_scan.h"
+#include "broker/remove_tree.h"
 #include "common/bytes.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/incidents.h"
@@ -46,30 +46,28 @@ static uint64_t size_of (const heal_t *self, const char *name)
     return stat (path_of (self, name, path), &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-static int remove_entry (const char *path, const struct stat *st, int type,
-                         struct FTW *ftw)
-{
-    (void)st;
-    (void)type;
-    (void)ftw;
-    return remove (path);
-}
-
-static void remove_tree (const heal_t *self, const char *name)
+static void remove_namespace (const heal_t *self, const char *name)
 {
     char path[PATH_MAX];
+    dfs_error_t err;
 
     if (access (path_of (self, name, path), F_OK) < 0)
         return;
-    if (nftw (path, remove_entry, 4, FTW_DEPTH | FTW_PHYS) < 0)
-        log_warn ("namespace_not_removed", "err=\"%s\"", strerror (errno));
+    if (remove_tree (path, &err) < 0)
+        log_warn ("namespace_not_removed", "err=\"%s\"", err.text);
     else
         log_info ("namespace_removed", "path=%s", path);
 }
 
+/* cluster.cfg can list brokers that have not joined yet, or that were removed. */
+bool heal_has_peers (const heal_t *self)
+{
+    return self->lists_peers && !journal_is_sole_member (self->dir);
+}
+
 void heal_finish (const heal_t *self)
 {
-    remove_tree (self, ASIDE);
+    remove_namespace (self, ASIDE);
 }
 
 /* The directory stays, because it tells the next start to fetch a copy. */
@@ -103,7 +101,7 @@ static void set_aside (const heal_t *self)
     char from[PATH_MAX], to[PATH_MAX];
     dfs_error_t err;
 
-    remove_tree (self, name);
+    remove_namespace (self, name);
     if (io_rename (path_of (self, "namespace", from), path_of (self, name, to), &err) <
             0 ||
         io_sync_dir (self->dir, &err) < 0) {
@@ -145,7 +143,7 @@ void heal_storage_closed (heal_t *self)
 {
     char path[PATH_MAX];
 
-    if (!self->has_peers)
+    if (!heal_has_peers (self))
         return;
     if (self->fault == STORAGE_ENTRY_FAILED && proves_damaged (self))
         self->fault = STORAGE_DAMAGED;
@@ -159,7 +157,7 @@ void heal_restart (const heal_t *self, dfs_error_t *err)
 {
     if (self->fault == STORAGE_DAMAGED)
         err->code = DFS_EDAMAGED;
-    if (self->has_peers && self->fault != STORAGE_ENTRY_FAILED)
+    if (heal_has_peers (self) && self->fault != STORAGE_ENTRY_FAILED)
         restart_after (err);
 }
 

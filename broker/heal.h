@@ -11,11 +11,14 @@
 #include "broker/state/storage.h"
 
 typedef struct heal {
-    const char *dir; /* the data directory; borrowed */
-    atomic_bool has_peers;
+    const char *dir;         /* the data directory; borrowed */
+    atomic_bool lists_peers; /* cluster.cfg has several brokers */
     enum storage_fault fault;
 } heal_t;
 
+/* Returns false if no other broker can supply a copy. It needs no lock, and any thread
+ * may call it. */
+bool heal_has_peers (const heal_t *self);
 /* Acts on the fault, once the storage is closed. */
 void heal_storage_closed (heal_t *self);
 /* Restarts the broker that ERR has stopped. Returns if that would not help. */

@@ -38,7 +38,7 @@ static int check_data (restart_check_t *self, dfs_error_t *err)
         return rc;
     const bool replaced = database && database != recheck_inode (dir, DATABASE) &&
                           database == self->database;
-    if (replaced && self->heal->has_peers) {
+    if (replaced && heal_has_peers (self->heal)) {
         fail (err, DFS_EDAMAGED, "%s/" DATABASE " was deleted or replaced", dir);
         fatal_report (self->fatal, err);
         return err->code;

@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +15,7 @@
 
 #include "broker/journal/engine/offline.h"
 #include "broker/namespace/fsck/fsck.h"
+#include "broker/remove_tree.h"
 #include "broker/restore_load.h"
 #include "common/bytes.h"
 #include "common/clock.h"
@@ -23,24 +23,6 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
-
-/* --- directories --- */
-
-static int remove_one (const char *path, const struct stat *st, int type,
-                       struct FTW *ftw)
-{
-    (void)st;
-    (void)type;
-    (void)ftw;
-    return remove (path);
-}
-
-static int remove_tree (const char *path, dfs_error_t *err)
-{
-    if (nftw (path, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT)
-        return DFS_OK;
-    return fail_errno (err, "cannot remove %s", path);
-}
 
 /* --- check --- */
 

@@ -34,6 +34,10 @@ test_expect_success 'a single broker stops, changes nothing, and prints commands
     dfs-cluster start c && random_file file 100000 1 && dfs-client mkdir /dir && dfs-client put file /dir/unmistakable &&
     wait_until 60 files_contain unmistakable c/data/w1/names && dfs-cluster stop c b1 &&
     flip_name b1 && test_expect_code 7 dfs-broker --node b1 2>err && cat err &&
+    sed "/^brokers/a\\    unjoined\n        host = 127.0.0.1\n        port = $((away_port + 5))\n        data = data/unjoined" c/cluster.cfg >c/planned.cfg &&
+    dfs-cluster init other && cp other/keys/broker-b1 c/keys/broker-unjoined &&
+    test_expect_code 7 timeout 120 dfs-broker --config c/planned.cfg --node b1 2>planned && grep "no other broker" planned &&
+    rm c/keys/broker-unjoined &&
     files_contain tnmistakable c/data/b1/namespace && test ! -e c/data/b1/namespace.damaged &&
     grep "no other broker" err | grep -o "$(printf "\047dfs-[^\047]*")" | cut -c 2- >remedy && sh -ex remedy && serves
 '

@@ -99,3 +99,19 @@ int journal_read_tail (const char *dir, uint64_t applied, journal_visit_f *visit
     free (path);
     return rc;
 }
+
+bool journal_is_sole_member (const char *dir)
+{
+    struct raft_configuration conf;
+    witness_state_t witness;
+    dfs_error_t err;
+
+    if (witness_load (dir, &witness, &err) <= 0 || witness.members.conf_len == 0)
+        return false;
+    const struct raft_buffer buf = {witness.members.conf, witness.members.conf_len};
+    if (guard_configuration (&buf, &conf, &err) < 0)
+        return false;
+    const bool sole = conf.n == 1 && conf.servers[0].id == witness.id;
+    raft_configuration_close (&conf);
+    return sole;
+}

@@ -28,4 +28,8 @@ int journal_read_tail (const char *dir, uint64_t applied, journal_visit_f *visit
 int journal_verify (const char *dir, uint64_t applied, uint64_t term, bool archived,
                     dfs_error_t *err);
 
+/* Returns true if the last committed membership in DIR has only this broker. Returns
+ * false if it cannot be read. */
+bool journal_is_sole_member (const char *dir);
+
 #endif
