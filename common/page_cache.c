@@ -4,11 +4,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/uio.h>
 
 #include "common/io.h"
 #include "common/units.h"
 
 #define WINDOW (2 * MIB)
+#define STRIDE (64 * KIB)
 #define WRITE_AND_WAIT                                                                 \
     (SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER)
 
@@ -38,4 +40,16 @@ void page_cache_read (int fd, uint64_t from, uint64_t to)
     for (uint64_t window = from / WINDOW; window < to / WINDOW; window++)
         if (window > 0)
             release (fd, window - 1);
+}
+
+/* mincore would be exact, but the system call filter of the services forbids it. */
+bool page_cache_lacks (int fd, uint64_t from, uint64_t to)
+{
+    char byte;
+    const struct iovec sample = {&byte, 1};
+
+    for (uint64_t back = 1; back <= to - from; back += STRIDE)
+        if (preadv2 (fd, &sample, 1, (off_t)(to - back), RWF_NOWAIT) < 0)
+            return errno == EAGAIN;
+    return false;
 }

@@ -5,6 +5,7 @@
 #ifndef COMMON_PAGE_CACHE_H
 #define COMMON_PAGE_CACHE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/error.h"
@@ -15,5 +16,8 @@
 int page_cache_written (int fd, uint64_t from, uint64_t to, dfs_error_t *err);
 /* Call after reading the bytes FROM to TO - 1. */
 void page_cache_read (int fd, uint64_t from, uint64_t to);
+/* Returns true if reading the bytes FROM to TO - 1 is known to need the disk. It
+ * samples the range, and a miss starts a small read in the background. */
+bool page_cache_lacks (int fd, uint64_t from, uint64_t to);
 
 #endif

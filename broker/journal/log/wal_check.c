@@ -12,6 +12,7 @@
 #include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "common/page_cache.h"
 #include "common/units.h"
 
 #define STEP_BYTES (4 * MIB)
@@ -68,12 +69,18 @@ static int check_header (const wal_t *self, const segment_t *segment, dfs_error_
 }
 
 /* Advances the cursor through the records before END, by at most *BUDGET bytes. Returns
- * 1 at the end of the segment, and 0 if the budget is used up. */
+ * 1 at the end of the segment, and 0 if the budget is used up. Only a full pass reads
+ * the disk. The other passes skip the rest of a segment that is not cached. */
 static int check_records (wal_t *self, const segment_t *segment, uint64_t end,
                           size_t *budget, dfs_error_t *err)
 {
     const uint32_t salt = segment->header.salt;
     const uint64_t base = self->check.offset, len = MIN (end - base, *budget);
+
+    if (!self->check.full && page_cache_lacks (segment->fd, base, base + len)) {
+        self->check.evicted = segment->header.seq;
+        return 1;
+    }
     uint8_t *bytes = memory_alloc (len + 1);
     record_t record = {0};
     uint64_t at = 0;
@@ -112,7 +119,9 @@ static int continue_pass (wal_t *self, dfs_error_t *err)
     pthread_mutex_unlock (&self->lock);
     if (!self->check.seq) {
         self->check.full = clock_mono () >= self->check.full_at;
-        self->check.seq = self->check.full ? 1 : live;
+        if (self->check.full)
+            self->check.evicted = 0;
+        self->check.seq = self->check.full ? 1 : MAX (live, self->check.evicted + 1);
         self->check.offset = SEGMENT_HEADER;
     }
     while (self->check.seq <= written.seq) {

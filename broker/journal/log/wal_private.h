@@ -47,6 +47,7 @@ struct wal {
         uint64_t seq, offset; /* of the next record; SEQ is 0 between passes */
         bool full; /* the pass includes the archive, and bypasses the page cache */
         uint64_t full_at;
+        uint64_t evicted; /* segments up to this one wait for the next full pass */
     } check;              /* of the thread that calls wal_check */
     pthread_mutex_t lock; /* guards the rest against readers */
     segment_t **segments; /* those in use, oldest first, numbers without a gap */

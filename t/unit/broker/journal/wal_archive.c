@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Archived segments stay readable, but cost neither memory nor reads at a start. */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +10,9 @@
 #include <unistd.h>
 
 #include "broker/journal/log/wal_private.h"
+#include "common/page_cache.h"
 #include "common/rng.h"
+#include "t/lib/skip.h"
 #include "t/unit/broker/journal/journal_dir.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
@@ -160,6 +163,29 @@ static void a_damaged_segment_is_given_up (void **state)
     wal_close (&wal);
 }
 
+static void only_a_full_pass_reads_the_disk (void **state)
+{
+    wal_t *wal = wal_open (&(wal_config_t){*state, 4 << 20, .unsynced = true}, NULL);
+    dfs_error_t err;
+
+    add (wal, ENTRIES / 2, 1);
+    const segment_t *segment = wal_current (wal);
+    const uint64_t at = wal_end (wal).offset - 100;
+    assert_int_equal (wal_check (wal, &err), 1);
+    segment_put (*state, segment->header.seq, at, "damage", 6);
+    assert_int_equal (fsync (segment->fd), 0);
+    posix_fadvise (segment->fd, 0, 0, POSIX_FADV_DONTNEED);
+    if (!page_cache_lacks (segment->fd, 3 << 20, 4 << 20)) {
+        wal_close (&wal);
+        skip_because ("this file system does not report uncached pages");
+    }
+    assert_int_equal (wal_check (wal, &err), 1);
+    assert_int_equal (wal_check (wal, &err), 1);
+    wal->check.full_at = 0;
+    assert_int_equal (wal_check (wal, &err), DFS_EDAMAGED);
+    wal_close (&wal);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown (name, dir_setup, dir_teardown)
 
 int main (void)
@@ -169,6 +195,7 @@ int main (void)
         TEST (a_start_reads_only_the_headers_of_archived_segments),
         TEST (a_damaged_index_is_ignored),
         TEST (a_damaged_segment_is_given_up),
+        TEST (only_a_full_pass_reads_the_disk),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
