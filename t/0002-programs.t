@@ -151,4 +151,12 @@ test_expect_success 'names that somebody gave his files are offered so that the 
     test "$(grep -cxF "/*" out)" = 2 && test "$(grep -cxF "/\$(echo ran | tee ran)" out)" = 2
 '
 
+test_expect_success systemd-analyze 'the daemons import no system call that their services forbid' '
+    "$srcdir/t/lint/system-calls" /usr/sbin/chroot | grep -x chroot &&
+    for daemon in broker worker gateway link; do
+        program=$(command -v dfs-$daemon) || continue
+        "$srcdir/t/lint/system-calls" "$program" >calls && test_must_be_empty calls || return 1
+    done
+'
+
 test_done
