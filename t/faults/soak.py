@@ -11,9 +11,10 @@ from pathlib import Path
 from case import conclude, copy_template, describe, start_workload
 from cluster import BROKERS, WORKERS, Violation, note, require
 from disk_case import DiskCase
+from workload import lengthen_log
 
 SPARED = ["b1", "w1", "g1", "mount"]
-# The permitted growth from the second to the last quarter of the run. Caches fill during the first one.
+# The permitted growth from the second to the last quarter of the run. Pools of connections fill during the first one.
 SLACK = {"RssAnon": 8192, "Threads": 2, "descriptors": 8}
 
 
@@ -24,12 +25,14 @@ def measure(node):
 
 
 def check_growth(samples):
-    quarter = max(len(samples) // 4, 1)
+    quarter, grown = max(len(samples) // 4, 1), []
     for name in SPARED:
         for key, slack in SLACK.items():
             early, late = (statistics.median(sample[name][key] for sample in part) for part in (samples[quarter:2 * quarter], samples[-quarter:]))
             note(f"{name}: {key} went from {early} to {late}")
-            require(late <= early + slack, f"{key} of {name} grew from {early} to {late}")
+            if late > early + slack:
+                grown.append(f"{key} of {name} grew from {early} to {late}")
+    require(not grown, "; ".join(grown))
 
 
 def main(seconds, seed):
@@ -38,6 +41,7 @@ def main(seconds, seed):
         cluster.nodes[name].use_own_file_system()
         cluster.nodes[name].use_bad_disk()
     workload = start_workload(cluster, seed)
+    lengthen_log(17)  # The workload alone needs over an hour to fill a broker's log cache of 16 MiB.
     deadline = time.monotonic() + int(seconds)
     try:
         while time.monotonic() < deadline or len(samples) < 2:
@@ -45,6 +49,7 @@ def main(seconds, seed):
             note(describe(case.plan))
             case.run(workload)
             samples.append({name: measure(cluster.nodes[name]) for name in SPARED})
+            note(describe(samples[-1]))
         workload.stop()
         check_growth(samples)
     except Violation as violation:

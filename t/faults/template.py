@@ -1,14 +1,10 @@
 # SPDX-License-Identifier: MPL-2.0
 """Creates the stopped cluster ./c, of which each case uses a copy."""
 import os
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cluster import TIMED, Cluster, client, client_json, eventually, require, run
-from workload import ARCHIVE, Library
-
-ENTRIES = 22000  # a broker keeps the last 16,384
-THREADS = 20
+from workload import ARCHIVE, Library, lengthen_log
 
 
 def configure():
@@ -21,18 +17,9 @@ def configure():
     os.makedirs("c/logs", exist_ok=True)
 
 
-def lengthen_log(number):
-    library, path = Library(), f"/filler/{number}"
-    for count in range(1200 // THREADS):  # fills the first segment
-        library.write(path, bytes([count]) * 4000)
-    for count in range(ENTRIES // THREADS):
-        library.client.chmod(path, 0o600 + count % 2)
-
-
 def trim_log():
     """In a cluster that has been in use, the log alone cannot rebuild the namespace."""
-    with ThreadPoolExecutor(THREADS) as pool:
-        list(pool.map(lengthen_log, range(THREADS)))
+    lengthen_log(5)  # fills the first segment
     require(eventually(lambda: not list(Path("c/data").glob("*/journal/0000000000000001.wal"))), "the log is not trimmed")
 
 

@@ -7,6 +7,7 @@ import random
 import re
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import dfs
@@ -42,6 +43,19 @@ class Library:
     def read(self, path):
         with contextlib.suppress(FileNotFoundError), self.open(path, "rb") as file:
             return file.read()
+
+
+def lengthen_log(megabytes, entries=22000, threads=20):
+    """Adds MEGABYTES of inline data to the log, and then more small entries than the 16,384 that a broker keeps."""
+    def write(number):
+        library, path = Library(), f"/filler/{number}"
+        for count in range(megabytes * 250 // threads):
+            library.write(path, bytes([count % 256]) * 4000)
+        for count in range(entries // threads):
+            library.client.chmod(path, 0o600 + count % 2)
+        library.client.close()
+    with ThreadPoolExecutor(threads) as pool:
+        list(pool.map(write, range(threads)))
 
 
 class Mounted(Library):
