@@ -1,7 +1,7 @@
 # make check-health: runs the rows of t/health/table.sh, each with its own cluster and log.
 HEALTH_ROWS = $(shell awk '$$1 == "row" { print $$2 }' $(top_srcdir)/t/health/table.sh)
 # The rows mostly wait, but they have time limits, so the processors must not be saturated.
-HEALTH_JOBS = $$((6 * $$(nproc)))
+HEALTH_JOBS = $$((3 * $$(nproc)))
 HEALTH_BROWSER = 1
 health_scripts = $(HEALTH_ROWS:%=t/conditions/%.t)
 EXTRA_DIST += t/health
