@@ -58,8 +58,9 @@ bool timekeeper_compare (timekeeper_t *self, const int64_t *offsets, size_t n,
 
 /* --- log time --- */
 
-/* Clocks that are behind must not date files in the past, where lifecycle rules would
- * delete them. Confirmed time therefore goes back only if the clocks insist. */
+/* Returns true if log time may be set back to TARGET. A slow clock would give new files
+ * old timestamps, and lifecycle rules would delete them early. Confirmed time is
+ * therefore set back only after the difference has persisted. */
 static bool may_go_back (const timekeeper_t *self, uint64_t target)
 {
     const int64_t leap = log_clock_leap (&self->log, target, self->running);

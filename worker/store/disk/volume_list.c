@@ -77,7 +77,8 @@ static bool lacks_last_batch (const disk_t *self, const volume_t *vol)
            item.kind != SCAN_BATCH;
 }
 
-/* Returns what has happened to the file PATH of VOL, or NULL. */
+/* Checks the file PATH of VOL for an external change. Returns the kind of change, such
+ * as "truncated", or NULL. */
 static const char *find_change (disk_t *self, volume_t *vol, const char *path,
                                 bool thorough)
 {

@@ -219,7 +219,7 @@ static void refuse (disk_t *self, batch_t *batch, int code)
     batch_reset (batch);
 }
 
-/* Syncs VOL, and makes sure that the next start will find what was written to it. */
+/* Syncs VOL. Fails if its file was deleted, replaced, truncated or overwritten. */
 static int sync_volume (disk_t *self, volume_t *vol, dfs_error_t *err)
 {
     int rc = volume_sync (self, vol, err);

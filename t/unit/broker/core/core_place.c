@@ -373,7 +373,7 @@ static const core_placed_t *is_slow (cluster_core_t *c, uint64_t seconds)
     return NULL;
 }
 
-/* The client is told to send the chunk again, long before the grant times out. */
+/* The broker requests a new upload of the chunk before the grant expires. */
 static void test_leaves_a_hung_disk (void **state)
 {
     cluster_core_t c;
