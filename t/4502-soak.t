@@ -7,10 +7,12 @@ test_description="A cluster endures an hour of disk faults without growth of mem
 
 export FAULT_TIMED=1
 
-test_expect_success 'a template cluster is created' make_template
-test_expect_success 'the cluster recovers from each fault, and its processes do not grow' '
+soak () {
     "$srcdir/t/faults/run" soak soak "${SOAK_SECONDS:-3600}" "${FAULT_SEED:-1}" ||
-    { tail -n 30 soak/c/logs/*.log soak/output && false; }
-'
+        { tail -n 30 soak/c/logs/*.log soak/output && false; }
+}
+
+test_expect_success 'a template cluster is created' make_template
+test_expect_success 'the cluster recovers from each fault, and its processes do not grow' soak
 
 test_done

@@ -53,7 +53,6 @@ def lengthen_log(megabytes, entries=22000, threads=20):
             library.write(path, bytes([count % 256]) * 4000)
         for count in range(entries // threads):
             library.client.chmod(path, 0o600 + count % 2)
-        library.client.close()
     with ThreadPoolExecutor(threads) as pool:
         list(pool.map(write, range(threads)))
 
