@@ -26,7 +26,7 @@ all_cases_pass () {
     test $cases_status -eq 0 && test -s results
 }
 
-# Release 4 fails each of these cases. The bytes are the size and the name of the file /archive/marked.
+# Release 4 fails each of these cases. The bytes are the size and the name of the file MARKED in workload.py.
 known_faults () {
     cat <<'CASES'
 fault=flip role=leader state=running file=namespace/data.mdb bytes=a09c01 then=remove

@@ -36,7 +36,7 @@ def populate():
     library.write("/archive/deleted", b"only in the history")
     Path("c/deleted-version").write_text(str(library.client.stat("/archive/deleted").version))
     library.remove("/archive/deleted")
-    for path, data in ARCHIVE.items():
+    for path, data in sorted(ARCHIVE.items()):
         library.write(path, data)
     client("admin", "policy", "set", "archive", "--keep", "hourly=24,daily=14")
 

@@ -24,7 +24,8 @@ def content(number):
 
 # These files never change. Some have the same content, and thus share their chunks.
 ARCHIVE = {f"/archive/document-{number:03}-{'x' * 60}": content(number % 60) for number in range(72)}
-MARKED = "/archive/marked"
+# The neighbors of this file fill its database pages. A pending commit of the workload would otherwise overwrite the damage.
+MARKED = "/archive/document-030-marked"
 ARCHIVE[MARKED] = b"m" * 20000
 
 
