@@ -28,15 +28,19 @@ def check_growth(samples):
     quarter, grown = max(len(samples) // 4, 1), []
     for name in SPARED:
         for key, slack in SLACK.items():
-            early, late = (statistics.median(sample[name][key] for sample in part) for part in (samples[quarter:2 * quarter], samples[-quarter:]))
-            note(f"{name}: {key} went from {early} to {late}")
-            if late > early + slack:
+            values = [sample[name][key] for sample in samples]
+            early, late = statistics.median(values[quarter:2 * quarter]), statistics.median(values[-quarter:])
+            noise = statistics.median(abs(after - before) for before, after in zip(values, values[1:]))  # mostly from connections
+            note(f"{name}: {key} went from {early} to {late}, and changes by {noise} between samples")
+            if late > early + slack + noise:
                 grown.append(f"{key} of {name} grew from {early} to {late}")
     require(not grown, "; ".join(grown))
 
 
 def main(seconds, seed):
     rng, cluster, samples = random.Random(seed), copy_template(), []
+    with open("c/cluster.cfg", "a") as config:  # The workload needs most of the hour to fill a worker's default cache.
+        config.write("\ncache\n    size = 2MiB\n")
     for name in sorted(set(BROKERS + WORKERS) - set(SPARED)):
         cluster.nodes[name].use_own_file_system()
         cluster.nodes[name].use_bad_disk()
