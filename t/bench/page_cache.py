@@ -13,7 +13,6 @@ from pathlib import Path
 PAGE = mmap.PAGESIZE
 SYS_PROCESS_MADVISE = 440
 MADV_PAGEOUT = 21
-PUNCH_HOLE_KEEP_SIZE = 3
 SAMPLES = 256
 SAMPLE_PAGES = 64
 MADVISE_MAX = 1 << 30
@@ -89,11 +88,3 @@ def trim(paths: list[Path], pid: int, limit: int) -> None:
         for offset in range(0, size, length):
             if random.random() > limit / cached:
                 evict(path, pid, offset, length)
-
-
-def discard_content(path: Path) -> None:
-    """Frees the disk space of a file, and keeps its size."""
-    with open(path, "r+b") as file:
-        size = os.fstat(file.fileno()).st_size // PAGE * PAGE
-        if size:
-            checked(libc.fallocate(file.fileno(), PUNCH_HOLE_KEEP_SIZE, ctypes.c_long(0), ctypes.c_long(size)), "fallocate")

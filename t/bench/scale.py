@@ -27,7 +27,7 @@ from typing import Any
 
 from scale_cluster import Cluster, repeating, run, succeeds, wait_until
 
-DISK_BYTES_PER_FILE = 2500  # two brokers, a copy of the namespace, and two replicas
+DISK_BYTES_PER_FILE = 3800  # two brokers, a copy of the namespace, three backups, one check of a backup, and two replicas
 COMMIT_SECONDS = 5.5
 OPERATIONS = 200
 WARM_UP_SECONDS = 300
@@ -93,16 +93,14 @@ class Benchmark:
 
     def begin(self) -> None:
         cluster = self.cluster
-        sizes = [path.stat().st_size / cluster.files for path in cluster.databases]
+        sizes = [(path.stat().st_size + path.with_name("sums.mdb").stat().st_size) / cluster.files for path in cluster.databases]
         self.results.update(namespace=sizes[0], locations=sizes[1])
         self.results.update({name: size / cluster.files for name, size in cluster.filled["tables"].items() if name in ROWS})
         self.note("disk", sum(sizes))
         stores = [path for path in cluster.directory.glob("data/w*/**/*") if path.is_file() and path.name != "spare"]
         self.note("stores", sum(min(path.stat().st_size, 512 * path.stat().st_blocks) for path in stores) / cluster.files / 2)
         cluster.start()
-        with repeating(cluster.discard_backups, 1):
-            wait_until(lambda: len(cluster.workers(with_backup=True)) == 3, "three workers have a backup")
-        cluster.discard_backups()
+        wait_until(lambda: len(cluster.workers(with_backup=True)) == 3, "three workers have a backup")
         cluster.wait_until_healthy()
         run("dfs-client", "mkdir", "/new")
         run("dfs-client", "admin", "policy", "create", "three", "--replicas", 3)

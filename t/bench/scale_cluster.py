@@ -139,12 +139,6 @@ class Cluster:
         names = sorted(path.name for path in self.directory.glob("data/w*"))
         return [name for name in names if bool(self.logged(name, "names_kept")) == with_backup]
 
-    def discard_backups(self) -> None:
-        """Three automatic backups would triple the disk space for the namespace, and nothing reads them here."""
-        for path in self.directory.glob("data/w*/names*"):
-            with contextlib.suppress(FileNotFoundError):
-                page_cache.discard_content(path)
-
     def faults(self, node: str = "b1") -> int:
         """Returns the pages that a node has read from its databases. LMDB reads one page for each major fault."""
         return int(Path(f"/proc/{self.pid(node)}/stat").read_text().rsplit(") ", 1)[1].split()[9])
