@@ -46,6 +46,7 @@ const level_field_t level_fields[] = {
     {&dfs__list__descriptor, "self", LEVEL_FIRST},
     {&dfs__open__descriptor, "xattrs", LEVEL_FIRST},
     {&dfs__place__descriptor, "look", LEVEL_FIRST},
+    {&dfs__place_item__descriptor, "unsendable", LEVEL_FIRST},
     {&dfs__stat_reply__descriptor, "at", LEVEL_FIRST},
     {&dfs__listing__descriptor, "at", LEVEL_FIRST},
     {&dfs__listing__descriptor, "self", LEVEL_FIRST},

@@ -161,6 +161,7 @@ backlog balance convert
 damage stripe
 reclaim
 route
+proofs
 uploads grants place
 commits
 wait status

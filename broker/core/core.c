@@ -57,14 +57,15 @@ static core_config_t with_defaults (const core_config_t *given)
         offsetof (core_t, name), &name##_part                                          \
     }
 #define PARTS   (sizeof parts / sizeof parts[0])
-#define LASTING 3 /* of them know what a term does not change */
+#define LASTING 4 /* of them know what a term does not change */
 
 /* Where each part of the core is kept. */
 static const struct {
     size_t at;
     const core_part_t *part;
 } parts[] = {
-    PART (members), PART (changes), PART (policies), PART (sessions), PART (chunks),
+    PART (members), PART (changes), PART (policies), PART (proofs),
+    PART (sessions), PART (chunks),
     PART (uploads), PART (place),   PART (grants),   PART (care),     PART (copying),
     PART (damage),  PART (steal),   PART (verify),   PART (drops),    PART (reclaim),
     PART (unknown), PART (balance), PART (convert),  PART (gathers),  PART (entries),

@@ -175,6 +175,7 @@ typedef struct event_place_item {
     uint64_t length;
     uint32_t avoid[CORE_AVOID];
     uint32_t n_avoid;
+    bool unsendable;
 } event_place_item_t;
 
 typedef struct event_place {

@@ -36,7 +36,7 @@ core_sources = \
 	broker/core/chunks/repair_stripe.c broker/core/cluster/placement_shards.c \
 	broker/core/reads/route_stripe.c \
 	broker/core/reads/route.c broker/core/reads/route.h broker/core/reads/route_steal.c \
-	broker/core/uploads/commits.c broker/core/uploads/grants.c \
+	broker/core/uploads/commits.c broker/core/uploads/proofs.c broker/core/uploads/proofs.h broker/core/uploads/grants.c \
 	broker/core/uploads/grants_late.c broker/core/uploads/grants_private.h \
 	broker/core/uploads/place.c broker/core/uploads/uploads.c \
 	broker/core/uploads/uploads.h broker/core/uploads/wait_queue.c

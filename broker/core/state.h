@@ -93,6 +93,7 @@ struct core {
     map_t *uploads;
     struct core_place *place;
     map_t *grants;
+    struct core_proofs *proofs; /* outlasts a term */
     struct repair *care;
     map_t *copying;
     struct damage *damage;

@@ -50,7 +50,7 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     active->timeout =
         (GRANT_WAIT + pin->length * SEC / GRANT_RATE) * session->timeout_factor;
     active->issued_at = core->now;
-    active->deadline = core->now + active->timeout;
+    active->deadline = core->now + (pin->unsendable ? 0 : active->timeout);
     active->n = (uint32_t)chosen->n_chosen;
     memcpy (grant->client_key, session->client_key, sizeof grant->client_key);
     grant->upload = pin->upload->id;
@@ -291,7 +291,10 @@ void grants_timer (core_t *core, uint64_t id)
 
     if (!active || PLANTED (BUG_GRANT_EVER))
         return;
-    core_session_t *session = sessions_find (core, active->pin->upload->session);
+    /* A chunk that is not sent says nothing about the speed of its session. */
+    core_session_t *session = active->pin->unsendable
+                                  ? NULL
+                                  : sessions_find (core, active->pin->upload->session);
 
     if (session)
         grants_allow_usual_time (active, session);

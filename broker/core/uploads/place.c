@@ -280,6 +280,10 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     };
     int code = lookup_replicas (core, pin, &found);
 
+    if (pin->unsendable && proofs_contain (core, pin->upload->id, &pin->chunk->key)) {
+        pin->prove = false;
+        pin->proved = true;
+    }
     if (code == DFS_OK && !pin->prove && health_length_differs (&found, pin->length))
         code = DFS_EINVAL;
     if (code == DFS_EAGAIN) /* the new location table triggers a retry */
@@ -306,7 +310,9 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     if (may_wait && !pin->prove &&
         health_replicas (core, &found, FOR_READ, NULL) > live)
         return wait (core, pin, session, true);
-    if (pin->query_only && (live == 0 || pin->prove)) {
+    if ((pin->query_only || pin->unsendable) && (live == 0 || pin->prove)) {
+        if (pin->unsendable && may_wait) /* a report may be on its way */
+            return wait (core, pin, session, true);
         refuse (core, pin, DFS_ENOENT);
         return true;
     }
@@ -422,6 +428,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
     pin->since = core->now;
     pin->nowhere = false;
     pin->query_only = event->look;
+    pin->unsendable = item->unsendable;
     pin->test_worker = event->test_worker;
     pin->prove = event->prove && !proved_before;
     pin->proved = proved_before;

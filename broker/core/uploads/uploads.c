@@ -228,10 +228,14 @@ void uploads_proved (core_t *core, const event_t *event)
     const event_changes_t *changes = &event->u.changes;
     for (size_t i = 0; i < changes->n; i++) {
         const core_change_t *change = &changes->items[i];
-        chunk_t *chunk = change->upload ? chunks_find (core, &change->key) : NULL;
         bool changed = false;
 
-        if (!chunk || (change->kind != CHANGE_STORED && change->kind != CHANGE_RENEWED))
+        if (!change->upload ||
+            (change->kind != CHANGE_STORED && change->kind != CHANGE_RENEWED))
+            continue;
+        proofs_add (core, change->upload, &change->key);
+        chunk_t *chunk = chunks_find (core, &change->key);
+        if (!chunk)
             continue;
         LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
             if (pin->prove && !pin->proved && pin->upload->id == change->upload)

@@ -11,6 +11,7 @@
 #include "broker/core/cluster/placement.h"
 #include "broker/core/cluster/policies.h"
 #include "broker/core/cluster/sessions.h"
+#include "broker/core/uploads/proofs.h"
 
 typedef struct upload {
     uint64_t session;
@@ -45,6 +46,7 @@ typedef struct pin {
     uint64_t since;                /* the time of the Place request */
     bool nowhere;                  /* the last lookup found no record or replica */
     bool query_only;               /* the client only asks whether the chunk exists */
+    bool unsendable;               /* the client no longer has the data */
     bool prove;  /* the client must send the chunk even if it exists */
     bool proved; /* a worker has verified the data from this upload */
     uint32_t avoid[CORE_AVOID];

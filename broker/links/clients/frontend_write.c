@@ -262,6 +262,7 @@ static int parse_item (const Dfs__PlaceItem *in, bool test, event_place_item_t *
         return fail (err, DFS_EPROTO,
                      "invalid Place request: only a test chunk names its worker");
     out->length = in->length;
+    out->unsendable = in->unsendable;
     for (size_t i = 0; i < in->n_avoid && i < CORE_AVOID; i++)
         out->avoid[out->n_avoid++] = in->avoid[i];
     return DFS_OK;

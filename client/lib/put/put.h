@@ -336,6 +336,8 @@ void put_timeouts (put_t *put, uint64_t now);
 /* put_send.c */
 /* CHUNK was granted: into its lane, or first read again. */
 void put_send_start (put_chunk_t *chunk);
+/* Returns true if CHUNK belongs to a stream, and its data was already released. */
+bool put_is_unsendable (const put_chunk_t *chunk);
 void put_send (put_t *put);
 void put_uplink_broken (op_t *op, uint32_t worker, const char *why);
 struct chunk_queue *put_lane (put_t *put, uint32_t worker);

@@ -50,6 +50,7 @@ static void place_batch (put_t *put, size_t max, uint64_t now)
         items[n].length = chunk->size;
         items[n].avoid = chunk->avoid;
         items[n].n_avoid = chunk->n_avoid;
+        items[n].has_unsendable = items[n].unsendable = put_is_unsendable (chunk);
         list[n] = &items[n];
         chunks[n++] = chunk;
         bandwidth_charge (&put->dfs->bandwidth, chunk->size);
@@ -132,6 +133,10 @@ static void refused (put_chunk_t *chunk, int code, const char *text)
         text = dfs_error_text (code);
     if (code == DFS_EAGAIN || code == DFS_EUNAVAIL || code == DFS_ESTALE)
         put_chunk_again (chunk, 0, true, code, text);
+    else if (code == DFS_ENOENT && put_is_unsendable (chunk))
+        put_chunk_failed (chunk, DFS_EMISSING,
+                          "a chunk must be sent again, but the source is a stream that "
+                          "cannot be reread");
     else
         put_chunk_failed (chunk, code, text);
 }
@@ -145,7 +150,7 @@ static void placed_item (put_t *put, const Dfs__PlacedItem *item)
         !(chunk = put_chunk_find (put, &key)) || chunk->state != CHUNK_PLACING)
         return;
     op_progress (&put->op);
-    if (!item->has_grant)
+    if (!item->has_grant || put_is_unsendable (chunk))
         bandwidth_refund (&put->dfs->bandwidth, chunk->size);
     if (item->has_code && item->code == DFS_ENOENT && only_looks (chunk)) {
         put_chunk_move (chunk, CHUNK_MEMORY);

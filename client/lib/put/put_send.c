@@ -66,15 +66,27 @@ static void encode (put_chunk_t *chunk)
     put_submit (chunk->put, &chunk->job);
 }
 
+/* Everything of CHUNK is on its way. */
+static void sent (put_chunk_t *chunk)
+{
+    if (!chunk->file->source.stream)
+        put_chunk_drop_bytes (chunk);
+    chunk->due = clock_mono () + SILENCE;
+    put_chunk_move (chunk, CHUNK_SENT);
+}
+
+bool put_is_unsendable (const put_chunk_t *chunk)
+{
+    return chunk->file->source.stream && !chunk->held;
+}
+
 void put_send_start (put_chunk_t *chunk)
 {
     bool known = chunk->put->n_lanes < PUT_LANES ||
                  lane_of (chunk->put, chunk->targets[0]) != NULL;
 
-    if (!chunk->held && chunk->file->source.stream)
-        put_chunk_failed (chunk, DFS_EMISSING,
-                          "a chunk must be sent again, but the source is a stream that "
-                          "cannot be reread");
+    if (put_is_unsendable (chunk))
+        sent (chunk); /* the grant expires, and repair copies a remaining replica */
     else if (!known)
         put_chunk_again (chunk, chunk->targets[0], true, DFS_EAGAIN,
                          "the upload is sending to too many workers at once");
@@ -159,15 +171,6 @@ static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
     if (!chunk->file->source.stream)
         slice_unref (&chunk->slices[i]);
     return 1;
-}
-
-/* Everything of CHUNK is on its way. */
-static void sent (put_chunk_t *chunk)
-{
-    if (!chunk->file->source.stream)
-        put_chunk_drop_bytes (chunk);
-    chunk->due = clock_mono () + SILENCE;
-    put_chunk_move (chunk, CHUNK_SENT);
 }
 
 static void send_lane (put_t *put, put_lane_t *lane)

@@ -701,6 +701,30 @@ static void test_commit (void **state)
     cluster_free (&c);
 }
 
+/* Upload 7 has sent chunk 1, and nobody has sent the stored chunk 2. */
+static void test_remembered_proofs (void **state)
+{
+    (void)state;
+    for (uint64_t i = 0; i < 4; i++) {
+        const uint64_t upload = 7 + i / 2, number = 1 + i % 2;
+        event_place_item_t item = {cluster_key (number), 1000, .unsendable = true};
+        uint32_t missing;
+        core_commit_t commit = {
+            .session = 1, .keys = &item.key, .n = 1, .missing = &missing, .prove = true};
+        cluster_core_t c;
+
+        cluster_make (&c, NULL, 3, 2, 2, NULL);
+        cluster_change (&c, 1, CHANGE_STORED, 1, 1000);
+        cluster_change (&c, 2, CHANGE_STORED, 1, 1000);
+        cluster_know (&c, 2, 1000, 1, 2, 1 << 1 | 1 << 2);
+        cluster_step (&c, (event_t){.type = EVENT_PLACE,
+                                    .u.place = {1, 5, upload, 0, &item, 1, .prove = true}});
+        core_commit (c.core, &commit);
+        assert_int_equal (commit.code, i == 0 ? DFS_OK : DFS_EMISSING);
+        cluster_free (&c);
+    }
+}
+
 /* What a client says of a length is believed by nobody but itself. */
 static void test_lengths (void **state)
 {
@@ -908,6 +932,7 @@ int main (void)
         cmocka_unit_test (test_late),
         cmocka_unit_test (test_late_together),
         cmocka_unit_test (test_commit),
+        cmocka_unit_test (test_remembered_proofs),
         cmocka_unit_test (test_lengths),
         cmocka_unit_test (test_replayed),
         cmocka_unit_test (test_pins_end),
