@@ -148,7 +148,7 @@ class Benchmark:
             wait_until(lambda: succeeds("dfs-cluster", "add-broker", cluster.directory, "b2"), "b2 has a vote")
         self.note("follower", cluster.logged("b2", "installed"))
         cluster.elect("b2")
-        time.sleep(self.settle)
+        time.sleep(max(self.settle, COMMIT_SECONDS))  # The commit of the writes above rereads the pages that it replaces.
         self.event("election", lambda: cluster.elect("b1"))
 
     # --- damage ---
