@@ -311,7 +311,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         health_replicas (core, &found, FOR_READ, NULL) > live)
         return wait (core, pin, session, true);
     if ((pin->query_only || pin->unsendable) && (live == 0 || pin->prove)) {
-        if (pin->unsendable && may_wait) /* a report may be on its way */
+        if (pin->unsendable && may_wait) /* A worker may still report the chunk. */
             return wait (core, pin, session, true);
         refuse (core, pin, DFS_ENOENT);
         return true;

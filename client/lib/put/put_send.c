@@ -66,7 +66,7 @@ static void encode (put_chunk_t *chunk)
     put_submit (chunk->put, &chunk->job);
 }
 
-/* Everything of CHUNK is on its way. */
+/* Makes CHUNK wait for the Durable message. */
 static void sent (put_chunk_t *chunk)
 {
     if (!chunk->file->source.stream)
