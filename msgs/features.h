@@ -65,6 +65,8 @@ enum {
     FEATURE_RESTORE_READERS = 5, /* a restore gives no user access to more content */
     FEATURE_ERASE_NAMELESS = 5,  /* an erasure reaches records without a name */
     FEATURE_UNDO = 5,            /* a refusal also undoes writes that are not counted */
+    FEATURE_TRANSFER_RULES = 5,  /* a move or a removal checks the settings of a tree */
+    FEATURE_STORED_GROUP = 5,    /* the group of a file does not follow its owner */
     FEATURE_CLOCK_LEAPS = 5,     /* log time follows a corrected clock back */
     FEATURE_LOCKED_DRAFTS = 5,   /* object lock protects the synced data of a draft */
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */

@@ -28,6 +28,29 @@ enum lock_effect {
 
 enum catalog_effect { CATALOG_STAYS, CATALOG_CHANGES };
 
+/* The ways in which an operation can change which protection covers a file. The broker
+ * decides each of them in access_transfer (broker/namespace/access/transfer.h). */
+enum transfer_effect {
+    TRANSFER_NONE = 0,
+    TRANSFER_MOVE = 1,      /* a file or a tree gets another name */
+    TRANSFER_LINK = 2,      /* a file gets a further name */
+    TRANSFER_COPY = 4,      /* content is copied, without directory settings */
+    TRANSFER_REMOVE = 8,    /* a directory is removed, replaced or encrypted */
+    TRANSFER_SETTINGS = 16, /* the settings of one directory cover a new path */
+    TRANSFER_ENCLOSE = 32,  /* a directory becomes private */
+    TRANSFER_OWNER = 64,    /* a file gets another owner */
+    TRANSFER_ANY = 127,
+};
+
+/* The bits of OpResult.exposed. They are stored, so their values never change. */
+enum exposure {
+    EXPOSED_PRIVATE = 1,    /* content has left a private directory */
+    EXPOSED_MODES = 2,      /* a mode or an ACL is no longer enforced */
+    EXPOSED_HISTORY = 4,    /* the history of a directory has new readers */
+    EXPOSED_LINKS = 8,      /* a private file has a name outside */
+    EXPOSED_UNCHECKED = 16, /* there are too many hard links to rule that out */
+};
+
 typedef struct operation {
     Dfs__Op__OpCase kind;
     const char *name; /* of its field in Op */

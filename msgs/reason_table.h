@@ -782,6 +782,20 @@
     X (337, PERMISSIONS_ENTER_BUCKET, (), \
        "the directory is shared or private, so giving it a new path in a bucket with " \
        "versioning needs the manage permission there", NOT_FROZEN) \
+    X (3100, TRANSFER_PRIVATE, (), \
+       "permission denied: the directory is or contains a private directory that you " \
+       "may not change; ask its manager or an administrator", NOT_FROZEN) \
+    X (3101, TRANSFER_MODES, (), \
+       "permission denied: the directory is or contains the top of a tree with " \
+       "enforced modes; ask its manager or an administrator", NOT_FROZEN) \
+    X (3102, TRANSFER_SOURCE, (NUMBER), \
+       "the destination has other permissions, so this needs the {1:read|write} " \
+       "permission on the source", NOT_FROZEN) \
+    X (3103, TRANSFER_SETTINGS, (NUMBER, NUMBER), \
+       "the directory, or a current or deleted one in it, has {1:a private flag|" \
+       "shares|public grants|enforced modes|a quota|bucket settings|an encryption " \
+       "key|a key of another user}, so this needs the manage permission on the " \
+       "{2:source|destination}: ask a manager, or copy the files instead", NOT_FROZEN) \
     X (338, ACL_INVALID, (), \
        "the ACL is malformed, or has more than 1024 entries", NOT_FROZEN) \
     X (339, ACL_WRONG_TYPE, (), \

@@ -301,6 +301,7 @@ typedef struct op {
     bool proves;    /* who asks may not read all: what is there already is no content */
     bool bypassed;  /* it has overridden a lock in governance mode */
     bool released;  /* it has released a legal hold */
+    unsigned transfers; /* enum transfer_effect: what access_transfer has decided */
     struct expiry_note *notes; /* what may change in `expiry` (expiry_table.h) */
 } op_t;
 

@@ -20,6 +20,9 @@ enum planted_history {
     LOCK_BUG_BYPASSES_COMPLIANCE,    /* a manager overrides compliance mode */
     LOCK_BUG_SHREDS_VERSIONS,        /* shredding ignores locked versions */
     LOCK_BUG_VERSIONS_LOSE_REPLICAS, /* so does a change of their policy */
+    ACCESS_BUG_RESTORES_UNREADABLE,  /* a restore copies a private directory */
+    ACCESS_BUG_RESTORES_MODES,       /* a restore rolls back enforced modes */
+    ACCESS_BUG_CHECKS_ONLY_NAME,     /* a move ignores the settings of its tree */
 };
 
 #ifdef NS_PLANT
