@@ -202,6 +202,10 @@ const level_field_t level_fields[] = {
     /* Restore in place. */
     {&dfs__op_restore__descriptor, "partial", 3},
     {&dfs__op_restore__descriptor, "dry_run", 3},
+    {&dfs__op_restore__descriptor, "permissions", 5},
+    {&dfs__rec_restore__descriptor, "permissions", 5},
+    {&dfs__restore_report__descriptor, "permissions", 5},
+    {&dfs__rec_inode__descriptor, "last_name", 5},
     {&dfs__op_result__descriptor, "restore", 3},
     {&dfs__rec_inode__descriptor, "restored", 3},
     {&dfs__rec_job__descriptor, "parent", 3},

@@ -622,6 +622,26 @@
     X (450, RESTORE_UNREADABLE, (), \
        "permission denied: you lack access to the source, so ask one of its users or " \
        "an administrator to restore it", NOT_FROZEN) \
+    X (3150, RESTORE_EXPOSES, (), \
+       "it is now in a place that fewer users can read: use --permissions to bring " \
+       "it back nevertheless", NOT_FROZEN) \
+    X (3151, RESTORE_PERMISSIONS, (NUMBER, NUMBER), \
+       "the mode, ACL, owner or group of {1n} {1:entries|entry|entries} " \
+       "{2:is not rolled back: use --permissions for that|is rolled back}", \
+       NOT_FROZEN) \
+    X (3152, RESTORE_NEEDS_OWNER, (), \
+       "permission denied: only its owner or an administrator can roll back its " \
+       "permissions", NOT_FROZEN) \
+    X (3153, RESTORE_WITHOUT_SHARES, (), \
+       "the copy gets no shares, because you do not manage its destination", \
+       NOT_FROZEN) \
+    X (3154, RESTORE_PRIVATE_COPY, (), \
+       "permission denied: a copy of a private directory needs the manage " \
+       "permission at its destination: restore it to a path inside itself instead", \
+       NOT_FROZEN) \
+    X (3155, RESTORE_KEY_MOVED, (), \
+       "permission denied: the directory has its own managed key, and exists at " \
+       "another path: move it back first, or ask an administrator", NOT_FROZEN) \
     X (251, RESTORE2_PATH_EXISTS, (), \
        "the path exists; choose a point in time with --at " \
        "(see 'dfs-client history')", \
@@ -943,6 +963,8 @@
     X (10028, AUDIT_RESTORE_PRIVATE, (), \
        "restore: made directories private, because their restored content was " \
        "private", "restore: made directories private for their private content") \
+    X (13150, AUDIT_RESTORE_PERMISSIONS, (PATH), "restore --permissions {1}", \
+       NOT_FROZEN) \
     X (10029, AUDIT_RECLAIM, (NUMBER), "reclaim {1:resumed|paused}", \
        "reclaim {1:resumed|held}") \
     X (10030, AUDIT_UPGRADE, (NUMBER), "admin upgrade to format level {1}", \
