@@ -388,6 +388,15 @@ const level_field_t level_fields[] = {
     {&dfs__op_key_edit__descriptor, "expires_ns", 3},
     {&dfs__op_key_edit__descriptor, "invite_ns", 3},
     {&dfs__op_key_edit__descriptor, "update", 3},
+    {&dfs__op_key_edit__descriptor, "grants", 5},
+    {&dfs__op_key_edit__descriptor, "created_on", 5},
+    {&dfs__user__descriptor, "grants", 5},
+    {&dfs__user__descriptor, "created_on", 5},
+    {&dfs__op_user_edit__descriptor, "keep_keys", LEVEL_FIRST},
+    {&dfs__op_result__descriptor, "other_key", 5},
+    {&dfs__users__descriptor, "may_write", LEVEL_PROGRAM | 5},
+    {&dfs__users__descriptor, "may_list", LEVEL_PROGRAM | 5},
+    {&dfs__users_reply__descriptor, "asker", LEVEL_FIRST},
 
     /* Reasons. Replies carry their numbers at every level. */
     {&dfs__op_result__descriptor, "reason", LEVEL_FIRST},

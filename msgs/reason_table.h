@@ -348,6 +348,16 @@
        "there is a user or key of this name") \
     X (141, EXPIRY_PASSED, (), "the expiry time has already passed", FROZEN) \
     X (142, NO_KEY, (), "no such key", FROZEN) \
+    X (3200, KEY_NAME_OF_OWNER, (TEXT), "{1} already has a key with this name", \
+       NOT_FROZEN) \
+    X (3201, KEY_AMBIGUOUS, (TEXT), \
+       "this name needs the key's owner, as in {1}; see 'dfs-client key list'", \
+       NOT_FROZEN) \
+    X (3202, KEY_GRANT_LIMIT, (NUMBER), \
+       "the keys of one user cannot have more than {1} grants in total", NOT_FROZEN) \
+    X (3203, KEY_GRANT_REFUSED, (TEXT, NUMBER), \
+       "{1.300}: {2:the directory does not exist|not a directory|a key cannot have " \
+       "more permissions than its owner has here}", NOT_FROZEN) \
     X (143, ACCESS_REVOKED, (), \
        "the user or key on whose behalf this request was made no longer has access", \
        "who is spoken for cannot come in any more") \
@@ -921,6 +931,12 @@
     X (10008, AUDIT_KEY_SET, (TEXT, TEXT, TIME), \
        "key set {1}{2? --owner {2}}{3? --expires {3:never|{3i}}}", FROZEN) \
     X (10009, AUDIT_KEY_REMOVE, (TEXT, NUMBER), "key remove {1}{2:| --s3}", FROZEN) \
+    X (13200, AUDIT_KEY_ADD_GRANTS, \
+       (TEXT, NUMBER, TEXT, NUMBER, NUMBER, TIME, NUMBER, TEXT), \
+       "key add {1}{2:| --s3}{3? --owner {3}}{4:| --mount}{5:| --invite}{6? " \
+       "--expires {6:never|{6i}}} (grants: {7}){8}", NOT_FROZEN) \
+    X (13201, AUDIT_MACHINE_KEYS, (TEXT, TEXT, NUMBER, TEXT), \
+       "admin user revoke {1}{2? {2}} (revoked keys: {3}){4}", NOT_FROZEN) \
     X (10010, AUDIT_KEY_EXPIRED, (TEXT), "key {1} reached its expiry time", FROZEN) \
     X (10011, AUDIT_MIRROR_START, (NUMBER, PATH, TEXT, NUMBER, NUMBER, TEXT), \
        "directory {2}{3? {3}}{4:|| --add| --write| --manage|}{5:| --private} made a " \

@@ -324,6 +324,9 @@ int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker, 
 /* Clients of release 2 assume that a key never has a lower ID than its owner. They see
  * a key that was transferred to a newer user as its own owner. */
 void namespace_people_for_old_client (Dfs__UsersReply *reply);
+/* Serves Users.may_write and Users.may_list. Returns 0, DFS_EPERM or another code. */
+int namespace_may (namespace_t *self, const Dfs__Users *request, uint32_t asker,
+                   dfs_error_t *err);
 
 /* What a gateway must know of the program with key of access ID: the directory that it
  * reaches, the right that holds in all of that, and its secret, which follows from KEY.

@@ -31,6 +31,25 @@ typedef struct dfs_key {
     uint64_t used_ns;  /* when an invitation was used; 0: unused */
 } dfs_key_t;
 
+/* The actions of a program key. The read permission is GET and LIST, add also has
+ * CREATE, and write has all but MANAGE. */
+enum dfs_key_action {
+    DFS_MAY_GET = 1,    /* read files */
+    DFS_MAY_LIST = 2,   /* list directories; needs GET */
+    DFS_MAY_CREATE = 4, /* create entries, and change the key's own for a day */
+    DFS_MAY_CHANGE = 8, /* change and replace files */
+    DFS_MAY_DELETE = 16,
+    DFS_MAY_MANAGE = 32 /* needs all other actions */
+};
+
+/* Allows a program key some actions in one tree, within its owner's permissions. */
+typedef struct dfs_key_grant {
+    const char *dir;
+    /* only this path in DIR, such as "a/b/", which need not exist; NULL: all of DIR */
+    const char *prefix;
+    uint32_t actions; /* a set of enum dfs_key_action */
+} dfs_key_grant_t;
+
 /* A user, a group or a program key. The library allocates this struct, and may add
  * members at its end. */
 typedef struct dfs_user {
@@ -55,6 +74,14 @@ typedef struct dfs_user {
     /* Only that user and administrators receive the next two members. */
     bool password; /* the user has a password for the web interface */
     bool invited;  /* the user has an open invitation link */
+    /* the grants of a program key, for which DIR and MOST are an upper bound */
+    const dfs_key_grant_t *grants;
+    size_t n_grants;
+    uint64_t expires_ns;    /* of a program key; 0: never */
+    const char *created_on; /* the label of the machine that created it, or NULL */
+    uint32_t created_by;    /* the user who created it; 0: unknown */
+    bool created_in_web;    /* it was created in the web interface */
+    bool self;              /* the handle acts as this user or key */
 } dfs_user_t;
 /* Calls EACH for every user, group and program key. Removed users are included, so that
  * their names in the history can be resolved. */
@@ -82,9 +109,12 @@ int dfs_user_disable (dfs_t *dfs, const char *name, bool disable, dfs_error_t *e
 /* Removes a user, and revokes the user's keys permanently. Files and the history
  * continue to show the name. */
 int dfs_user_remove (dfs_t *dfs, const char *name, dfs_error_t *err);
-/* Revokes the user's keys for one MACHINE, which is the label in dfs_key_t. The other
- * keys stay valid. */
+/* Revokes the user's keys for one MACHINE, which is the label in dfs_key_t. From format
+ * level 5, this also revokes the program keys that were created on that machine. */
 int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
+                     dfs_error_t *err);
+/* Works like dfs_user_forget, but keeps the program keys. */
+int dfs_user_retire (dfs_t *dfs, const char *name, const char *machine,
                      dfs_error_t *err);
 
 /* Limits the total size and the number of the files that a user owns. A value of 0
@@ -173,7 +203,10 @@ typedef struct dfs_program_options {
      * for administrators */
     bool mount;
     uint64_t expires_ns; /* since 1970; 0: never */
-    uint64_t reserved[7];
+    /* up to 100 grants, which replace DIR and MOST; they need format level 5 */
+    const dfs_key_grant_t *grants;
+    size_t n_grants;
+    uint64_t reserved[5];
 } dfs_program_options_t;
 /* An access key, with which an S3 client authenticates. */
 typedef struct dfs_access {
@@ -260,6 +293,9 @@ int dfs_login_take (dfs_t *dfs, const char *gateway, const char *token,
                     dfs_login_t *login, dfs_error_t *err);
 /* Revokes TOKEN, with which DFS was opened (dfs_open_as), for all gateways. */
 int dfs_logout (dfs_t *dfs, const char *token, dfs_error_t *err);
+/* Returns 0 if DFS may create or delete the object PATH or, with LIST, may list all of
+ * the directory PATH. Otherwise it returns DFS_EPERM. PATH need not exist. */
+int dfs_object_may (dfs_t *dfs, const char *path, bool list, dfs_error_t *err);
 /* Lets a gateway or an administrator read the extended attribute NAME of PATH without
  * any user's permission. NAME must begin with "setting.". The caller frees *VALUE,
  * which is NULL if the path or the attribute is missing, or the value is empty. */
