@@ -65,6 +65,7 @@ enum {
     FEATURE_RESTORE_READERS = 5, /* a restore gives no user access to more content */
     FEATURE_HISTORY_HEIRS = 5,   /* a file's later places protect its old versions */
     FEATURE_ERASE_NAMELESS = 5,  /* an erasure reaches records without a name */
+    FEATURE_PUBLIC_RECORDS = 5,  /* the brokers record public ACLs and linked files */
     FEATURE_UNDO = 5,            /* a refusal also undoes writes that are not counted */
     FEATURE_TRANSFER_RULES = 5,  /* a move or a removal checks the settings of a tree */
     FEATURE_STORED_GROUP = 5,    /* the group of a file does not follow its owner */

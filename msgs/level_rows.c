@@ -465,6 +465,17 @@ const level_field_t level_fields[] = {
     {&dfs__users__descriptor, "anonymous", LEVEL_PROGRAM | 4},
     {&dfs__rights__descriptor, "policy", LEVEL_FIRST},
     {&dfs__rights_reply__descriptor, "publisher", LEVEL_FIRST},
+    {&dfs__rights__descriptor, "outside", LEVEL_FIRST},
+    {&dfs__rights__descriptor, "outside_after", LEVEL_FIRST},
+    {&dfs__rights_reply__descriptor, "outside", LEVEL_FIRST},
+    {&dfs__public_request__descriptor, "acl", LEVEL_FIRST},
+    {&dfs__public_request__descriptor, "inode", 5},
+    {&dfs__users__descriptor, "as_link", LEVEL_FIRST},
+    {&dfs__users_reply__descriptor, "acl", LEVEL_FIRST},
+    {&dfs__rec_xattr__descriptor, "grant", 5},
+    {&dfs__rec_seed__descriptor, "link_limits", 5},
+    {&dfs__user__descriptor, "linked_ns", 5},
+    {&dfs__op_limit_set__descriptor, "links", 5},
     {&dfs__rights_reply__descriptor, "policy", LEVEL_FIRST},
 
     /* Object versions. Below level 4 no bucket has any, so a draft is a plain write. */

@@ -15,6 +15,11 @@ enum public_action {
     PUBLIC_ALL = 255,
 };
 
+#define PUBLIC_ACL_XATTR "setting.s3.acl" /* see doc/format/gateway.md */
+
+/* Selects the download links that a reply lists, besides the public ACL of its path. */
+enum outside_scope { OUTSIDE_ACL = 1, OUTSIDE_SELF, OUTSIDE_ENTRIES, OUTSIDE_TREE };
+
 enum { PUBLIC_GRANTS_MAX = 100, PUBLIC_DOCUMENT_MAX = 20 * 1024 };
 
 #endif

@@ -704,6 +704,17 @@
     X (267, PUBLIC_SYMLINK, (), "public access does not follow symbolic links", \
        NOT_FROZEN) \
     X (268, PUBLIC_ROOT, (), "the root directory cannot be published", NOT_FROZEN) \
+    X (3250, PUBLIC_ACL_DENIED, (), \
+       "a public ACL needs an access key that may also read the object", NOT_FROZEN) \
+    X (3251, DOWNLOAD_LINK_DENIED, (TEXT), \
+       "an administrator has {1?restricted download links to {1}|forbidden download " \
+       "links}: share the folder with a user instead", NOT_FROZEN) \
+    X (3252, DOWNLOAD_LINK_LIFETIME, (DURATION), \
+       "a download link can last for at most {1}", NOT_FROZEN) \
+    X (3253, DOWNLOAD_LINK_EXTENDED, (), \
+       "a download link cannot be extended: create a new one", NOT_FROZEN) \
+    X (3254, DOWNLOAD_LINK_LIMIT, (NUMBER), \
+       "a file can have at most {1} download links: revoke one first", NOT_FROZEN) \
     /* Tracked buckets and object versions. */ \
     X (270, BUCKET_NESTED, (), \
        "a directory with versioning or lifecycle rules cannot lie inside another", \
@@ -998,6 +1009,13 @@
        "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN) \
     X (10034, AUDIT_MAINTENANCE, (TEXT, DURATION), \
        "admin maintenance {2?start|end} {1}{2? --for {2}}", NOT_FROZEN) \
+    X (13250, AUDIT_PUBLIC_ACL, (NUMBER, NUMBER, PATH, NUMBER, PATH), \
+       "{2:public ACL removed from|ACL public-read set on|ACL public-read-write set " \
+       "on} {3}{4? and {4} more, ending with {5}}", NOT_FROZEN) \
+    X (13251, AUDIT_DOWNLOAD_LINK, (TEXT, PATH, TIME), \
+       "{1} for {2} {3?created, until {3i}|revoked}", NOT_FROZEN) \
+    X (13252, AUDIT_LINK_LIMITS, (NUMBER, TEXT, DURATION), \
+       "admin links{1:| --forbid}{2? --allow {2}}{3? --max-lifetime {3}}", NOT_FROZEN) \
     X (10035, AUDIT_PUBLISH, (PATH, NUMBER), \
        "bucket policy of {1} {2:removed|set, with 1 public grant|set, with {2} public " \
        "grants}", NOT_FROZEN) \

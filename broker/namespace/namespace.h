@@ -336,6 +336,8 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                       uint32_t asker, uint32_t level, arena_t *arena,
                       Dfs__UsersReply *out, dfs_error_t *err);
 
+/* Sets the key from which the secrets of access keys derive. */
+void namespace_set_acl_key (namespace_t *self, const uint8_t key[32]);
 /* Returns to a gateway the identity under which it may run an unauthenticated REQUEST,
  * or DFS_EPERM if no public grant allows that request. */
 int namespace_public (namespace_t *self, const Dfs__PublicRequest *request,

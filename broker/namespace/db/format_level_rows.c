@@ -13,6 +13,7 @@ const uint32_t format_level_tables[T_COUNT] = {
     [T_USAGE] = 2,       [T_COPIED] = 2,       [T_SUCCESSOR] = 3, [T_DIRKEY] = 3,
     [T_INLINE_DATA] = 3, [T_POLICY_BELOW] = 4, [T_ERASURE] = 4,   [T_PUBLIC] = 4,
     [T_BUCKET] = 4,      [T_ALIAS] = 4,        [T_LOCKED] = 4,    [T_EXPIRY] = 4,
+    [T_FILE_LINK] = 5,
 };
 
 const uint32_t format_level_counters[C_COUNT] = {

@@ -68,6 +68,7 @@ enum table {
     T_ALIAS,        /* inode of a hidden directory, alias of a version in it */
     T_LOCKED,       /* an index of the versions that carry a lock */
     T_EXPIRY,       /* when lifecycle rules apply to inodes */
+    T_FILE_LINK,    /* 0 or an inode, key of a download link */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];
@@ -243,6 +244,7 @@ struct namespace
     uint8_t *pack;    /* buffer for packing */
     size_t pack_cap;
     digest_t *digest;
+    uint8_t acl_key[32];     /* verifies older public ACLs; not part of the state */
     hash_slot_t *ring;       /* hashes after recent entries, by index mod HASH_RING */
     namespace_check_t check; /* not taken yet */
     uint32_t asker;          /* of look-ups; 0: the broker itself */
@@ -297,6 +299,7 @@ typedef struct op {
     bool detached; /* what goes hangs nowhere: no directory above counts it */
     bool uncounted; /* the name that went last was not counted yet (dirstat.h) */
     uint32_t assigned; /* the policy that a commit gave to an existing file, or 0 */
+    struct acl_change *acl_change; /* of a public ACL (records/public_acl.h), or NULL */
     uint32_t generations; /* of the key of the extents; 0: they are not encrypted */
     bool proves;    /* who asks may not read all: what is there already is no content */
     bool bypassed;  /* it has overridden a lock in governance mode */
