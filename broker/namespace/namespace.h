@@ -162,6 +162,9 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
  * below the directory TOP. Adds the parent of a directory to ATTR. */
 int namespace_check_below (namespace_t *self, uint64_t top, Dfs__Attr *attr,
                            dfs_error_t *err);
+/* Adds the access of the caller in ASK to ATTR, the result of its lookup of WHERE. */
+int namespace_stat_caller (namespace_t *self, const Dfs__Stat *ask,
+                           const where_t *where, Dfs__Attr *attr, dfs_error_t *err);
 /* Works like namespace_stat for the version ID of the object WHERE. An empty ID selects
  * the newest version or delete marker. */
 int namespace_stat_version (namespace_t *self, const where_t *where,
