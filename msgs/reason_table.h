@@ -328,6 +328,9 @@
        "an id has {1} letters and digits") \
     X (135, ACCESS_ID_TAKEN, (), "an access key with this ID already exists", \
        "there is a key with this id") \
+    X (3400, RENEW_NOT_ACCESS_KEY, (), \
+       "only an S3 access key can be renewed: remove this key, and create it again", \
+       NOT_FROZEN) \
     X (136, KEY_SCOPE_INVALID, (), \
        "a key needs a directory and one of the permissions read, add or write", \
        "a program may read, add or write in a directory") \
@@ -948,6 +951,8 @@
        "--expires {6:never|{6i}}} (grants: {7}){8}", NOT_FROZEN) \
     X (13201, AUDIT_MACHINE_KEYS, (TEXT, TEXT, NUMBER, TEXT), \
        "admin user revoke {1}{2? {2}} (revoked keys: {3}){4}", NOT_FROZEN) \
+    X (13400, AUDIT_KEY_RENEW, (TEXT), "key renew {1}", NOT_FROZEN) \
+    X (13401, AUDIT_HMAC, (NUMBER), "rotate-hmac to generation {1}", NOT_FROZEN) \
     X (10010, AUDIT_KEY_EXPIRED, (TEXT), "key {1} reached its expiry time", FROZEN) \
     X (10011, AUDIT_MIRROR_START, (NUMBER, PATH, TEXT, NUMBER, NUMBER, TEXT), \
        "directory {2}{3? {3}}{4:|| --add| --write| --manage|}{5:| --private} made a " \

@@ -28,6 +28,7 @@ typedef struct links_config {
     zap_t *zap;                   /* borrowed; NULL without security */
     uint8_t grant_key[32];        /* seals grants; workers get it */
     uint8_t handle_key[32];       /* seals handles */
+    uint64_t hmac_id;             /* of the cluster-hmac that both come from */
     const uint8_t *fence_key;     /* public; borrowed; may be NULL */
     master_keys_t *master_keys;   /* borrowed; may be NULL */
     mail_directory_t *directory;  /* as storage found it (taken); NULL: not known */

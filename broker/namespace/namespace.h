@@ -371,6 +371,8 @@ int namespace_destination (namespace_t *self, const where_t *where,
                            dfs_error_t *err);
 /* Returns the master key and recovery key in force, borrowed until the next change. */
 const Dfs__ClusterKeys *namespace_cluster_keys (const namespace_t *self);
+/* Returns the ID of the valid cluster-hmac, or 0 before the first rotation. */
+uint64_t namespace_hmac_id (const namespace_t *self);
 /* Copies the mutes, including expired ones, into ARENA. Returns their number. */
 size_t namespace_mutes (const namespace_t *self, arena_t *arena, Dfs__Mute **mutes);
 /* Reads the directory key with the lowest ID above AFTER, which is borrowed until the

@@ -24,6 +24,7 @@ typedef struct storage_config {
     const char *dir; /* marked data directory */
     uint8_t cluster_id[16];
     uint8_t handle_key[32];
+    uint64_t hmac_id; /* of the cluster-hmac that it comes from */
     master_keys_t *master_keys; /* borrowed; may be NULL */
     mailbox_t *out; /* the reactor's: answers (borrowed) */
     core_config_t core;

@@ -24,6 +24,7 @@ typedef struct tables {
     namespace_t *ns;
     locations_t *locations;
     const uint8_t *handle_key;
+    uint64_t hmac_id; /* as in storage_config_t */
     master_keys_t *master_keys;
     core_t *core;
     uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */

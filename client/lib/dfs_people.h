@@ -232,6 +232,11 @@ int dfs_program_invite (dfs_t *dfs, const char *name,
  */
 int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
                      uint64_t expires_ns, dfs_error_t *err);
+/* Replaces the ID and secret of the access key NAME, and keeps everything else. ID and
+ * SECRET are as in dfs_access_import. If both are NULL, they are generated and returned
+ * in ACCESS, whose `dir` the caller frees. This needs format level 5. */
+int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *secret,
+                      dfs_access_t *access, dfs_error_t *err);
 /* Calls EACH for every key that has an expiry time, with its ID as in dfs_users. */
 int dfs_program_expiries (dfs_t *dfs,
                           int (*each) (uint32_t id, uint64_t expires_ns, void *arg),

@@ -474,6 +474,12 @@ void route_set_mirror_hooks (dfs_t *dfs, const route_mirror_hooks_t *hooks);
 int master_key_request (dfs_t *dfs, Dfs__MasterKey *request,
                         Dfs__MasterKeyReply **status, dfs_error_t *err);
 
+/* --- cluster-hmac --- */
+
+/* Makes the key with this ID the valid one, and ends all web sessions. Fails with
+ * DFS_ECONFLICT if the leader has another key. */
+int users_commit_hmac (dfs_t *dfs, uint64_t id, dfs_error_t *err);
+
 /* --- remote users --- */
 
 typedef struct user_keys {

@@ -52,6 +52,12 @@ void keys_raw_to_text (const uint8_t raw[32], char text[KEY_TEXT]);
  * others cannot be told. */
 int keys_hmac_save (const char *dir, const uint8_t key[32], dfs_error_t *err);
 int keys_hmac_load (const char *dir, uint8_t key[32], dfs_error_t *err);
+/* Also sets *ID, which is public. Its upper half is the key's generation, which is 0
+ * before the first rotation, and its lower half is a fingerprint. */
+int keys_hmac_read (const char *dir, uint8_t key[32], uint64_t *id, dfs_error_t *err);
+#define KEYS_HMAC_GENERATION(id) ((uint32_t)((id) >> 32))
+/* Replaces the file by a random key of a higher generation, whose ID is *ID. */
+int keys_hmac_rotate (const char *dir, uint64_t *id, dfs_error_t *err);
 #define KEYS_GRANT  "grant"  /* workers have it too */
 #define KEYS_HANDLE "handle" /* brokers alone */
 void keys_derive (const uint8_t master[32], const char *purpose, uint8_t key[32]);
