@@ -66,6 +66,7 @@ enum {
     FEATURE_HISTORY_HEIRS = 5,   /* a file's later places protect its old versions */
     FEATURE_ERASE_NAMELESS = 5,  /* an erasure reaches records without a name */
     FEATURE_PUBLIC_RECORDS = 5,  /* the brokers record public ACLs and linked files */
+    FEATURE_ENABLE_LOGOUT = 5,   /* enabling a user revives no web session */
     FEATURE_UNDO = 5,            /* a refusal also undoes writes that are not counted */
     FEATURE_TRANSFER_RULES = 5,  /* a move or a removal checks the settings of a tree */
     FEATURE_STORED_GROUP = 5,    /* the group of a file does not follow its owner */

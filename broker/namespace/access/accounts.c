@@ -187,6 +187,16 @@ bool accounts_revoke (op_t *op, Dfs__User *user, const char *label)
     return uninvites;
 }
 
+void accounts_end_sessions (op_t *op, Dfs__User *user)
+{
+    if (!user->web)
+        return;
+    Dfs__WebAccount *web = message_new (op->scratch, web_account);
+    *web = *user->web;
+    web->n_sessions = 0;
+    user->web = web;
+}
+
 /* --- lookups --- */
 
 Dfs__WebAccount *accounts_summary (const Dfs__User *user, arena_t *arena)

@@ -238,6 +238,8 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         user.has_expired = false;
         break;
     case DFS__USER_STEP__USER_ENABLE:
+        if (old->disabled && op->ns->view.level >= FEATURE_ENABLE_LOGOUT)
+            accounts_end_sessions (op, &user);
         user.has_disabled = user.disabled = user.has_expired = 0;
         break;
     case DFS__USER_STEP__USER_REMOVE:

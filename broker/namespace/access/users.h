@@ -14,6 +14,8 @@ int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err);
  * the sessions of the password, because any of them may be on that machine. Returns
  * true if LABEL has revoked an invitation link instead. */
 bool accounts_revoke (op_t *op, Dfs__User *user, const char *label);
+/* Removes all web sessions from USER, which is a copy. */
+void accounts_end_sessions (op_t *op, Dfs__User *user);
 /* Returns an account that tells only whether USER has a password or an invitation. */
 Dfs__WebAccount *accounts_summary (const Dfs__User *user, arena_t *arena);
 int op_limit_set (op_t *op, const Dfs__OpLimitSet *request, dfs_error_t *err);
