@@ -239,6 +239,8 @@ void schema_print (const schema_key_t *keys, size_t n, const void *object, int i
         case SCHEMA_SIZE:
         case SCHEMA_DURATION:
             number_text (&keys[i], buf, sizeof buf, *(const uint64_t *)field);
+            if (*(const uint64_t *)field == 0 && keys[i].min > 0)
+                text = NULL;
             break;
         case SCHEMA_COUNT:
             number_text (&keys[i], buf, sizeof buf, *(const uint32_t *)field);

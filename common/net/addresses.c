@@ -8,6 +8,7 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define PROBE_MS 1500 /* TCP repeats a lost SYN after 1 s */
@@ -150,4 +151,46 @@ const char *addresses_find_local (const addresses_t *self)
         if (is_loopback (self->all[i]))
             first = i;
     return first < self->n ? self->all[first] : NULL;
+}
+
+bool addresses_to_ipv6 (const char *text, size_t len, struct in6_addr *ip)
+{
+    char copy[INET6_ADDRSTRLEN] = "";
+
+    if (len >= sizeof copy)
+        return false;
+    memcpy (copy, text, len);
+    *ip = (struct in6_addr){.s6_addr = {[10] = 0xff, 0xff}};
+    return inet_pton (AF_INET, copy, ip->s6_addr + 12) == 1 ||
+           inet_pton (AF_INET6, copy, ip) == 1;
+}
+
+static bool share_prefix (const uint8_t *a, const uint8_t *b, size_t bits)
+{
+    const size_t bytes = bits / 8, rest = bits % 8;
+
+    return memcmp (a, b, bytes) == 0 &&
+           (!rest || (a[bytes] ^ b[bytes]) >> (8 - rest) == 0);
+}
+
+int addresses_match (const char *list, const char *address)
+{
+    struct in6_addr ip, network;
+    bool found = false;
+
+    if (!addresses_to_ipv6 (address, strlen (address), &ip))
+        return -1;
+    for (const char *p = list; p && *p; p += strspn (p, ", ")) {
+        const size_t len = strcspn (p, "/, "), width = memchr (p, ':', len) ? 128 : 32;
+        const size_t digits = p[len] == '/' ? strspn (p + len + 1, "0123456789") : 0;
+        const size_t bits = digits ? strtoul (p + len + 1, NULL, 10) : width;
+
+        if (!addresses_to_ipv6 (p, len, &network) || bits > width)
+            return -1;
+        p += digits ? len + 1 + digits : len;
+        if (*p && !strchr (", ", *p))
+            return -1;
+        found |= share_prefix (ip.s6_addr, network.s6_addr, 128 - width + bits);
+    }
+    return found;
 }

@@ -31,4 +31,12 @@ void addresses_prefer_reachable (addresses_t *self, uint16_t port);
  * come last. */
 const char *addresses_find_local (const addresses_t *self);
 
+struct in6_addr; /* its header conflicts with the names of the socket types */
+
+/* Parses the LEN bytes at TEXT as a numeric address. IPv4 is mapped into IPv6. */
+bool addresses_to_ipv6 (const char *text, size_t len, struct in6_addr *ip);
+/* LIST is NULL, or has addresses and networks (ADDRESS/BITS) between commas. Returns 1
+ * if it covers the numeric ADDRESS, 0 if not, and -1 if either is malformed. */
+int addresses_match (const char *list, const char *address);
+
 #endif

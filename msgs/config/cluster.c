@@ -308,8 +308,7 @@ void cluster_dump (const cluster_t *self, void *stdio_file)
     schema_print (cluster_section.keys, always, &draft, 4, file);
     if (self->master_key_recheck_ns != 15 * SEC)
         schema_print (cluster_section.keys + always, 1, &draft, 4, file);
-    if (self->master_key_timeout_ns)
-        schema_print (cluster_section.keys + always + 1, 1, &draft, 4, file);
+    schema_print (cluster_section.keys + always + 1, 1, &draft, 4, file);
     for (const schema_section_t *s = cluster_setting_sections; s->name; s++) {
         if (is_omitted (self, s->name))
             continue;

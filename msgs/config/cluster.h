@@ -22,6 +22,8 @@ typedef struct cluster_gateway {
     char *user;                          /* as whom it speaks to the cluster */
     char *s3_root;                       /* directory of the buckets */
     char *s3_domain;                     /* BUCKET.s3_domain is a host; or NULL */
+    char *trusted_proxies;               /* for addresses_match; or NULL */
+    uint64_t session_idle_ns;            /* 0: the default */
 } cluster_gateway_t;
 
 /* The S3 bucket of a worker. Files are absolute paths. */
@@ -44,9 +46,9 @@ typedef struct cluster_node {
     uint64_t capacity[CLUSTER_DISKS]; /* 0: what the file system has */
     uint8_t classes[CLUSTER_DISKS];   /* enum disk_class */
     size_t n_data;
-    char *index; /* workers: absolute; NULL: each index is in its data directory */
-    char *location;     /* workers: "dc1/rack1/host1", default "local/NAME" */
-    char *metrics;      /* "HOST:PORT" of a broker's or worker's figures; NULL: none */
+    char *index;    /* workers: absolute; NULL: each index is in its data directory */
+    char *location; /* workers: "dc1/rack1/host1", default "local/NAME" */
+    char *metrics;  /* "HOST:PORT" of a broker's or worker's figures; NULL: none */
     uint16_t stream_lo; /* 0: the kernel picks */
     uint16_t stream_hi;
     cluster_gateway_t gateway;
@@ -120,8 +122,8 @@ bool cluster_is_loopback (const char *address);
  * path of this one's file: where the cluster.cfg of NAME is, or would be; NULL: that
  * directory. Returns owned. */
 char *cluster_known (const char *config, const char *name);
-/* As whom one comes into the cluster whose cluster.cfg is at PATH, when that is another one:
- * $DFS_USER is a user of the own. Returns owned; NULL: it cannot be read. */
+/* As whom one comes into the cluster whose cluster.cfg is at PATH, when that is another
+ * one: $DFS_USER is a user of the own. Returns owned; NULL: it cannot be read. */
 char *cluster_user (const char *path);
 /* DFS_ECONFIG, with what is allowed, when no node can have this NAME. */
 int cluster_check_name (const char *name, dfs_error_t *err);
@@ -129,8 +131,8 @@ int cluster_check_name (const char *name, dfs_error_t *err);
 const cluster_node_t *cluster_broker (const cluster_t *self, const char *name);
 const cluster_node_t *cluster_worker (const cluster_t *self, const char *name);
 const cluster_node_t *cluster_gateway (const cluster_t *self, const char *name);
-/* Member I of all: brokers, workers, gateways, links; NULL behind the last. ROLE (may be
- * NULL) becomes "broker", "worker", "gateway" or "link". */
+/* Member I of all: brokers, workers, gateways, links; NULL behind the last. ROLE (may
+ * be NULL) becomes "broker", "worker", "gateway" or "link". */
 const cluster_node_t *cluster_member (const cluster_t *self, size_t i,
                                       const char **role);
 /* How many members there are. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "common/net/addresses.h"
 #include "msgs/config/cluster_read.h"
 #include "msgs/config/cluster_schema.h"
 
@@ -56,6 +57,12 @@ static int read_gateway (const zpl_t *zpl, const zpl_node_t *at, const char *dir
     if (*g->s3_root != '/')
         return zpl_fail (zpl, at->line, err, "s3-root: '%s' does not begin with '/'",
                          g->s3_root);
+    if (addresses_match (g->trusted_proxies, "::") < 0)
+        return zpl_fail (
+            zpl, at->line, err,
+            "trusted-proxies: '%s' is not a list of IP addresses or networks, "
+            "such as 127.0.0.1,10.0.7.0/24",
+            g->trusted_proxies);
     make_absolute (dir, &g->certificate);
     make_absolute (dir, &g->certificate_key);
     bool hidden = !g->certificate && !g->plain;
@@ -140,4 +147,5 @@ void cluster_clear_gateway (cluster_gateway_t *gateway)
     free (gateway->user);
     free (gateway->s3_root);
     free (gateway->s3_domain);
+    free (gateway->trusted_proxies);
 }

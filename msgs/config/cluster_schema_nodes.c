@@ -182,6 +182,18 @@ static const schema_key_t gateway_keys[] = {
          "Whether S3 clients may set bucket policies and the ACLs 'public-read' and "
          "'public-read-write', and whether the gateway serves the anonymous "
          "requests that those allow."},
+    {"trusted-proxies", SCHEMA_TEXT, FIELD (gateway.trusted_proxies),
+     .syntax = "addresses", .example = "127.0.0.1,10.0.7.0/24",
+     .help =
+         "The IP addresses or networks of the reverse proxies, separated by commas. "
+         "Each proxy must append the address of its client to the header "
+         "'X-Forwarded-For'. The audit log, the list of sessions and the delay after "
+         "wrong passwords then use that address. By default, the header is ignored."},
+    {"session-idle", SCHEMA_DURATION, FIELD (gateway.session_idle_ns), .min = SEC,
+     .max = 12 * 3600 * SEC, .example = "1h",
+     .help =
+         "The time without an action after which a web session ends, unless the user "
+         "has chosen to stay logged in. The default is one hour."},
 };
 
 const schema_section_t cluster_gateway_section = {

@@ -28,9 +28,9 @@ struct request {
     head_t head;
     char id[17];
     struct sockaddr_in6 address; /* of the client; it may hold a sockaddr_in */
-    http_peer_t peer;            /* filled on demand */
-    slots_t *slots; /* of the server */
-    uint32_t user;  /* valid with HAS_SLOT; only the handler's thread uses both */
+    http_peer_t peer, client;    /* filled on demand */
+    slots_t *slots;              /* of the server */
+    uint32_t user; /* valid with HAS_SLOT; only the handler's thread uses both */
     bool has_slot;
     uint64_t queued_ns; /* when it began to wait for a thread; 0: it did not wait */
     struct MHD_Connection *connection;

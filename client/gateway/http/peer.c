@@ -5,6 +5,8 @@
 #include <arpa/inet.h>
 #include <string.h>
 
+#include "common/net/addresses.h"
+
 static void describe_ipv4 (http_peer_t *self, const void *address)
 {
     inet_ntop (AF_INET, address, self->address, sizeof self->address);
@@ -29,4 +31,21 @@ void http_peer_describe (http_peer_t *self, const struct sockaddr *address)
     inet_ntop (AF_INET6, &ip, self->address, sizeof self->address);
     memset (ip.s6_addr + 8, 0, 8);
     inet_ntop (AF_INET6, &ip, self->network, sizeof self->network);
+}
+
+bool http_peer_follow (http_peer_t *self, const char *hops, const char *proxies)
+{
+    for (size_t len = strlen (hops); addresses_match (proxies, self->address) > 0;) {
+        const char *comma = memrchr (hops, ',', len), *hop = comma ? comma + 1 : hops;
+        struct sockaddr_in6 address = {.sin6_family = AF_INET6};
+
+        hop += strspn (hop, " \t");
+        if (!addresses_to_ipv6 (hop, strcspn (hop, ", \t"), &address.sin6_addr))
+            break;
+        http_peer_describe (self, (const struct sockaddr *)&address);
+        if (!comma)
+            return true;
+        len = (size_t)(comma - hops);
+    }
+    return false;
 }

@@ -15,5 +15,9 @@ typedef struct http_peer {
 
 /* ADDRESS has the family AF_INET or AF_INET6. */
 void http_peer_describe (http_peer_t *self, const struct sockaddr *address);
+/* Follows HOPS, a value of X-Forwarded-For, from its end for as long as SELF is one of
+ * the PROXIES. Returns false if it stops early, so that earlier headers do not count.
+ */
+bool http_peer_follow (http_peer_t *self, const char *hops, const char *proxies);
 
 #endif

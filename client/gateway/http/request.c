@@ -129,6 +129,18 @@ const http_peer_t *request_peer (request_t *self)
     return &self->peer;
 }
 
+const http_peer_t *request_client (request_t *self, const char *proxies)
+{
+    const head_t *head = request_head (self);
+
+    self->client = *request_peer (self);
+    for (size_t i = head->n_fields; i-- > 0;)
+        if (strcmp (head->fields[i].name, "x-forwarded-for") == 0 &&
+            !http_peer_follow (&self->client, head->fields[i].value, proxies))
+            break;
+    return &self->client;
+}
+
 const char *head_field (const head_t *head, const char *name)
 {
     return field_find (head->fields, head->n_fields, name);

@@ -32,6 +32,8 @@ const head_t *request_head (const request_t *self);
 const char *request_id (const request_t *self);
 /* The result is borrowed for the life of the request. */
 const http_peer_t *request_peer (request_t *self);
+/* Works like request_peer, but returns the client behind the trusted PROXIES. */
+const http_peer_t *request_client (request_t *self, const char *proxies);
 /* Returns the value of the first header called NAME (in lower case), or NULL. */
 const char *head_field (const head_t *head, const char *name);
 /* Returns the length of the body, or UINT64_MAX if the headers do not state it. */

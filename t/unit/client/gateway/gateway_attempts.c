@@ -9,6 +9,7 @@
 
 #include "client/gateway/http/peer.h"
 #include "client/gateway/web/attempts.h"
+#include "common/net/addresses.h"
 #include "common/units.h"
 
 #include <cmocka.h>
@@ -101,6 +102,30 @@ static void addresses_are_classified (void **state)
     }
 }
 
+static void only_trusted_hops_are_followed (void **state)
+{
+    static const char *const cases[][2] = {
+        {"192.0.2.1, 192.0.2.2", "192.0.2.2"},
+        {"192.0.2.1,10.0.7.255 , fd00::1", "192.0.2.1"},
+        {"192.0.2.1, 10.0.8.0", "10.0.8.0"},
+        {"192.0.2.1, unknown", "::1"},
+        {"192.0.2.1,", "::1"},
+        {"", "::1"},
+        {"2001:db8::1", "2001:db8::1"}};
+    static const char *const malformed[] = {"proxy",  "10.0.0.0/", "10.0.0.0/33",
+                                            "::/129", "::/1::",    "::,10.0.0"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        http_peer_t peer = {.address = "::1"};
+
+        http_peer_follow (&peer, cases[i][0], "::1, 10.0.4.0/22,fd00::/8");
+        assert_string_equal (peer.address, cases[i][1]);
+    }
+    for (size_t i = 0; i < sizeof malformed / sizeof *malformed; i++)
+        assert_int_equal (addresses_match (malformed[i], "::"), -1);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -108,6 +133,7 @@ int main (void)
         cmocka_unit_test (a_wide_attack_is_slowed_but_locks_nobody_out),
         cmocka_unit_test (parallel_attempts_leave_space_for_known_browsers),
         cmocka_unit_test (addresses_are_classified),
+        cmocka_unit_test (only_trusted_hops_are_followed),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
