@@ -48,6 +48,9 @@ AC_SEARCH_LIBS([dlopen], [dl])
 DFS_LIBRARY([CMOCKA], [cmocka >= 1.1], [libcmocka-dev])
 # Older versions of cowsql raft lose committed entries.
 DFS_LIBRARY([RAFT], [raft >= 0.22.1], [libraft-dev])
+# zxcvbn-c has no pkg-config file.
+AC_CHECK_LIB([zxcvbn], [ZxcvbnMatch], [AC_SUBST([ZXCVBN_LIBS], [-lzxcvbn])],
+  [DFS_MISSING([libzxcvbn], [libzxcvbn-dev])], [-lm])
 
 # The plotting library of the web interface is compiled into dfs-gateway.
 AC_ARG_WITH([dygraphs], [AS_HELP_STRING([--with-dygraphs=DIR], [the absolute directory of dygraph.min.js])],

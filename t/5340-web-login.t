@@ -20,7 +20,18 @@ try () { # STATUS NAME PASSWORD [CURL-OPTION…]
         api_is "$try_status" POST login/password -c cookies -d "$try_form" "$@"
 }
 change () { # STATUS CURRENT NEW
-    api_is "$1" POST password -d "{\"current\": \"$2\", \"password\": \"$3\"}"
+    api_is "$1" POST password -c cookies -d "{\"current\": \"$2\", \"password\": \"$3\"}"
+}
+confirm () { # STATUS PASSWORD
+    api_is "$1" POST confirm -D head -d "{\"password\": \"$2\"}" && sed -n "s/^X-Dfs-Confirmation: \(.*\).$/\1/p" head >confirmation
+}
+needs_confirmation () { # MEANS
+    for route in "keys?name=k&dir=/team" "users?action=invite-web&name=admin" "users?action=invite&name=admin"; do
+        api_is 403 POST "$route" -D head && grep "^X-Dfs-Confirm-With: $1" head || return 1
+    done
+}
+configure () { # GATEWAY SETTING
+    sed -i "s|^\( *\)$1\$|&\n\1    $2|" c/cluster.cfg
 }
 has_ended () { # COOKIE-FILE
     unsigned 401 -b "$1" "$web/api/1/me"
@@ -35,7 +46,9 @@ all_routes_refuse () {
 }
 
 test_expect_success 'an invitation link sets a password once, and logs in' '
-    cluster_up c --brokers 3 --workers 1 --replicas 1 --gateways 2 && use_gateway g1 && dfs-client mkdir -p /team /deep/down /gone /other &&
+    cluster_make c --brokers 3 --workers 1 --replicas 1 --gateways 3 && patient && configure g2 "session-idle = 30m" &&
+    configure g2 "trusted-proxies = 127.0.0.1,10.0.7.0/24" && configure g3 "session-idle = 1s" &&
+    dfs-cluster start "$PWD/c" && use_gateway g1 && dfs-client mkdir -p /team /deep/down /gone /other &&
     invite add anna --write /team && test "${link%%/#*}" = "$web" && dfs-client admin user list | grep "^anna .*an invitation link" &&
     api_is 200 POST login/invited -d "{\"secret\": \"$secret\"}" && test "$(json name out)" = anna &&
     accept 400 "üüüüüüüüü" && grep "at least 10 characters" out && accept 204 "$first" && accept 403 "$second" &&
@@ -48,7 +61,8 @@ test_expect_success 'an invitation link sets a password once, and logs in' '
 test_expect_success 'a user sees the shared folders that exist, and cannot administer' '
     dfs-client admin group add staff anna && dfs-client share /deep/down staff && dfs-client share /gone anna && dfs-client rmdir /gone &&
     api_is 200 GET me && json shared out ref right | sort >actual && printf "/deep/down read\n/team write\n" | test_cmp - actual &&
-    api_is 403 GET overview && api_is 403 POST "users?action=invite-web&name=admin" && api_is 403 POST "users?action=add-web&name=eve"
+    api_is 403 GET overview && confirm 204 "$first" &&
+    api_is 403 POST "users?action=invite-web&name=admin" && api_is 403 POST "users?action=add-web&name=eve"
 '
 
 test_expect_success 'replaced, revoked and expired links fail, and only people get one' '
@@ -73,7 +87,7 @@ test_expect_success 'malformed forms and forms of other sites are refused' '
 
 test_expect_success 'guessing is slowed, but not for another address or for a known browser' '
     mv cookies known && wait_until 120 try 429 anna guess --interface 127.0.0.2 -D head && grep -i "^retry-after: [1-9]" head &&
-    cp known cookies && try 204 anna "$first" --interface 127.0.0.2 && rm cookies && try 204 anna "$first"
+    grep _browser known >cookies && try 204 anna "$first" --interface 127.0.0.2 && rm cookies && try 204 anna "$first"
 '
 
 test_expect_success 'a user lists and ends sessions on any gateway, but only their own' '
@@ -84,7 +98,7 @@ test_expect_success 'a user lists and ends sessions on any gateway, but only the
 '
 
 test_expect_success 'a password and a session of 30 days survive the loss of the leader' '
-    api_is 204 POST login/password -c cookies -D head -d "{\"name\": \"anna\", \"password\": \"$first\", \"remember\": true}" &&
+    rm cookies && api_is 204 POST login/password -c cookies -D head -d "{\"name\": \"anna\", \"password\": \"$first\", \"remember\": true}" &&
     grep "HttpOnly; SameSite=Strict; Max-Age=2592000" head && dfs-cluster kill "$PWD/c" "$(who_leads)" KILL && who_leads &&
     api_is 200 GET me && try 204 anna "$first"
 '
@@ -100,7 +114,8 @@ test_expect_success 'behind a proxy, passwords and cookies stay off plain HTTP' 
 '
 
 test_expect_success 'a change needs the current password, and ends the other sessions' '
-    change 403 wrong "$second" && ! has_ended anna && change 204 "$first" "$second" && has_ended anna && api_is 200 GET me &&
+    change 403 wrong "$second" && ! has_ended anna && cp cookies copy && change 204 "$first" "$second" &&
+    has_ended anna && has_ended copy && api_is 200 GET me &&
     try 403 anna "$first" && try 204 anna "$second"
 '
 
@@ -114,6 +129,47 @@ test_expect_success 'a reset ends the password and its sessions' '
 
 test_expect_success 'a reset also ends a session from a login link' '
     cp cookies annas && login && invite invite visitor && has_ended cookies && cp annas cookies
+'
+
+test_expect_success 'a new password must be hard to guess' '
+    invite add xqzvkwj && for weak in 1234567890 password123 Summer2026! xqzvkwjxqzvkwj; do
+        accept 400 $weak && grep "too easy to guess" out || return 1
+    done && change 400 "$first" annaannaanna && grep "too easy to guess" out
+'
+
+test_expect_success 'enabling a user revives no session, and ends none of an active user' '
+    dfs-client admin user enable anna && api_is 200 GET me &&
+    dfs-client admin user disable anna && dfs-client admin user enable anna && use_gateway g2 && has_ended cookies && use_gateway g1
+'
+
+test_expect_success 'a login ends the previous session of the browser on every gateway' '
+    try 204 anna "$first" && cp cookies by-password && link=$(login_link) && api_is 204 POST login -c cookies -d "${link#*=}" &&
+    cp cookies by-link && try 403 anna wrong && api_is 200 GET me && try 204 anna "$first" &&
+    use_gateway g2 && has_ended by-password && has_ended by-link
+'
+
+test_expect_success 'a cookie alone creates no credential' '
+    cp cookies annas && login admin && mv confirmation foreign && needs_confirmation link && confirm 403 "" &&
+    cp annas cookies && needs_confirmation password && cp foreign confirmation && needs_confirmation password &&
+    confirm 403 wrong && test ! -s confirmation && confirm 204 "$first" && use_gateway g1 && api_is 200 POST "keys?name=k&dir=/team"
+'
+
+test_expect_success 'a session cookie is renewed by actions but not by polls, and ends when idle' '
+    use_gateway g2 && try 204 anna "$first" -D head && grep "^Set-Cookie: dfs_[^_]*=" head >cookie && ! grep Max-Age cookie &&
+    use_gateway g1 && api_is 200 GET status -D head && ! grep Set-Cookie head &&
+    api_is 200 GET me -c cookies -D head && grep Set-Cookie head && ! grep Max-Age head && api_is 200 GET me && use_gateway g3 &&
+    api_is 204 POST login/password -c staying -d "{\"name\": \"anna\", \"password\": \"$first\", \"remember\": true}" &&
+    try 204 anna "$first" && wait_until 60 api_is 401 GET status -c cookies && has_ended cookies &&
+    cp staying cookies && api_is 200 GET me -D head && ! grep Set-Cookie head
+'
+
+test_expect_success 'only a trusted proxy names the client for the logs and the delay' '
+    rm cookies && via="X-Forwarded-For:" && use_gateway g1 && try 403 nobody guess -H "$via 192.0.2.1" &&
+    use_gateway g2 && try 403 nobody guess -H "$via 192.0.2.1" --interface 127.0.0.2 &&
+    wait_until 120 try 429 anna guess -H "$via 192.0.2.1, 192.0.2.2" && grep "login_failed .*address=192.0.2.2" c/logs/g2.log &&
+    try 204 anna "$first" -H "$via 192.0.2.2" -H "$via 192.0.2.3" -H "$via 10.0.7.9" && files_lack address=192.0.2.1 c/logs &&
+    dfs-client admin audit | grep "at g2 from 192.0.2.3" && use_gateway g1 &&
+    sed "s|7.0/24|7.0/33|" c/cluster.cfg >c/bad.cfg && ! dfs-client --config c/bad.cfg ls / 2>err && grep trusted-proxies err
 '
 
 test_expect_success 'the audit log has the logins and changes' '

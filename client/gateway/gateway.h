@@ -17,8 +17,9 @@ typedef struct gateway {
     const cluster_node_t *node;
     /* key of the gateway's user, from which tokens and secrets are derived */
     uint8_t key[32];
-    backend_t *backend; /* of the request's user, or else of the gateway itself */
-    const char *as;     /* the token of the request's web session, or NULL */
+    backend_t *backend;     /* of the request's user, or else of the gateway itself */
+    const char *as;         /* the token of the request's web session, or NULL */
+    backend_t *own_backend; /* of the gateway itself; set in web requests */
     backend_pool_t *backend_pool; /* the backends of all users and access keys */
     status_cache_t *status_cache;
     request_stats_t *stats;

@@ -139,7 +139,7 @@ client_dfs_gateway_LDADD = $(gateway_libs)
 
 gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a msgs/s3/libs3.a client/link/liblink.a client/tool/libdfstool.a \
 	$(libdfs_libs) \
-	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) -lm
+	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) $(ZXCVBN_LIBS) -lm
 UNIT_TESTS += t/unit/client/gateway/gateway_http
 t_unit_client_gateway_gateway_http_SOURCES = t/unit/client/gateway/gateway_http.c
 t_unit_client_gateway_gateway_http_LDADD = $(gateway_libs) $(CMOCKA_LIBS)

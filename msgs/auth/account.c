@@ -8,7 +8,20 @@
 #include "common/hash/digest.h"
 #include "common/units.h"
 
-#define PASSES_MAX 8
+enum { PASSES_MAX = 8, PASSWORD_CHARACTERS_MIN = 10, PASSWORD_BYTES_MAX = 256 };
+
+int account_check_length (const char *password, dfs_error_t *err)
+{
+    size_t characters = 0;
+
+    for (const char *p = password; *p; p++)
+        characters += (*p & 0xc0) != 0x80;
+    if (characters < PASSWORD_CHARACTERS_MIN || strlen (password) > PASSWORD_BYTES_MAX)
+        return fail (err, DFS_EINVAL,
+                     "a password needs at least %d characters, and at most %d bytes",
+                     PASSWORD_CHARACTERS_MIN, PASSWORD_BYTES_MAX);
+    return 0;
+}
 
 bool account_is_person (const Dfs__User *user)
 {

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+#include "common/error.h"
 #include "msgs/entry.pb-c.h"
 
 enum {
@@ -17,6 +18,8 @@ enum {
     ACCOUNT_SESSION_DAYS = 30,
 };
 
+/* Fails with DFS_EINVAL if a new PASSWORD is too short or too long. */
+int account_check_length (const char *password, dfs_error_t *err);
 /* Returns true if USER, which may be NULL, is a user of this cluster who can have a
  * password. */
 bool account_is_person (const Dfs__User *user);

@@ -25,15 +25,17 @@ login_link () {
 login () {
     link=$(login_link "$@") && open_link "$link"
 }
-# open_link LINK: the cookie goes to ./cookies, where api finds it.
+# open_link LINK: the cookie goes to ./cookies and its confirmation to ./confirmation, where api finds them.
 open_link () {
-    curl -sf -c cookies -H "X-Dfs: 1" --data-binary "${1#*#login=}" "${1%%/#*}/api/1/login"
+    curl -sf -c cookies -H "X-Dfs: 1" --data-binary "${1#*#login=}" -w "%header{x-dfs-confirmation}\n" \
+        "${1%%/#*}/api/1/login" >confirmation
 }
 # api METHOD PATH [curl options]: asks the gateway at $web as one who is logged in.
 api () {
-    api_method=$1 api_path=$2
+    api_method=$1 api_path=$2 api_confirmation=
     shift 2
-    curl -s -b cookies -H "X-Dfs: 1" -X "$api_method" "$@" "$web/api/1/$api_path"
+    test ! -s confirmation || read -r api_confirmation <confirmation
+    curl -s -b cookies -H "X-Dfs: 1" -H "X-Dfs-Confirmation: $api_confirmation" -X "$api_method" "$@" "$web/api/1/$api_path"
 }
 
 # s3_key NAME [OPTION…]: creates an access key, which S3 clients then use at the endpoint $s3. Without

@@ -91,7 +91,14 @@ export async function colleague({page, width, dialog, button, link, activate, pr
     await check("error");
     await press("Cancel", dialog);
     await press("Create access key");
+    await page.evaluate(() => localStorage.clear()); /* only the cookie remains */
     await press("Create", dialog);
+    await type("Password", "a typing error");
+    await press("Confirm");
+    await see("The password is wrong.");
+    await check("confirm");
+    await type("Password", PASSWORD);
+    await press("Confirm");
     await see("Copy the secret access key now.");
     assert.equal(await page.getByRole("alert").count(), 0);
     await check("keys");

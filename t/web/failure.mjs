@@ -42,7 +42,11 @@ export async function failure({page, width, dialog, press, see, follow, type, ch
     await follow("Users");
     await press("Add user");
     await type("Name", "admin");
+    await page.evaluate(() => localStorage.clear()); /* only the cookie remains */
     await press("Add", dialog);
+    await see("it needs a recent login");
+    await page.evaluate(async (token) => (await import("./api.js")).call("POST", "login", token), run("dfs-client login").split("=")[1]);
+    await press("Continue");
     await dialog.getByRole("alert").getByText(/already/).waitFor();
     await check("error");
     await type("Name", `ben${width}`);

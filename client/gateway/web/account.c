@@ -10,15 +10,41 @@
 #include "client/tool/paths.h"
 #include "msgs/auth/token.h"
 
-static int describe_self (const dfs_user_t *user, void *arg)
+static int copy_account (const dfs_user_t *user, void *arg)
 {
-    const api_call_t *call = arg;
+    account_t *account = arg;
 
-    if (user->id == token_user (call->gateway->as))
-        json_object_update_new (
-            call->reply, json_pack ("{s:o, s:b, s:b}", "name", out_text (user->name),
-                                    "admin", user->admin, "password", user->password));
+    if (user->id == account->id) {
+        snprintf (account->name, sizeof account->name, "%s", user->name);
+        account->admin = user->admin;
+        account->password = user->password;
+    }
     return 0;
+}
+
+int account_find (const gateway_t *gateway, account_t *account, dfs_error_t *err)
+{
+    dfs_t *dfs = backend_dfs (gateway->backend, err);
+
+    *account = (account_t){.id = token_user (gateway->as)};
+    return dfs ? dfs_users (dfs, copy_account, account, err) : err->code;
+}
+
+void account_ask_to_confirm (const gateway_t *gateway, request_t *request)
+{
+    dfs_error_t err = {0};
+    account_t account;
+
+    if (account_find (gateway, &account, &err) < 0) {
+        api_reply_error (request, &err);
+        return;
+    }
+    reply_field (request, "X-Dfs-Confirm-With", "%s",
+                 account.password ? "password" : "link");
+    fail (&err, DFS_EPERM,
+          "this action needs a recent login: log in again, and send the "
+          "header X-Dfs-Confirmation of that reply");
+    api_reply_error (request, &err);
 }
 
 static int add_shared (const char *path, enum dfs_right right, void *arg)
@@ -33,8 +59,14 @@ static int add_shared (const char *path, enum dfs_right right, void *arg)
 int account_describe (api_call_t *call)
 {
     json_t *shared = json_array ();
-    int rc = dfs_users (call->dfs, describe_self, call, &call->err);
+    account_t account;
+    int rc = account_find (call->gateway, &account, &call->err);
 
+    if (rc == 0)
+        json_object_update_new (call->reply, json_pack ("{s:o, s:b, s:b}", "name",
+                                                        out_text (account.name),
+                                                        "admin", account.admin,
+                                                        "password", account.password));
     if (rc == 0)
         rc = dfs_account_shared (call->dfs, add_shared, shared, &call->err);
     if (rc == 0)

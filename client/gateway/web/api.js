@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // Questions to the gateway.
 
+import {ask, askAndRun} from "./dom.js";
+
 /** The gateway does not know us (any more). */
 export class NotLoggedIn extends Error {}
 
@@ -50,18 +52,48 @@ export function refusal(status, text) {
     }
 }
 
+const CONFIRMATION = "X-Dfs-Confirmation";
+/** The latest request that replaces the session. @type {Promise<unknown>} */
+let replacement = Promise.resolve();
+
+/** The tabs of a browser share the session, so they also share its confirmation. */
+const confirmation = () => localStorage.getItem(CONFIRMATION) ?? "";
+
+/** @param {string} method @param {string} path @param {string} [body] */
+async function exchange(method, path, body) {
+    try {
+        const response = await fetch(`api/1/${path}`, {method, headers: {"X-Dfs": "1", [CONFIRMATION]: method === "GET" ? "" : confirmation()}, body});
+        const received = response.headers.get(CONFIRMATION);
+        if (received)
+            localStorage.setItem(CONFIRMATION, received);
+        return {response, text: await response.text()};
+    } catch {
+        throw new Unreachable();
+    }
+}
+
+/** Resolves to null if the user cancels. @param {string} means "password" or "link" */
+function askToConfirm(means) {
+    if (means !== "password" || !isSecureContext)
+        return ask("Log in again", "This action changes who has access, so it needs a recent login. Run “dfs-client login”, open its link in another tab, and then continue here.", "Continue");
+    return askAndRun("Confirm your password", "This action changes who has access. You will not be asked again for 15 minutes.", "Confirm", {fields: {"Password": ""}, password: true},
+        ([password = ""]) => call("POST", "confirm", JSON.stringify({password: password.normalize("NFC")})).then(() => true));
+}
+
 /**
+ * Repeats a refused request after the user has confirmed it, or if its session was replaced meanwhile.
  * @param {string} method @param {string} path of the API, with its query
  * @param {string} [body] @returns {Promise<any>} its JSON, or null
  */
 export async function call(method, path, body) {
-    let response, text;
-    try {
-        response = await fetch(`api/1/${path}`, {method, headers: {"X-Dfs": "1"}, body});
-        text = await response.text();
-    } catch {
-        throw new Unreachable();
-    }
+    const before = confirmation(), reply = exchange(method, path, body);
+    if (/^(login|password)/.test(path))
+        replacement = reply.catch(() => null);
+    const {response, text} = await reply, means = response.headers.get("X-Dfs-Confirm-With");
+    if (means && !await askToConfirm(means))
+        throw new Error("The action was not confirmed, so nothing was changed.");
+    if (means || (response.status === 401 && method === "GET" && await replacement.then(confirmation) !== before))
+        return call(method, path, body);
     if (!response.ok)
         throw refusal(response.status, text);
     return text ? JSON.parse(text) : null;

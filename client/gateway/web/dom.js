@@ -67,7 +67,7 @@ export function need(id) {
 
 /**
  * `fields` maps labels to initial values. A Boolean becomes a check box, whose value is "yes" or "".
- * @typedef {{fields?: Record<string, string | boolean>, danger?: boolean, check?: (values: string[]) => boolean}} Question
+ * @typedef {{fields?: Record<string, string | boolean>, danger?: boolean, password?: boolean, check?: (values: string[]) => boolean}} Question
  */
 
 /** Asks for a confirmation. @param {string} title @param {string} text @param {string} action @param {Question} [options] */
@@ -83,7 +83,7 @@ export const ask = (title, text, action, options = {}) => askAndRun(title, text,
 export function askAndRun(title, text, action, options, run) {
     const inputs = Object.values(options.fields ?? {}).map((value) => typeof value === "boolean"
         ? make("input", {type: "checkbox", checked: value})
-        : make("input", {value, autocomplete: "off", spellcheck: "false"}));
+        : make("input", options.password ? {type: "password", autocomplete: "current-password", required: true} : {value, autocomplete: "off", spellcheck: "false"}));
     const labels = Object.keys(options.fields ?? {}).map((label, i) =>
         make("label", {class: inputs[i]?.type ?? ""}, label, inputs[i]));
     const submit = make("button", {class: options.danger ? "danger" : "main"}, action);

@@ -17,6 +17,11 @@
 #define SPENT_MAX 1024
 #define COOKIE    320
 
+#define IDLE_SECONDS 3600 /* the default of session-idle */
+
+#define CONFIRMATION_PURPOSE "confirmation of %s"
+#define CONFIRMATION_SECONDS (15ULL * 60)
+
 #define BROWSER_SUFFIX  "_browser"
 #define BROWSER_PURPOSE "browser of %.100s"
 #define BROWSER_SECONDS (365ULL * 24 * 3600)
@@ -71,22 +76,22 @@ static void cookie_name (const gateway_t *gateway, const char *suffix, char out[
 
 /* A cookie has the form "SESSION.AS". SESSION is this gateway's token, and is valid
  * only with that AS. The gateway can therefore reject a forged cookie without asking a
- * broker. */
+ * broker. The expiry of SESSION is the idle limit. */
 static void session_purpose (const char *as, char out[COOKIE])
 {
     snprintf (out, COOKIE, TOKEN_SESSION " %s", as);
 }
 
-static bool read_cookie (const gateway_t *gateway, char *text, char as[TOKEN_USER])
+static bool read_cookie (const gateway_t *gateway, char *text, uint64_t now,
+                         char as[TOKEN_USER])
 {
     char purpose[COOKIE], *dot = strchr (text, '.');
-    uint64_t id, expires;
+    uint64_t id;
     if (!dot || strlen (dot + 1) >= TOKEN_USER)
         return false;
     *dot = 0;
     session_purpose (dot + 1, purpose);
-    if (!token_check (gateway->key, purpose, text, status_cache_now () / SEC, &id) ||
-        !token_parse (dot + 1, &id, &expires) || !spend (&ended_sessions, id, 0))
+    if (!token_check (gateway->key, purpose, text, now, &id))
         return false;
     strcpy (as, dot + 1);
     return true;
@@ -118,9 +123,11 @@ static bool has_cookie (const gateway_t *gateway, const head_t *head,
                         char as[TOKEN_USER])
 {
     char text[COOKIE];
+    uint64_t id, expires;
 
     return find_cookie (gateway, head, "", text, sizeof text) &&
-           read_cookie (gateway, text, as);
+           read_cookie (gateway, text, status_cache_now () / SEC, as) &&
+           token_parse (as, &id, &expires) && spend (&ended_sessions, id, 0);
 }
 
 bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_USER])
@@ -137,32 +144,123 @@ bool login_check_metrics (const gateway_t *gateway, const head_t *head,
     uint64_t id;
     if (gateway->node->gateway.metrics_open || has_cookie (gateway, head, as))
         return true;
+    *as = 0;
     return given && strncasecmp (given, "Bearer ", 7) == 0 &&
            token_check (gateway->key, TOKEN_METRICS, given + 7,
                         status_cache_now () / SEC, &id);
 }
 
+/* With 0 SECONDS, the browser keeps the cookie until it closes. An empty VALUE deletes
+ * the cookie. */
 static void set_cookie (const gateway_t *gateway, request_t *request,
                         const char *suffix, const char *value, unsigned seconds)
 {
     const head_t *head = request_head (request);
     const bool secure = head->tls || scheme_of_client (head) == SCHEME_HTTPS;
-    char name[24];
+    char name[24], age[24] = "";
+
     cookie_name (gateway, suffix, name);
-    reply_field (request, "Set-Cookie",
-                 "%s=%s; Path=/; HttpOnly; SameSite=Strict; Max-Age=%u%s", name, value,
-                 seconds, secure ? "; Secure" : "");
+    if (seconds || !*value)
+        snprintf (age, sizeof age, "; Max-Age=%u", seconds);
+    reply_field (request, "Set-Cookie", "%s=%s; Path=/; HttpOnly; SameSite=Strict%s%s",
+                 name, value, age, secure ? "; Secure" : "");
 }
 
-void login_set_session (const gateway_t *gateway, request_t *request, const char *token,
-                        uint64_t seconds)
+uint64_t login_seconds_left (const char *token)
+{
+    const uint64_t now = status_cache_now () / SEC;
+    uint64_t id, expires;
+
+    return token_parse (token, &id, &expires) && expires > now ? expires - now : 0;
+}
+
+/* Returns the lifetime of a new cookie for TOKEN under the idle limit. */
+static uint64_t idle_seconds (const gateway_t *gateway, const char *token)
+{
+    const uint64_t setting = gateway->node->gateway.session_idle_ns / SEC;
+    const uint64_t idle = setting ? setting : IDLE_SECONDS;
+    const uint64_t left = login_seconds_left (token);
+
+    return left < idle ? left : idle;
+}
+
+static void set_session_cookie (const gateway_t *gateway, request_t *request,
+                                const char *token, uint64_t seconds)
 {
     char purpose[COOKIE], session[TOKEN_TEXT], cookie[COOKIE];
 
     session_purpose (token, purpose);
     token_make (gateway->key, purpose, status_cache_now () / SEC + seconds, session);
     snprintf (cookie, sizeof cookie, "%s.%s", session, token);
-    set_cookie (gateway, request, "", cookie, (unsigned)seconds);
+    set_cookie (gateway, request, "", cookie,
+                seconds > SESSION_SECONDS ? (unsigned)seconds : 0);
+}
+
+/* Only a cookie that has used a sixtieth of the idle limit is renewed. A persistent
+ * cookie lasts as long as its session, so it is never renewed. */
+void login_note_activity (const gateway_t *gateway, request_t *request)
+{
+    const uint64_t seconds = idle_seconds (gateway, gateway->as);
+    const uint64_t due = status_cache_now () / SEC + seconds - seconds / 60 - 1;
+    char text[COOKIE], as[TOKEN_USER];
+
+    if (find_cookie (gateway, request_head (request), "", text, sizeof text) &&
+        !read_cookie (gateway, text, due, as))
+        set_session_cookie (gateway, request, gateway->as, seconds);
+}
+
+void login_confirm (const gateway_t *gateway, request_t *request, const char *token)
+{
+    char purpose[COOKIE], text[TOKEN_TEXT];
+
+    snprintf (purpose, sizeof purpose, CONFIRMATION_PURPOSE, token);
+    token_make (gateway->key, purpose, status_cache_now () / SEC + CONFIRMATION_SECONDS,
+                text);
+    reply_field (request, "X-Dfs-Confirmation", "%s", text);
+}
+
+bool login_is_confirmed (const gateway_t *gateway, const head_t *head)
+{
+    const char *text = head_field (head, "x-dfs-confirmation");
+    char purpose[COOKIE];
+
+    snprintf (purpose, sizeof purpose, CONFIRMATION_PURPOSE, gateway->as);
+    return text && token_check (gateway->key, purpose, text, status_cache_now () / SEC,
+                                &(uint64_t){0});
+}
+
+/* Ends the session of the request's cookie, if any. An expired cookie also counts,
+ * because a thief may have kept a copy of it active. */
+static int end_session (const gateway_t *gateway, const head_t *head, dfs_error_t *err)
+{
+    char text[COOKIE], as[TOKEN_USER];
+    uint64_t id, expires;
+
+    if (!find_cookie (gateway, head, "", text, sizeof text) ||
+        !read_cookie (gateway, text, 0, as) || !token_parse (as, &id, &expires))
+        return 0;
+    spend (&ended_sessions, id, status_cache_now () / SEC + SESSION_SECONDS);
+    backend_t *backend = backend_pool_acquire (gateway->backend_pool, as);
+    dfs_t *dfs = backend_dfs (backend, err);
+    const int rc = dfs ? dfs_logout (dfs, as, err) : err->code;
+    backend_pool_release (gateway->backend_pool, &backend);
+    /* The brokers may close the session before they reply. Below format level 3 they
+     * keep no record, and the session ends only here. */
+    return rc == DFS_EAUTH || rc == DFS_EVERSION ? 0 : rc;
+}
+
+int login_set_session (const gateway_t *gateway, request_t *request, const char *token,
+                       uint64_t seconds, dfs_error_t *err)
+{
+    const int rc = end_session (gateway, request_head (request), err);
+
+    if (rc < 0)
+        return rc;
+    set_session_cookie (gateway, request, token,
+                        seconds > SESSION_SECONDS ? seconds
+                                                  : idle_seconds (gateway, token));
+    login_confirm (gateway, request, token);
+    return 0;
 }
 
 void login_remember_browser (const gateway_t *gateway, request_t *request,
@@ -195,8 +293,10 @@ dfs_session_options_t login_session_options (const gateway_t *gateway,
         {"Edg", "Edge"},      {"Firefox/", "Firefox"}, {"Android", "Android browser"},
         {"iPhone", "iPhone"}, {"Chrome/", "Chrome"},   {"Safari/", "Safari"}};
     const char *agent = head_field (request_head (request), "user-agent");
+    const http_peer_t *client =
+        request_client (request, gateway->node->gateway.trusted_proxies);
     dfs_session_options_t options = {.gateway = gateway->node->name,
-                                     .address = request_peer (request)->address,
+                                     .address = client->address,
                                      .seconds = SESSION_SECONDS};
 
     for (size_t i = 0;
@@ -240,8 +340,9 @@ void login_begin (const gateway_t *gateway, request_t *request)
                     "'dfs-client login' to get a new link.\n");
         return;
     }
-    login_set_session (gateway, request, login.token, SESSION_SECONDS);
-    reply_send (request, 204, NULL, "", 0);
+    const int rc =
+        login_set_session (gateway, request, login.token, SESSION_SECONDS, &err);
+    api_reply_result (request, rc, &err);
 }
 
 static void copy_fresh (const dfs_status_t *status, bool fresh, void *arg)
@@ -260,17 +361,9 @@ bool login_is_refused (const gateway_t *gateway)
 
 void login_end (const gateway_t *gateway, request_t *request)
 {
-    char as[TOKEN_USER] = "";
-    uint64_t id = 0, expires = 0;
     dfs_error_t err = {0};
 
-    if (has_cookie (gateway, request_head (request), as) &&
-        token_parse (as, &id, &expires))
-        spend (&ended_sessions, id, status_cache_now () / SEC + SESSION_SECONDS);
     set_cookie (gateway, request, "", "", 0);
-    dfs_t *dfs = backend_dfs (gateway->backend, &err);
-    int rc = dfs ? dfs_logout (dfs, as, &err) : err.code;
-    /* The brokers may close the session before they reply. Below format level 3 they
-     * keep no record, and the session ends only here. */
-    api_reply_result (request, rc == DFS_EAUTH || rc == DFS_EVERSION ? 0 : rc, &err);
+    api_reply_result (request, end_session (gateway, request_head (request), &err),
+                      &err);
 }

@@ -14,7 +14,7 @@
 #include "msgs/auth/token.h"
 
 #define LOGIN_SECONDS   (5 * 60)
-#define SESSION_SECONDS (12 * 3600)
+#define SESSION_SECONDS (12ULL * 3600)
 
 /* Returns true if the request belongs to a login session, and sets AS to its identity
  * for dfs_open_as. A request other than GET or HEAD also needs the header X-Dfs, which
@@ -26,9 +26,20 @@ bool login_check_metrics (const gateway_t *gateway, const head_t *head,
 /* Describes a session of SESSION_SECONDS for the client of REQUEST. */
 dfs_session_options_t login_session_options (const gateway_t *gateway,
                                              request_t *request);
-/* Sets the cookie of the session with TOKEN. */
-void login_set_session (const gateway_t *gateway, request_t *request, const char *token,
-                        uint64_t seconds);
+/* Ends the browser's previous session, and sends the cookie and a confirmation for
+ * TOKEN. With more than SESSION_SECONDS, the cookie is persistent and has no idle
+ * limit. */
+int login_set_session (const gateway_t *gateway, request_t *request, const char *token,
+                       uint64_t seconds, dfs_error_t *err);
+/* Returns the remaining lifetime of the session with TOKEN. */
+uint64_t login_seconds_left (const char *token);
+/* Restarts the idle limit of the request's session. */
+void login_note_activity (const gateway_t *gateway, request_t *request);
+/* Sends a confirmation, which proves for 15 minutes that the holder of the session with
+ * TOKEN has presented a credential. It is a header, so a stolen cookie lacks it. */
+void login_confirm (const gateway_t *gateway, request_t *request, const char *token);
+/* Returns true if the request has a confirmation for its session. */
+bool login_is_confirmed (const gateway_t *gateway, const head_t *head);
 /* Sets a cookie that proves that this browser has once logged in as NAME. It grants
  * only that the failures of other browsers do not delay it. */
 void login_remember_browser (const gateway_t *gateway, request_t *request,

@@ -6,6 +6,18 @@
 #define CLIENT_GATEWAY_WEB_MANAGE_H
 
 #include "client/gateway/web/api.h"
+#include "client/lib/dfs_account.h"
+
+typedef struct account {
+    uint32_t id;
+    char name[DFS_ACCOUNT_TEXT];
+    bool admin, password;
+} account_t;
+
+/* Describes the user of the request's session. */
+int account_find (const gateway_t *gateway, account_t *account, dfs_error_t *err);
+/* Refuses a request that lacks a confirmation, and says how its user can get one. */
+void account_ask_to_confirm (const gateway_t *gateway, request_t *request);
 
 /* account.c */
 api_action_f account_describe, account_sessions, account_end_session;

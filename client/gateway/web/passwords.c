@@ -3,28 +3,32 @@
  * the HASHERS turns, because Argon2id needs 64 MiB. */
 #include "client/gateway/web/passwords.h"
 
-#include <inttypes.h>
 #include <semaphore.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zxcvbn.h>
 
 #include "client/gateway/http/scheme.h"
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/attempts.h"
 #include "client/gateway/web/login.h"
+#include "client/gateway/web/manage.h"
 #include "client/tool/output.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "msgs/auth/account.h"
 
-#define HASHERS 2
+#define HASHERS           2
+#define STRENGTH_BITS_MIN 26.6 /* 100 million guesses */
 
 typedef struct form {
     json_t *body; /* owns the texts */
     const char *name, *password, *current, *secret;
-    dfs_t *dfs;
+    account_t account; /* of the session or the invitation */
+    dfs_t *own, *dfs;  /* of the gateway, and of the session's user */
     dfs_session_options_t options;
     dfs_login_t login;
+    bool changed; /* the new password is in force */
     dfs_error_t err;
 } form_t;
 
@@ -83,8 +87,12 @@ static bool open_form (const gateway_t *gateway, request_t *request, form_t *for
     else if (!gateway->as && !request_take_slot (request, 0))
         reply_busy (request);
     else if (parse_form (request, form) == 0)
-        form->dfs = backend_dfs (gateway->backend, &form->err);
-    return form->dfs;
+        form->own = backend_dfs (gateway->own_backend, &form->err);
+    if (!form->own || !gateway->as)
+        return form->own;
+    form->name = form->account.name;
+    form->dfs = backend_dfs (gateway->backend, &form->err);
+    return form->dfs && account_find (gateway, &form->account, &form->err) == 0;
 }
 
 /* Replies with the error of FORM or with success, unless the request has a reply. */
@@ -125,15 +133,23 @@ static bool run_attempt (request_t *request, form_t *form, const attempt_t *atte
                                     : ATTEMPT_UNCHECKED,
                   clock_mono ());
     if (rc == DFS_EPERM)
-        log_warn ("login_failed", "address=%s name=%s", request_peer (request)->address,
+        log_warn ("login_failed", "address=%s name=%s", form->options.address,
                   log_quote (name, sizeof name, attempt->name));
     return rc == 0;
 }
 
 static int check_login (form_t *form)
 {
-    return dfs_account_login (form->dfs, form->name, form->password, &form->options,
+    return dfs_account_login (form->own, form->name, form->password, &form->options,
                               &form->login, &form->err);
+}
+
+static void start_session (const gateway_t *gateway, request_t *request, form_t *form,
+                           const char *name)
+{
+    form->err.code = login_set_session (gateway, request, form->login.token,
+                                        form->options.seconds, &form->err);
+    login_remember_browser (gateway, request, name);
 }
 
 void passwords_login (const gateway_t *gateway, request_t *request)
@@ -142,14 +158,13 @@ void passwords_login (const gateway_t *gateway, request_t *request)
     form_t form;
 
     if (open_form (gateway, request, &form)) {
-        const attempt_t attempt = {form.name, request_peer (request)->network,
+        const http_peer_t *client =
+            request_client (request, gateway->node->gateway.trusted_proxies);
+        const attempt_t attempt = {form.name, client->network,
                                    login_knows_browser (gateway, head, form.name)};
 
-        if (run_attempt (request, &form, &attempt, check_login)) {
-            login_set_session (gateway, request, form.login.token,
-                               form.options.seconds);
-            login_remember_browser (gateway, request, form.name);
-        }
+        if (run_attempt (request, &form, &attempt, check_login))
+            start_session (gateway, request, &form, form.name);
     }
     close_form (gateway, request, &form);
 }
@@ -160,49 +175,95 @@ void passwords_invited (const gateway_t *gateway, request_t *request)
     form_t form;
 
     if (open_form (gateway, request, &form) &&
-        dfs_account_invited (form.dfs, form.secret, name, &form.err) == 0)
+        dfs_account_invited (form.own, form.secret, name, &form.err) == 0)
         api_reply_json (request, 200, json_pack ("{s:o}", "name", out_text (name)));
     close_form (gateway, request, &form);
 }
 
+/* Checks a new password. The length comes first, because it bounds the estimate's work.
+ */
+static int check_strength (form_t *form)
+{
+    const char *words[] = {form->account.name, "dfs", NULL};
+    const int rc = account_check_length (form->password, &form->err);
+
+    if (rc < 0 || ZxcvbnMatch (form->password, words, NULL) >= STRENGTH_BITS_MIN)
+        return rc;
+    return fail (
+        &form->err, DFS_EINVAL,
+        "this password is too easy to guess: use four unrelated words, and avoid "
+        "common passwords, your name, sequences and repetitions");
+}
+
 static int check_invitation (form_t *form)
 {
-    return dfs_account_accept (form->dfs, form->secret, form->password, &form->options,
+    if (check_strength (form) < 0)
+        return form->err.code;
+    return dfs_account_accept (form->own, form->secret, form->password, &form->options,
                                &form->login, &form->err);
 }
 
 void passwords_accept (const gateway_t *gateway, request_t *request)
 {
-    char name[DFS_ACCOUNT_TEXT];
     form_t form;
+    char *name = form.account.name;
 
     if (open_form (gateway, request, &form) &&
-        dfs_account_invited (form.dfs, form.secret, name, &form.err) == 0 &&
+        dfs_account_invited (form.own, form.secret, name, &form.err) == 0 &&
         run_attempt (request, &form, &(attempt_t){name, form.secret, true},
-                     check_invitation)) {
-        login_set_session (gateway, request, form.login.token, form.options.seconds);
-        login_remember_browser (gateway, request, name);
-    }
+                     check_invitation))
+        start_session (gateway, request, &form, name);
     close_form (gateway, request, &form);
 }
 
+/* The brokers check a password only for a login, so this session expires at once. */
+static int check_confirmation (form_t *form)
+{
+    form->options.seconds = 0;
+    const int rc = check_login (form);
+
+    return rc == DFS_EPERM ? fail (&form->err, rc, "the password is wrong") : rc;
+}
+
+void passwords_confirm (const gateway_t *gateway, request_t *request)
+{
+    form_t form;
+
+    if (open_form (gateway, request, &form) &&
+        run_attempt (request, &form, &(attempt_t){form.name, gateway->as, true},
+                     check_confirmation))
+        login_confirm (gateway, request, gateway->as);
+    close_form (gateway, request, &form);
+}
+
+/* The browser gets a new session, because a thief may have a copy of its cookie. */
 static int check_change (form_t *form)
 {
-    const int rc = dfs_account_change_password (form->dfs, form->current,
-                                                form->password, &form->err);
+    int rc = check_strength (form);
 
-    return rc == DFS_EPERM ? fail (&form->err, rc, "the current password is wrong")
-                           : rc;
+    if (rc == 0)
+        rc = dfs_account_change_password (form->dfs, form->current, form->password,
+                                          &form->err);
+    if (rc == DFS_EPERM)
+        return fail (&form->err, rc, "the current password is wrong");
+    form->changed = rc == 0;
+    return rc < 0 ? rc : check_login (form);
 }
 
 void passwords_change (const gateway_t *gateway, request_t *request)
 {
-    char user[32];
+    const uint64_t left = login_seconds_left (gateway->as);
     form_t form;
 
-    snprintf (user, sizeof user, "user %" PRIu32, token_user (gateway->as));
-    if (open_form (gateway, request, &form))
-        run_attempt (request, &form, &(attempt_t){user, gateway->as, true},
-                     check_change);
+    if (open_form (gateway, request, &form)) {
+        form.options.seconds = left > SESSION_SECONDS ? left : SESSION_SECONDS;
+        if (run_attempt (request, &form, &(attempt_t){form.name, gateway->as, true},
+                         check_change))
+            start_session (gateway, request, &form, form.name);
+    }
+    if (form.changed && form.err.code < 0)
+        fail (&form.err, DFS_EUNAVAIL,
+              "the password was changed, but this session could not be replaced: log "
+              "out, and log in again");
     close_form (gateway, request, &form);
 }

@@ -16,7 +16,10 @@ void passwords_login (const gateway_t *gateway, request_t *request);
 void passwords_invited (const gateway_t *gateway, request_t *request);
 /* Uses "secret" to set "password", and starts a session. */
 void passwords_accept (const gateway_t *gateway, request_t *request);
-/* Replaces the password "current" of the logged-in user by "password". */
+/* Sends a confirmation (login.h) if "password" is that of the logged-in user. */
+void passwords_confirm (const gateway_t *gateway, request_t *request);
+/* Replaces the password "current" of the logged-in user by "password", and all sessions
+ * by a new one. */
 void passwords_change (const gateway_t *gateway, request_t *request);
 
 #endif

@@ -20,7 +20,13 @@
 enum auth {
     OPEN,    /* needs no authentication */
     METRICS, /* needs permission to read the metrics */
-    LOGIN    /* needs a login session */
+    /* Works like LOGIN, but does not renew the cookie. The page polls the route, or the
+     * handler replaces the cookie. */
+    PASSIVE,
+    LOGIN, /* needs a login session */
+    /* Also needs a confirmation (login.h). Use it for each route that can create a
+     * credential or change a user, because those outlast a password reset. */
+    CONFIRMED
 };
 
 typedef struct route {
@@ -38,21 +44,22 @@ static const route_t routes[] = {
     {"GET", "/health", "health", OPEN, .handler = dashboard_health},
     {"GET", "/metrics", "metrics", METRICS, .handler = dashboard_metrics},
     {"POST", "/api/1/login", "login", OPEN, .handler = login_begin},
-    {"POST", "/api/1/logout", "logout", LOGIN, .handler = login_end},
+    {"POST", "/api/1/logout", "logout", PASSIVE, .handler = login_end},
     {"POST", "/api/1/login/password", "login", OPEN, .handler = passwords_login},
     {"POST", "/api/1/login/invited", "invited", OPEN, .handler = passwords_invited},
     {"POST", "/api/1/login/accept", "login", OPEN, .handler = passwords_accept},
-    {"POST", "/api/1/password", "password", LOGIN, .handler = passwords_change},
+    {"POST", "/api/1/password", "password", PASSIVE, .handler = passwords_change},
+    {"POST", "/api/1/confirm", "confirm", LOGIN, .handler = passwords_confirm},
     {"GET", "/api/1/me", "me", LOGIN, .action = account_describe},
     {"GET", "/api/1/sessions", "sessions", LOGIN, .action = account_sessions},
     {"DELETE", "/api/1/sessions", "session-end", LOGIN, .action = account_end_session},
-    {"GET", "/api/1/overview", "overview", LOGIN, .action = overview_get},
-    {"GET", "/api/1/status", "status", LOGIN, .handler = dashboard_status},
-    {"GET", "/api/1/speeds", "speeds", LOGIN, .handler = dashboard_throughput},
+    {"GET", "/api/1/overview", "overview", PASSIVE, .action = overview_get},
+    {"GET", "/api/1/status", "status", PASSIVE, .handler = dashboard_status},
+    {"GET", "/api/1/speeds", "speeds", PASSIVE, .handler = dashboard_throughput},
     {"GET", "/api/1/what-if", "what-if", LOGIN, .handler = dashboard_what_if},
     {"POST", "/api/1/drain", "drain", LOGIN, .handler = dashboard_drain},
     {"GET", "/api/1/keys", "keys", LOGIN, .handler = keys_list},
-    {"POST", "/api/1/keys", "key-add", LOGIN, .handler = keys_add},
+    {"POST", "/api/1/keys", "key-add", CONFIRMED, .handler = keys_add},
     {"DELETE", "/api/1/keys", "key-remove", LOGIN, .handler = keys_remove},
     {"GET", "/api/1/list", "list", LOGIN, .with_path = files_list},
     {"GET", "/api/1/file", "download", LOGIN, .with_path = files_download},
@@ -81,7 +88,7 @@ static const route_t routes[] = {
      .action = snapshots_remove},
     {"POST", "/api/1/rollback", "rollback", LOGIN, .action = snapshots_restore},
     {"GET", "/api/1/users", "users", LOGIN, .action = users_list},
-    {"POST", "/api/1/users", "user-change", LOGIN, .action = users_change},
+    {"POST", "/api/1/users", "user-change", CONFIRMED, .action = users_change},
     {"GET", "/api/1/folder", "folder", LOGIN, .action = folder_settings_get},
     {"POST", "/api/1/share", "share", LOGIN, .action = folder_settings_share},
     {"POST", "/api/1/quota", "quota", LOGIN, .action = folder_settings_quota},
@@ -134,13 +141,28 @@ static void ask_for_login (request_t *request, enum auth auth)
                                   "and open the link that it prints\n");
 }
 
+static void run_handler (const gateway_t *gateway, request_t *request,
+                         const route_t *route)
+{
+    if (route->auth >= LOGIN)
+        login_note_activity (gateway, request);
+    char *path = route->with_path ? api_path (request, "path") : NULL;
+    if (route->handler)
+        route->handler (gateway, request);
+    else if (route->action)
+        api_run (gateway, request, route->action);
+    else if (path)
+        route->with_path (gateway, request, path);
+    free (path);
+}
+
 static void run_route (const gateway_t *gateway, request_t *request,
                        const route_t *route)
 {
     char as[TOKEN_USER] = "";
     request_set_operation (request, route->operation);
     reply_field (request, "Cache-Control", "no-store");
-    if (route->auth == LOGIN) /* other ports of this host also get the cookie */
+    if (route->auth >= PASSIVE) /* other ports of this host also get the cookie */
         reply_field (request, "Cross-Origin-Resource-Policy", "same-origin");
     if (!is_authorized (gateway, request_head (request), route->auth, as)) {
         ask_for_login (request, route->auth);
@@ -152,22 +174,17 @@ static void run_route (const gateway_t *gateway, request_t *request,
     }
     /* The handler acts with the permissions of the logged-in user. */
     gateway_t scoped = *gateway;
+    scoped.own_backend = gateway->backend;
     scoped.as = *as ? as : NULL;
     if (*as)
         scoped.backend = backend_pool_acquire (scoped.backend_pool, as);
-    if (*as && login_is_refused (&scoped)) {
+    if (*as && login_is_refused (&scoped))
         ask_for_login (request, route->auth);
-        backend_pool_release (scoped.backend_pool, &scoped.backend);
-        return;
-    }
-    char *path = route->with_path ? api_path (request, "path") : NULL;
-    if (route->handler)
-        route->handler (&scoped, request);
-    else if (route->action)
-        api_run (&scoped, request, route->action);
-    else if (path)
-        route->with_path (&scoped, request, path);
-    free (path);
+    else if (route->auth == CONFIRMED &&
+             !login_is_confirmed (&scoped, request_head (request)))
+        account_ask_to_confirm (&scoped, request);
+    else
+        run_handler (&scoped, request, route);
     if (*as)
         backend_pool_release (scoped.backend_pool, &scoped.backend);
 }

@@ -17,7 +17,7 @@
 #include "msgs/reason.h"
 #include "msgs/transport/envelope.h"
 
-enum { PASSWORD_CHARACTERS_MIN = 10, PASSWORD_BYTES_MAX = 256, INVITATION_LEN = 24 };
+enum { INVITATION_LEN = 24 };
 
 #define TEXT(text)  ((char *)(uintptr_t)(text))
 #define BYTES(text) ((ProtobufCBinaryData){strlen (text), (uint8_t *)TEXT (text)})
@@ -94,16 +94,12 @@ static int hash_password (const char *password, const Dfs__Password *cost,
 static int make_password (new_password_t *self, const char *password, dfs_error_t *err)
 {
     uint8_t hash[DIGEST_LEN];
-    size_t characters = 0;
+    int rc = account_check_length (password, err);
 
-    for (const char *p = password; *p; p++)
-        characters += (*p & 0xc0) != 0x80;
-    if (characters < PASSWORD_CHARACTERS_MIN || strlen (password) > PASSWORD_BYTES_MAX)
-        return fail (err, DFS_EINVAL,
-                     "a password needs at least %d characters, and at most %d bytes",
-                     PASSWORD_CHARACTERS_MIN, PASSWORD_BYTES_MAX);
+    if (rc < 0)
+        return rc;
     choose_salt (self);
-    const int rc = hash_password (password, &self->record, hash, err);
+    rc = hash_password (password, &self->record, hash, err);
     if (rc < 0)
         return rc;
     digest_sha256 (hash, sizeof hash, self->verifier);
