@@ -4,10 +4,10 @@
 
 #include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/users/program_keys.h"
 #include "broker/namespace/access/public.h"
 #include "broker/namespace/access/restore_gate.h"
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/users/users.h"
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/admin/catalog_ops.h"
 #include "broker/namespace/admin/cluster_keys.h"

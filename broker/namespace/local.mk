@@ -71,10 +71,10 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
 	broker/namespace/access/modes.c broker/namespace/access/modes.h \
 	broker/namespace/access/modes_use.c \
-	broker/namespace/access/users_map.c \
-	broker/namespace/access/logout.c \
-	broker/namespace/access/accounts.c \
-	broker/namespace/access/rate_limit.c \
+	broker/namespace/users/users_map.c \
+	broker/namespace/users/logout.c \
+	broker/namespace/users/accounts.c \
+	broker/namespace/users/rate_limit.c \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
 	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
 	broker/namespace/access/permissions.c broker/namespace/access/permissions.h \
@@ -83,10 +83,10 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/public.c broker/namespace/access/public.h \
 	broker/namespace/access/permissions_query.c \
 	broker/namespace/access/permissions_share.c \
-	broker/namespace/access/program_keys.c broker/namespace/access/program_keys.h \
+	broker/namespace/users/program_keys.c broker/namespace/users/program_keys.h \
 	broker/namespace/access/restore_gate.c broker/namespace/access/restore_gate.h \
-	broker/namespace/access/users.c broker/namespace/access/users.h \
-	broker/namespace/access/users_remote.c \
+	broker/namespace/users/users.c broker/namespace/users/users.h \
+	broker/namespace/users/users_remote.c \
 	broker/namespace/access/walk.c broker/namespace/access/walk.h \
 	broker/namespace/quota/quota.c broker/namespace/quota/quota.h \
 	broker/namespace/quota/quota_redact.c \

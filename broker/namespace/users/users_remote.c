@@ -4,7 +4,7 @@
  * exist and which keys they have. This cluster determines their permissions here. */
 #include <string.h>
 
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/users/users.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "msgs/auth/keys.h"

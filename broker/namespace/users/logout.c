@@ -2,7 +2,7 @@
 /* Applies OpLogout, on the storage thread. The user's catalog entry records that a web
  * session has ended, so that no gateway can use its token again. The record stays until
  * the token expires. */
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/users/users.h"
 #include "broker/namespace/db/catalog.h"
 #include "common/units.h"
 #include "msgs/auth/account.h"

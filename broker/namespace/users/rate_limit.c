@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies OpLimitSet, on the storage thread. The rate limit and the priority of a user,
  * group or program key are part of its catalog entry. The reactor enforces them. */
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/users/users.h"
 #include "broker/namespace/db/principal.h"
 #include "msgs/rate_limit.h"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies the operations on users, groups and invitations, and lists the users. Each
  * operation writes a modified copy of a catalog entry and then reloads that entry. */
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/users/users.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/users/program_keys.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/dir_path.h"

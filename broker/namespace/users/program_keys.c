@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Creates and removes program keys, which are rows of the table `user`, and serves the
  * gateways' requests for access keys and settings. */
-#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/users/program_keys.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/users/users.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"

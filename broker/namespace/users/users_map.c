@@ -3,7 +3,7 @@
  * thread. A UID other than 0 belongs to at most one user, and a GID to at most one
  * group. */
 #include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/users/users.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 
