@@ -61,6 +61,10 @@ enum {
     FEATURE_TEST_CHUNKS = 4,    /* of a program: it handles test chunks */
     FEATURE_FOLLOWER_BACKUPS = 4, /* followers send metadata backups to workers */
 
+    FEATURE_ACCOUNT_STATE = 5,   /* the entry of a disabled user or key is refused */
+    FEATURE_MAPPED_CALLERS = 5,  /* a mount's caller narrows the mount's key */
+    FEATURE_CHECKED_PLACE = 5,   /* an operation acts only where it was checked */
+    FEATURE_SEPARATE_READ = 5,   /* r and x may come from different ACL entries */
     FEATURE_IMPORT_RECORD = 5,   /* only a manager changes the record of an import */
     FEATURE_RESTORE_READERS = 5, /* a restore gives no user access to more content */
     FEATURE_HISTORY_HEIRS = 5,   /* a file's later places protect its old versions */

@@ -13,7 +13,7 @@
  *          (broker/links/clients/frontend_write.c).
  * content  Describes the file data, which must be durable first (operation.c).
  * cost     The cost under rate limits, and on a nearly full disk (operation.c).
- * need     The permission (broker/namespace/access/permissions_op.c).
+ * need     The permission (broker/namespace/access/operations.c).
  * locks    The possible effects on retained and locked records (operation.h).
  * catalog  Whether members, users or policies may change (operation.h).
  * apply    Changes the namespace (the folders of broker/namespace).

@@ -95,6 +95,28 @@ test_expect_success 'only common/kv* calls LMDB, so that every access is verifie
     sources | grep -v "^common/kv" | xargs grep -nowE "mdb_[a-z0-9_]+|kv_private" | grep -v mdb_strerror | none
 '
 
+# Prints the uses of the private headers of access/, and evaluations of modes or shares, in other folders.
+# Only users/ may look up the members of a group, to list a user's shares and limits.
+own_decisions () {
+    grep -rnE --include="*.[ch]" -e "namespace/access/[a-z_]+[.]h\"" \
+        -e "\b(posix_acl_allows|principal_includes|(decision|credential|permissions|modes)_[a-z_]+) [(]" broker |
+        grep -vE -e "^broker/namespace/(access/|db/principal[.]|users/.*principal_includes)" \
+            -e "access/(access|mirror|restore_gate|version_path|walk)[.]h\""
+}
+
+test_expect_success 'only broker/namespace/access decides about access' '
+    own_decisions | none
+'
+
+test_expect_success 'that check finds a private header, and the evaluation of a mode or a share' '
+    (
+        cd "$SHARNESS_TRASH_DIRECTORY" && mkdir -p broker/namespace/ops &&
+        printf "%s\n" "#include \"broker/namespace/access/access.h\"" "#include \"broker/namespace/access/decision.h\"" \
+            "posix_acl_allows (acl);" "principal_includes (catalog, share->who, user);" >broker/namespace/ops/a.c &&
+        test "$(own_decisions | cut -d: -f2 | xargs)" = "2 3 4"
+    )
+'
+
 test_expect_success 'the core does no I/O' '
     grep -nE "#include <(zmq|czmq|pthread|fcntl|sys/socket|lmdb)" -r broker/core | none
 '

@@ -2,12 +2,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "broker/namespace/access/modes.h"
-#include "broker/namespace/access/permissions.h"
-#include "broker/namespace/users/program_keys.h"
-#include "broker/namespace/access/public.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/restore_gate.h"
-#include "broker/namespace/users/users.h"
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/admin/catalog_ops.h"
 #include "broker/namespace/admin/cluster_keys.h"
@@ -40,6 +36,8 @@
 #include "broker/namespace/retention/prune.h"
 #include "broker/namespace/retention/retention.h"
 #include "broker/namespace/retention/snapshot.h"
+#include "broker/namespace/users/program_keys.h"
+#include "broker/namespace/users/users.h"
 #include "common/log.h"
 #include "msgs/features.h"
 #include "msgs/level.h"
@@ -87,7 +85,7 @@ static int authorize (op_t *op, const Dfs__Entry *entry, const Dfs__Op *what,
                   : fail_reason (err, DFS_EVERSION, REASON_LEVEL_TOO_LOW);
     if (entry->has_caller_uid)
         op->caller = principal_of_uid (&op->ns->catalog, op->user, entry->caller_uid);
-    return rc < 0 ? rc : permissions_check_op (op, what, err);
+    return rc < 0 ? rc : access_check_op (op, what, entry->old_gateway, err);
 }
 
 /* Undoes the writes of a refused operation. Earlier releases stop at such an entry, so
@@ -115,10 +113,10 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     undo_begin (op->ns);
     op->view->changing = what && what->op_case != DFS__OP__OP_RESTORE;
     int rc = authorize (op, entry, what, &refusal);
-    if (rc == 0 && entry->old_gateway)
-        rc = permissions_check_old_gateway (op, what, &refusal);
+    op->view->checked = op->checked;
     if (rc == 0)
         rc = apply_op (op, what, &refusal);
+    op->view->checked = NULL;
     op->view->changing = false;
     if (rc == 0)
         rc = expiry_finish (op, &refusal);
@@ -236,9 +234,9 @@ static int tell_attributes (namespace_t *ns, uint32_t user, arena_t *arena,
                          err);
     if (rc == 0)
         rc = expiry_describe (&ns->view, ns->scratch, rec, arena, result->attr, err);
-    if (rc == 0)
-        rc = modes_redact (&ns->view, ns->scratch, user, result->attr, err);
-    return rc < 0 ? rc : quota_redact (&ns->view, ns->scratch, user, result->attr, err);
+    return rc < 0 ? rc
+                  : access_redact (&ns->view, ns->scratch, SUBJECT (user), result->attr,
+                                   NULL, false, err);
 }
 
 int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void *data,

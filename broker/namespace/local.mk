@@ -69,27 +69,31 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/versions/version_save.c broker/namespace/versions/version_save.h \
 	broker/namespace/versions/version_tree.c broker/namespace/versions/version_tree.h \
 	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
-	broker/namespace/access/modes.c broker/namespace/access/modes.h \
-	broker/namespace/access/modes_use.c \
 	broker/namespace/users/users_map.c \
 	broker/namespace/users/logout.c \
 	broker/namespace/users/accounts.c \
 	broker/namespace/users/rate_limit.c \
+	broker/namespace/access/access.h \
+	broker/namespace/access/check.c \
+	broker/namespace/access/credential.c \
+	broker/namespace/access/decide.c \
+	broker/namespace/access/decision.h \
+	broker/namespace/access/modes.c \
+	broker/namespace/access/operations.c \
+	broker/namespace/access/permissions.c \
+	broker/namespace/access/redact.c \
+	broker/namespace/access/share.c \
+	broker/namespace/access/transfer.c \
+	broker/namespace/access/who.c \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
 	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
-	broker/namespace/access/permissions.c broker/namespace/access/permissions.h \
-	broker/namespace/access/permissions_check.c \
-	broker/namespace/access/permissions_op.c \
 	broker/namespace/access/public.c broker/namespace/access/public.h \
-	broker/namespace/access/permissions_query.c \
-	broker/namespace/access/permissions_share.c \
 	broker/namespace/users/program_keys.c broker/namespace/users/program_keys.h \
 	broker/namespace/access/restore_gate.c broker/namespace/access/restore_gate.h \
 	broker/namespace/users/users.c broker/namespace/users/users.h \
 	broker/namespace/users/users_remote.c \
 	broker/namespace/access/walk.c broker/namespace/access/walk.h \
 	broker/namespace/quota/quota.c broker/namespace/quota/quota.h \
-	broker/namespace/quota/quota_redact.c \
 	broker/namespace/retention/erase.c broker/namespace/retention/erase.h \
 	broker/namespace/retention/erase_report.c broker/namespace/retention/erase_report.h \
 	broker/namespace/retention/prune.c broker/namespace/retention/prune.h \
@@ -119,7 +123,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/ops/dirkey_ops.c \
 	broker/namespace/records/dirkey.c broker/namespace/records/dirkey.h \
 	broker/namespace/records/key_roots.c broker/namespace/records/key_roots.h \
-	broker/namespace/access/dirkey_access.c broker/namespace/access/dirkey_access.h \
+	broker/namespace/ops/dirkey_access.c broker/namespace/ops/dirkey_access.h \
 	broker/namespace/query/key_lookup.c \
 	broker/namespace/query/erase_check.c broker/namespace/query/erase_check.h \
 	broker/namespace/query/shred_check.c broker/namespace/query/shred_check.h \
@@ -163,7 +167,6 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/query/list_results.c broker/namespace/query/list_merge.h \
 	broker/namespace/query/bucket_attributes.c broker/namespace/query/bucket_attributes.h \
 	broker/namespace/query/version_lookup.c broker/namespace/query/version_lookup.h \
-	broker/namespace/access/version_access.c broker/namespace/access/version_access.h \
 	broker/namespace/ops/label.c broker/namespace/ops/label.h \
 	broker/namespace/query/list_order.c \
 	broker/namespace/query/list_private.h \
@@ -229,6 +232,11 @@ t_unit_broker_namespace_access_ns_permissions_ops_SOURCES = \
 	$(ns_fixture)
 t_unit_broker_namespace_access_ns_permissions_ops_LDADD = $(ns_libs)
 t_unit_broker_namespace_access_ns_permissions_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/broker/namespace/access/ns_who
+t_unit_broker_namespace_access_ns_who_SOURCES = \
+	t/unit/broker/namespace/access/ns_who.c t/unit/broker/namespace/ns_users.c \
+	t/unit/broker/namespace/ns_users.h $(ns_fixture)
+t_unit_broker_namespace_access_ns_who_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/access/ns_rate_limit
 t_unit_broker_namespace_access_ns_rate_limit_SOURCES = \
 	t/unit/broker/namespace/access/ns_rate_limit.c t/unit/broker/namespace/ns_users.c \

@@ -304,6 +304,10 @@ int namespace_users (namespace_t *self, arena_t *arena, Dfs__User ***out, size_t
 /* What is said of rights at one directory, and what they come to. */
 int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
                       arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);
+/* Serves a Rights request with `explain` at the log time NOW: one page of the principals
+ * that can access the path, or the row of request->who. msgs/access.h has the values. */
+int namespace_who (namespace_t *self, const Dfs__Rights *request, uint32_t asker,
+                   uint64_t now, arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);
 /* What administrators did, by index; for them. */
 int namespace_audit (namespace_t *self, const Dfs__Audit *ask, uint32_t asker,
                      arena_t *arena, Dfs__AuditReply *out, dfs_error_t *err);

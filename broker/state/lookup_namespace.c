@@ -5,7 +5,6 @@
 #include "msgs/features.h"
 #include "msgs/reason.h"
 
-
 int lookup_moment (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     return namespace_moment (tables->ns, job->env->moment, job->log_time, out, err);
@@ -43,6 +42,9 @@ int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 
 int lookup_rights (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
+    if (job->env->rights->explain)
+        return namespace_who (tables->ns, job->env->rights, job->user, job->log_time,
+                              job->out, out, err);
     return namespace_rights (tables->ns, job->env->rights, job->user, job->out, out,
                              err);
 }

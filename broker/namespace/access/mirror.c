@@ -3,27 +3,20 @@
  * so that a cluster without mirrors skips the check of the ancestors. */
 #include "broker/namespace/access/mirror.h"
 
+#include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
-
-static int read_acl (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **out,
-                     dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-
-    return table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
-                       arena, out, err);
-}
 
 /* Adds BY to the number of mirror directories in the cluster. */
 static int count_mirrors (op_t *op, int by, dfs_error_t *err)
 {
     Dfs__RecAcl none = DFS__REC_ACL__INIT, *all;
     uint8_t key[KEY_MAX];
-    int rc = read_acl (op->view, op->scratch, 0, &all, err);
+    int rc = acl_get (op->view, op->scratch, 0, &all, err);
 
     if (rc < 0)
         return rc;
@@ -59,8 +52,8 @@ int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_
 
 /* Finds the directory that a change of WHERE affects: WHERE itself if it is a
  * directory, else its parent. Sets *DIR to 0 if there is nothing to check. */
-static int changed_dir (op_t *op, const where_t *where, unsigned flags, enum use use,
-                        uint64_t *dir, dfs_error_t *err)
+static int changed_dir (op_t *op, const where_t *where, unsigned flags,
+                        enum access_action use, uint64_t *dir, dfs_error_t *err)
 {
     dfs_error_t why = {0}; /* the operation itself reports a bad path */
     place_t at = {0};
@@ -68,7 +61,7 @@ static int changed_dir (op_t *op, const where_t *where, unsigned flags, enum use
 
     *dir = 0;
     if (walk (op->view, op->scratch, where, flags | WALK_PARENTS, &at, &why) < 0 ||
-        (use == USE_ENSURE && at.inode))
+        (use == ACCESS_ENSURE && at.inode))
         return 0;
     *dir = at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode : at.parent;
     if (*dir || !at.inode)
@@ -84,7 +77,7 @@ static int find_mirror (view_t *view, arena_t *arena, uint64_t dir, uint32_t kee
                         Dfs__RecAcl **acl, dfs_error_t *err)
 {
     for (unsigned depth = 0; dir != 0 && depth < DEPTH_MAX; depth++) {
-        int rc = read_acl (view, arena, dir, acl, err);
+        int rc = acl_get (view, arena, dir, acl, err);
         if (rc > 0 && (*acl)->home && (!keeper || (*acl)->keeper != keeper))
             return 1;
         if (rc < 0 || dir == ROOT_INODE)
@@ -96,26 +89,31 @@ static int find_mirror (view_t *view, arena_t *arena, uint64_t dir, uint32_t kee
     return 0;
 }
 
-int mirror_contains (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+int mirror_refuses (view_t *view, arena_t *arena, uint64_t dir, uint32_t user,
+                    dfs_error_t *err)
 {
     Dfs__RecAcl *acl;
-    const int rc = read_acl (view, arena, 0, &acl, err);
+    const int rc = acl_get (view, arena, 0, &acl, err);
 
     if (rc <= 0 || acl->followers == 0)
         return rc < 0 ? rc : 0;
-    return find_mirror (view, arena, dir, 0, &acl, err);
+    return find_mirror (view, arena, dir, user, &acl, err);
 }
 
-int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,
-                           dfs_error_t *err)
+int mirror_contains (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    return mirror_refuses (view, arena, dir, 0, err);
+}
+
+int mirror_check_writable (op_t *op, const where_t *where, unsigned flags,
+                           enum access_action use, dfs_error_t *err)
 {
     Dfs__RecAcl *acl;
     uint64_t dir;
 
-    if (use < USE_ENSURE || use == USE_RESTORE_FROM || use > USE_REMOVE_TREE ||
-        op->user == 0)
+    if (!(access_rules[use].flags & WRITES) || op->user == 0)
         return 0;
-    int rc = read_acl (op->view, op->scratch, 0, &acl, err);
+    int rc = acl_get (op->view, op->scratch, 0, &acl, err);
     if (rc <= 0 || acl->followers == 0)
         return rc < 0 ? rc : 0;
     rc = changed_dir (op, where, flags, use, &dir, err);

@@ -6,7 +6,7 @@
 #ifndef BROKER_NAMESPACE_ACCESS_MIRROR_H
 #define BROKER_NAMESPACE_ACCESS_MIRROR_H
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 
 /* Marks the directory of ACL as a mirror of the primary HOME, which only the user of OP
  * may change. An empty HOME makes the directory writable again. The caller writes ACL.
@@ -18,9 +18,12 @@ int mirror_enable_remote_links (op_t *op, dfs_error_t *err);
 /* Returns 1 if the directory DIR is or lies in a mirror, else 0 or a negative code. Any
  * thread may call this function with its own view. */
 int mirror_contains (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
+/* Works likewise, but ignores the mirrors that USER copies. */
+int mirror_refuses (view_t *view, arena_t *arena, uint64_t dir, uint32_t user,
+                    dfs_error_t *err);
 /* Returns DFS_EROFS if USE would change WHERE, and WHERE lies in a mirror that the user
  * of OP may not change. */
-int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,
-                           dfs_error_t *err);
+int mirror_check_writable (op_t *op, const where_t *where, unsigned flags,
+                           enum access_action use, dfs_error_t *err);
 
 #endif

@@ -1,155 +1,61 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Evaluates the modes of an inode and its ancestors. The walk goes upward, because a
- * request can address an inode by its number. */
-#include "broker/namespace/access/modes.h"
+/* Evaluates modes and POSIX ACLs in the trees that enforce them. The walk goes upward,
+ * because a request can address an inode by its number. A user without a UID counts as
+ * one of the others, except on the files that this user has uploaded. */
+#include <string.h>
+#include <sys/stat.h>
 
-#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/access/decision.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/open_files.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/versions/version_key.h"
+#include "common/units.h"
 
-static int read_row (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **out,
-                     dfs_error_t *err)
+enum { TREE_MAX = 20000 }; /* entries that one check visits */
+
+bool modes_restrict (const decision_t *d)
 {
-    uint8_t key[KEY_MAX];
-
-    return table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
-                       arena, out, err);
-}
-
-/* If the totals cannot be read, the next read reports that. */
-static bool any_enforced (view_t *view, arena_t *arena)
-{
-    Dfs__RecAcl *totals;
-    const int rc = read_row (view, arena, 0, &totals, NULL);
-
-    return rc < 0 || (rc > 0 && totals->enforcing > 0);
+    return !d->exempt && acl_any_enforces (d->view, d->arena);
 }
 
 /* --- one inode --- */
 
-/* Returns the user whose IDs apply to USER, or NULL for anonymous requests. */
-static const Dfs__User *person_of (const catalog_t *catalog, uint32_t user)
-{
-    return principal_is_anonymous (catalog, user)
-               ? NULL
-               : catalog_user (catalog, principal_owner (catalog, user));
-}
-
-bool modes_exempt (const catalog_t *catalog, uint32_t user)
-{
-    const Dfs__User *person = person_of (catalog, user);
-
-    return principal_may_chown (catalog, user) ||
-           (person && (principal_is_admin (catalog, person->id) ||
-                       (person->has_uid && person->uid == 0)));
-}
-
-bool modes_restrict (view_t *view, arena_t *arena, uint32_t user)
-{
-    return !modes_exempt (view->catalog, user) && any_enforced (view, arena);
-}
-
-typedef struct member {
-    const catalog_t *catalog;
-    const Dfs__User *person;
-} member_t;
-
 static int in_group (const void *arg, uint32_t gid)
 {
-    const member_t *self = arg;
-    const Dfs__User *group = catalog_by_posix_id (self->catalog, true, gid);
+    const decision_t *d = arg;
 
-    return self->person &&
-           ((self->person->has_gid && self->person->gid == gid) ||
-            (group && principal_includes (self->catalog, group->id, self->person->id)));
+    return principal_has_gid (d->view->catalog, d->ids, gid);
 }
 
-bool modes_in_group (const catalog_t *catalog, uint32_t user, uint32_t gid)
+bool modes_grant (const decision_t *d, const Dfs__RecInode *rec, unsigned needed)
 {
-    return in_group (&(member_t){catalog, person_of (catalog, user)}, gid);
-}
+    const inode_ids_t ids = inode_ids (d->view->catalog, rec);
+    const posix_user_t user = {d->ids && d->ids->has_uid ? d->ids->uid : UINT32_MAX,
+                               in_group, d};
 
-bool modes_grant (const view_t *view, uint32_t user, const Dfs__RecInode *rec,
-                  unsigned needed)
-{
-    const Dfs__User *person = person_of (view->catalog, user);
-    const inode_ids_t ids = inode_ids (view->catalog, rec);
-    const posix_user_t posix = {person && person->has_uid ? person->uid : UINT32_MAX,
-                                in_group, &(member_t){view->catalog, person}};
-
+    /* The owner has every permission, because the owner could change the mode. */
     if (needed == 0 ||
-        (person && (ids.uid == UINT32_MAX ? inode_owner (rec) == person->id
-                                          : ids.uid == posix.uid)))
+        (d->ids && (ids.uid == UINT32_MAX ? inode_owner (rec) == d->person
+                                          : ids.uid == user.uid)))
         return true;
     /* The directories that protected a noncurrent version may no longer exist. */
-    return !rec->hidden && !(needed & MODE_OWNER) &&
-           posix_acl_allows (xattrs_acl (view, rec, XATTR_ACL_ACCESS), rec->mode,
-                             ids.gid, &posix, needed);
+    if (rec->hidden || needed & MODE_OWNER)
+        return false;
+    const posix_acl_t acl = xattrs_acl (d->view, rec, XATTR_ACL_ACCESS);
+    /* Linux checks reading separately, so another group entry may grant it. */
+    return posix_acl_allows (acl, rec->mode, ids.gid, &user, needed) ||
+           (needed > MODE_R && d->view->level >= FEATURE_SEPARATE_READ &&
+            posix_acl_allows (acl, rec->mode, ids.gid, &user, MODE_R) &&
+            posix_acl_allows (acl, rec->mode, ids.gid, &user, needed - MODE_R));
 }
 
 /* --- the ancestors --- */
-
-/* Reads the latest record of *ID, or of its successor, whose number it stores. */
-static int read_latest (view_t *view, arena_t *arena, uint64_t *id, Dfs__RecInode **rec,
-                        dfs_error_t *err)
-{
-    uint64_t end;
-    const int rc = dir_settings_resolve (view, id, err);
-
-    return rc < 0 ? rc : inode_latest (view, arena, *id, rec, &end, err);
-}
-
-/* Works like modes_enforced, and returns IF_TOO_DEEP if the root is out of reach. */
-static int is_enforced (view_t *view, arena_t *arena, uint64_t dir, bool if_too_deep,
-                        dfs_error_t *err)
-{
-    if (!any_enforced (view, arena))
-        return 0;
-    const size_t mark = arena_mark (arena);
-    for (unsigned depth = 0; dir > ROOT_INODE && depth < DEPTH_MAX; depth++) {
-        Dfs__RecInode *rec;
-        Dfs__RecAcl *row;
-        int rc = read_latest (view, arena, &dir, &rec, err);
-
-        if (rc <= 0 || (rc = read_row (view, arena, dir, &row, err)) < 0 ||
-            (rc > 0 && row->enforce_modes))
-            return rc;
-        dir = rec->parent;
-        arena_rewind (arena, mark);
-    }
-    return dir > ROOT_INODE && if_too_deep;
-}
-
-int modes_enforced (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
-{
-    return is_enforced (view, arena, dir, true, err);
-}
-
-int modes_overlap (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    MDB_val k, v;
-    int rc = modes_enforced (view, arena, dir, err);
-
-    const size_t mark = arena_mark (arena);
-    for (uint64_t at = 0; rc == 0; arena_rewind (arena, mark)) {
-        Dfs__RecAcl *row;
-
-        if ((rc = table_seek (view, T_ACL, key, key_id (key, at + 1), &k, &v, err)) <=
-            0)
-            break;
-        at = get_be64 (k.mv_data);
-        if ((rc = read_row (view, arena, at, &row, err)) > 0)
-            rc = row->enforce_modes ? permissions_is_below (view, arena, at, dir, err)
-                                    : 0;
-    }
-    return rc;
-}
 
 /* Finds the directory that contains, or last contained, the inode ID. */
 static int find_parent (view_t *view, arena_t *arena, uint64_t id,
@@ -170,97 +76,224 @@ static int find_parent (view_t *view, arena_t *arena, uint64_t id,
     return rc < 0 ? rc : 0;
 }
 
-typedef struct access {
-    uint32_t user;
-    uint64_t dir, inode;
-    unsigned needed;
-} access_t;
+int modes_cover (view_t *view, arena_t *arena, const place_t *at, dfs_error_t *err)
+{
+    uint64_t dir = place_is_directory (at) ? at->inode : at->parent;
+    Dfs__RecInode *rec;
+    int rc = 0;
+
+    if (!dir && at->inode && (rc = inode_must (view, arena, at->inode, &rec, err)) == 0)
+        rc = find_parent (view, arena, at->inode, rec, &dir, err);
+    return rc < 0 ? rc : acl_enforces (view, arena, dir, err);
+}
 
 /* Walks up to the first inode that denies the access. That denial counts if it lies in
  * an enforcing tree. OLD selects the records at view->at instead of the latest ones. */
-static int check_upward (view_t *view, arena_t *arena, access_t at, bool old,
-                         dfs_error_t *err)
+static int check_upward (decision_t *d, uint64_t dir, uint64_t inode, unsigned needed,
+                         bool old)
 {
-    const size_t mark = arena_mark (arena);
+    const size_t mark = arena_mark (d->arena);
 
-    for (unsigned depth = 0; at.inode > ROOT_INODE && depth <= DEPTH_MAX; depth++) {
+    for (unsigned depth = 0; inode > ROOT_INODE && depth <= DEPTH_MAX; depth++) {
         Dfs__RecInode *rec;
-        int rc = old ? inode_read (view, arena, at.inode, &rec, err) : 0;
+        int rc = old ? inode_read (d->view, d->arena, inode, &rec, d->err) : 0;
 
         if (rc == 0 || rc == DFS_EPRUNED)
-            rc = read_latest (view, arena, &at.inode, &rec, err);
+            rc = dir_settings_latest (d->view, d->arena, &inode, &rec, d->err);
         if (rc <= 0)
             return rc < 0 ? rc : 1;
         const bool directory = rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
-        if (!at.dir &&
-            (rc = find_parent (view, arena, at.inode, rec, &at.dir, err)) < 0)
+        if (!dir &&
+            (rc = find_parent (d->view, d->arena, inode, rec, &dir, d->err)) < 0)
             return rc;
-        if (!modes_grant (view, at.user, rec, at.needed)) {
-            rc = modes_enforced (view, arena, directory ? at.inode : at.dir, err);
+        if (!modes_grant (d, rec, needed)) {
+            d->verdict.limit = (access_reason_t){.cause = CAUSE_MODE, .inode = inode};
+            rc = acl_enforces (d->view, d->arena, directory ? inode : dir, d->err);
             return rc < 0 ? rc : !rc;
         }
-        at = (access_t){at.user, 0, at.dir, MODE_X};
-        arena_rewind (arena, mark);
+        inode = dir;
+        dir = 0;
+        needed = MODE_X;
+        arena_rewind (d->arena, mark);
     }
-    return at.inode <= ROOT_INODE;
+    return inode <= ROOT_INODE;
 }
 
-int modes_allow (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                 uint64_t inode, unsigned needed, dfs_error_t *err)
+/* Does the subject have NEEDED on INODE, and may it search all enforcing ancestors? DIR
+ * is the directory of a file, or 0 for the one in its record. In the history, both the
+ * old and the latest attributes must allow the access. */
+static int allow (decision_t *d, uint64_t dir, uint64_t inode, unsigned needed)
 {
-    const access_t access = {user, dir, inode, needed};
+    const int rc = check_upward (d, dir, inode, needed, false);
 
-    if (!modes_restrict (view, arena, user))
-        return 1;
-    const int rc = check_upward (view, arena, access, false, err);
-    return rc <= 0 || !view->at || view->at == INT64_MAX
+    return rc <= 0 || !d->view->at || d->view->at == INT64_MAX
                ? rc
-               : check_upward (view, arena, access, true, err);
+               : check_upward (d, dir, inode, needed, true);
 }
 
-int modes_require (int allowed, dfs_error_t *err)
-{
-    return allowed > 0   ? 0
-           : allowed < 0 ? allowed
-                         : fail_reason (err, DFS_EPERM, REASON_MODE_DENIES);
-}
+/* --- the object --- */
 
-int modes_check_move (op_t *op, const place_t *from, uint64_t to, dfs_error_t *err)
+/* May the subject remove the name of INODE from the parent or, if INODE is 0, add one?
+ */
+static int allow_name (decision_t *d, uint64_t inode)
 {
-    uint64_t dir = from->parent;
+    const uint64_t dir = d->at->parent;
     Dfs__RecInode *rec;
-    Dfs__RecAcl *row;
+    int rc = allow (d, 0, dir, MODE_W | MODE_X);
 
-    if (dir == to || !any_enforced (op->view, op->scratch))
-        return 0;
-    int rc = read_row (op->view, op->scratch, from->inode, &row, err);
-    if (rc > 0 && row->enforce_modes)
-        return 0;
-    if (rc >= 0 && !dir &&
-        (rc = inode_must (op->view, op->scratch, from->inode, &rec, err)) == 0)
-        rc = find_parent (op->view, op->scratch, from->inode, rec, &dir, err);
-    if (rc >= 0)
-        rc = modes_enforced (op->view, op->scratch, dir, err);
-    if (rc > 0 && (rc = is_enforced (op->view, op->scratch, to, false, err)) == 0)
-        return fail_reason (err, DFS_EXDEV, REASON_LEAVES_MODES);
-    return rc < 0 ? rc : 0;
+    if (rc <= 0 || !dir || !inode ||
+        (rc = inode_must (d->view, d->arena, dir, &rec, d->err)) < 0)
+        return rc;
+    if (!(rec->mode & S_ISVTX) || modes_grant (d, rec, MODE_OWNER))
+        return 1;
+    rc = allow (d, dir, inode, MODE_OWNER);
+    d->verdict.limit.inode = dir; /* its sticky bit is the cause of a denial */
+    return rc;
 }
 
-int modes_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
-                  dfs_error_t *err)
+/* A hard-linked file that is addressed by its number needs one name through which the
+ * subject has both the permission of dfs and NEEDED. */
+static int allow_inode (decision_t *d, unsigned needed)
 {
-    const int rc = attr->n_xattrs || attr->has_sha256_tree || attr->has_xattrs_hash
-                       ? modes_allow (view, arena, user, 0, attr->inode, MODE_R, err)
-                       : 1;
-    size_t kept = 0;
+    const place_t *at = d->at;
+    uint64_t dir = 0;
 
-    if (rc != 0)
+    for (int i = 0; !at->parent && !d->view->at && i < MODE_LINKS_MAX; i++) {
+        access_verdict_t here;
+        int rc = hardlinks_next (d->view, at->inode, &dir, d->err);
+
+        if (rc == 0)
+            break;
+        if (rc < 0 || (rc = permissions_in (d, dir, &here)) < 0)
+            return rc;
+        rc = rc >= (needed & MODE_W ? ADD : READ) ? allow (d, dir, at->inode, needed)
+                                                  : 0;
+        if (rc > 0 && here.right >= access_rules[d->action].existing)
+            d->verdict = here;
+        if (rc != 0)
+            return rc;
+    }
+    return dir ? 0 : allow (d, at->parent, at->inode, needed);
+}
+
+/* An old version also needs the permission on the file that has taken its name. */
+static int allow_old_version (const decision_t *then)
+{
+    const place_t *at = then->at;
+    view_t now = *then->view;
+    decision_t d = *then;
+    uint64_t dir = at->parent;
+    Dfs__RecDentry *current;
+    Dfs__RecInode *rec;
+
+    now.at = now.at_ns = 0;
+    d.view = &now;
+    int rc = inode_read (&now, d.arena, at->inode, &rec, d.err);
+    if (rc > 0 && rec->nlink == 1) /* the file may be in another directory now */
+        return allow (&d, 0, at->inode, MODE_R);
+    if (rc < 0 || (rc > 0 && rec->nlink > 0))
+        return rc;
+    if (!dir || at->name_len == 0)
+        return 1;
+    if ((rc = dir_settings_resolve (&now, &dir, d.err)) == 0)
+        rc = dentry_read (&now, d.arena, dir, at->name, at->name_len, &current, d.err);
+    if (rc <= 0 || current->type != at->type)
+        return rc < 0 ? rc : 1;
+    return allow (&d, dir, current->inode, MODE_R);
+}
+
+/* --- removing a tree --- */
+
+typedef struct tree_check {
+    uint64_t *pending; /* directories */
+    size_t n_pending, visited;
+} tree_check_t;
+
+/* Checks that the user could empty DIR, and adds its subdirectories to the pending
+ * ones. */
+static int check_directory (decision_t *d, tree_check_t *self, uint64_t dir)
+{
+    const unsigned all = MODE_R | MODE_W | MODE_X;
+    uint8_t key[KEY_MAX + 1];
+    Dfs__RecInode *rec;
+    MDB_val k, v;
+
+    arena_reset (d->arena);
+    int rc = dentry_none (d->view, dir, d->err);
+    if (rc != 0 || (rc = inode_must (d->view, d->arena, dir, &rec, d->err)) < 0)
+        return rc;
+    if (!modes_grant (d, rec, all) &&
+        (rc = acl_enforces (d->view, d->arena, dir, d->err)) != 0)
         return rc < 0 ? rc : 0;
-    attr->has_sha256_tree = false;
-    attr->xattrs_hash = attr->ctime_ns; /* it still changes with the attributes */
-    for (size_t i = 0; i < attr->n_xattrs; i++)
-        if (posix_acl_is_name (attr->xattrs[i]->name.data, attr->xattrs[i]->name.len))
-            attr->xattrs[kept++] = attr->xattrs[i];
-    attr->n_xattrs = kept;
-    return 0;
+    const bool sticky = rec->mode & S_ISVTX && !modes_grant (d, rec, MODE_OWNER);
+    uint64_t subdirs = rec->has_subdirs ? rec->subdirs : UINT64_MAX;
+    for (size_t len = key_id (key, dir); sticky || subdirs > 0; len = k.mv_size + 1) {
+        Dfs__RecDentry *entry;
+
+        rc = table_seek (d->view, T_DENTRY, key, len, &k, &v, d->err);
+        if (rc <= 0 || get_be64 (k.mv_data) != dir || k.mv_size > KEY_MAX)
+            return rc < 0 ? rc : 1;
+        if (++self->visited > TREE_MAX)
+            return fail_reason (d->err, DFS_ETOOBIG, REASON_MODES_TREE_LIMIT, TREE_MAX);
+        *(uint8_t *)mempcpy (key, k.mv_data, k.mv_size) = 0;
+        arena_reset (d->arena);
+        rc = dentry_read (d->view, d->arena, dir, (const char *)key + 8, k.mv_size - 8,
+                          &entry, d->err);
+        if (rc > 0 && sticky)
+            rc = allow (d, dir, entry->inode, MODE_OWNER);
+        if (rc <= 0)
+            return rc;
+        if (entry->type == DFS__FILE_TYPE__FILE_DIRECTORY) {
+            self->pending[self->n_pending++] = entry->inode;
+            subdirs--;
+        }
+    }
+    return 1;
+}
+
+/* One entry removes the whole tree, so every directory in it is checked first. */
+static int allow_remove_tree (const decision_t *top)
+{
+    decision_t d = *top;
+    int rc = acl_tree_enforces (d.view, d.arena, d.at->inode, d.err);
+
+    if (rc <= 0)
+        return rc < 0 ? rc : 1;
+    tree_check_t check = {.pending =
+                              arena_alloc (d.arena, TREE_MAX * sizeof (uint64_t))};
+    if (!check.pending)
+        return refuse (d.err, DFS_ENOMEM);
+    d.arena = arena_new (16 * MIB); /* reset for each entry */
+    rc = check_directory (&d, &check, d.at->inode);
+    while (rc > 0 && check.n_pending > 0)
+        rc = check_directory (&d, &check, check.pending[--check.n_pending]);
+    arena_destroy (&d.arena);
+    return rc;
+}
+
+int modes_decide (decision_t *d)
+{
+    const access_rule_t *rule = &access_rules[d->action];
+    const place_t *at = d->at;
+    const bool directory = place_is_directory (at), put = d->action == ACCESS_PUT;
+
+    d->verdict.limit = (access_reason_t){0};
+    if (!rule->existing)
+        return allow (d, at->parent, at->inode, rule->mode);
+    if (rule->flags & ON_PARENT)
+        return rule->mode ? allow (d, 0, at->parent, rule->mode) : 1;
+    if (!at->inode)
+        return rule->flags & ON_NEW_NAME ? allow_name (d, at->in_way)
+                                         : allow (d, 0, at->parent, MODE_X);
+    if (put && directory) /* it gets an encryption key */
+        return allow_inode (d, MODE_OWNER);
+    if (rule->flags & ON_NAME || (put && at->type != DFS__FILE_TYPE__FILE_REGULAR)) {
+        const int rc = allow_name (d, at->inode);
+        return rc > 0 && directory && rule->flags & ON_TREE ? allow_remove_tree (d)
+                                                            : rc;
+    }
+    if (rule->mode != MODE_R)
+        return allow_inode (d, rule->mode);
+    const int rc = allow_inode (d, directory ? MODE_R | MODE_X : MODE_R);
+    return rc > 0 && !directory && d->view->at ? allow_old_version (d) : rc;
 }

@@ -5,10 +5,9 @@
 
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
 #include "msgs/features.h"
@@ -20,21 +19,6 @@ bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base)
 {
     return !base && path->len == sizeof PATH_PARTS - 1 &&
            memcmp (path->data, PATH_PARTS, path->len) == 0;
-}
-
-int multipart_find_root (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err)
-{
-    const where_t where = {0, PATH_PARTS, sizeof PATH_PARTS - 1};
-    view_t all = *view;
-    place_t at;
-
-    all.asker = 0; /* this lookup needs no permission */
-    int rc = walk_existing (&all, arena, &where, 0, &at, NULL);
-    view->broken |= all.broken && !view->at;
-    if (rc < 0)
-        return all.broken ? refuse (err, rc) : 0;
-    *top = at.inode;
-    return 1;
 }
 
 /* Returns 1 if USER may continue an upload of CREATOR, else 0 or a negative code. The
@@ -52,7 +36,7 @@ static int may_continue (view_t *view, arena_t *arena, uint32_t user, uint32_t c
         return 0;
     return key->dir == ROOT_INODE
                ? 1
-               : permissions_is_below (view, arena, first->dir, key->dir, err);
+               : acl_is_below (view, arena, first->dir, key->dir, err);
 }
 
 int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
@@ -61,7 +45,7 @@ int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64
     int granted = DFS__RIGHT__RIGHT_ADD;
     uint64_t top = 0;
 
-    int rc = multipart_find_root (view, arena, &top, err);
+    int rc = walk_to_uploads (view, arena, &top, err);
     if (rc <= 0)
         return rc;
     const size_t mark = arena_mark (arena);
@@ -87,16 +71,14 @@ int multipart_limit_inherited (view_t *view, arena_t *arena, uint64_t second,
 {
     /* Lookups are not replicated, so the rule applies to them at every level. */
     const bool applies = view->ways || view->level >= FEATURE_PRIVATE_PARTS;
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *totals;
     uint64_t top = 0;
 
     if (!applies || !second)
         return 0;
-    int rc = table_read (view, T_ACL, key, key_id (key, 0), &dfs__rec_acl__descriptor,
-                         arena, &totals, err);
+    int rc = acl_get (view, arena, 0, &totals, err);
     if (rc > 0 && totals->privates > 0)
-        rc = multipart_find_root (view, arena, &top, err);
+        rc = walk_to_uploads (view, arena, &top, err);
     if (top == second)
         *right = depth == 2 ? DFS__RIGHT__RIGHT_READ : 0;
     return rc < 0 ? rc : 0;
@@ -109,7 +91,7 @@ int multipart_pins (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err
 
     if (view->level < FEATURE_PRIVATE_PARTS)
         return 0;
-    int rc = multipart_find_root (view, arena, &top, err);
+    int rc = walk_to_uploads (view, arena, &top, err);
     if (rc <= 0 || dir == top)
         return rc;
     rc = inode_read (view, arena, top, &rec, err);
@@ -121,7 +103,7 @@ int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user,
 {
     Dfs__RecInode *rec;
     uint64_t top = 0;
-    int rc = at->inode && at->parent ? multipart_find_root (view, arena, &top, err) : 0;
+    int rc = at->inode && at->parent ? walk_to_uploads (view, arena, &top, err) : 0;
 
     if (rc <= 0 || at->parent != top)
         return rc < 0 ? rc : 0;

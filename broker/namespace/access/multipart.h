@@ -11,9 +11,6 @@
 
 /* Returns true if PATH is PATH_PARTS itself, which any user may create. */
 bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base);
-/* Looks up the inode of PATH_PARTS. Returns 1, 0 if it does not exist, or a negative
- * code. */
-int multipart_find_root (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err);
 /* Raises *RIGHT to the implicit permission of the access key PROGRAM on DIR: add on
  * PATH_PARTS itself, and write within the uploads that are open to the key. */
 int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,

@@ -1,177 +1,115 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Computes permissions by walking from a directory up to the root. Two results that
- * need a scan of the table `acl` are cached for each user in view->ways. */
-#include "broker/namespace/access/permissions.h"
-
+/* Computes permissions by walking from a directory up to the root, or to a private
+ * directory. The highest share on that way counts. Two results that need a scan of the
+ * table `acl` are cached for each user in view->ways. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/access/modes.h"
+#include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/multipart.h"
-#include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "common/memory.h"
-#include "msgs/features.h"
 
 #define CACHED_DIRS_MAX 512 /* a longer list is not cached */
 
-enum { READ = DFS__RIGHT__RIGHT_READ, ADD, WRITE, MANAGE };
-
-static int read_acl (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **out,
-                     dfs_error_t *err)
+/* Returns the person's highest share in ACL, the row of DIR. A gateway has none, not
+ * even those of everyone. */
+static access_reason_t best_share (const decision_t *d, uint64_t dir,
+                                   const Dfs__RecAcl *acl)
 {
-    uint8_t key[KEY_MAX];
+    access_reason_t best = {0};
 
-    return table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
-                       arena, out, err);
+    if (principal_is_gateway (d->view->catalog, d->person))
+        return best;
+    for (size_t i = 0; i < acl->n_shares; i++) {
+        const Dfs__Share *share = acl->shares[i];
+
+        if ((int)share->right > best.right &&
+            principal_includes (d->view->catalog, share->who, d->person))
+            best = (access_reason_t){CAUSE_SHARE, dir, share->who, (int)share->right};
+    }
+    return best;
 }
 
-/* Returns the permission that ACL itself grants to USER, or to the owner of a program
- * key. A gateway gets no permission, not even those that are granted to everyone. */
-static int granted_by (const catalog_t *catalog, const Dfs__RecAcl *acl, uint32_t user)
-{
-    int right = 0;
-
-    if (principal_is_gateway (catalog, user))
-        return 0;
-    user = principal_owner (catalog, user);
-    for (size_t i = 0; i < acl->n_shares; i++)
-        if ((int)acl->shares[i]->right > right &&
-            principal_includes (catalog, acl->shares[i]->who, user))
-            right = (int)acl->shares[i]->right;
-    return right;
-}
-
-/* Permissions are not versioned: a directory in the history has those of its successor,
- * and inherits from its latest parent. */
-static int resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
-{
-    return view->at ? dir_settings_resolve (view, dir, err) : 0;
-}
-
-/* Replaces *DIR by its parent, or by 0. */
-static int to_parent (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *err)
-{
-    const bool latest = view->at && view->level >= FEATURE_RESTORE_IN_PLACE;
-    int rc = 0;
-
-    if (*dir == ROOT_INODE)
-        *dir = 0;
-    else
-        rc =
-            inode_to_parent (view, arena, latest ? INODE_LATEST : INODE_READ, dir, err);
-    return rc < 0 ? rc : resolve (view, dir, err);
-}
-
-int permissions_is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
-                          dfs_error_t *err)
-{
-    int rc = dir_settings_resolve (view, &above, err);
-
-    if (rc == 0)
-        rc = resolve (view, &dir, err);
-    for (unsigned depth = 0; rc == 0 && dir && dir != above && depth < DEPTH_MAX;
-         depth++)
-        rc = to_parent (view, arena, &dir, err);
-    return rc < 0 ? rc : dir == above;
-}
-
-static int user_permission (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                            int *right, dfs_error_t *err)
+static int find_share (const decision_t *d, uint64_t dir, access_verdict_t *out)
 {
     uint64_t child = 0, grandchild = 0;
 
-    *right = principal_is_admin (view->catalog, user) ? MANAGE : 0;
-    if (*right < MANAGE && resolve (view, &dir, err) < 0)
+    if (d->view->at && dir_settings_resolve (d->view, &dir, d->err) < 0)
         return DFS_EDAMAGED;
-    for (unsigned depth = 0; *right < MANAGE && dir != 0 && depth < DEPTH_MAX;
-         depth++) {
+    for (unsigned depth = 0; out->right < MANAGE && dir && depth < DEPTH_MAX; depth++) {
         Dfs__RecAcl *acl;
-        int rc = read_acl (view, arena, dir, &acl, err);
-        if (rc < 0)
-            return rc;
-        int here = rc > 0 ? granted_by (view->catalog, acl, user) : 0;
-        if (dir == ROOT_INODE && here > *right &&
-            multipart_limit_inherited (view, arena, grandchild, depth, &here, err) < 0)
+        int rc = acl_get (d->view, d->arena, dir, &acl, d->err);
+        access_reason_t here = rc > 0 ? best_share (d, dir, acl) : (access_reason_t){0};
+
+        if (dir == ROOT_INODE && here.right > out->right &&
+            multipart_limit_inherited (d->view, d->arena, grandchild, depth,
+                                       &here.right, d->err) < 0)
             return DFS_EDAMAGED;
+        if (here.right > out->right) {
+            out->right = here.right;
+            out->grant = here;
+        }
+        if (rc > 0 && acl->closed) {
+            out->limit = (access_reason_t){.cause = CAUSE_PRIVATE, .inode = dir};
+            break;
+        }
         grandchild = child;
         child = dir;
-        *right = here > *right ? here : *right;
-        if ((rc > 0 && acl->closed) || dir == ROOT_INODE)
-            return 0;
-        if ((rc = to_parent (view, arena, &dir, err)) < 0)
+        if (rc < 0 || (rc = acl_to_parent (d->view, d->arena, &dir, d->err)) < 0)
             return rc;
     }
     return 0;
 }
 
-int permissions_find_published (view_t *view, arena_t *arena, uint32_t key,
-                                uint64_t *dir, dfs_error_t *err)
+int permissions_in (const decision_t *d, uint64_t dir, access_verdict_t *out)
 {
-    for (unsigned depth = 0; *dir && depth < DEPTH_MAX; depth++) {
-        Dfs__RecAcl *acl;
-        int rc = read_acl (view, arena, *dir, &acl, err);
+    const int most = credential_limit (d, dir);
+    int rc = most;
 
-        if (rc > 0 && (acl->anonymous == key || acl->closed))
-            return acl->anonymous == key;
-        if (rc < 0 || (rc = to_parent (view, arena, dir, err)) < 0)
-            return rc;
+    *out = (access_verdict_t){.dir = dir};
+    if (most > 0 && d->admin) {
+        out->right = MANAGE;
+        out->grant.cause = CAUSE_ADMIN;
+    } else if (most > 0)
+        rc = find_share (d, dir, out);
+    if (rc < 0)
+        return rc;
+    if (d->key && out->right >= most) {
+        out->right = most;
+        out->limit = (access_reason_t){
+            .cause = most ? CAUSE_KEY_LIMIT : CAUSE_KEY_SCOPE, .right = most};
     }
-    return 0;
+    const int shared = out->right;
+    if (d->key && d->key->access && (int)d->key->most >= ADD && shared < WRITE &&
+        !(d->key->anonymous && d->action == ACCESS_READ_VERSIONS))
+        rc = multipart_permission (d->view, d->arena, d->key->id, dir, &out->right,
+                                   d->err);
+    if (out->right > shared)
+        out->grant = (access_reason_t){.cause = CAUSE_UPLOAD};
+    return rc < 0 ? rc : out->right;
 }
 
-int permissions_shared_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                           int *right, dfs_error_t *err)
+/* Returns the row of the root if its shares hold in all directories, else NULL. */
+static const Dfs__RecAcl *open_root (view_t *view, arena_t *arena)
 {
-    const Dfs__User *program = principal_program_key (view->catalog, user);
-
-    *right = 0;
-    if (!program)
-        return user_permission (view, arena, user, dir, right, err);
-    const int most = program->anonymous ? READ : (int)program->most;
-    int rc = program->anonymous
-                 ? permissions_find_published (view, arena, user, &(uint64_t){dir}, err)
-                 : permissions_is_below (view, arena, dir, program->dir, err);
-    if (rc > 0)
-        rc = user_permission (view, arena, program->owner, dir, right, err);
-    if (*right > most)
-        *right = most;
-    return rc < 0 || !program->access || (int)program->most < ADD || *right >= WRITE
-               ? rc
-               : multipart_permission (view, arena, user, dir, right, err);
-}
-
-int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                    int *right, dfs_error_t *err)
-{
-    int rc = permissions_shared_at (view, arena, user, dir, right, err);
-
-    if (rc == 0 && *right &&
-        (rc = modes_allow (view, arena, user, 0, dir, MODE_R | MODE_X, err)) <= 0)
-        *right = 0;
-    return rc < 0 ? rc : 0;
-}
-
-bool permissions_everywhere (view_t *view, arena_t *arena, uint32_t user, int right)
-{
-    const Dfs__User *program = principal_program_key (view->catalog, user);
     Dfs__RecAcl *acl;
 
-    if (program && (program->dir != ROOT_INODE || (int)program->most < right))
-        return false;
-    if (modes_restrict (view, arena, user))
-        return false;
-    user = program ? program->owner : user;
+    return acl_get (view, arena, 0, &acl, NULL) > 0 && acl->privates == 0 &&
+                   acl_get (view, arena, ROOT_INODE, &acl, NULL) > 0
+               ? acl
+               : NULL;
+}
 
-    if (principal_is_admin (view->catalog, user))
-        return true;
-    if (read_acl (view, arena, 0, &acl, NULL) <= 0 || acl->privates > 0)
+bool permissions_everywhere (const decision_t *d, int right)
+{
+    if (credential_limit (d, EVERYWHERE) < right)
         return false;
-    return read_acl (view, arena, ROOT_INODE, &acl, NULL) > 0 &&
-           granted_by (view->catalog, acl, user) >= right;
+    const Dfs__RecAcl *root = d->admin ? NULL : open_root (d->view, d->arena);
+    return d->admin || (root && best_share (d, ROOT_INODE, root).right >= right);
 }
 
 /* --- the directories that a user can see --- */
@@ -183,7 +121,7 @@ static int by_number (const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-bool permissions_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir)
+bool access_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir)
 {
     return n > 0 && bsearch (&dir, dirs, n, sizeof *dirs, by_number);
 }
@@ -213,47 +151,24 @@ static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, uint64_t *
     return 0;
 }
 
-static int find_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
-                              uint64_t **out, size_t *n, dfs_error_t *err)
+static int find_visible_dirs (const decision_t *d, uint64_t **out, size_t *n)
 {
-    uint8_t key[KEY_MAX];
-    size_t cap = 0, len = key_id (key, ROOT_INODE);
-    MDB_val k, v;
-    int rc;
+    Dfs__RecAcl *acl;
+    size_t cap = 0;
+    int rc = 0;
 
     *out = NULL;
     *n = 0;
-    const Dfs__User *program = principal_program_key (view->catalog, user);
-    if (program && program->anonymous)
+    if (d->key && d->key->anonymous)
         return 0;
-    if (program) {
-        int right;
-        uint64_t top = program->dir;
-        rc = dir_settings_resolve (view, &top, err);
-        if (rc == 0)
-            rc = permissions_shared_at (view, arena, user, top, &right, err);
-        if (rc == 0 && right >= READ)
-            rc = add_ancestors (view, arena, top, out, n, &cap, err);
-        if (rc < 0)
-            return rc;
-    }
-    while ((rc = table_seek (view, T_ACL, key, len, &k, &v, err)) > 0) {
-        uint64_t dir = get_be64 (k.mv_data);
-        Dfs__RecAcl *acl =
-            dfs__rec_acl__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
-        if (!acl)
-            return broken (view, err, DFS_EDAMAGED,
-                           "cannot decode the permissions of a directory", dir);
-        bool readable = granted_by (view->catalog, acl, user) >= READ;
-        rc = readable && program
-                 ? permissions_is_below (view, arena, dir, program->dir, err)
-                 : readable;
-        if (rc > 0)
-            rc = add_ancestors (view, arena, dir, out, n, &cap, err);
-        if (rc < 0)
-            return rc;
-        len = key_id (key, dir + 1);
-    }
+    uint64_t dir = d->key ? d->key->dir : 0;
+    if (dir && (rc = dir_settings_resolve (d->view, &dir, d->err)) == 0 &&
+        (rc = permissions_in (d, dir, &(access_verdict_t){0})) > 0)
+        rc = add_ancestors (d->view, d->arena, dir, out, n, &cap, d->err);
+    for (dir = 0;
+         rc >= 0 && (rc = acl_next (d->view, d->arena, &dir, &acl, d->err)) > 0;)
+        if (best_share (d, dir, acl).right && (rc = credential_limit (d, dir)) > 0)
+            rc = add_ancestors (d->view, d->arena, dir, out, n, &cap, d->err);
     if (*n > 0)
         qsort (*out, *n, sizeof **out, by_number);
     return rc;
@@ -267,8 +182,8 @@ static ways_t *cache_of (const view_t *view, uint32_t user)
 
 /* The result is cached, because every lookup of a directory that the user may not read
  * needs it, and computing it scans the permissions of all directories. */
-int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
-                              uint64_t **out, size_t *n, dfs_error_t *err)
+int access_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint64_t **out,
+                         size_t *n, dfs_error_t *err)
 {
     ways_t *cache = cache_of (view, user);
 
@@ -277,7 +192,9 @@ int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
         *n = cache->n;
         return 0;
     }
-    int rc = find_visible_dirs (view, arena, user, out, n, err);
+    const decision_t d =
+        decision_begin (view, arena, SUBJECT (user), NULL, ACCESS_STAT, err);
+    const int rc = find_visible_dirs (&d, out, n);
     if (rc < 0 || !cache || *n > CACHED_DIRS_MAX)
         return rc;
     free (cache->dirs);
@@ -290,54 +207,125 @@ int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
 
 /* --- the lowest permission in a tree --- */
 
-static int find_minimum (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                         int *right, dfs_error_t *err)
+static int find_minimum (const decision_t *d, uint64_t top, access_verdict_t *out)
 {
-    uint8_t key[KEY_MAX];
-    size_t len = key_id (key, ROOT_INODE);
-    MDB_val k, v;
-    Dfs__RecAcl *all;
-    int rc = permissions_shared_at (view, arena, user, dir, right, err);
+    Dfs__RecAcl *acl;
+    int rc = permissions_in (d, top, out);
 
-    if (rc < 0 ||
-        principal_is_admin (view->catalog, principal_owner (view->catalog, user)))
+    if (rc < 0 || d->admin ||
+        (rc = acl_get (d->view, d->arena, 0, &acl, d->err)) <= 0 || acl->privates == 0)
         return rc;
-    rc = read_acl (view, arena, 0, &all, err);
-    if (rc <= 0 || all->privates == 0)
-        return rc < 0 ? rc : 0;
-    while ((rc = table_seek (view, T_ACL, key, len, &k, &v, err)) > 0) {
-        uint64_t at = get_be64 (k.mv_data);
-        Dfs__RecAcl *acl =
-            dfs__rec_acl__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
-        if (!acl)
-            return broken (view, err, DFS_EDAMAGED,
-                           "cannot decode the permissions of a directory", at);
-        int here = granted_by (view->catalog, acl, user);
-        if (acl->closed && here < *right) {
-            rc = permissions_is_below (view, arena, at, dir, err);
-            *right = rc > 0 ? here : *right;
-            if (rc < 0)
-                return rc;
+    for (uint64_t dir = 0;
+         rc >= 0 && (rc = acl_next (d->view, d->arena, &dir, &acl, d->err)) > 0;) {
+        const int here = acl->closed ? best_share (d, dir, acl).right : MANAGE;
+
+        if (here < out->right &&
+            (rc = acl_is_below (d->view, d->arena, dir, top, d->err)) > 0) {
+            out->right = here;
+            out->limit = (access_reason_t){.cause = CAUSE_PRIVATE, .inode = dir};
         }
-        len = key_id (key, at + 1);
     }
     return rc;
 }
 
-/* The result is cached, because gateways request it every second for each active
+/* The permission is cached, because gateways request it every second for each active
  * key. */
-int permissions_min_in_tree (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                             int *right, dfs_error_t *err)
+int permissions_in_tree (const decision_t *d, uint64_t dir, access_verdict_t *out)
 {
-    ways_t *cache = cache_of (view, user);
+    const uint32_t user = d->subject.user;
+    ways_t *cache = cache_of (d->view, user);
 
     if (cache && cache->least.user == user && cache->least.dir == dir &&
-        cache->least.epoch == view->ways_epoch) {
-        *right = cache->least.right;
-        return 0;
+        cache->least.epoch == d->view->ways_epoch)
+        return out->right = cache->least.right;
+    const int rc = find_minimum (d, dir, out);
+    if (rc >= 0 && cache)
+        cache->least = (least_t){user, d->view->ways_epoch, dir, out->right};
+    return rc < 0 ? rc : out->right;
+}
+
+/* --- summaries for the rest of the broker --- */
+
+bool namespace_reads_all (namespace_t *self, uint32_t user)
+{
+    arena_reset (self->leaf);
+    return state_begin (self, NULL) == 0 &&
+           access_everywhere (&self->view, self->leaf, SUBJECT (user), ACCESS_READ);
+}
+
+bool namespace_modes_committed (namespace_t *self, uint32_t user)
+{
+    arena_reset (self->leaf);
+    return self->applied <= self->durable ||
+           (state_begin (self, NULL) == 0 &&
+            access_everywhere (&self->view, self->leaf, SUBJECT (user), ACCESS_OWN));
+}
+
+uint64_t namespace_rights_lost (namespace_t *self)
+{
+    Dfs__RecAcl *all;
+
+    arena_reset (self->leaf);
+    return state_begin (self, NULL) == 0 &&
+                   acl_get (&self->view, self->leaf, 0, &all, NULL) > 0
+               ? all->lost
+               : 0;
+}
+
+static int by_id (const void *id, const void *user)
+{
+    uint32_t a = *(const uint32_t *)id, b = (*(Dfs__User *const *)user)->id;
+
+    return a < b ? -1 : a > b;
+}
+
+/* Returns the element of OUT that belongs to user ID, or NULL. USERS is sorted by
+ * ID. */
+static bool *flag_of (uint32_t id, Dfs__User *const *users, size_t n, bool *out)
+{
+    Dfs__User *const *at = n ? bsearch (&id, users, n, sizeof *users, by_id) : NULL;
+
+    return at ? &out[at - users] : NULL;
+}
+
+/* Sets the flags in OUT of the user or the group members to whom SHARE applies. Returns
+ * true if SHARE applies to everyone. */
+static bool mark_readers (const Dfs__Share *share, Dfs__User *const *users, size_t n,
+                          bool *out)
+{
+    bool *at = flag_of (share->who, users, n, out);
+    const Dfs__User *group = at ? users[at - out] : NULL;
+
+    if (at)
+        *at = true;
+    for (size_t i = 0; group && !group->removed && i < group->n_members; i++)
+        if ((at = flag_of (group->members[i], users, n, out)))
+            *at = true;
+    return share->who == 0;
+}
+
+/* Equals namespace_reads_all for each user, but visits each group only once. */
+void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n,
+                         bool *out)
+{
+    bool everyone = false;
+
+    memset (out, 0, n * sizeof *out);
+    arena_reset (self->leaf);
+    if (state_begin (self, NULL) < 0)
+        return;
+    const Dfs__RecAcl *root = open_root (&self->view, self->leaf);
+    const bool modes = acl_any_enforces (&self->view, self->leaf);
+    for (size_t i = 0; root && i < root->n_shares; i++)
+        everyone |= mark_readers (root->shares[i], users, n, out);
+    for (size_t i = 0; i < n; i++) {
+        const bool *owner = flag_of (users[i]->owner, users, n, out);
+        out[i] = !users[i]->gateway && (everyone || (owner ? *owner : out[i]));
     }
-    int rc = find_minimum (view, arena, user, dir, right, err);
-    if (rc == 0 && cache)
-        cache->least = (least_t){user, view->ways_epoch, dir, *right};
-    return rc;
+    for (size_t i = 0; i < n; i++) {
+        const decision_t d = decision_begin (
+            &self->view, self->leaf, SUBJECT (users[i]->id), NULL, ACCESS_READ, NULL);
+        out[i] = (out[i] || d.admin) && (d.exempt || !modes) &&
+                 credential_limit (&d, EVERYWHERE) >= READ;
+    }
 }

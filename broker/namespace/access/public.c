@@ -12,6 +12,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/dir_path.h"
 #include "msgs/key_path.h"
 #include "msgs/path.h"
 #include "msgs/public_grant.h"
@@ -104,6 +105,21 @@ int public_describe (view_t *view, uint64_t dir, const Dfs__RecAcl *acl, bool fu
 
 /* --- matching --- */
 
+int public_find_top (view_t *view, arena_t *arena, uint32_t key, uint64_t *dir,
+                     dfs_error_t *err)
+{
+    for (unsigned depth = 0; *dir && depth < DEPTH_MAX; depth++) {
+        Dfs__RecAcl *acl;
+        int rc = acl_get (view, arena, *dir, &acl, err);
+
+        if (rc > 0 && (acl->anonymous == key || acl->closed))
+            return acl->anonymous == key;
+        if (rc < 0 || (rc = acl_to_parent (view, arena, dir, err)) < 0)
+            return rc;
+    }
+    return 0;
+}
+
 typedef struct bucket {
     uint64_t inode;
     const Dfs__User *key;
@@ -114,7 +130,6 @@ typedef struct bucket {
 static int find_bucket (view_t *view, arena_t *arena, const where_t *where,
                         bucket_t *out, dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl;
     place_t at;
     int rc = walk_existing (view, arena, where, WALK_FOLLOW | WALK_PUBLIC, &at, err);
@@ -122,8 +137,7 @@ static int find_bucket (view_t *view, arena_t *arena, const where_t *where,
     if (rc < 0)
         return view->broken || rc == DFS_EAGAIN ? rc : 0;
     out->inode = at.inode;
-    rc = table_read (view, T_ACL, key, key_id (key, at.inode),
-                     &dfs__rec_acl__descriptor, arena, &acl, err);
+    rc = acl_get (view, arena, at.inode, &acl, err);
     if (rc <= 0)
         return rc;
     out->key = key_of (view, acl);
@@ -159,7 +173,7 @@ static int stays_inside (view_t *view, arena_t *arena, const bucket_t *bucket,
         return view->broken || rc == DFS_EAGAIN ? rc : 0;
     uint64_t top = *dir =
         at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode : at.parent;
-    rc = permissions_find_published (view, arena, bucket->key->id, &top, err);
+    rc = public_find_top (view, arena, bucket->key->id, &top, err);
     return rc <= 0 ? rc : top == bucket->inode;
 }
 
@@ -183,10 +197,11 @@ static bool decode_key (char *path)
 }
 
 int public_check (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
-                  unsigned flags, enum use use, dfs_error_t *err)
+                  unsigned flags, enum access_action use, dfs_error_t *err)
 {
-    const uint32_t action = use == USE_REMOVE ? PUBLIC_DELETE
-                            : use == USE_ADD || use == USE_PUT || use == USE_CHANGE
+    const uint32_t action = use == ACCESS_REMOVE ? PUBLIC_DELETE
+                            : use == ACCESS_ADD || use == ACCESS_PUT ||
+                                    use == ACCESS_REPLACE || use == ACCESS_CHANGE
                                 ? PUBLIC_PUT
                                 : 0;
     const char *split = where->len ? memmem (where->path, where->len, "//", 2) : NULL;
@@ -210,6 +225,48 @@ int public_check (view_t *view, arena_t *arena, uint32_t user, const where_t *wh
     return rc <= 0 ? rc : decode_key (path) && is_granted (&bucket, action, path);
 }
 
+/* Returns true if a grant of ACTION covers any key that begins with PREFIX. */
+static bool is_granted_below (const bucket_t *bucket, uint32_t action,
+                              const char *prefix)
+{
+    const size_t len = strlen (prefix);
+
+    for (size_t i = 0; i < bucket->policy->n_grants; i++) {
+        const Dfs__PublicGrant *grant = bucket->policy->grants[i];
+        if (grant->actions & action && grant->key.len > len &&
+            memcmp (grant->key.data, prefix, len) == 0)
+            return true;
+    }
+    return is_granted (bucket, action, prefix);
+}
+
+int public_covers (namespace_t *ns, arena_t *arena, uint32_t user, const place_t *at,
+                   const ProtobufCBinaryData *path, uint32_t may, dfs_error_t *err)
+{
+    const bool directory = at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    const uint32_t action = may == MAY_READ ? PUBLIC_GET | (directory ? PUBLIC_LIST : 0)
+                            : may == (directory ? MAY_ADD : MAY_CHANGE) ? PUBLIC_PUT
+                            : may == MAY_REMOVE && !directory           ? PUBLIC_DELETE
+                                                                        : 0;
+    bucket_t bucket = {.inode = directory ? at->inode : at->parent};
+    char key[PATH_MAX_LEN + 2] = "";
+    ProtobufCBinaryData top;
+
+    arena_reset (ns->scratch);
+    int rc = public_find_top (&ns->view, ns->scratch, user, &bucket.inode, err);
+    if (rc <= 0 || (rc = dir_path_get (ns, arena, bucket.inode, &top, err)) < 0 ||
+        (rc = read_policy (&ns->view, ns->scratch, bucket.inode, &bucket.policy,
+                           err)) <= 0)
+        return rc;
+    if (path->len > top.len)
+        snprintf (key, sizeof key, "%.*s%s", (int)(path->len - top.len - 1),
+                  path->data + top.len + 1, directory ? "/" : "");
+    if (*key && !decode_key (key))
+        return 0;
+    return directory ? is_granted_below (&bucket, action, key)
+                     : is_granted (&bucket, action, key);
+}
+
 /* --- requests of gateways --- */
 
 /* Returns 1 if BUCKET allows REQUEST, else 0 or a negative code. */
@@ -221,7 +278,6 @@ static int allows (view_t *view, arena_t *arena, const bucket_t *bucket,
     char key[OBJECT_KEY_MAX + 1] = "";
     uint64_t dir = 0;
     bool folder;
-    int right;
 
     if (!owner || owner->disabled || request->key.len > OBJECT_KEY_MAX)
         return 0;
@@ -234,9 +290,10 @@ static int allows (view_t *view, arena_t *arena, const bucket_t *bucket,
     char *path = key_path_encode (key, &folder);
     int rc = stays_inside (view, arena, bucket, path, &dir, err);
     free (path);
-    if (rc <= 0 || (rc = permissions_at (view, arena, owner->id, dir, &right, err)) < 0)
-        return rc;
-    return right >= (changes ? DFS__RIGHT__RIGHT_ADD : DFS__RIGHT__RIGHT_READ);
+    return rc <= 0
+               ? rc
+               : access_decide (view, arena, SUBJECT (owner->id), INSIDE (dir),
+                                changes ? ACCESS_ADD_IN : ACCESS_READ_IN, NULL, err);
 }
 
 int namespace_public (namespace_t *self, const Dfs__PublicRequest *request,

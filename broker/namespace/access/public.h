@@ -9,14 +9,22 @@
 #ifndef BROKER_NAMESPACE_ACCESS_PUBLIC_H
 #define BROKER_NAMESPACE_ACCESS_PUBLIC_H
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 
-int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err);
+/* Replaces *DIR by the nearest directory, itself or above, whose public grants run as
+ * KEY. Returns 1, 0 if a private directory or the root comes first, or a negative code.
+ */
+int public_find_top (view_t *view, arena_t *arena, uint32_t key, uint64_t *dir,
+                     dfs_error_t *err);
+/* Returns 1 if a grant that runs as USER covers the action MAY on the file AT, whose
+ * path is PATH, or on any key in the directory AT. Resets ns->scratch. */
+int public_covers (namespace_t *ns, arena_t *arena, uint32_t user, const place_t *at,
+                   const ProtobufCBinaryData *path, uint32_t may, dfs_error_t *err);
 /* Examines a path that the anonymous key USER uses. Returns 1 if a grant covers a
  * change, so that the owner's permissions decide, 0 if the key's own permissions
  * decide, or a negative code. */
 int public_check (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
-                  unsigned flags, enum use use, dfs_error_t *err);
+                  unsigned flags, enum access_action use, dfs_error_t *err);
 /* Adds the publisher of DIR, whose row is ACL, to OUT, and with FULL also the grants.
  */
 int public_describe (view_t *view, uint64_t dir, const Dfs__RecAcl *acl, bool full,

@@ -6,6 +6,7 @@
 
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/path.h"
@@ -96,4 +97,25 @@ int version_path_find (view_t *view, arena_t *arena, const where_t *where,
     if (rc == 0)
         return fail_reason (err, DFS_ENOENT, REASON_NO_VERSION);
     return rc < 0 ? rc : 0;
+}
+
+int version_check_old_gateway (view_t *view, arena_t *arena, uint32_t user,
+                               const where_t *where, dfs_error_t *err)
+{
+    const Dfs__User *key = principal_program_key (view->catalog, user);
+    tracked_t bucket;
+    place_t at;
+
+    if (!key || !key->access || (!where->base && where->len == 0) ||
+        table_size (view, T_BUCKET) == 0)
+        return 0;
+    int rc =
+        walk (view, arena, where, WALK_FOLLOW | WALK_PARENTS | WALK_LIFT, &at, err);
+    if (rc < 0) /* the request itself reports a bad path */
+        return view->broken ? rc : 0;
+    const bool is_dir = at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    rc = bucket_find (view, arena, is_dir ? at.inode : at.parent, &bucket, err);
+    if (rc <= 0 || !bucket_is_versioned (&bucket))
+        return rc < 0 ? rc : 0;
+    return fail_reason (err, DFS_EVERSION, REASON_GATEWAY_LACKS_VERSIONS);
 }

@@ -21,4 +21,9 @@ int version_path_find (view_t *view, arena_t *arena, const where_t *where,
 int version_path_check_open (view_t *view, arena_t *arena, const version_key_t *key,
                              dfs_error_t *err);
 
+/* Checks a request from a gateway that predates versions, and would misreport them.
+ * Returns DFS_EVERSION if USER is an access key and WHERE is in a versioned bucket. */
+int version_check_old_gateway (view_t *view, arena_t *arena, uint32_t user,
+                               const where_t *where, dfs_error_t *err);
+
 #endif

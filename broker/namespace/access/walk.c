@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/tables.h"
@@ -147,8 +147,8 @@ static int stand_at (view_t *view, arena_t *arena, uint64_t id, place_t *out,
                : 0;
 }
 
-int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
-          place_t *out, dfs_error_t *err)
+static int resolve (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
+                    place_t *out, dfs_error_t *err)
 {
     char *normal = arena_alloc (arena, PATH_MAX_LEN + 1);
     if (!normal)
@@ -221,7 +221,9 @@ int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
                 return fail_reason (err, DFS_ELOOP, REASON_PUBLIC_SYMLINK);
             if (++links > SYMLINKS_MAX)
                 return refuse (err, DFS_ELOOP);
-            rc = permissions_check_symlink (view, arena, dir, err);
+            rc = view->asker ? access_require (view, arena, SUBJECT (view->asker), out,
+                                               ACCESS_FOLLOW, err)
+                             : 0;
             if (rc < 0)
                 return rc;
             rc = expand (view, arena, out->inode, &p, &end, err);
@@ -234,6 +236,44 @@ int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
     }
 }
 
+static const checked_path_t *find_checked (const view_t *view, const where_t *where)
+{
+    for (const checked_path_t *c = view->checked; c && c->undo->len == 0; c = c->next)
+        if (c->where.path == where->path && c->where.len == where->len &&
+            c->where.base == where->base && c->at == view->at)
+            return c;
+    return NULL;
+}
+
+int walk_confirm (const view_t *view, const where_t *where, const place_t *at,
+                  dfs_error_t *err)
+{
+    const checked_path_t *c = find_checked (view, where);
+
+    if (!c || view->level < FEATURE_CHECKED_PLACE)
+        return 0;
+    /* The check of an object continues to the data file in a directory of that name. */
+    const bool holds_data =
+        c->flags & WALK_LIFT && at->inode && at->inode == c->place.parent;
+    return holds_data || (at->parent == c->place.parent && at->inode == c->place.inode)
+               ? 0
+               : refuse (err, DFS_EPERM);
+}
+
+int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
+          place_t *out, dfs_error_t *err)
+{
+    const checked_path_t *c = find_checked (view, where);
+
+    if (c && c->resolved && c->place.rest_len == 0 && !(flags & WALK_LIFT) &&
+        c->flags == (flags & ~(unsigned)WALK_PARENTS)) {
+        *out = c->place;
+        return 0;
+    }
+    const int rc = resolve (view, arena, where, flags, out, err);
+    return rc < 0 || !c ? rc : walk_confirm (view, where, out, err);
+}
+
 int walk_existing (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
                    place_t *out, dfs_error_t *err)
 {
@@ -241,4 +281,19 @@ int walk_existing (view_t *view, arena_t *arena, const where_t *where, unsigned 
     if (rc < 0)
         return rc;
     return out->inode ? 0 : refuse (err, DFS_ENOENT);
+}
+
+int walk_to_uploads (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err)
+{
+    const where_t where = {0, PATH_PARTS, sizeof PATH_PARTS - 1};
+    view_t all = *view;
+    place_t at;
+
+    all.asker = 0; /* this lookup needs no permission */
+    int rc = walk_existing (&all, arena, &where, 0, &at, NULL);
+    view->broken |= all.broken && !view->at;
+    if (rc < 0)
+        return all.broken ? refuse (err, rc) : 0;
+    *top = at.inode;
+    return 1;
 }

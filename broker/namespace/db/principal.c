@@ -60,6 +60,14 @@ bool principal_includes (const catalog_t *catalog, uint32_t who, uint32_t user)
     return false;
 }
 
+bool principal_has_gid (const catalog_t *catalog, const Dfs__User *person, uint32_t gid)
+{
+    const Dfs__User *group = catalog_by_posix_id (catalog, true, gid);
+
+    return person && ((person->has_gid && person->gid == gid) ||
+                      (group && principal_includes (catalog, group->id, person->id)));
+}
+
 const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user)
 {
     const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;

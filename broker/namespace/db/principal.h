@@ -8,6 +8,9 @@
 
 #include "broker/namespace/db/state.h"
 
+#define PRINCIPAL_ANYONE                                                               \
+    UINT32_MAX /* a user who has only the permissions of everyone */
+
 /* Returns the principal called NAME, or NULL if it does not exist or was removed. */
 const Dfs__User *principal_find (const catalog_t *catalog, const char *name);
 /* Works like principal_find, but finds only users, who can own files and keys. */
@@ -18,6 +21,9 @@ const char *principal_name (const catalog_t *catalog, uint32_t who);
 bool principal_is_everyone (const char *name);
 /* Returns true if WHO is USER, a group that contains USER, or everyone (0). */
 bool principal_includes (const catalog_t *catalog, uint32_t who, uint32_t user);
+/* Returns true if PERSON, who may be NULL, belongs to the group with GID. */
+bool principal_has_gid (const catalog_t *catalog, const Dfs__User *person,
+                        uint32_t gid);
 /* Returns true if USER is an active administrator, or the broker itself (0). */
 bool principal_is_admin (const catalog_t *catalog, uint32_t user);
 /* Returns true if USER is a gateway, which acts only on behalf of others. */

@@ -193,6 +193,7 @@ typedef struct view {
     ways_t *ways;        /* as they were found last, for a question; else NULL */
     uint64_t ways_epoch; /* another one when they may have changed */
     catalog_t *catalog;
+    const struct checked_path *checked; /* op->checked, while OP is applied (walk.h) */
 } view_t;
 
 typedef struct hash_slot {
@@ -286,6 +287,7 @@ typedef struct op {
     bool not_owner;   /* modes are enforced, and the file belongs to another user */
     unsigned records; /* written so far */
     unsigned limit;
+    const struct checked_path *checked; /* the paths that access_check_op has resolved */
     arena_t *scratch;
     Dfs__OpResult *result;
     Dfs__InlineData **inl; /* contents that came with it */

@@ -9,7 +9,7 @@
  */
 #include <string.h>
 
-#include "broker/namespace/access/multipart.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/lifecycle/expiry.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/job.h"
@@ -151,10 +151,9 @@ static int run_pass (scan_t *self, const tracked_t *bucket, dfs_error_t *err)
     uint64_t root = self->pass == PASS_FILES      ? bucket->dir
                     : self->pass == PASS_VERSIONS ? bucket->rec->version_tree
                                                   : 0;
-    const int rc =
-        self->pass == PASS_UPLOADS
-            ? multipart_find_root (self->op->view, self->op->scratch, &root, err)
-            : root != 0;
+    const int rc = self->pass == PASS_UPLOADS
+                       ? walk_to_uploads (self->op->view, self->op->scratch, &root, err)
+                       : root != 0;
 
     return rc < 0 ? rc : rc == 0 ? 1 : walk_below (self, root, 0, err);
 }

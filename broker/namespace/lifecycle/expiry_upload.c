@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "broker/namespace/access/mirror.h"
-#include "broker/namespace/access/multipart.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/lifecycle/expiry.h"
 #include "broker/namespace/records/inode.h"
@@ -47,7 +46,7 @@ static int find_upload (view_t *view, arena_t *arena, expiry_plan_t *plan,
 
     if (path_check_name (id, strlen (id), NULL) < 0)
         return 0;
-    int rc = multipart_find_root (view, arena, &root, err);
+    int rc = walk_to_uploads (view, arena, &root, err);
     if (rc <= 0)
         return rc;
     plan->upload = (where_t){root, id, strlen (id)};

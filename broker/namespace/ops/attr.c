@@ -2,7 +2,7 @@
 /* OpSetattr, and attributes that come with other operations. */
 #include <sys/stat.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
@@ -124,15 +124,14 @@ static int check_import_record (op_t *op, uint64_t id, const Dfs__RecInode *rec,
 {
     const bool is_dir = rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     version_key_t key;
-    int right;
     int rc = is_dir ? 0 : version_key_of_inode (op->view, op->scratch, id, &key, err);
 
     if (rc > 0)
         rc = version_may_manage (op, &key, err);
-    else if (rc == 0 &&
-             (rc = permissions_at (op->view, op->scratch, op->user,
-                                   is_dir ? id : rec->parent, &right, err)) == 0)
-        rc = right == DFS__RIGHT__RIGHT_MANAGE;
+    else if (rc == 0)
+        rc = access_decide (op->view, op->scratch, SUBJECT_OF (op),
+                            INSIDE (is_dir ? id : rec->parent), ACCESS_MANAGE_IN, NULL,
+                            err);
     if (rc == 0)
         return fail_reason (err, DFS_EPERM, REASON_IMPORT_DENIED);
     return rc < 0 ? rc : 0;

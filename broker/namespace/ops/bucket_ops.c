@@ -3,8 +3,8 @@
  * renaming of directories. */
 #include <string.h>
 
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/mirror.h"
-#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/tables.h"
@@ -12,6 +12,7 @@
 #include "broker/namespace/ops/label.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/dirstat.h"
@@ -107,16 +108,16 @@ static int store_settings (op_t *op, uint64_t dir, Dfs__RecBucket *row,
 /* Lifecycle rules also delete the files of private directories. */
 static int check_may_expire (op_t *op, uint64_t dir, dfs_error_t *err)
 {
-    int right;
-    int rc =
-        permissions_min_in_tree (op->view, op->scratch, op->user, dir, &right, err);
+    int rc = access_decide (op->view, op->scratch, SUBJECT_OF (op), INSIDE (dir),
+                            ACCESS_WRITE_TREE, NULL, err);
 
-    if (rc == 0 && right < DFS__RIGHT__RIGHT_WRITE)
+    if (rc == 0)
         return fail_reason (err, DFS_EPERM, REASON_RULES_PRIVATE);
-    if (rc == 0 && modes_restrict (op->view, op->scratch, op->user) &&
-        (rc = modes_overlap (op->view, op->scratch, dir, err)) > 0)
+    if (rc > 0 &&
+        !access_everywhere (op->view, op->scratch, SUBJECT (op->user), ACCESS_OWN) &&
+        (rc = acl_tree_enforces (op->view, op->scratch, dir, err)) > 0)
         return fail_reason (err, DFS_EPERM, REASON_RULES_MODES);
-    return rc;
+    return rc < 0 ? rc : 0;
 }
 
 int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
@@ -130,7 +131,8 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = refuse (err, DFS_ENOTDIR);
     if (rc == 0)
-        rc = mirror_check_writable (op, WHERE (request), WALK_FOLLOW, USE_CHANGE, err);
+        rc = mirror_check_writable (op, WHERE (request), WALK_FOLLOW, ACCESS_CHANGE,
+                                    err);
     if (rc == 0)
         rc = restore_gate_history (op, err);
     if (rc < 0 ||

@@ -4,12 +4,12 @@
  * shredding removes a generation, so no other step can make the history unreadable. */
 #include <string.h>
 
-#include "broker/namespace/access/dirkey_access.h"
 #include "broker/namespace/access/mirror.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/lock.h"
+#include "broker/namespace/ops/dirkey_access.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/dirkey.h"
@@ -240,7 +240,8 @@ static int add_generation (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *
     if (rc == 0)
         rc = check_master (op, request->key, err);
     if (rc == 0)
-        rc = mirror_check_writable (op, WHERE (request), WALK_FOLLOW, USE_CHANGE, err);
+        rc = mirror_check_writable (op, WHERE (request), WALK_FOLLOW, ACCESS_CHANGE,
+                                    err);
     if (rc == 0)
         rc = walk_existing (op->view, op->scratch, WHERE (request), WALK_FOLLOW, &at,
                             err);

@@ -5,7 +5,8 @@
 
 #include <sys/stat.h>
 
-#include "broker/namespace/access/modes.h"
+#include "broker/namespace/access/access.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
@@ -58,8 +59,8 @@ int inherit_acl (op_t *op, const Dfs__RecInode *dir, uint32_t masked_bits,
 /* Returns 1 if enforced modes restrict the user of OP in DIR, 0 or a negative code. */
 static int is_restricted (op_t *op, uint64_t dir, dfs_error_t *err)
 {
-    return modes_restrict (op->view, op->scratch, op->user)
-               ? modes_enforced (op->view, op->scratch, dir, err)
+    return !access_everywhere (op->view, op->scratch, SUBJECT (op->user), ACCESS_OWN)
+               ? acl_enforces (op->view, op->scratch, dir, err)
                : 0;
 }
 
@@ -79,7 +80,7 @@ int inherit_is_narrower (op_t *op, const place_t *at, const Dfs__RecInode *rec,
                          dfs_error_t *err)
 {
     Dfs__RecInode fresh = {.type = rec->type, .mode = 0755};
-    int rc = modes_enforced (op->view, op->scratch, at->inode, err);
+    int rc = acl_enforces (op->view, op->scratch, at->inode, err);
 
     if (rc <= 0 || (rc = inherit_acl (op, at->dir, DEFAULT_UMASK, &fresh, err)) < 0 ||
         (rc = xattrs_settle (op, &fresh, err)) < 0)

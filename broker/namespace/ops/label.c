@@ -7,13 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/ops/tree_walk.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
-#include "broker/namespace/records/recent_versions.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/recent_versions.h"
 #include "msgs/transport/envelope.h"
@@ -38,18 +37,16 @@ static int note_link (const tree_walk_t *walk, uint64_t dir, found_links_t *foun
                       dfs_error_t *err)
 {
     op_t *op = walk->op;
-    int right = DFS__RIGHT__RIGHT_READ;
-    const int rc =
-        op->user ? permissions_at (op->view, op->ns->item, op->user, dir, &right, err)
-                 : 0;
+    const int rc = access_decide (op->view, op->ns->item, SUBJECT_OF (op), INSIDE (dir),
+                                  ACCESS_READ_IN, NULL, err);
     const size_t used = strlen (found->names);
 
     found->n++;
-    if (rc == 0 && right >= DFS__RIGHT__RIGHT_READ)
+    if (rc > 0)
         snprintf (found->names + used, sizeof found->names - used, "%s%.*s",
                   used ? ", " : "", walk->len < SHOWN_LEN ? (int)walk->len : SHOWN_LEN,
                   walk->path);
-    return rc;
+    return rc < 0 ? rc : 0;
 }
 
 /* Searches the names below DIR. Returns 1 if it has seen them all, else 0 or a negative

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements OpObjectLock, on the storage thread. The history keeps no old locks, so
  * the record is changed in place. */
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/mirror.h"
-#include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/ops.h"
@@ -14,16 +14,16 @@
  * replace it with a directory that the user manages. */
 int version_may_manage (op_t *op, const version_key_t *key, dfs_error_t *err)
 {
-    int right = 0;
     place_t at;
     int rc = version_key_place (op->view, op->scratch, key, &at, err);
 
     if (rc >= 0)
-        rc = permissions_at (op->view, op->scratch, op->user, at.parent, &right, err);
-    if (rc >= 0 && right == DFS__RIGHT__RIGHT_MANAGE)
-        rc = permissions_at (op->view, op->scratch, op->user, key->bucket.dir, &right,
-                             err);
-    return rc < 0 ? rc : right == DFS__RIGHT__RIGHT_MANAGE;
+        rc = access_decide (op->view, op->scratch, SUBJECT_OF (op), &at,
+                            ACCESS_MANAGE_IN, NULL, err);
+    return rc <= 0
+               ? rc
+               : access_decide (op->view, op->scratch, SUBJECT_OF (op),
+                                INSIDE (key->bucket.dir), ACCESS_MANAGE_IN, NULL, err);
 }
 
 /* A mirror may receive a lock after its date. */

@@ -10,13 +10,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "broker/namespace/access/modes.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/tree_walk.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/inode.h"
@@ -88,14 +89,13 @@ typedef struct check {
 static void show_name (const check_t *self, char out[SHOWN_SIZE])
 {
     const tree_walk_t *walk = &self->walk;
-    int right = DFS__RIGHT__RIGHT_READ;
 
     *out = 0;
-    if (walk->len > 0 && permissions_at (self->op->view, self->arena, self->op->user,
-                                         self->at.parent, &right, NULL) < 0)
+    if (walk->len > 0 &&
+        access_decide (self->op->view, self->arena, SUBJECT_OF (self->op), &self->at,
+                       ACCESS_READ_IN, NULL, NULL) <= 0)
         return;
-    if (right >= DFS__RIGHT__RIGHT_READ &&
-        snprintf (out, SHOWN_SIZE, "%.*s%s%.*s", (int)self->from.name_len,
+    if (snprintf (out, SHOWN_SIZE, "%.*s%s%.*s", (int)self->from.name_len,
                   self->from.name, walk->len ? "/" : "",
                   (int)(walk->len - tree_walk_enters (walk)), walk->path) >= SHOWN_SIZE)
         memcpy (out + SHOWN_SIZE - sizeof "...", "...", sizeof "...");
@@ -201,7 +201,7 @@ static int check_owner (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
     const int in_modes =
         self->in_modes || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
             ? self->in_modes
-            : modes_enforced (self->op->view, self->arena, self->at.inode, err);
+            : acl_enforces (self->op->view, self->arena, self->at.inode, err);
 
     if (in_modes < 0)
         return in_modes;
@@ -229,7 +229,8 @@ static int check_group (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
         self->dest_dir->mode & S_ISGID ? self->dest_dir : &fresh;
     const uint32_t gid = inode_ids (catalog, rec).gid, caller = self->op->caller;
     const bool may_chgrp =
-        !self->entry->caller_uid || (caller && modes_in_group (catalog, caller, gid));
+        !self->entry->caller_uid ||
+        (caller && principal_has_gid (catalog, catalog_user (catalog, caller), gid));
     if (gid == inode_ids (catalog, giver).gid ||
         (!self->admin && principal_may_chown (catalog, self->op->user) && may_chgrp))
         return 0;
@@ -265,10 +266,8 @@ static bool can_repeat_private (const check_t *self, const Dfs__RecAcl *acl)
 
 static int check_permissions (check_t *self, dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl;
-    int rc = table_read (self->op->view, T_ACL, key, key_id (key, self->at.inode),
-                         &dfs__rec_acl__descriptor, self->arena, &acl, err);
+    int rc = acl_get (self->op->view, self->arena, self->at.inode, &acl, err);
 
     if (rc <= 0)
         return rc;
@@ -438,21 +437,22 @@ static int find_boundaries (check_t *self, dfs_error_t *err)
     arena_t *arena = self->op->scratch;
     const uint64_t from = self->from.parent, to = self->to.parent;
     Dfs__DirKey *key;
-    int rc, right;
+    access_verdict_t dest;
+    int rc;
 
     if ((rc = bucket_find (view, arena, from, &self->source_bucket, err)) < 0 ||
         (rc = bucket_find (view, arena, to, &self->dest_bucket, err)) < 0 ||
-        (rc = permissions_shared_at (view, arena, self->op->user, to, &right, err)) <
-            0 ||
+        (rc = access_decide (view, arena, SUBJECT_OF (self->op), &self->to,
+                             ACCESS_MANAGE_IN | ACCESS_NO_MODES, &dest, err)) < 0 ||
         (rc = dirkey_read (view, arena, self->dest_dir->key_id, &key, err)) < 0)
         return rc;
     self->admin = principal_is_admin (view->catalog, self->op->user);
-    self->manages_dest = right == DFS__RIGHT__RIGHT_MANAGE;
+    self->manages_dest = dest.right == DFS__RIGHT__RIGHT_MANAGE;
     self->into_vault = rc > 0 && key->kind == DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END;
     self->drops_key = self->top->key_id != self->source_dir->key_id &&
                       self->top->key_id != self->dest_dir->key_id && !self->into_vault;
-    if ((rc = modes_enforced (view, arena, from, err)) <= 0 ||
-        (rc = modes_enforced (view, arena, to, err)) < 0)
+    if ((rc = acl_enforces (view, arena, from, err)) <= 0 ||
+        (rc = acl_enforces (view, arena, to, err)) < 0)
         return rc;
     self->in_modes = true;
     self->leaves_modes = rc == 0;

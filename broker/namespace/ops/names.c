@@ -2,7 +2,7 @@
 /* OpMkdir, OpRmdir, OpUnlink, OpSymlink, OpLink, and what they share. */
 #include <string.h>
 
-#include "broker/namespace/access/modes.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/ops/inherit.h"
@@ -300,7 +300,7 @@ int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
     const sums_t its = sums_of (rec); /* it may count there one day */
     rc = bucket_check_link (op, rec, &to, err);
     if (rc == 0)
-        rc = modes_check_move (op, &from, to.parent, err);
+        rc = access_check_move (op, &from, to.parent, err);
     if (rc == 0)
         rc = dirkey_check_name (op, rec, 0, &to, err);
     if (rc == 0)

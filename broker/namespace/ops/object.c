@@ -7,7 +7,7 @@
  * gateways work in parallel. */
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/ops/inherit.h"
@@ -66,7 +66,9 @@ int object_walk (op_t *op, const where_t *where, place_t *out, dfs_error_t *err)
     where_t key;
     int rc = split_path (op, where, &key, err);
 
-    return rc < 0 ? rc : find_data_file (op, &key, out, err);
+    if (rc == 0)
+        rc = find_data_file (op, &key, out, err);
+    return rc < 0 ? rc : walk_confirm (op->view, where, out, err);
 }
 
 /* Works like split_path for the folder object `a/`. *KEY gets the path of the file
@@ -251,8 +253,8 @@ static int commit_folder (op_t *op, const where_t *key, const place_t *at,
     Dfs__OpCommit commit = DFS__OP_COMMIT__INIT;
     Dfs__KeyUse use = DFS__KEY_USE__INIT;
     uint8_t *path = arena_need (op->scratch, key->len + 2);
-    int rc = at->inode ? permissions_check_at (op->view, op->scratch, op->user, key,
-                                               WALK_LIFT, USE_PUT, op->time, err)
+    int rc = at->inode ? access_check (op->view, op->scratch, SUBJECT_OF (op), key,
+                                       WALK_LIFT, ACCESS_PUT, NULL, err)
                        : 0;
 
     memcpy (mempcpy (path, "//", 2), key->path, key->len);

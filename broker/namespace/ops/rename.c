@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpRename: two names change, whatever hangs below them. */
-#include "broker/namespace/access/modes.h"
-#include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/version_access.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/ops/ops.h"
@@ -104,8 +102,8 @@ static int plan_versions (op_t *op, keys_t *keys, const place_t *from,
                                 keys->to.key.bucket.dir, err);
         return rc < 0 || !bucket_is_versioned (&keys->to.key.bucket)
                    ? rc
-                   : version_check_arrival (op->view, op->scratch, op->user,
-                                            from->inode, to->parent, err);
+                   : access_check_arrival (op->view, op->scratch, op->user, from->inode,
+                                           to->parent, err);
     }
     if (keys->to.key.bucket.dir && rec->nlink > 1)
         return fail_reason (err, DFS_EXDEV, REASON_BUCKET_LINK);
@@ -151,7 +149,7 @@ static int leave (op_t *op, const keys_t *keys, const place_t *from, Dfs__RecIno
     if (rc == 0 && (elsewhere || subdirs))
         rc = touch_directory (op, from->parent, NULL, -subdirs, err);
     if (rc == 0 && subdirs)
-        rc = permissions_note_move (op, from->parent, to->parent, err);
+        rc = acl_note_move (op, from->parent, to->parent, err);
     if (rc == 0 && subdirs) /* a bucket policy is for one bucket name */
         rc = acl_unpublish (op, from->inode, err);
     if (rc == 0)
@@ -258,13 +256,13 @@ static int exchange (op_t *op, side_t sides[2], dfs_error_t *err)
 static int check_modes (op_t *op, const place_t *from, const place_t *to,
                         dfs_error_t *err)
 {
-    const int allowed =
+    const int rc =
         from->type == DFS__FILE_TYPE__FILE_DIRECTORY && from->parent != to->parent
-            ? modes_allow (op->view, op->scratch, op->user, 0, from->inode, MODE_W, err)
-            : 1;
+            ? access_require (op->view, op->scratch, SUBJECT_OF (op), from,
+                              ACCESS_MODE_WRITE, err)
+            : 0;
 
-    return allowed > 0 ? modes_check_move (op, from, to->parent, err)
-                       : modes_require (allowed, err);
+    return rc < 0 ? rc : access_check_move (op, from, to->parent, err);
 }
 
 int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)

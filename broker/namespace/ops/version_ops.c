@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/object_lock.h"
@@ -196,7 +196,7 @@ int version_unlink (op_t *op, const version_key_t *key, dfs_error_t *err)
 int version_prepare (op_t *op, const place_t *at, version_change_t *change,
                      dfs_error_t *err)
 {
-    int right, rc = version_plan (op, at, change, err);
+    int rc = version_plan (op, at, change, err);
     const bool destroys = rc == 0 && change->replaced.inode &&
                           !change->replaced.rec->marker &&
                           !principal_is_anonymous (&op->ns->catalog, op->user);
@@ -205,17 +205,19 @@ int version_prepare (op_t *op, const place_t *at, version_change_t *change,
         rc = check_named (at, err);
     if (rc < 0 || (!change->imported && !destroys))
         return rc;
-    rc = permissions_at (op->view, op->scratch, op->user,
-                         at->name_len ? at->parent : change->current.rec->parent,
-                         &right, err);
+    const place_t *object = at->name_len ? at : INSIDE (change->current.rec->parent);
     /* An import escapes the default retention, which is a setting of the bucket. */
-    if (rc == 0 && change->imported && change->versioned &&
-        change->key.bucket.rec->settings->object_lock &&
-        (rc = version_may_manage (op, &change->key, err)) >= 0)
-        return rc ? 0 : fail_reason (err, DFS_EPERM, REASON_IMPORT_DENIED);
-    if (rc == 0 && change->imported && right < DFS__RIGHT__RIGHT_MANAGE)
-        return fail_reason (err, DFS_EPERM, REASON_IMPORT_DENIED);
-    return rc == 0 && right < DFS__RIGHT__RIGHT_WRITE ? refuse (err, DFS_EPERM) : rc;
+    if (change->imported && change->versioned &&
+        change->key.bucket.rec->settings->object_lock)
+        rc = version_may_manage (op, &change->key, err);
+    else
+        rc = access_decide (op->view, op->scratch, SUBJECT_OF (op), object,
+                            change->imported ? ACCESS_MANAGE_IN : ACCESS_WRITE_IN, NULL,
+                            err);
+    if (rc != 0)
+        return rc < 0 ? rc : 0;
+    return change->imported ? fail_reason (err, DFS_EPERM, REASON_IMPORT_DENIED)
+                            : refuse (err, DFS_EPERM);
 }
 
 int version_import_marker (op_t *op, const place_t *at, version_change_t *change,

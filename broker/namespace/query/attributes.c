@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
@@ -164,18 +163,13 @@ static int cut_as (view_t *view, arena_t *scratch, const Dfs__RecInode *rec,
     return rc;
 }
 
-int attributes_stat (view_t *view, arena_t *scratch, const where_t *where, unsigned how,
+int attributes_stat (view_t *view, arena_t *scratch, uint64_t inode, unsigned how,
                      arena_t *arena, Dfs__Attr **attr, dfs_error_t *err)
 {
-    place_t at;
-    int rc = walk_existing (view, scratch, where, how & STAT_FOLLOW ? WALK_FOLLOW : 0,
-                            &at, err);
-    if (rc < 0)
-        return rc;
     Dfs__RecInode *rec;
-    rc = inode_must (view, scratch, at.inode, &rec, err);
+    int rc = inode_must (view, scratch, inode, &rec, err);
     if (rc == 0)
-        rc = attributes_new (view, arena, at.inode, rec, false, attr, err);
+        rc = attributes_new (view, arena, inode, rec, false, attr, err);
     if (rc == 0)
         rc = bucket_attributes_complete (view, scratch, arena, how, *attr, err);
     if (rc == 0 && how & STAT_XATTRS)
@@ -186,7 +180,7 @@ int attributes_stat (view_t *view, arena_t *scratch, const where_t *where, unsig
         set_field (*attr, born_ns, rec->born_ns);
     if (rc == 0 && how & STAT_QUOTAS && view->counted && !view->at)
         rc = quota_list (view, scratch,
-                         rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode
+                         rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? inode
                                                                      : rec->parent,
                          arena, *attr, err);
     if (rc == 0)

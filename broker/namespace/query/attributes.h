@@ -9,8 +9,8 @@
 int attributes_new (const view_t *view, arena_t *arena, uint64_t id,
                     const Dfs__RecInode *rec, bool basic, Dfs__Attr **out,
                     dfs_error_t *err);
-/* namespace_stat, through any view: now or at view->at. */
-int attributes_stat (view_t *view, arena_t *scratch, const where_t *where, unsigned how,
+/* namespace_stat of INODE, through any view: now or at view->at. */
+int attributes_stat (view_t *view, arena_t *scratch, uint64_t inode, unsigned how,
                      arena_t *arena, Dfs__Attr **attr, dfs_error_t *err);
 
 #endif

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
+#include "broker/namespace/query/version_lookup.h"
 #include "broker/namespace/records/recent_versions.h"
 #include "broker/namespace/versions/version_key.h"
 #include "msgs/key_path.h"
@@ -13,15 +14,10 @@
 int namespace_changed (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
                        arena_t *arena, Dfs__StatResult *out, dfs_error_t *err)
 {
-    const int read = DFS__RIGHT__RIGHT_READ;
-    int right = read;
-
     arena_reset (self->scratch);
-    int rc = permissions_everywhere (&self->view, self->scratch, self->asker, read)
-                 ? 0
-                 : permissions_at (&self->view, self->scratch, self->asker, dir, &right,
-                                   err);
-    if (rc < 0 || right < read)
+    const int rc = access_decide (&self->view, self->scratch, SUBJECT (self->asker),
+                                  INSIDE (dir), ACCESS_READ_IN, NULL, err);
+    if (rc <= 0)
         return rc;
     recent_changes_list (self, false, dir, after, room, arena, out);
     return 0;
@@ -33,9 +29,7 @@ static int may_read_key (namespace_t *self, uint64_t dir, const Dfs__ChangedName
                          dfs_error_t *err)
 {
     tracked_t bucket;
-    place_t at;
     bool is_folder;
-    int right = 0;
 
     arena_reset (self->scratch);
     int rc = bucket_read (&self->view, self->scratch, dir, &bucket, err);
@@ -44,13 +38,10 @@ static int may_read_key (namespace_t *self, uint64_t dir, const Dfs__ChangedName
     char *path = key_path_encode ((const char *)name->name.data, &is_folder);
     char *file = key_path_concat (path, is_folder ? "/" OBJECT_SLASH : "", "");
     const version_key_t key = {bucket, file, strlen (file)};
-    rc = version_key_place (&self->view, self->scratch, &key, &at, err);
-    if (rc >= 0)
-        rc = permissions_at (&self->view, self->scratch, self->asker, at.parent, &right,
-                             err);
+    rc = version_lookup_may_read (&self->view, self->scratch, self->asker, &key, err);
     free (file);
     free (path);
-    return rc < 0 ? rc : right >= DFS__RIGHT__RIGHT_READ;
+    return rc;
 }
 
 int namespace_changed_versions (namespace_t *self, uint64_t dir, uint64_t after,
@@ -65,8 +56,8 @@ int namespace_changed_versions (namespace_t *self, uint64_t dir, uint64_t after,
     if (rc <= 0 ||
         bucket.rec->label_job) /* changes of unlabeled files are not recorded */
         return rc < 0 ? rc : 0;
-    const bool reads_all = permissions_everywhere (&self->view, self->scratch,
-                                                   self->asker, DFS__RIGHT__RIGHT_READ);
+    const bool reads_all = access_everywhere (&self->view, self->scratch,
+                                              SUBJECT (self->asker), ACCESS_READ_IN);
     recent_changes_list (self, true, dir, after, room, arena, out);
     for (size_t i = 0; rc >= 0 && out->all_changed && i < out->n_changed; i++)
         if (out->changed[i]->inode == RECENT_VERSION_ANY)

@@ -3,10 +3,10 @@
  * on the storage thread. */
 #include <string.h>
 
-#include "broker/namespace/access/dirkey_access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/ops/dirkey_access.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/path.h"

@@ -4,8 +4,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#include "broker/namespace/access/modes.h"
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/chunk.h"
@@ -32,12 +31,6 @@ static bool matches (const lister_t *l, const char *name, size_t len)
     return fnmatch (l->asked->pattern, text, 0) == 0;
 }
 
-/* The directory has been checked, so the record alone decides in the current tree. */
-bool list_is_readable (const lister_t *l, const Dfs__RecInode *rec)
-{
-    return !l->modes || (!l->view->at && modes_grant (l->view, l->asker, rec, MODE_R));
-}
-
 /* What the answer says of INODE, from ARENA. */
 static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType type,
                      Dfs__Attr **out)
@@ -57,10 +50,6 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
         return 0;
     }
     rc = attributes_new (l->view, arena, inode, rec, l->asked->basic, out, l->err);
-    if (rc == 0 && l->restricted)
-        rc = quota_redact (l->view, l->scratch, l->asker, *out, l->err);
-    if (rc == 0 && !l->asked->basic)
-        rc = permissions_describe (l->view, l->scratch, l->asker, *out, l->err);
     if (rc == 0 && l->asked->small_xattrs && !l->asked->xattrs && !l->asked->basic)
         rc = xattrs_describe_small (l->view, arena, rec, *out, l->err);
     if (rc == 0 && l->asked->small_xattrs)
@@ -69,9 +58,10 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
         rc = xattrs_describe (l->view, arena, rec,
                               l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
                               l->err);
-    return rc < 0 || list_is_readable (l, rec)
-               ? rc
-               : modes_redact (l->view, l->scratch, l->asker, *out, l->err);
+    if (rc < 0 || (!l->modes && type != DFS__FILE_TYPE__FILE_DIRECTORY))
+        return rc;
+    return access_redact (l->view, l->scratch, SUBJECT (l->asker), *out, rec,
+                          !l->asked->basic, l->err);
 }
 
 int list_add_row (lister_t *l, const Dfs__Attr *attr)
@@ -135,12 +125,13 @@ static int add_entry (lister_t *l, uint64_t inode, Dfs__FileType type, uint64_t 
 
 bool list_may_read (lister_t *l, uint64_t dir)
 {
-    int right = DFS__RIGHT__RIGHT_READ;
+    const int rc = l->restricted
+                       ? access_decide (l->view, l->scratch, SUBJECT (l->asker),
+                                        INSIDE (dir), ACCESS_READ_IN, NULL, l->err)
+                       : 1;
 
-    if (l->restricted &&
-        permissions_at (l->view, l->scratch, l->asker, dir, &right, l->err) < 0)
-        l->view->broken = true;
-    return right >= DFS__RIGHT__RIGHT_READ;
+    l->view->broken |= rc < 0;
+    return rc > 0;
 }
 
 /* There is something for who asks in directory DIR, or below it. */
@@ -149,7 +140,7 @@ static bool opens (lister_t *l, uint64_t dir)
     if (l->levels[l->depth - 1].versions)
         return list_versions_may_read (l, dir);
     return !l->restricted ||
-           permissions_dirs_contain (l->visible_dirs, l->n_visible_dirs, dir) ||
+           access_dirs_contain (l->visible_dirs, l->n_visible_dirs, dir) ||
            list_may_read (l, dir);
 }
 
@@ -282,26 +273,20 @@ static int bound (lister_t *l, view_t *view, namespace_reader_t *reader,
                   const Dfs__List *asked, uint64_t dir, dfs_error_t *err)
 {
     arena_t *arena = reader_scratch (reader);
-    int right = 0, rc;
 
     l->asker = reader_asker (reader);
-    l->modes = modes_restrict (view, arena, l->asker);
+    l->modes = !access_everywhere (view, arena, SUBJECT (l->asker), ACCESS_OWN);
     l->restricted =
-        !permissions_everywhere (view, arena, l->asker, DFS__RIGHT__RIGHT_READ);
-    rc = l->restricted && asked->removed
-             ? permissions_at (view, arena, l->asker, dir, &right, err)
-             : 0;
-    if (rc == 0 && l->restricted && asked->removed &&
-        (asked->recursive || right < DFS__RIGHT__RIGHT_READ))
-        rc = fail (err, DFS_EPERM,
-                   "listing deleted files requires read permission on the directory, "
-                   "or on the entire namespace if the listing is recursive");
+        !access_everywhere (view, arena, SUBJECT (l->asker), ACCESS_READ_IN);
+    const int rc = l->restricted && asked->removed && !asked->recursive
+                       ? access_require (view, arena, SUBJECT (l->asker), INSIDE (dir),
+                                         ACCESS_READ_IN, err)
+                       : 0;
     if (rc < 0)
         return rc;
-    return l->restricted
-               ? permissions_visible_dirs (view, arena, l->asker, &l->visible_dirs,
-                                           &l->n_visible_dirs, err)
-               : 0;
+    return l->restricted ? access_visible_dirs (view, arena, l->asker, &l->visible_dirs,
+                                                &l->n_visible_dirs, err)
+                         : 0;
 }
 
 int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *arena,
@@ -330,12 +315,9 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
         rc = history_view (&snapshot.view, asked->at, snapshot.index, &snapshot.view,
                            err);
     if (rc >= 0)
-        rc = permissions_check (&snapshot.view, reader_scratch (self),
-                                reader_asker (self), WHERE (asked), WALK_FOLLOW,
-                                USE_READ, err);
-    if (rc == 0)
-        rc = walk_existing (&snapshot.view, reader_scratch (self), WHERE (asked),
-                            WALK_FOLLOW, &at, err);
+        rc = access_check (&snapshot.view, reader_scratch (self),
+                           SUBJECT (reader_asker (self)), WHERE (asked), WALK_FOLLOW,
+                           ACCESS_READ, &at, err);
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = refuse (err, DFS_ENOTDIR);
     if (rc == 0 && asked->recursive && !asked->objects)
@@ -358,9 +340,7 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
         l->limit = asked->limit == 0         ? LIST_DEFAULT
                    : asked->limit > LIST_MAX ? LIST_MAX
                                              : asked->limit;
-        rc = asked->removed
-                 ? list_deleted (&snapshot.view, at.inode, asked, arena, listing, err)
-                 : list (l, &at);
+        rc = asked->removed ? list_deleted (l, at.inode) : list (l, &at);
         for (size_t i = 0;
              rc == 0 && asked->removed && l->modes && i < listing->n_entries; i++)
             listing->entries[i]->attr->has_sha256_tree =

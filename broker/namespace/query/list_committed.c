@@ -2,7 +2,7 @@
 /* Decides whether the last commit can answer a listing, although later entries have
  * been applied. Runs on the thread that owns the namespace. When in doubt, the answer
  * is no, which only costs a commit. */
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/records/inode.h"
 
@@ -37,10 +37,8 @@ static int find (namespace_t *ns, view_t *view, const Dfs__List *asked, uint32_t
     dfs_error_t err;
 
     arena_reset (ns->scratch);
-    int rc = permissions_check (view, ns->scratch, user, WHERE (asked), WALK_FOLLOW,
-                                USE_READ, &err);
-    if (rc == 0)
-        rc = walk_existing (view, ns->scratch, WHERE (asked), WALK_FOLLOW, &at, &err);
+    int rc = access_check (view, ns->scratch, SUBJECT (user), WHERE (asked),
+                           WALK_FOLLOW, ACCESS_READ, &at, &err);
     *inode = rc == 0 ? at.inode : 0;
     return rc;
 }

@@ -4,7 +4,7 @@
  * can end in the middle of a file. */
 #include <string.h>
 
-#include "broker/namespace/access/modes.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/tables.h"
@@ -49,9 +49,11 @@ int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended)
     *ended = false;
     if (rc < 0) /* the history can retain a name longer than its inode */
         return rc == DFS_EPRUNED ? 0 : rc;
-    if (l->asked->contents && !list_is_readable (l, rec) &&
-        (rc = modes_allow (l->view, l->scratch, l->asker, 0, inode, MODE_R, l->err)) <=
-            0)
+    const level_t *level = &l->levels[l->depth - 1];
+    const place_t file = {.parent = level->versions ? 0 : level->dir, .inode = inode};
+    if (l->asked->contents && l->modes &&
+        (rc = access_decide (l->view, l->scratch, SUBJECT (l->asker), &file,
+                             ACCESS_MODE_READ, NULL, l->err)) <= 0)
         return rc;
     root = rec->root;
     all = root ? rec->extents : 0;

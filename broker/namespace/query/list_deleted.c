@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/past.h"
@@ -20,6 +21,7 @@ enum {
     REPLY_ENTRIES = 1000,
     REPLY_BYTES = 800 * 1024,
     SCAN_MAX = 50000, /* names examined for one page */
+    HIDDEN_MAX = 10 * SCAN_MAX,
     SCRATCH = 1024 * 1024,
     DEPTH = PATH_MAX_LEN / 2 + 2,
 };
@@ -27,9 +29,11 @@ enum {
 typedef struct dir_cursor {
     history_names_t names;
     size_t prefix; /* length of the directory's path, including the final slash */
+    bool hidden;   /* unreadable: it only leads to readable directories */
 } dir_cursor_t;
 
 typedef struct removed {
+    const lister_t *lister;
     view_t *view;
     arena_t *scratch; /* holds the records of one name at a time */
     arena_t *arena;   /* holds the reply */
@@ -46,11 +50,24 @@ static dir_cursor_t *current_level (deleted_lister_t *r)
     return &r->levels[r->depth - 1];
 }
 
-static void descend (deleted_lister_t *r, uint64_t dir, size_t prefix)
+/* Enters DIR, unless it has nothing for the user. Returns 1, 0 or a negative code. */
+static int descend (deleted_lister_t *r, uint64_t dir, size_t prefix)
 {
+    const lister_t *l = r->lister;
+
+    arena_reset (r->scratch);
+    const int rc = l->restricted
+                       ? access_decide (r->view, r->scratch, SUBJECT (l->asker),
+                                        INSIDE (dir), ACCESS_READ_IN, NULL, r->err)
+                       : 1;
+    if (rc < 0 ||
+        (rc == 0 && !access_dirs_contain (l->visible_dirs, l->n_visible_dirs, dir)))
+        return rc;
     dir_cursor_t *level = &r->levels[r->depth++];
     level->prefix = prefix;
+    level->hidden = rc == 0;
     history_names_init (&level->names, dir, "", 0);
+    return 1;
 }
 
 /* Adds an entry for the first LEN bytes of r->path. DENTRY is the name's last record,
@@ -128,17 +145,21 @@ static int step (deleted_lister_t *r)
     if (rc < 0)
         return rc;
     if (rc == 0)
-        rc = visit_deleted (r, len);
+        rc = level->hidden ? 0 : visit_deleted (r, len);
     else if (r->asked->recursive && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
              r->depth < DEPTH && len < PATH_MAX_LEN) {
         r->path[len] = '/';
-        descend (r, dentry->inode, len + 1);
-        rc = 0;
-    } else
-        rc = 0;
+        rc = descend (r, dentry->inode, len + 1);
+    }
     if (rc < 0 || (r->out->n_entries < REPLY_ENTRIES && r->bytes < REPLY_BYTES &&
                    r->scanned < SCAN_MAX))
-        return rc;
+        return rc < 0 ? rc : 0;
+    if (current_level (r)->hidden) /* the cursor must not reveal a name */
+        return r->scanned < HIDDEN_MAX
+                   ? 0
+                   : fail (r->err, DFS_ETOOBIG,
+                           "a directory that you may not read is too large to search: "
+                           "list the shared directories below it");
     r->out->has_cursor = 1;
     r->out->cursor.len = current_level (r)->prefix == len + 1 ? len + 1 : len;
     r->out->cursor.data = arena_dup (r->arena, r->path, r->out->cursor.len);
@@ -151,8 +172,8 @@ static int seek_cursor (deleted_lister_t *r, uint64_t dir)
 {
     const char *p = (const char *)r->asked->cursor.data;
     const char *end = p + (r->asked->has_cursor ? r->asked->cursor.len : 0);
-    descend (r, dir, 0);
-    while (p < end) {
+    int rc = descend (r, dir, 0);
+    while (rc > 0 && p < end) {
         const char *slash = memchr (p, '/', (size_t)(end - p));
         size_t n = slash ? (size_t)(slash - p) : (size_t)(end - p);
         dir_cursor_t *level = current_level (r);
@@ -164,32 +185,34 @@ static int seek_cursor (deleted_lister_t *r, uint64_t dir)
         history_names_init (&level->names, dir, p, n);
         if (!slash)
             return 0;
-        int rc = dentry_read (r->view, r->scratch, dir, p, n, &dentry, r->err);
+        rc = dentry_read (r->view, r->scratch, dir, p, n, &dentry, r->err);
         if (rc <= 0 || dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY)
             return rc < 0 ? rc : 0;
         r->path[level->prefix + n] = '/';
         dir = dentry->inode;
-        descend (r, dir, level->prefix + n + 1);
+        rc = descend (r, dir, level->prefix + n + 1);
         p = slash + 1;
     }
-    return 0;
+    return rc < 0 ? rc : 0;
 }
 
-int list_deleted (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *arena,
-                  Dfs__Listing *out, dfs_error_t *err)
+int list_deleted (const lister_t *l, uint64_t dir)
 {
+    arena_t *arena = l->arena;
+    Dfs__Listing *out = l->out;
     deleted_lister_t *r = arena_zalloc (arena, sizeof *r);
     out->entries = arena_alloc (arena, (REPLY_ENTRIES + 1) * sizeof *out->entries);
     if (!r || !out->entries)
-        return refuse (err, DFS_ENOMEM);
+        return refuse (l->err, DFS_ENOMEM);
     dir_cursor_t *levels = memory_alloc ((DEPTH + 1) * sizeof *levels);
-    r->view = view;
+    r->lister = l;
+    r->view = l->view;
     r->scratch = arena_new (SCRATCH);
     r->arena = arena;
-    r->asked = asked;
+    r->asked = l->asked;
     r->out = out;
     r->levels = levels;
-    r->err = err;
+    r->err = l->err;
     int rc = seek_cursor (r, dir);
     while (rc == 0 && r->depth > 0)
         rc = step (r);

@@ -5,11 +5,10 @@
 #ifndef BROKER_NAMESPACE_QUERY_LIST_DELETED_H
 #define BROKER_NAMESPACE_QUERY_LIST_DELETED_H
 
-#include "broker/namespace/records/dentry.h"
+#include "broker/namespace/query/list_private.h"
 
-/* Fills OUT with one page of the deleted names in directory DIR. Returns 0 or a
- * negative code. */
-int list_deleted (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *arena,
-                  Dfs__Listing *out, dfs_error_t *err);
+/* Fills the page of L with the deleted names in DIR that its user may see. Returns 0 or
+ * a negative code. */
+int list_deleted (const lister_t *l, uint64_t dir);
 
 #endif

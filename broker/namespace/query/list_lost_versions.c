@@ -5,10 +5,10 @@
  * user may read only a part of the bucket, it enters the tree at that directory. */
 #include <string.h>
 
-#include "broker/namespace/access/version_access.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/query/list_private.h"
+#include "broker/namespace/query/version_lookup.h"
 #include "broker/namespace/versions/version.h"
 
 static bool wants_versions (const lister_t *l)
@@ -46,7 +46,6 @@ int list_versions_find (lister_t *l, uint64_t *dir)
 bool list_versions_may_read (lister_t *l, uint64_t dir)
 {
     version_key_t key;
-    int right = 0;
 
     if (!l->restricted)
         return true;
@@ -56,11 +55,11 @@ bool list_versions_may_read (lister_t *l, uint64_t dir)
         char *path = arena_need (arena, key.len + sizeof "/x");
         key.len = (size_t)(stpcpy (stpcpy (path, key.path), "/x") - path);
         key.path = path;
-        rc = version_permission (l->view, arena, l->asker, &key, &right, l->err);
+        rc = version_lookup_may_read (l->view, arena, l->asker, &key, l->err);
     }
     arena_destroy (&arena);
     l->view->broken |= rc < 0;
-    return right >= DFS__RIGHT__RIGHT_READ;
+    return rc > 0;
 }
 
 void list_versions_shorten (ProtobufCBinaryData *path)

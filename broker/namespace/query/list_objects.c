@@ -13,12 +13,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "broker/namespace/access/multipart.h"
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/restore_gate.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/query/list_merge.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
 #include "common/memory.h"
@@ -299,8 +300,8 @@ static int enter_hidden (merge_t *self, step_t *step)
     lister_t *l = self->l;
     const bool readable = may_read_hidden (l, step);
 
-    return readable || permissions_dirs_contain (l->visible_dirs, l->n_visible_dirs,
-                                                 step->twin)
+    return readable ||
+                   access_dirs_contain (l->visible_dirs, l->n_visible_dirs, step->twin)
                ? descend (self, step, readable)
                : 0;
 }
@@ -310,15 +311,13 @@ static int enter (merge_t *self, step_t *step)
     lister_t *l = self->l;
     const size_t len = strlen (step->key);
     const bool passed = strcmp (step->key, self->from) < 0;
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl = NULL;
 
     if (len > OBJECT_KEY_MAX || (passed && !begins (self->from, step->key)))
         return 0;
     if (step->hidden)
         return enter_hidden (self, step);
-    int rc = table_read (l->view, T_ACL, key, key_id (key, step->inode),
-                         &dfs__rec_acl__descriptor, l->scratch, &acl, l->err);
+    int rc = acl_get (l->view, l->scratch, step->inode, &acl, l->err);
     if (rc < 0)
         return rc;
     const bool inherits =
@@ -326,7 +325,7 @@ static int enter (merge_t *self, step_t *step)
     const bool readable = inherits || list_may_read (l, step->inode);
     const bool denied =
         !readable &&
-        !permissions_dirs_contain (l->visible_dirs, l->n_visible_dirs, step->inode);
+        !access_dirs_contain (l->visible_dirs, l->n_visible_dirs, step->inode);
 
     if (acl && acl->closed && step->dir &&
         principal_is_anonymous (l->view->catalog, l->asker))
@@ -427,7 +426,7 @@ int list_objects (lister_t *l, uint64_t dir)
     int rc = merge_begin (&self, l->err);
 
     if (rc == 0)
-        rc = multipart_find_root (l->view, l->scratch, &self.uploads, l->err);
+        rc = walk_to_uploads (l->view, l->scratch, &self.uploads, l->err);
     if (rc >= 0)
         rc = run (&self);
     while (self.queue)

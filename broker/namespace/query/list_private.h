@@ -94,8 +94,8 @@ int list_history_seek (lister_t *l, const void *key, size_t len, bool inclusive,
 /* Finds the name after the name that was found last. */
 int list_history_next (lister_t *l, MDB_val *k, MDB_val *v);
 
-/* --- list_lost_versions.c: a listing of lost files visits the noncurrent versions below
- * a directory before its names. In l->path and in the cursor, they lie in a
+/* --- list_lost_versions.c: a listing of lost files visits the noncurrent versions
+ * below a directory before its names. In l->path and in the cursor, they lie in a
  * subdirectory whose name is one zero byte. --- */
 
 /* Finds the hidden directory that the current level has as that subdirectory. Returns
@@ -112,8 +112,5 @@ void list_versions_shorten (ProtobufCBinaryData *path);
  * file's contents to the page if the request asks for them. Sets *ENDED if the page
  * ends before the scan is complete. */
 int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended);
-/* Returns true if the listed record REC alone shows that its mode lets the user read
- * it. */
-bool list_is_readable (const lister_t *l, const Dfs__RecInode *rec);
 
 #endif

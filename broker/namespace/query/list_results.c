@@ -8,14 +8,14 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "broker/namespace/access/modes.h"
-#include "broker/namespace/access/version_access.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/query/list_merge.h"
+#include "broker/namespace/query/version_lookup.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/versions/version.h"
@@ -125,10 +125,9 @@ static int find_hidden_top (merge_t *self, dfs_error_t *err)
 static int check_no_versions (lister_t *l, const version_key_t *key, dfs_error_t *err)
 {
     version_t newest;
-    int right,
-        rc = version_permission (l->view, l->scratch, l->asker, key, &right, err);
+    int rc = version_lookup_may_read (l->view, l->scratch, l->asker, key, err);
 
-    if (rc < 0 || right < DFS__RIGHT__RIGHT_READ)
+    if (rc <= 0)
         return rc;
     rc = version_find (l->view, l->scratch, key, NULL, 0, &newest, err);
     return rc <= 0 ? rc
@@ -231,7 +230,7 @@ static int describe (merge_t *self, uint64_t inode, Dfs__RecInode *rec, Dfs__Att
     lister_t *l = self->l;
     const ProtobufCBinaryData *wanted = &l->asked->xattr;
     arena_t *arena = self->versions ? l->arena : l->scratch;
-    const bool readable = list_is_readable (l, rec);
+    Dfs__RecInode shown = *rec;
     int rc = attributes_new (l->view, arena, inode, rec, !self->versions, out, l->err);
     size_t n = 0;
 
@@ -242,13 +241,14 @@ static int describe (merge_t *self, uint64_t inode, Dfs__RecInode *rec, Dfs__Att
     (*out)->below = NULL; /* the user may not be entitled to the totals */
     for (size_t i = 0; wanted->len > 0 && i < rec->n_xattrs; i++)
         if (rec->xattrs[i]->name.len >= wanted->len &&
-            memcmp (rec->xattrs[i]->name.data, wanted->data, wanted->len) == 0)
-            rec->xattrs[n++] = rec->xattrs[i];
-    rec->n_xattrs = n;
-    rc = xattrs_describe (l->view, arena, rec, NULL, *out, l->err);
-    return rc < 0 || readable
-               ? rc
-               : modes_redact (l->view, l->scratch, l->asker, *out, l->err);
+            memcmp (rec->xattrs[i]->name.data, wanted->data, wanted->len) == 0 &&
+            n++ == 0)
+            shown.xattrs = &rec->xattrs[i]; /* the names are sorted */
+    shown.n_xattrs = n;
+    rc = xattrs_describe (l->view, arena, &shown, NULL, *out, l->err);
+    return rc < 0 || !l->modes ? rc
+                               : access_redact (l->view, l->scratch, SUBJECT (l->asker),
+                                                *out, rec, false, l->err);
 }
 
 /* Adds the first LEN bytes of KEY. ATTR is NULL for a common prefix. */

@@ -2,13 +2,13 @@
 /* Point look-ups of the owner's thread: they see everything applied. */
 #include <string.h>
 
-#include "broker/namespace/access/modes.h"
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
+#include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
-#include "broker/namespace/content/page.h"
 #include "broker/namespace/content/inline.h"
+#include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/stored_reason.h"
@@ -44,15 +44,28 @@ void namespace_ask_as (namespace_t *self, uint32_t user)
 
 /* Whether the asker may see it. */
 static int check (namespace_t *self, view_t *view, const where_t *where, unsigned how,
-                  dfs_error_t *err)
+                  place_t *at, dfs_error_t *err)
 {
     /* What entries do may not depend on what one broker keeps: only questions may. */
     view->ways = self->ways;
-    int rc = permissions_check (view, self->scratch, self->asker, where,
-                                how & STAT_FOLLOW ? WALK_FOLLOW : 0,
-                                how & STAT_OPEN ? USE_READ : USE_STAT, err);
+    int rc = access_check (view, self->scratch, SUBJECT (self->asker), where,
+                           how & STAT_FOLLOW ? WALK_FOLLOW : 0,
+                           how & STAT_OPEN ? ACCESS_READ : ACCESS_STAT, at, err);
     view->ways = NULL;
     return rc;
+}
+
+static int stat_in (namespace_t *self, view_t *view, const where_t *where, unsigned how,
+                    arena_t *arena, Dfs__Attr **attr, dfs_error_t *err)
+{
+    place_t at;
+    int rc = check (self, view, where, how, &at, err);
+
+    if (rc == 0)
+        rc = attributes_stat (view, self->scratch, at.inode, how, arena, attr, err);
+    return rc < 0 ? rc
+                  : access_redact (view, self->scratch, SUBJECT (self->asker), *attr,
+                                   NULL, true, err);
 }
 
 /* Adds the caller's quota to ATTR. A file that is addressed by its inode gets the quota
@@ -79,15 +92,7 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
 {
     int rc = ready (self, err);
     if (rc == 0)
-        rc = check (self, &self->view, where, how, err);
-    if (rc == 0)
-        rc = attributes_stat (&self->view, self->scratch, where, how, arena, attr, err);
-    if (rc == 0)
-        rc = modes_redact (&self->view, self->scratch, self->asker, *attr, err);
-    if (rc == 0)
-        rc = quota_redact (&self->view, self->scratch, self->asker, *attr, err);
-    if (rc == 0)
-        rc = permissions_describe (&self->view, self->scratch, self->asker, *attr, err);
+        rc = stat_in (self, &self->view, where, how, arena, attr, err);
     return rc < 0 || !(how & STAT_QUOTAS) || !(*attr)->quotas
                ? rc
                : add_user_quota (self, where, arena, *attr, err);
@@ -98,7 +103,7 @@ int namespace_check_below (namespace_t *self, uint64_t top, Dfs__Attr *attr,
                            dfs_error_t *err)
 {
     Dfs__RecInode *rec;
-    int rc = check (self, &self->view, &(where_t){top, "", 0}, 0, err);
+    int rc = check (self, &self->view, &(where_t){top, "", 0}, 0, NULL, err);
 
     if (rc < 0 ||
         (rc = inode_must (&self->view, self->scratch, attr->inode, &rec, err)) < 0)
@@ -138,28 +143,22 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
     int rc = ready (self, err);
     if (rc == 0)
         rc = view_then (self, at, &past, err);
-    if (rc == 0)
-        rc = check (self, &past, where, how, err);
-    if (rc == 0)
-        rc = attributes_stat (&past, self->scratch, where, how, arena, attr, err);
-    if (rc == 0)
-        rc = modes_redact (&past, self->scratch, self->asker, *attr, err);
-    return rc < 0
-               ? rc
-               : permissions_describe (&past, self->scratch, self->asker, *attr, err);
+    return rc < 0 ? rc : stat_in (self, &past, where, how, arena, attr, err);
 }
 
 int namespace_stat_version (namespace_t *self, const where_t *where,
                             const ProtobufCBinaryData *id, unsigned how, arena_t *arena,
                             Dfs__Attr **attr, dfs_error_t *err)
 {
-    where_t found = {0, "", 0};
+    uint64_t found = 0;
     int rc = ready (self, err);
     if (rc == 0)
-        rc = version_lookup (&self->view, self->scratch, self->asker, where, id,
-                             &found.base, err);
+        rc = version_lookup (&self->view, self->scratch, self->asker, where, id, &found,
+                             err);
+    if (rc == 0)
+        rc = restore_gate_inode (&self->view, self->scratch, found, err);
     return rc < 0 ? rc
-                  : attributes_stat (&self->view, self->scratch, &found,
+                  : attributes_stat (&self->view, self->scratch, found,
                                      how & ~(unsigned)STAT_QUOTAS, arena, attr, err);
 }
 

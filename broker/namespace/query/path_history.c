@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/tables.h"
@@ -72,12 +72,10 @@ static Dfs__HistoryRow *add_row (history_gather_t *g, Dfs__HistoryWhat what,
 /* Returns 1 if the user may read the directory DIR, else 0 or a negative code. */
 static int may_read (history_gather_t *g, uint64_t dir)
 {
-    int right = DFS__RIGHT__RIGHT_READ, rc = 0;
-
     arena_reset (g->scratch);
-    if (g->restricted)
-        rc = permissions_at (g->view, g->scratch, g->asker, dir, &right, g->err);
-    return rc < 0 ? rc : right >= DFS__RIGHT__RIGHT_READ;
+    return g->restricted ? access_decide (g->view, g->scratch, SUBJECT (g->asker),
+                                          INSIDE (dir), ACCESS_READ_IN, NULL, g->err)
+                         : 1;
 }
 
 static int add_moved (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index,
@@ -331,8 +329,8 @@ static int find_readable (history_gather_t *g, arena_t *names, const where_t *wh
                           uint64_t at, last_name_t *out)
 {
     return last_name_filtered (g->view, names, where, at,
-                               g->restricted ? permissions_may_read_history : NULL,
-                               g->asker, out, g->err);
+                               g->restricted ? access_history_filter : NULL, g->asker,
+                               out, g->err);
 }
 
 /* Finds the entry at which the history begins. If the user may not see the path now,
@@ -342,8 +340,8 @@ static int find_newest (history_gather_t *g, arena_t *names, const where_t *wher
 {
     dfs_error_t denial = {0};
     const int allowed = g->restricted
-                            ? permissions_check (g->view, names, g->asker, where, 0,
-                                                 USE_HISTORY, &denial)
+                            ? access_check (g->view, names, SUBJECT (g->asker), where,
+                                            0, ACCESS_HISTORY, NULL, &denial)
                             : 0;
     int rc = allowed == 0 || allowed == DFS_EPERM
                  ? find_readable (g, names, where, 0, out)
@@ -411,8 +409,8 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
     g.out = *out = arena_alloc (arena, sizeof **out);
     /* The file's other names may be in directories that the user may not read. */
     g.asker = reader_asker (self);
-    g.restricted = !permissions_everywhere (&snapshot.view, reader_scratch (self),
-                                            g.asker, DFS__RIGHT__RIGHT_READ);
+    g.restricted = !access_everywhere (&snapshot.view, reader_scratch (self),
+                                       SUBJECT (g.asker), ACCESS_READ_IN);
     if (g.out)
         dfs__history_reply__init (g.out);
     if (!g.out || !(g.out->rows = arena_alloc (arena, g.cap * sizeof *g.out->rows)))

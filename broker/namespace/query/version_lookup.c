@@ -4,9 +4,7 @@
 
 #include <string.h>
 
-#include "broker/namespace/access/modes.h"
-#include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/version_access.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
@@ -36,7 +34,8 @@ static int find_file (view_t *view, arena_t *arena, uint32_t user, const where_t
                       uint64_t *inode, dfs_error_t *err)
 {
     place_t at;
-    int rc = permissions_check (view, arena, user, where, WALK_LIFT, USE_READ, err);
+    int rc = access_check (view, arena, SUBJECT (user), where, WALK_LIFT, ACCESS_READ,
+                           NULL, err);
 
     if (rc == 0)
         rc = check_bucket (view, arena, where, err);
@@ -52,20 +51,31 @@ static int find_file (view_t *view, arena_t *arena, uint32_t user, const where_t
     return 0;
 }
 
+int version_lookup_may_read (view_t *view, arena_t *arena, uint32_t user,
+                             const version_key_t *key, dfs_error_t *err)
+{
+    place_t at;
+    const int rc = version_key_place (view, arena, key, &at, err);
+
+    return rc < 0 ? rc
+                  : access_decide (view, arena, SUBJECT (user), &at,
+                                   ACCESS_READ_VERSIONS, NULL, err);
+}
+
 static int find_version (view_t *view, arena_t *arena, uint32_t user,
                          const version_key_t *key, const ProtobufCBinaryData *id,
                          uint64_t *inode, dfs_error_t *err)
 {
     version_t found;
-    int right, rc = version_permission (view, arena, user, key, &right, err);
+    int rc = version_lookup_may_read (view, arena, user, key, err);
 
-    if (rc < 0 || right < DFS__RIGHT__RIGHT_READ)
+    if (rc <= 0)
         return rc < 0 ? rc : refuse (err, DFS_EPERM);
     rc = version_find (view, arena, key, id->data, id->len, &found, err);
     *inode = rc > 0 ? found.inode : 0;
     if (rc > 0 && !found.rec->marker)
-        rc = modes_require (modes_allow (view, arena, user, 0, *inode, MODE_R, err),
-                            err);
+        rc = access_require (view, arena, SUBJECT (user), &(place_t){.inode = *inode},
+                             ACCESS_MODE_READ, err);
     return rc < 0 ? rc : 0;
 }
 
@@ -100,8 +110,9 @@ int namespace_check_gateway (namespace_t *self, uint32_t user, uint32_t level,
     arena_reset (self->scratch);
     const int rc = version_check_old_gateway (view, self->scratch, user, where, err);
     /* A user without permission must not learn that the bucket exists. */
-    return rc < 0 && permissions_check (view, self->scratch, user, where, WALK_FOLLOW,
-                                        USE_STAT, &(dfs_error_t){0}) == 0
+    return rc < 0 &&
+                   access_check (view, self->scratch, SUBJECT (user), where,
+                                 WALK_FOLLOW, ACCESS_STAT, NULL, &(dfs_error_t){0}) == 0
                ? rc
                : 0;
 }

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
@@ -35,7 +35,7 @@ bool quota_exceeds (uint64_t limit, uint64_t used, uint64_t by)
     return limit && (int64_t)by > 0 && (used > limit || by > limit - used);
 }
 
-uint64_t quota_left (uint64_t limit, uint64_t used)
+static uint64_t quota_left (uint64_t limit, uint64_t used)
 {
     return limit > used ? limit - used : 0;
 }
@@ -329,15 +329,14 @@ static bool format_dir_warning (namespace_t *self, uint32_t asker, uint64_t dir,
     char shown[1100];
     ProtobufCBinaryData path;
     dirstat_t row;
-    int right;
 
     if (dirstat_read (&self->view, dir, &row, NULL) <= 0 ||
         !(percent_if_nearly_full (row.n[D_QUOTA_BYTES], bytes_of (row.n)) ||
           percent_if_nearly_full (row.n[D_QUOTA_FILES], entries (row.n))))
         return false;
     arena_reset (self->scratch);
-    if (permissions_at (&self->view, self->scratch, asker, dir, &right, NULL) < 0 ||
-        right < DFS__RIGHT__RIGHT_READ ||
+    if (access_decide (&self->view, self->scratch, SUBJECT (asker), INSIDE (dir),
+                       ACCESS_READ_IN, NULL, NULL) <= 0 ||
         dir_path_get (self, self->leaf, dir, &path, NULL) < 0)
         return false;
     return format_warning (path_escape (path.data, path.len, shown, sizeof shown),

@@ -12,7 +12,6 @@
 /* Returns true if adding BY to USED would exceed LIMIT (0: no limit). A BY that is zero
  * or negative never exceeds the limit, even if USED is already above it. */
 bool quota_exceeds (uint64_t limit, uint64_t used, uint64_t by);
-uint64_t quota_left (uint64_t limit, uint64_t used);
 int op_quota_set (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err);
 /* Returns DFS_EQUOTA if a growth of BY would exceed the quota of DIR or of an ancestor.
  * For a move, FROM is the source directory, and otherwise 0. The quotas of directories
@@ -49,10 +48,5 @@ int quota_list_user (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out
 /* Returns the totals and the quota of DIR as a message for clients, from ARENA. */
 int quota_dir_usage (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
                      dfs_error_t *err);
-
-/* Removes from ATTR the usage of directories that USER may not read. Of a quota on such
- * a directory, ATTR keeps only the remaining amount. */
-int quota_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
-                  dfs_error_t *err);
 
 #endif

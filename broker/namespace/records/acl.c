@@ -4,14 +4,15 @@
 #include "broker/namespace/records/acl.h"
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/inode.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 int acl_read (op_t *op, uint64_t dir, Dfs__RecAcl *out, dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *found;
-    int rc = table_read (op->view, T_ACL, key, key_id (key, dir),
-                         &dfs__rec_acl__descriptor, op->scratch, &found, err);
+    int rc = acl_get (op->view, op->scratch, dir, &found, err);
 
     dfs__rec_acl__init (out);
     if (rc > 0)
@@ -94,4 +95,147 @@ int acl_update_totals (op_t *op, int by, bool lost, dfs_error_t *err)
         op->ns->directory = op->ns->directory_asked = true;
     }
     return acl_write (op, 0, &all, err);
+}
+
+int acl_note_revoked (op_t *op, dfs_error_t *err)
+{
+    return acl_update_totals (op, 0, true, err);
+}
+
+/* Replaces *DIR by the nearest directory, itself or an ancestor, that has shares or is
+ * private (*CLOSED), or by 0 if there is none. */
+static int find_nearest_acl (op_t *op, uint64_t *dir, bool *closed, dfs_error_t *err)
+{
+    int rc = 0;
+
+    *closed = false;
+    for (unsigned depth = 0; rc == 0 && *dir; depth++) {
+        Dfs__RecAcl acl;
+        rc = acl_read (op, *dir, &acl, err);
+        *closed = rc > 0 && acl.closed;
+        if (rc < 0 || *closed || acl.n_shares > 0 || acl.anonymous)
+            return rc < 0 ? rc : 0;
+        rc = acl_to_parent (op->view, op->scratch, dir, err);
+        if (depth == DEPTH_MAX)
+            *dir = 0;
+    }
+    return rc;
+}
+
+int acl_note_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
+{
+    bool closed;
+
+    if (from == to || table_size (op->view, T_ACL) == 0)
+        return 0;
+    int rc = find_nearest_acl (op, &from, &closed, err);
+    if (rc == 0)
+        rc = find_nearest_acl (op, &to, &closed, err);
+    /* Further shares at the target only add permissions, and inherited ones still
+     * apply. */
+    while (rc == 0 && to && to != from && !closed) {
+        rc = acl_to_parent (op->view, op->scratch, &to, err);
+        if (rc == 0)
+            rc = find_nearest_acl (op, &to, &closed, err);
+    }
+    return rc < 0 || to == from ? rc : acl_note_revoked (op, err);
+}
+
+/* --- lookups --- */
+
+int acl_get (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **out,
+             dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+
+    return table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
+                       arena, out, err);
+}
+
+int acl_next (view_t *view, arena_t *arena, uint64_t *dir, Dfs__RecAcl **out,
+              dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+    const int rc = table_seek (view, T_ACL, key, key_id (key, *dir + 1), &k, &v, err);
+
+    if (rc <= 0)
+        return rc;
+    *dir = get_be64 (k.mv_data);
+    *out = dfs__rec_acl__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
+    return *out ? 1
+                : broken (view, err, DFS_EDAMAGED,
+                          "cannot decode the permissions of a directory", *dir);
+}
+
+int acl_to_parent (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *err)
+{
+    const bool latest = view->at && view->level >= FEATURE_RESTORE_IN_PLACE;
+    int rc = 0;
+
+    if (*dir == ROOT_INODE)
+        *dir = 0;
+    else
+        rc =
+            inode_to_parent (view, arena, latest ? INODE_LATEST : INODE_READ, dir, err);
+    return rc < 0 || !view->at ? rc : dir_settings_resolve (view, dir, err);
+}
+
+int acl_is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
+                  dfs_error_t *err)
+{
+    int rc = dir_settings_resolve (view, &above, err);
+
+    if (rc == 0 && view->at)
+        rc = dir_settings_resolve (view, &dir, err);
+    for (unsigned depth = 0; rc == 0 && dir && dir != above && depth < DEPTH_MAX;
+         depth++)
+        rc = acl_to_parent (view, arena, &dir, err);
+    return rc < 0 ? rc : dir == above;
+}
+
+/* If the totals cannot be read, the next read reports that. */
+bool acl_any_enforces (view_t *view, arena_t *arena)
+{
+    Dfs__RecAcl *totals;
+    const int rc = acl_get (view, arena, 0, &totals, NULL);
+
+    return rc < 0 || (rc > 0 && totals->enforcing > 0);
+}
+
+int acl_enforces_or (view_t *view, arena_t *arena, uint64_t dir, bool if_too_deep,
+                     dfs_error_t *err)
+{
+    if (!acl_any_enforces (view, arena))
+        return 0;
+    const size_t mark = arena_mark (arena);
+    for (unsigned depth = 0; dir > ROOT_INODE && depth < DEPTH_MAX; depth++) {
+        Dfs__RecInode *rec;
+        Dfs__RecAcl *row;
+        int rc = dir_settings_latest (view, arena, &dir, &rec, err);
+
+        if (rc <= 0 || (rc = acl_get (view, arena, dir, &row, err)) < 0 ||
+            (rc > 0 && row->enforce_modes))
+            return rc;
+        dir = rec->parent;
+        arena_rewind (arena, mark);
+    }
+    return dir > ROOT_INODE && if_too_deep;
+}
+
+int acl_enforces (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    return acl_enforces_or (view, arena, dir, true, err);
+}
+
+int acl_tree_enforces (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecAcl *row;
+    int rc = acl_enforces (view, arena, dir, err);
+    const size_t mark = arena_mark (arena);
+
+    for (uint64_t at = 0; rc == 0 && (rc = acl_next (view, arena, &at, &row, err)) > 0;
+         arena_rewind (arena, mark))
+        rc = row->enforce_modes ? acl_is_below (view, arena, at, dir, err) : 0;
+    return rc;
 }

@@ -143,3 +143,19 @@ int dir_path_join (view_t *view, arena_t *scratch, arena_t *arena, uint64_t dir,
         .view = view, .scratch = scratch, .arena = arena, .err = err};
     return path_of (&builder, dir, name, out);
 }
+
+int dir_path_of_link (namespace_t *self, arena_t *arena, uint64_t dir, uint64_t inode,
+                      ProtobufCBinaryData *out, dfs_error_t *err)
+{
+    dfs_error_t why;
+    path_builder_t builder = {&self->view, self->scratch, arena, err ? err : &why,
+                              self->called};
+    char name[NAME_MAX_LEN];
+    size_t len = 0;
+    const int rc = scan_for_name (&builder, T_DENTRY, SCAN_MAX, dir, inode, name, &len);
+
+    return rc < 0
+               ? rc
+               : path_of (&builder, dir,
+                          &(ProtobufCBinaryData){rc ? len : 0, (uint8_t *)name}, out);
+}

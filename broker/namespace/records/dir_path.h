@@ -17,4 +17,9 @@ int dir_path_join (view_t *view, arena_t *scratch, arena_t *arena, uint64_t dir,
                    const ProtobufCBinaryData *name, ProtobufCBinaryData *out,
                    dfs_error_t *err);
 
+/* Works like dir_path_get for a name of the file INODE in DIR. The path ends in a slash
+ * if DIR is too large to search. */
+int dir_path_of_link (namespace_t *self, arena_t *arena, uint64_t dir, uint64_t inode,
+                      ProtobufCBinaryData *out, dfs_error_t *err);
+
 #endif

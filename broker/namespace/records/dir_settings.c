@@ -62,6 +62,15 @@ int dir_settings_resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
     }
 }
 
+int dir_settings_latest (view_t *view, arena_t *arena, uint64_t *id,
+                         Dfs__RecInode **rec, dfs_error_t *err)
+{
+    uint64_t end;
+    const int rc = dir_settings_resolve (view, id, err);
+
+    return rc < 0 ? rc : inode_latest (view, arena, *id, rec, &end, err);
+}
+
 int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t successor,
                                 dfs_error_t *err)
 {
@@ -116,12 +125,9 @@ int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err)
 static int read_current (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **acl,
                          dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     const int rc = dir_settings_resolve (view, &dir, err);
 
-    return rc < 0 ? rc
-                  : table_read (view, T_ACL, key, key_id (key, dir),
-                                &dfs__rec_acl__descriptor, arena, acl, err);
+    return rc < 0 ? rc : acl_get (view, arena, dir, acl, err);
 }
 
 int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir,

@@ -14,6 +14,10 @@
 
 /* Replaces *DIR by its last successor, if it has one. */
 int dir_settings_resolve (view_t *view, uint64_t *dir, dfs_error_t *err);
+/* Resolves *ID likewise, and reads its latest record. Returns 1, 0 or a negative code.
+ */
+int dir_settings_latest (view_t *view, arena_t *arena, uint64_t *id,
+                         Dfs__RecInode **rec, dfs_error_t *err);
 /* Returns 1 if DIR, or its successor, is private, else 0 or a negative code. */
 int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir,
                              dfs_error_t *err);

@@ -132,21 +132,30 @@ int hardlinks_within (view_t *view, arena_t *arena, uint64_t id,
                       const Dfs__RecInode *rec, uint64_t top,
                       enum hardlinks_which which, dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     uint64_t dir = 0;
 
     if (rec->nlink <= 1)
         return dirstat_is_within (view, arena, rec->parent, top, err);
     for (int i = 0; i < 1000; i++) {
-        MDB_val k, v;
-        int rc =
-            table_seek (view, T_LINK, key, key_pair (key, id, dir + 1), &k, &v, err);
-        if (rc <= 0 || k.mv_size != 16 || get_be64 (k.mv_data) != id)
+        int rc = hardlinks_next (view, id, &dir, err);
+        if (rc <= 0)
             return rc < 0 ? rc : which == HARDLINKS_ALL;
-        dir = get_be64 ((const uint8_t *)k.mv_data + 8);
         rc = dirstat_is_within (view, arena, dir, top, err);
         if (rc < 0 || rc == (which != HARDLINKS_ALL))
             return rc;
     }
     return which == HARDLINKS_ANY;
+}
+
+int hardlinks_next (view_t *view, uint64_t id, uint64_t *dir, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+    const int rc =
+        table_seek (view, T_LINK, key, key_pair (key, id, *dir + 1), &k, &v, err);
+
+    if (rc <= 0 || k.mv_size != 16 || get_be64 (k.mv_data) != id)
+        return rc < 0 ? rc : 0;
+    *dir = get_be64 ((const uint8_t *)k.mv_data + 8);
+    return 1;
 }

@@ -34,4 +34,8 @@ int hardlinks_within (view_t *view, arena_t *arena, uint64_t id,
                       const Dfs__RecInode *rec, uint64_t top,
                       enum hardlinks_which which, dfs_error_t *err);
 
+/* Advances *DIR, which starts at 0, to the next directory with a name of the
+ * hard-linked file ID. Returns 1, 0 or a negative code. */
+int hardlinks_next (view_t *view, uint64_t id, uint64_t *dir, dfs_error_t *err);
+
 #endif

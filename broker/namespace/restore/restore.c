@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/admin/audit.h"
@@ -21,8 +21,8 @@
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
 #include "common/units.h"
-#include "msgs/features.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 enum {
@@ -64,8 +64,8 @@ static int attach (restore_t *r, Dfs__RecJob *job, dfs_error_t *err)
         return broken (op->view, err, DFS_EDAMAGED, "a job record is malformed",
                        job->index);
     r->report = r->state->report;
-    r->reads_all = permissions_everywhere (op->view, op->scratch, r->state->user,
-                                           DFS__RIGHT__RIGHT_READ);
+    r->reads_all = access_everywhere (op->view, op->scratch, SUBJECT (r->state->user),
+                                      ACCESS_READ_IN);
     int rc = restore_reserve (r, err);
     if (rc == 0 && r->state->index)
         rc = restore_find_bucket (r, job->to_base, err);
@@ -394,8 +394,8 @@ int op_restore (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
 
 int restore_preview (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
 {
-    return permissions_everywhere (op->view, op->scratch, op->user,
-                                   DFS__RIGHT__RIGHT_READ) &&
+    return access_everywhere (op->view, op->scratch, SUBJECT (op->user),
+                              ACCESS_READ_IN) &&
                    !request->job
                ? 0
                : run_entry (op, request, true, err);

@@ -4,25 +4,23 @@
  *
  * Below FEATURE_RESTORE_READERS, the result of an entry is frozen, so the rule applies
  * only in the leader's preview. */
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/restore/restore_private.h"
 #include "msgs/features.h"
 
-/* Returns 1 if the user has the permission NEEDED on DIR, which may be deleted. */
-static int has_permission (restore_t *r, uint64_t dir, int needed, dfs_error_t *err)
+/* Returns 1 if the permissions allow the action NEEDED in DIR, which may be deleted. */
+static int has_permission (restore_t *r, uint64_t dir, unsigned needed,
+                           dfs_error_t *err)
 {
-    int right;
-    const int rc =
-        permissions_shared_at (&r->then, r->arena, r->state->user, dir, &right, err);
-
-    return rc < 0 ? rc : right >= needed;
+    return access_decide (&r->then, r->arena, SUBJECT (r->state->user), INSIDE (dir),
+                          needed | ACCESS_NO_MODES, NULL, err);
 }
 
 /* A source that was named by its inode number has no known parent, but has been checked
  * as that inode. */
-static int parent_allows (restore_t *r, int needed, dfs_error_t *err)
+static int parent_allows (restore_t *r, unsigned needed, dfs_error_t *err)
 {
     return r->state->source_parent
                ? has_permission (r, r->state->source_parent, needed, err)
@@ -50,7 +48,7 @@ static int find_private (restore_t *r, uint64_t *dir, dfs_error_t *err)
  * the same private directory, and stays unreadable for the user. */
 static int stays_private (restore_t *r, uint64_t from, uint64_t to, dfs_error_t *err)
 {
-    int rc = has_permission (r, to, DFS__RIGHT__RIGHT_READ, err);
+    int rc = has_permission (r, to, ACCESS_READ_IN, err);
 
     if (rc != 0 || (rc = find_private (r, &from, err)) < 0 ||
         (rc = find_private (r, &to, err)) < 0)
@@ -77,10 +75,9 @@ static int may_restore_directory (restore_t *r, const pair_t *pair, dfs_error_t 
         return 1; /* it inherits from a directory that has passed this check */
     const bool returns = r->state->in_place && deleted_at;
     /* At the restore point, a symbolic link may have led the path to another parent. */
-    if (pair->top && returns &&
-        (rc = parent_allows (r, DFS__RIGHT__RIGHT_ADD, err)) <= 0)
+    if (pair->top && returns && (rc = parent_allows (r, ACCESS_ADD_IN, err)) <= 0)
         return rc;
-    if ((rc = has_permission (r, dir, DFS__RIGHT__RIGHT_READ, err)) != 0)
+    if ((rc = has_permission (r, dir, ACCESS_READ_IN, err)) != 0)
         return rc;
     if (pair->decision == DECISION_KEEP)
         return pair->have.id == dir;
@@ -107,8 +104,7 @@ int restore_check_access (restore_t *r, const pair_t *pair, dfs_error_t *err)
         return 0;
     if (side_is_directory (&pair->want))
         return require (r, may_restore_directory (r, pair, err), err);
-    return pair->top ? require (r, parent_allows (r, DFS__RIGHT__RIGHT_READ, err), err)
-                     : 0;
+    return pair->top ? require (r, parent_allows (r, ACCESS_READ_IN, err), err) : 0;
 }
 
 /* The check pass skips a directory that has failed. If the user removes the cause in
@@ -127,9 +123,9 @@ int restore_check_level2_access (restore_t *r, dfs_error_t *err)
     const Dfs__RecRestore *state = r->state;
 
     if (state->source_type != DFS__FILE_TYPE__FILE_DIRECTORY)
-        return require (r, parent_allows (r, DFS__RIGHT__RIGHT_READ, err), err);
-    int rc = has_permission (r, state->source, DFS__RIGHT__RIGHT_READ, err);
+        return require (r, parent_allows (r, ACCESS_READ_IN, err), err);
+    int rc = has_permission (r, state->source, ACCESS_READ_IN, err);
     if (rc == 0 && state->in_place)
-        rc = parent_allows (r, DFS__RIGHT__RIGHT_ADD, err);
+        rc = parent_allows (r, ACCESS_ADD_IN, err);
     return require (r, rc, err);
 }

@@ -9,7 +9,7 @@
  * the history shows one atomic change. Neither pass replaces a record twice. */
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/ops/inherit.h"
@@ -409,15 +409,14 @@ int restore_check_parents (restore_t *r, const where_t *path, const place_t *to,
     place_t at = *to;
 
     if (namespace_level (r->op->ns) < FEATURE_RESTORE_PARENTS ||
-        permissions_everywhere (r->op->view, r->op->scratch, user,
-                                DFS__RIGHT__RIGHT_ADD))
+        access_everywhere (r->op->view, r->op->scratch, SUBJECT (user), ACCESS_ADD_IN))
         return 0;
     uint64_t source = restore_first_parent (r, path, to);
     for (int i = 0; source && at.rest_len; i++, source = next_parent (r, source, &at)) {
-        int right;
         arena_reset (r->arena);
-        int rc = permissions_at (&r->then, r->arena, user, source, &right, err);
-        if (rc < 0 || right < DFS__RIGHT__RIGHT_ADD || i == CHECKED_PARENTS_MAX)
+        int rc = access_decide (&r->then, r->arena, SUBJECT (user), INSIDE (source),
+                                ACCESS_ADD_IN, NULL, err);
+        if (rc <= 0 || i == CHECKED_PARENTS_MAX)
             return rc < 0 ? rc : refuse (err, DFS_EPERM);
     }
     return 0;

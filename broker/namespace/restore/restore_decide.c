@@ -4,11 +4,12 @@
  * decisions, so that they agree. */
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/policies_below.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/history_names.h"
@@ -82,7 +83,6 @@ static int read_record (restore_t *r, view_t *view, side_t *side, dfs_error_t *e
  * to another cluster. */
 static int is_exempt (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl;
 
     if (!pair->have.id || pair->top)
@@ -92,8 +92,7 @@ static int is_exempt (restore_t *r, pair_t *pair, dfs_error_t *err)
         return 1;
     }
     int rc = side_is_directory (&pair->have)
-                 ? table_read (r->op->view, T_ACL, key, key_id (key, pair->have.id),
-                               &dfs__rec_acl__descriptor, r->arena, &acl, err)
+                 ? acl_get (r->op->view, r->arena, pair->have.id, &acl, err)
                  : 0;
     if (rc <= 0 || !acl->home)
         return rc < 0 ? rc : 0;
@@ -108,7 +107,6 @@ static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     Dfs__RecInode *latest;
     uint64_t end, dir = pair->want.id;
-    int right;
 
     if (r->reads_all || pair->private || pair->flags & DIR_PRIVATE)
         return 0;
@@ -117,8 +115,9 @@ static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
         rc = inode_latest (r->op->view, r->arena, dir, &latest, &end, err);
     if (rc <= 0 || latest->parent == 0 || latest->parent == pair->source_dir)
         return rc < 0 ? rc : 0;
-    rc = permissions_at (&r->then, r->arena, r->state->user, dir, &right, err);
-    return rc < 0 || right >= DFS__RIGHT__RIGHT_READ ? rc : refuse (err, DFS_EPERM);
+    rc = access_decide (&r->then, r->arena, SUBJECT (r->state->user), INSIDE (dir),
+                        ACCESS_READ_IN, NULL, err);
+    return rc == 0 ? refuse (err, DFS_EPERM) : rc < 0 ? rc : 0;
 }
 
 /* Returns 1 if the source directory, some of whose names have expired or were erased,

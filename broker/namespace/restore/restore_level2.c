@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/tables.h"
@@ -334,8 +334,8 @@ static int find_source (restore_t *r, const Dfs__OpRestore *request, place_t *fr
     uint64_t at = request->at;
     if (!at) {
         last_name_t last;
-        bool deep = permissions_everywhere (op->view, op->scratch, op->user,
-                                            DFS__RIGHT__RIGHT_READ);
+        bool deep = access_everywhere (op->view, op->scratch, SUBJECT (op->user),
+                                       ACCESS_READ_IN);
         int rc = last_name_of_path (op->view, op->scratch, WHERE (request), 0, deep,
                                     &last, err);
         if (rc == 0 && last.at == 0)

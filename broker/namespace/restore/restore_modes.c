@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies enforced modes to a restore, on the storage thread. A user restores only what
  * that user could also copy back by hand. */
-#include "broker/namespace/access/modes.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
@@ -32,7 +32,16 @@ static int may_read_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
                         .name = pair->name,
                         .name_len = pair->top && !r->state->in_place ? 0 : pair->len};
 
-    return modes_allow_use (&r->then, r->arena, r->state->user, &at, USE_READ, err);
+    return access_decide (&r->then, r->arena, SUBJECT (r->state->user), &at,
+                          ACCESS_READ | ACCESS_ONLY_MODES, NULL, err);
+}
+
+static int has (restore_t *r, const pair_t *pair, unsigned action, dfs_error_t *err)
+{
+    const place_t at = {.parent = pair->dir, .inode = pair->have.id};
+
+    return access_decide (r->op->view, r->arena, SUBJECT (r->state->user), &at,
+                          ACCESS_ONLY_MODES | action, NULL, err);
 }
 
 /* The check pass has not seen the modes that this restore has set, so they must not
@@ -46,25 +55,20 @@ static int may_replace (restore_t *r, const pair_t *pair, dfs_error_t *err)
     if (rc <= 0 ||
         (!pair->have.id && dir->restored && dir->restored == r->state->index))
         return rc < 0 ? rc : 1;
-    return modes_allow_rename (r->op->view, r->arena, r->state->user, pair->dir,
-                               pair->have.id, err);
-}
-
-static int has (restore_t *r, const pair_t *pair, unsigned needed, dfs_error_t *err)
-{
-    return modes_allow (r->op->view, r->arena, r->state->user, pair->dir, pair->have.id,
-                        needed, err);
+    return has (r, pair, ACCESS_REPLACE, err);
 }
 
 /* A user who could read and replace a file may also restore it. */
 static int may_update (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
-    int rc = has (r, pair, same_access (r->op->view, pair) ? MODE_W : MODE_OWNER, err);
+    int rc = has (
+        r, pair, same_access (r->op->view, pair) ? ACCESS_MODE_WRITE : ACCESS_OWN, err);
 
     /* With another owner, the later passes could deny what the check has allowed. */
     if (rc > 0 && side_is_directory (&pair->have) && !same_access (r->op->view, pair))
-        return modes_allow (&r->then, r->arena, r->state->user, 0, pair->want.id,
-                            MODE_OWNER, err);
+        return access_decide (&r->then, r->arena, SUBJECT (r->state->user),
+                              &(place_t){.inode = pair->want.id}, ACCESS_OWN, NULL,
+                              err);
     if (rc != 0 || side_is_directory (&pair->have) || pair->have.rec->nlink > 1)
         return rc;
     return may_replace (r, pair, err);
@@ -74,7 +78,7 @@ static int may_update (restore_t *r, const pair_t *pair, dfs_error_t *err)
 static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     int rc = r->state->partial && r->state->in_place && pair->have.id
-                 ? modes_enforced (r->op->view, r->arena, pair->dir, err)
+                 ? acl_enforces (r->op->view, r->arena, pair->dir, err)
                  : 0;
 
     if (rc > 0 && (rc = restore_is_newer (r, pair->have.id, err)) == 0)
@@ -84,7 +88,7 @@ static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
 
 int restore_check_modes (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
-    if (!modes_restrict (r->op->view, r->arena, r->state->user))
+    if (access_everywhere (r->op->view, r->arena, SUBJECT (r->state->user), ACCESS_OWN))
         return 0;
     const bool keep = pair->decision == DECISION_KEEP,
                directory = side_is_directory (&pair->have);
@@ -95,10 +99,12 @@ int restore_check_modes (restore_t *r, const pair_t *pair, dfs_error_t *err)
     int rc = pair->want.id ? may_read_source (r, pair, err) : 1;
     r->op->records += (unsigned)r->job->n_made / 4; /* each check walks up the tree */
     if (rc > 0 && pair->have.id) /* the user must be able to undo the restore */
-        rc = has (r, pair, directory ? MODE_R | MODE_X : MODE_R, err);
+        rc = has (r, pair, directory ? ACCESS_MODE_LIST : ACCESS_MODE_READ, err);
     if (rc > 0 && !same)
         rc = keep ? may_update (r, pair, err) : may_replace (r, pair, err);
-    return rc > 0 && !keep ? check_moved (r, pair, err) : modes_require (rc, err);
+    if (rc <= 0)
+        return rc < 0 ? rc : fail_reason (err, DFS_EPERM, REASON_MODE_DENIES);
+    return keep ? 0 : check_moved (r, pair, err);
 }
 
 int restore_keep_enforcing (restore_t *r, uint64_t source, uint64_t target,
@@ -109,13 +115,14 @@ int restore_keep_enforcing (restore_t *r, uint64_t source, uint64_t target,
 
     /* The copy of a restricted user has only files that this user can read. */
     if (target == ROOT_INODE ||
-        (!r->state->in_place && !modes_exempt (&op->ns->catalog, r->state->user)))
+        (!r->state->in_place &&
+         !access_everywhere (op->view, r->arena, SUBJECT (r->state->user), ACCESS_OWN)))
         return 0;
-    int rc = modes_enforced (op->view, r->arena, source, err);
-    if (rc <= 0 || (rc = modes_enforced (op->view, r->arena, target, err)) != 0 ||
+    int rc = acl_enforces (op->view, r->arena, source, err);
+    if (rc <= 0 || (rc = acl_enforces (op->view, r->arena, target, err)) != 0 ||
         (rc = acl_read (op, target, &row, err)) < 0)
         return rc < 0 ? rc : 0;
     set_field (&row, enforce_modes, true);
     rc = acl_write (op, target, &row, err);
-    return rc < 0 ? rc : permissions_note_revoked (op, err);
+    return rc < 0 ? rc : acl_note_revoked (op, err);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Finds the source and the point in time of a new restore, on the storage thread. */
-#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
@@ -56,12 +56,11 @@ static int find_deleted (restore_t *r, const Dfs__OpRestore *request, place_t *f
     op_t *op = r->op;
     dirstat_t row = {{0}};
     last_name_t last;
-    int rc =
-        r->reads_all || namespace_level (op->ns) < FEATURE_RESTORE_PARENTS
-            ? last_name_of_path (op->view, op->scratch, WHERE (request), 0,
-                                 r->reads_all, &last, err)
-            : last_name_filtered (op->view, op->scratch, WHERE (request), 0,
-                                  permissions_may_read_history, op->user, &last, err);
+    int rc = r->reads_all || namespace_level (op->ns) < FEATURE_RESTORE_PARENTS
+                 ? last_name_of_path (op->view, op->scratch, WHERE (request), 0,
+                                      r->reads_all, &last, err)
+                 : last_name_filtered (op->view, op->scratch, WHERE (request), 0,
+                                       access_history_filter, op->user, &last, err);
 
     if (rc < 0)
         return rc;
@@ -79,7 +78,7 @@ static int find_deleted (restore_t *r, const Dfs__OpRestore *request, place_t *f
     return restore_set_point (r, last.at ? last.at : op->ns->applied, err);
 }
 
-/* USE_STAT also permits a directory that only leads to a shared one, but a restore
+/* ACCESS_STAT also permits a directory that only leads to a shared one, but a restore
  * copies all of it. */
 static int check_readable (restore_t *r, const place_t *from, dfs_error_t *err)
 {
@@ -88,11 +87,9 @@ static int check_readable (restore_t *r, const place_t *from, dfs_error_t *err)
     if (r->reads_all || from->type != DFS__FILE_TYPE__FILE_DIRECTORY ||
         namespace_level (op->ns) < FEATURE_RESTORE_PARENTS)
         return 0;
-    int rc = permissions_may_read_history (op->view, op->scratch, op->user,
-                                           from->parent, err);
+    int rc = access_history_filter (op->view, op->scratch, op->user, from->parent, err);
     if (rc == 0)
-        rc = permissions_may_read_history (op->view, op->scratch, op->user, from->inode,
-                                           err);
+        rc = access_history_filter (op->view, op->scratch, op->user, from->inode, err);
     return rc < 0 ? rc : rc == 0 ? refuse (err, DFS_EPERM) : 0;
 }
 
@@ -104,10 +101,8 @@ int restore_find_source (restore_t *r, const Dfs__OpRestore *request, dfs_error_
                          : find_deleted (r, request, &from, err);
 
     if (rc == 0 && request->at)
-        rc = permissions_check (&r->then, op->scratch, op->user, WHERE (request), 0,
-                                USE_STAT, err);
-    if (rc == 0 && request->at)
-        rc = walk_existing (&r->then, op->scratch, WHERE (request), 0, &from, err);
+        rc = access_check (&r->then, op->scratch, SUBJECT (op->user), WHERE (request),
+                           0, ACCESS_STAT, &from, err);
     if (rc == 0 && request->at)
         rc = check_readable (r, &from, err);
     if (rc < 0)

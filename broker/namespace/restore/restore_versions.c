@@ -2,7 +2,7 @@
 /* Applies the rules of tracked buckets to a restore, on the storage thread. A restore
  * only adds versions and delete markers. It never removes a bucket, and copies no
  * label, version ID or lock from the history. */
-#include "broker/namespace/access/version_access.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/inode.h"
@@ -86,8 +86,8 @@ int restore_decide_versions (restore_t *r, pair_t *pair, dfs_error_t *err)
             pair->top || pair->flags & DIR_TO_REMOVE ? DECISION_FAIL : DECISION_EXEMPT;
     if (rc == 0 && pair->flags & DIR_VERSIONED && !r->state->in_place &&
         side_is_directory (&pair->want))
-        rc = version_check_arrival (r->op->view, r->arena, r->state->user,
-                                    pair->want.id, r->top_parent, err);
+        rc = access_check_arrival (r->op->view, r->arena, r->state->user, pair->want.id,
+                                   r->top_parent, err);
     if (rc != 0 || !(pair->flags & DIR_TRACKED) || pair->decision != DECISION_REPLACE)
         return rc < 0 ? rc : 0;
     rc = has_own_key (r, &r->then, &pair->want, err);

@@ -5,13 +5,13 @@
  * record holds anything with which a reader could log in. */
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
-#include "broker/namespace/users/users.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
+#include "broker/namespace/users/users.h"
 #include "common/hash/digest.h"
 #include "common/units.h"
 #include "msgs/auth/account.h"
@@ -250,10 +250,8 @@ static void describe_sessions (const Dfs__User *user, uint64_t now, arena_t *are
 static int is_shared_with (namespace_t *self, uint64_t dir, uint32_t user,
                            dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl;
-    const int rc = table_read (&self->view, T_ACL, key, key_id (key, dir),
-                               &dfs__rec_acl__descriptor, self->scratch, &acl, err);
+    const int rc = acl_get (&self->view, self->scratch, dir, &acl, err);
 
     for (size_t i = 0; rc > 0 && i < acl->n_shares; i++)
         if (principal_includes (&self->catalog, acl->shares[i]->who, user))
@@ -267,21 +265,22 @@ static int add_shared (namespace_t *self, uint64_t dir, uint32_t user, arena_t *
 {
     ProtobufCBinaryData path;
     place_t at;
-    int right = 0, rc = dir_path_get (self, arena, dir, &path, err);
+    access_verdict_t verdict = {0};
+    int rc = dir_path_get (self, arena, dir, &path, err);
 
     if (rc < 0)
         return self->view.broken ? rc : 0;
     const where_t where = {0, (const char *)path.data, path.len};
-    rc = permissions_check (&self->view, self->scratch, user, &where, 0, USE_READ, err);
-    if (rc == 0)
-        rc = walk_existing (&self->view, self->scratch, &where, 0, &at, err);
+    rc = access_check (&self->view, self->scratch, SUBJECT (user), &where, 0,
+                       ACCESS_READ, &at, err);
     if (rc == 0 && at.inode == dir)
-        rc = permissions_at (&self->view, self->scratch, user, dir, &right, err);
-    if (rc < 0 || right == 0)
+        rc = access_decide (&self->view, self->scratch, SUBJECT (user), INSIDE (dir),
+                            ACCESS_READ_IN, &verdict, err);
+    if (rc <= 0)
         return self->view.broken ? rc : 0;
     Dfs__SharedDir *row = message_new (arena, shared_dir);
     row->path = path;
-    row->right = (Dfs__Right)right;
+    row->right = (Dfs__Right)verdict.right;
     out->shared[out->n_shared++] = row;
     return 0;
 }
@@ -291,7 +290,7 @@ static int describe_shared (namespace_t *self, uint32_t user, arena_t *arena,
 {
     uint64_t *dirs;
     size_t n = 0;
-    int rc = permissions_visible_dirs (&self->view, arena, user, &dirs, &n, err);
+    int rc = access_visible_dirs (&self->view, arena, user, &dirs, &n, err);
 
     out->shared = arena_need (arena, SHARED_MAX * sizeof *out->shared);
     for (size_t i = 0; rc >= 0 && i < n && out->n_shared < SHARED_MAX; i++) {

@@ -6,17 +6,18 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
-#include "broker/namespace/users/users.h"
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/users/users.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
@@ -137,27 +138,27 @@ static int find_dir (op_t *op, const Dfs__OpKeyEdit *request, uint32_t owner,
     const Dfs__Right highest = namespace_level (op->ns) >= FEATURE_MANAGE_KEYS
                                    ? DFS__RIGHT__RIGHT_MANAGE
                                    : DFS__RIGHT__RIGHT_WRITE;
-    int right = 0;
+    access_verdict_t verdict;
     place_t at;
 
     if (!request->has_path || !request->has_most || request->most > highest)
         return fail_reason (err, DFS_EINVAL, REASON_KEY_SCOPE_INVALID);
-    int rc = permissions_check_at (op->view, op->scratch, owner, WHERE (request),
-                                   WALK_FOLLOW, USE_READ, op->time, err);
-    if (rc == 0)
-        rc = walk_existing (op->view, op->scratch, WHERE (request), WALK_FOLLOW, &at,
-                            err);
+    int rc = access_check (op->view, op->scratch, SUBJECT (owner), WHERE (request),
+                           WALK_FOLLOW, ACCESS_READ, &at, err);
     if (rc == DFS_ENOENT)
         return fail_reason (err, rc, REASON_KEY_DIRECTORY_MISSING);
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = fail_reason (err, DFS_ENOTDIR, REASON_KEY_NOT_DIRECTORY);
-    if (rc == 0)
-        rc = permissions_at (op->view, op->scratch, owner, at.inode, &right, err);
+    if (rc < 0 ||
+        (rc = access_decide (op->view, op->scratch, SUBJECT (owner), INSIDE (at.inode),
+                             ACCESS_READ_IN, &verdict, err)) < 0)
+        return rc;
+    const int right = verdict.right;
     *dir = at.inode;
-    if (rc == 0 && right == DFS__RIGHT__RIGHT_WRITE && (int)request->most > right)
+    if (right == DFS__RIGHT__RIGHT_WRITE && (int)request->most > right)
         return fail_reason (err, DFS_EPERM, REASON_KEY_OWNER_NO_MANAGER);
-    return rc < 0 || right >= (int)request->most
-               ? rc
+    return right >= (int)request->most
+               ? 0
                : fail_reason (err, DFS_EPERM, REASON_KEY_EXCEEDS_OWNER, right);
 }
 
@@ -218,7 +219,7 @@ static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *req
         if (rc == 0)
             rc = check_limits (catalog, owner->id, err);
         if (rc == 0)
-            rc = permissions_note_revoked (op, err);
+            rc = acl_note_revoked (op, err);
         if (rc < 0)
             return rc;
         user.owner = owner->id;
@@ -269,7 +270,6 @@ static bool is_download_link (const Dfs__User *key)
 bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key)
 {
     uint64_t dir = key->dir;
-    int right = 0;
 
     if (!is_download_link (key))
         return false;
@@ -280,11 +280,11 @@ bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key)
     view_t latest = self->view;
     latest.at = INT64_MAX; /* includes deleted directories, as the history does */
     arena_reset (self->scratch);
-    const bool known =
-        dir_settings_resolve (&self->view, &dir, NULL) == 0 &&
-        permissions_at (&latest, self->scratch, key->owner, dir, &right, NULL) == 0;
+    const bool ended = dir_settings_resolve (&self->view, &dir, NULL) == 0 &&
+                       access_decide (&latest, self->scratch, SUBJECT (key->owner),
+                                      INSIDE (dir), ACCESS_READ_IN, NULL, NULL) == 0;
     self->view.broken |= latest.broken;
-    return known && right == 0;
+    return ended;
 }
 
 /* --- requests of gateways --- */
@@ -400,7 +400,7 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     const Dfs__User *program = find_access_key (catalog, id);
     ProtobufCBinaryData path;
     place_t at;
-    int right = 0, dir_right = 0;
+    access_verdict_t tree = {0}, top = {0};
 
     dfs__users_reply__init (out);
     if (!may_read_secret (catalog, program, asker) || program->anonymous)
@@ -421,25 +421,25 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     if (rc == 0 && at.inode != dir)
         rc = fail (err, DFS_ENOENT, "the directory of this key no longer exists");
     self->view.ways = self->ways;
-    if (rc == 0 && is_download_link (program)) /* it needs no subdirectory */
-        rc = permissions_at (&self->view, self->scratch, program->id, dir, &right, err);
-    else if (rc == 0)
-        rc = permissions_min_in_tree (&self->view, self->scratch, program->id, dir,
-                                      &right, err);
+    if (rc == 0) /* a download link needs no subdirectory */
+        rc = access_decide (
+            &self->view, self->scratch, SUBJECT (program->id), INSIDE (dir),
+            is_download_link (program) ? ACCESS_READ_IN : ACCESS_WRITE_TREE, &tree,
+            err);
     self->view.ways = NULL;
-    if (rc == 0)
-        rc = permissions_at (&self->view, self->scratch, program->id, dir, &dir_right,
-                             err);
-    if (rc == 0)
-        rc = describe_access_key (program, dir_right, arena, out, err);
+    if (rc >= 0)
+        rc = access_decide (&self->view, self->scratch, SUBJECT (program->id),
+                            INSIDE (dir), ACCESS_READ_IN, &top, err);
+    if (rc >= 0)
+        rc = describe_access_key (program, top.right, arena, out, err);
     if (rc == 0 && self->view.level >= FEATURE_CHOSEN_KEYS)
         rc = describe_identity (program, arena, out, err);
     if (rc < 0)
         return rc;
     out->paths = arena_dup (arena, &path, sizeof path);
     out->n_paths = out->paths != NULL;
-    out->has_right = right > 0;
-    out->right = (Dfs__Right)right;
+    out->has_right = tree.right > 0;
+    out->right = (Dfs__Right)tree.right;
     return out->paths ? describe_secret (program, key, arena, out, err)
                       : refuse (err, DFS_ENOMEM);
 }

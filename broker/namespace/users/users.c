@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
-#include "broker/namespace/users/program_keys.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/usage.h"
+#include "broker/namespace/users/program_keys.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
@@ -321,7 +321,7 @@ int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
         group.n_members = 0;
         set_field (&group, removed, true);
     }
-    rc = request->remove ? permissions_note_revoked (op, err) : 0;
+    rc = request->remove ? acl_note_revoked (op, err) : 0;
     return rc < 0 ? rc : users_write (op, &group, err);
 }
 

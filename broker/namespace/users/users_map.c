@@ -2,10 +2,10 @@
 /* Maps users and groups to the numbers that they have on file servers, on the storage
  * thread. A UID other than 0 belongs to at most one user, and a GID to at most one
  * group. */
-#include "broker/namespace/access/permissions.h"
-#include "broker/namespace/users/users.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/records/acl.h"
+#include "broker/namespace/users/users.h"
 
 int users_map (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 {
@@ -26,6 +26,6 @@ int users_map (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     if (other && other != old && (user.group ? user.has_gid : user.has_uid))
         return fail_reason (err, DFS_EEXIST, REASON_ID_TAKEN, user.group, id,
                             other->name);
-    const int rc = permissions_note_revoked (op, err);
+    const int rc = acl_note_revoked (op, err);
     return rc < 0 ? rc : users_write (op, &user, err);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Finds the directory key of a path for a user. This runs on the storage thread. */
-#ifndef BROKER_NAMESPACE_ACCESS_DIRKEY_ACCESS_H
-#define BROKER_NAMESPACE_ACCESS_DIRKEY_ACCESS_H
+#ifndef BROKER_NAMESPACE_OPS_DIRKEY_ACCESS_H
+#define BROKER_NAMESPACE_OPS_DIRKEY_ACCESS_H
 
 #include "broker/namespace/records/dentry.h"
 

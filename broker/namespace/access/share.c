@@ -4,73 +4,20 @@
  * may take a permission away is recorded, so that clients drop their caches. */
 #include <string.h>
 
+#include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/mirror.h"
-#include "broker/namespace/access/modes.h"
-#include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/public.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/transport/envelope.h"
 
+enum { SHARES_MAX = 256 }; /* users and groups on one directory */
+
 /* --- changing permissions --- */
-
-int permissions_note_revoked (op_t *op, dfs_error_t *err)
-{
-    return acl_update_totals (op, 0, true, err);
-}
-
-/* Replaces *DIR by its parent, or by 0 if it has none. */
-static int to_parent (op_t *op, uint64_t *dir, dfs_error_t *err)
-{
-    if (*dir != ROOT_INODE)
-        return inode_to_parent (op->view, op->scratch, INODE_READ, dir, err);
-    *dir = 0;
-    return 0;
-}
-
-/* Replaces *DIR by the nearest directory, itself or an ancestor, that has shares or is
- * private (*CLOSED), or by 0 if there is none. */
-static int find_nearest_acl (op_t *op, uint64_t *dir, bool *closed, dfs_error_t *err)
-{
-    int rc = 0;
-
-    *closed = false;
-    for (unsigned depth = 0; rc == 0 && *dir; depth++) {
-        Dfs__RecAcl acl;
-        rc = acl_read (op, *dir, &acl, err);
-        *closed = rc > 0 && acl.closed;
-        if (rc < 0 || *closed || acl.n_shares > 0 || acl.anonymous)
-            return rc < 0 ? rc : 0;
-        rc = to_parent (op, dir, err);
-        if (depth == DEPTH_MAX)
-            *dir = 0;
-    }
-    return rc;
-}
-
-int permissions_note_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
-{
-    bool closed;
-
-    if (from == to || table_size (op->view, T_ACL) == 0)
-        return 0;
-    int rc = find_nearest_acl (op, &from, &closed, err);
-    if (rc == 0)
-        rc = find_nearest_acl (op, &to, &closed, err);
-    /* Further shares at the target only add permissions, and inherited ones still
-     * apply. */
-    while (rc == 0 && to && to != from && !closed) {
-        rc = to_parent (op, &to, err);
-        if (rc == 0)
-            rc = find_nearest_acl (op, &to, &closed, err);
-    }
-    return rc < 0 || to == from ? rc : permissions_note_revoked (op, err);
-}
 
 static int find_principal (const catalog_t *catalog, const char *name, uint32_t *who,
                            dfs_error_t *err)
@@ -182,26 +129,23 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
 
 /* --- reporting permissions --- */
 
-#define ANYONE UINT32_MAX /* a user who has only the permissions of everyone */
-
-/* Lowers *RIGHT, which is shared with WHO at AT, to what enforced modes allow. */
-static int apply_modes (namespace_t *self, uint32_t who, const place_t *at, int *right,
-                        Dfs__RightsReply *out, dfs_error_t *err)
+/* Reports the permission of WHO at AT, lowered to what enforced modes allow. */
+static int describe_right (namespace_t *self, uint32_t who, const place_t *at,
+                           Dfs__RightsReply *out, dfs_error_t *err)
 {
     view_t *view = &self->view;
-    int rc = modes_enforced (
-        view, self->scratch,
-        at->type == DFS__FILE_TYPE__FILE_DIRECTORY ? at->inode : at->parent, err);
+    access_verdict_t verdict;
+    int rc = access_decide (view, self->scratch, SUBJECT (who), at, ACCESS_READ,
+                            &verdict, err);
 
+    if (rc > 0 && verdict.right > READ &&
+        (rc = access_decide (view, self->scratch, SUBJECT (who), at,
+                             ACCESS_CHANGE | ACCESS_ONLY_MODES, NULL, err)) == 0)
+        verdict.right = READ;
+    message_tell (out, right, (Dfs__Right)verdict.right);
+    if (rc >= 0)
+        rc = modes_cover (view, self->scratch, at, err);
     message_tell (out, modes_apply, rc > 0);
-    if (rc <= 0)
-        return rc;
-    if ((rc = modes_allow_use (view, self->scratch, who, at, USE_READ, err)) == 0)
-        *right = 0;
-    else if (rc > 0 && *right &&
-             (rc = modes_allow_use (view, self->scratch, who, at, USE_CHANGE, err)) ==
-                 0)
-        *right = DFS__RIGHT__RIGHT_READ;
     return rc < 0 ? rc : 0;
 }
 
@@ -210,41 +154,28 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t as
 {
     const catalog_t *catalog = &self->catalog;
     uint32_t who = asker;
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl;
     place_t at;
-    int right = 0;
 
     int rc = state_begin (self, err);
     dfs__rights_reply__init (out);
     arena_reset (self->scratch);
     if (rc == 0)
-        rc = permissions_check (&self->view, self->scratch, asker, WHERE (request),
-                                WALK_FOLLOW, USE_READ, err);
-    if (rc == 0)
-        rc = walk_existing (&self->view, self->scratch, WHERE (request), WALK_FOLLOW,
-                            &at, err);
+        rc = access_check (&self->view, self->scratch, SUBJECT (asker), WHERE (request),
+                           WALK_FOLLOW, ACCESS_READ, &at, err);
     if (rc == 0 && request->who)
         rc = find_principal (catalog, request->who, &who, err);
     if (rc == 0 && request->who && who == 0)
-        who = ANYONE;
+        who = PRINCIPAL_ANYONE;
     if (rc == 0)
-        rc = permissions_shared_at (
-            &self->view, self->scratch, who,
-            at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode : at.parent, &right,
-            err);
-    if (rc == 0)
-        rc = apply_modes (self, who, &at, &right, out, err);
+        rc = describe_right (self, who, &at, out, err);
     if (rc == 0)
         rc = mirror_contains (&self->view, self->scratch, at.inode, err);
     message_tell (out, in_mirror, rc > 0);
     if (rc >= 0)
-        rc = table_read (&self->view, T_ACL, key, key_id (key, at.inode),
-                         &dfs__rec_acl__descriptor, self->scratch, &acl, err);
+        rc = acl_get (&self->view, self->scratch, at.inode, &acl, err);
     if (rc < 0)
         return rc;
-    out->has_right = right > 0;
-    out->right = (Dfs__Right)right;
     set_field (out, admin, who != 0 && principal_is_admin (catalog, who));
     if (rc == 0)
         return 0;

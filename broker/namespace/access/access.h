@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Decides who may do what, in the same way for every interface. No other folder
+ * evaluates a share, the limits of a key or a mode. A user who lacks a permission gets
+ * DFS_EPERM, whether or not the name exists. The functions run on the thread that owns
+ * the view. */
+#ifndef BROKER_NAMESPACE_ACCESS_ACCESS_H
+#define BROKER_NAMESPACE_ACCESS_ACCESS_H
+
+#include "broker/namespace/records/dentry.h"
+#include "msgs/access.h"
+#include "msgs/features.h"
+
+typedef struct subject {
+    uint32_t user;   /* a user or a key; 0: the broker itself */
+    uint32_t caller; /* the user for whom a mount acts, or 0 */
+    uint64_t now;    /* the log time */
+    bool live;       /* a disabled user or an expired key has no access */
+    bool granted;    /* USER is anonymous, and a public grant covers the action */
+} subject_t;
+
+/* A principal regardless of time and account state. This suits queries, because the
+ * reactor ends the sessions of disabled users. */
+#define SUBJECT(id) ((subject_t){.user = (id), .now = UINT64_MAX})
+/* The author of an operation. */
+#define SUBJECT_OF(op)                                                                 \
+    ((subject_t){(op)->user, (op)->caller, (op)->time,                                 \
+                 (op)->view->level >= FEATURE_ACCOUNT_STATE, false})
+/* The object that stands for any name in the directory DIR. */
+#define INSIDE(dir) (&(const place_t){.parent = (dir)})
+
+/* The table in decide.c states what each action needs. */
+enum access_action {
+    ACCESS_NOTHING,
+    ACCESS_ADMIN,
+    /* Actions on a name, or on an inode that is addressed by its number. */
+    ACCESS_STAT,
+    ACCESS_READ,    /* reads a file, or lists at least part of a directory */
+    ACCESS_KEY,     /* obtains a directory key, which writers need too */
+    ACCESS_HISTORY, /* reads the history of a name whose parent exists */
+    ACCESS_ENSURE,  /* creates the name unless it exists */
+    ACCESS_ADD,     /* creates the name, whether or not it exists */
+    ACCESS_PUT,     /* creates the name, or replaces the content of its file */
+    ACCESS_REPLACE, /* creates or replaces the name */
+    ACCESS_RESTORE_FROM,
+    ACCESS_RESTORE_TO,
+    ACCESS_CHANGE,
+    ACCESS_REMOVE,
+    ACCESS_REMOVE_TREE,
+    ACCESS_MANAGE,
+    ACCESS_SET_QUOTA,
+    /* Actions in the parent directory of the object, which is often INSIDE (dir). */
+    ACCESS_READ_IN,
+    ACCESS_ADD_IN,
+    ACCESS_WRITE_IN,
+    ACCESS_MANAGE_IN,
+    ACCESS_WRITE_TREE,    /* also in all private directories below it */
+    ACCESS_READ_VERSIONS, /* of the key that version_key_place has resolved */
+    ACCESS_FOLLOW,        /* a symbolic link, which reveals that it exists */
+    /* Actions that only enforced modes can deny. The parent of the object may be 0. */
+    ACCESS_MODE_READ,
+    ACCESS_MODE_LIST,
+    ACCESS_MODE_WRITE,
+    ACCESS_OWN,
+    /* Add one of these flags to an action if its other half is decided elsewhere. */
+    ACCESS_NO_MODES = 64,
+    ACCESS_ONLY_MODES = 128,
+};
+
+typedef struct access_reason {
+    enum access_cause cause;
+    uint64_t inode; /* that has the share, the private flag or the mode; else 0 */
+    uint32_t who;   /* the holder of the share */
+    int right;      /* of the share, or the limit of the key */
+} access_reason_t;
+
+typedef struct access_verdict {
+    int right;             /* the subject's permission in DIR; 0 if a mode denies */
+    uint64_t dir;          /* the directory whose permissions have counted */
+    access_reason_t grant; /* explains an allowed action */
+    access_reason_t limit; /* explains a denied action */
+} access_verdict_t;
+
+/* Returns 1 if SUBJECT may perform ACTION on OBJECT, 0 if not, or a negative code.
+ * VERDICT may be NULL. */
+int access_decide (view_t *view, arena_t *arena, subject_t subject,
+                   const place_t *object, unsigned action, access_verdict_t *verdict,
+                   dfs_error_t *err);
+/* Works like access_decide, but returns 0 or a refusal that names its cause. */
+int access_require (view_t *view, arena_t *arena, subject_t subject,
+                    const place_t *object, unsigned action, dfs_error_t *err);
+/* Works like access_require for the path WHERE. FLAGS are enum walk_flags, in which
+ * WALK_LIFT means that the path names an S3 object. Unless OUT is NULL, the path must
+ * exist, and *OUT is the place that was checked. */
+int access_check (view_t *view, arena_t *arena, subject_t subject, const where_t *where,
+                  unsigned flags, enum access_action action, place_t *out,
+                  dfs_error_t *err);
+/* Returns 0 if the author of OP may perform WHAT. Sets op->proves, op->not_owner and
+ * op->checked. OLD_GATEWAY is that field of the log entry. */
+int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_t *err);
+/* Returns true if SUBJECT may perform ACTION on every object, and needs no checks. */
+bool access_everywhere (view_t *view, arena_t *arena, subject_t subject,
+                        unsigned action);
+/* Removes from ATTR all that SUBJECT may not see. With SETTINGS, adds the visible
+ * settings of a directory. LISTED is the record of ATTR if the subject may list its
+ * parent, which saves the check of the ancestors, or NULL. */
+int access_redact (view_t *view, arena_t *arena, subject_t subject, Dfs__Attr *attr,
+                   const Dfs__RecInode *listed, bool settings, dfs_error_t *err);
+
+/* Decides ACCESS_READ_IN for DIR, which may be deleted. This is a last_name_filter_f.
+ */
+int access_history_filter (const view_t *view, arena_t *arena, uint32_t user,
+                           uint64_t dir, dfs_error_t *err);
+/* Returns in *OUT the sorted inode numbers of the directories that are shared with
+ * USER, and of their ancestors. The array belongs to ARENA or to the cache of VIEW. */
+int access_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint64_t **out,
+                         size_t *n, dfs_error_t *err);
+bool access_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir);
+
+/* --- changes of access --- */
+
+/* Returns DFS_EXDEV if a name in the directory TO would take FROM out of an enforcing
+ * tree, so that other users could read it. */
+int access_check_move (op_t *op, const place_t *from, uint64_t to, dfs_error_t *err);
+/* Checks that USER may put the directory DIR, or a copy with its permissions, below
+ * PARENT in a versioned bucket. These permissions would apply to the versions of the
+ * keys that were deleted there, so the user must be allowed to share them. */
+int access_check_arrival (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                          uint64_t parent, dfs_error_t *err);
+int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err);
+int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err);
+
+#endif

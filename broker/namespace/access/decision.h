@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Declares the steps of a decision. This header is private to its folder. Unless stated
+ * otherwise, a function returns 1 for yes, 0 for no, or a negative code. */
+#ifndef BROKER_NAMESPACE_ACCESS_DECISION_H
+#define BROKER_NAMESPACE_ACCESS_DECISION_H
+
+#include "broker/namespace/access/access.h"
+
+enum { READ = DFS__RIGHT__RIGHT_READ, ADD, WRITE, MANAGE };
+enum { MODE_X = 1, MODE_W = 2, MODE_R = 4, MODE_OWNER = 8 /* only the owner has it */ };
+enum {
+    MODE_LINKS_MAX = 100
+};                            /* directories whose modes count for a hard-linked file */
+#define EVERYWHERE UINT64_MAX /* stands for all directories */
+
+enum access_rule_flags {
+    ON_ITSELF = 1,    /* for a directory, its own permissions count, not its parent's */
+    ON_WAY = 2,       /* a directory passes if it is or leads to a readable one */
+    ON_TREE = 4,      /* the private directories below the object count too */
+    ON_PARENT = 8,    /* only the parent's permissions and mode count */
+    ON_NAME = 16,     /* the parent must be writable if the name exists */
+    ON_NEW_NAME = 32, /* the parent must be writable if the name is missing */
+    WRITES = 64,      /* a mirror refuses the action */
+};
+
+typedef struct access_rule {
+    int existing, missing; /* the permission needed if the name exists, and if not */
+    unsigned mode;         /* the mode bits needed */
+    unsigned flags;
+} access_rule_t;
+extern const access_rule_t access_rules[];
+
+typedef struct decision {
+    view_t *view;
+    arena_t *arena;
+    dfs_error_t *err;
+    subject_t subject;
+    const Dfs__User *key; /* the credential that narrows PERSON, or NULL */
+    uint32_t person;      /* whose role and shares count */
+    bool admin;           /* the role of PERSON */
+    bool exempt;          /* modes do not apply */
+    const Dfs__User *ids; /* whose UID and groups count; NULL: one of the others */
+    const place_t *at;    /* NULL if the decision is about no single object */
+    enum access_action action;
+    access_verdict_t verdict;
+} decision_t;
+
+static inline bool place_is_directory (const place_t *at)
+{
+    return at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+}
+
+/* --- decide.c --- */
+
+decision_t decision_begin (view_t *view, arena_t *arena, subject_t subject,
+                           const place_t *at, unsigned action, dfs_error_t *err);
+/* Returns the refusal for a denied action. */
+int decision_refuse (const access_verdict_t *verdict, dfs_error_t *err);
+
+/* --- credential.c --- */
+
+/* Returns the highest permission that the credential of D leaves to its person in DIR,
+ * which may be EVERYWHERE, or a negative code. */
+int credential_limit (const decision_t *d, uint64_t dir);
+
+/* --- permissions.c --- */
+
+/* Returns the permission in DIR (0: none) or a negative code, and explains it in *OUT.
+ */
+int permissions_in (const decision_t *d, uint64_t dir, access_verdict_t *out);
+/* Works likewise for the lowest permission in DIR and below it. */
+int permissions_in_tree (const decision_t *d, uint64_t dir, access_verdict_t *out);
+bool permissions_everywhere (const decision_t *d, int right);
+
+/* --- modes.c --- */
+
+/* Returns true if any tree enforces modes, and the subject is not exempt. */
+bool modes_restrict (const decision_t *d);
+/* Returns true if the mode and ACL of REC alone give the subject all of NEEDED. */
+bool modes_grant (const decision_t *d, const Dfs__RecInode *rec, unsigned needed);
+/* Do the modes allow the action? The subject must be restricted. */
+int modes_decide (decision_t *d);
+/* Does AT lie in a tree with enforced modes? */
+int modes_cover (view_t *view, arena_t *arena, const place_t *at, dfs_error_t *err);
+
+/* --- check.c --- */
+
+/* Works like access_check for a path of OP in VIEW, and adds it to op->checked. */
+int access_check_operand (op_t *op, view_t *view, const where_t *where, unsigned flags,
+                          enum access_action action, dfs_error_t *err);
+
+#endif
