@@ -296,6 +296,8 @@ int access_decide (view_t *view, arena_t *arena, subject_t subject,
 bool access_everywhere (view_t *view, arena_t *arena, subject_t subject,
                         unsigned action)
 {
+    if (!subject.caller && principal_is_admin (view->catalog, subject.user))
+        return true;
     decision_t d = decision_begin (view, arena, subject, NULL, action, NULL);
     const access_rule_t *rule = &access_rules[d.action];
     const int need = rule->flags & WRITES ? WRITE : rule->existing;
