@@ -45,6 +45,17 @@ static const tool_verb_t key_commands[] = {
      .description = "Change the key NAME without changing its secret. A later expiry "
                     "makes an expired key work again.",
      .examples = "dfs-client key set --expires 1y nightly\n"},
+    {.name = "renew",
+     .args = "NAME",
+     .help = "give an access key a new ID and secret",
+     .options = key_renew_options,
+     .json = true,
+     .run = verb_key_renew,
+     .description =
+         "Replace the ID and the secret of the S3 access key NAME, and print "
+         "them. The old secret and its presigned URLs stop working. The key "
+         "keeps its name, owner, grants, rate limit and expiry.",
+     .examples = "dfs-client key renew photos\n"},
     {.name = "remove",
      .args = "NAME",
      .help = "revoke a key",

@@ -32,7 +32,8 @@ tool_run_f verb_put, verb_update, verb_append, verb_get, verb_sync, verb_import,
     verb_status, verb_doctor, verb_where, verb_analyze, verb_verify, verb_explain,
     verb_monitor, verb_login, verb_share, verb_unshare, verb_chmod, verb_chown,
     verb_whoami, verb_join, verb_rekey;
-tool_run_f verb_key_add, verb_key_list, verb_key_set, verb_key_remove;
+tool_run_f verb_key_add, verb_key_list, verb_key_set, verb_key_renew, verb_key_remove;
+extern const tool_option_t key_renew_options[];
 tool_run_f verb_bucket_show, verb_bucket_set, verb_bucket_rule_add,
     verb_bucket_rule_remove;
 tool_run_f verb_version_list, verb_version_cat, verb_version_restore, verb_version_lock,

@@ -7,6 +7,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "common/units.h"
+#include "msgs/auth/keys.h"
 #include "msgs/features.h"
 #include "msgs/operation_table.h"
 #include "msgs/version_id.h"
@@ -20,6 +21,8 @@
 
 static int audit_user_edit (op_t *op, const Dfs__OpUserEdit *edit, dfs_error_t *err)
 {
+    if (edit->has_hmac_id)
+        return RECORD (REASON_AUDIT_HMAC, KEYS_HMAC_GENERATION (edit->hmac_id));
     if (edit->step == DFS__USER_STEP__USER_MAP) {
         const Dfs__User *user = principal_find (&op->ns->catalog, edit->name);
         return RECORD (REASON_AUDIT_ID_MAP, edit->name,
@@ -79,6 +82,8 @@ static int audit_key_edit (op_t *op, const Dfs__OpKeyEdit *key, dfs_error_t *err
         reason_if (key->has_expires_ns, key->expires_ns / SEC * SEC);
     const bool s3 = key->access != NULL;
 
+    if (key->update && key->renew)
+        return RECORD (REASON_AUDIT_KEY_RENEW, key->name);
     if (key->update && !key->owner && !key->has_expires_ns)
         return RECORD (REASON_AUDIT_KEY_EXPIRED, key->name);
     if (key->update)

@@ -239,6 +239,22 @@ static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *req
     return users_write (op, &user, err);
 }
 
+static int renew_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *request,
+                      dfs_error_t *err)
+{
+    Dfs__User user = *old;
+
+    if (!old->access || !request->access || names_is_download_link (old->name))
+        return fail_reason (err, DFS_EINVAL, REASON_RENEW_NOT_ACCESS_KEY);
+    /* A generated secret follows from the ID, so only a chosen one can keep it. */
+    const bool same = request->has_secret && strcmp (old->access, request->access) == 0;
+    const int rc = same ? 0 : check_credential (&op->ns->catalog, request, err);
+    user.access = request->access;
+    user.has_secret = request->has_secret;
+    user.secret = request->secret;
+    return rc < 0 ? rc : users_write (op, &user, err);
+}
+
 int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
@@ -252,7 +268,7 @@ int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
         (old->owner != op->user && !principal_is_admin (catalog, op->user)))
         return fail_reason (err, DFS_ENOENT, REASON_NO_KEY);
     if (request->update)
-        return update_key (op, old, request, err);
+        return (request->renew ? renew_key : update_key) (op, old, request, err);
     int rc = write_removed (op, old, err);
     if (rc == 0)
         rc = purge_removed (op, err);

@@ -286,6 +286,37 @@ int verb_key_set (tool_call_t *call)
     return rc < 0 ? tool_fail (call->operands[0], &err) : 0;
 }
 
+const tool_option_t key_renew_options[] = {
+    {0, "id", "ID",
+     "use this access key ID, which may be the current one, and read the secret from "
+     "standard input",
+     TOOL_TEXT (key_args_t, id)},
+    {0},
+};
+
+int verb_key_renew (tool_call_t *call)
+{
+    const char *name = call->operands[0], *id = TOOL_ARGS (call, key_args_t)->id;
+    dfs_t *dfs = tool_cluster (call);
+    dfs_access_t access = {0};
+    dfs_error_t err = {0};
+    char *secret = id ? token_input_trim (read_secret (&err)) : NULL;
+    const int rc = id && !secret
+                       ? err.code
+                       : dfs_access_renew (dfs, name, id, secret, &access, &err);
+
+    if (rc == 0 && tool_common.json)
+        out_json (json_pack ("{s:o, s:s, s:s?}", "name", out_text (name), "id",
+                             id ? id : access.id, "secret", id ? NULL : access.secret));
+    else if (rc == 0)
+        printf ("access key id:     %s\nsecret access key: %s\n", id ? id : access.id,
+                id ? "(as given)" : access.secret);
+    token_input_free (secret);
+    explicit_bzero (access.secret, sizeof access.secret);
+    free (access.dir);
+    return rc < 0 ? tool_fail (name, &err) : 0;
+}
+
 int verb_key_remove (tool_call_t *call)
 {
     const bool dry_run = TOOL_ARGS (call, tool_preview_t)->dry_run;

@@ -181,6 +181,30 @@ int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
     return change (dfs, &body, &unsure, err);
 }
 
+int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *secret,
+                      dfs_access_t *access, dfs_error_t *err)
+{
+    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
+    char generated[ID_LEN + 1];
+    bool unsure;
+
+    if (!id != !secret)
+        return fail (err, DFS_EINVAL, "give both an ID and a secret, or neither");
+    make_id (generated);
+    body.name = (char *)(uintptr_t)name;
+    body.has_update = body.update = body.has_renew = body.renew = true;
+    body.access = id ? (char *)(uintptr_t)id : generated;
+    body.has_secret = secret != NULL;
+    body.secret.data = (uint8_t *)(uintptr_t)secret;
+    body.secret.len = secret ? strlen (secret) : 0;
+    const int rc = change (dfs, &body, &unsure, err);
+    if (rc < 0 || id || dfs_access_find (dfs, generated, access, err) == 0)
+        return rc;
+    return wrap (err,
+                 "the old secret is revoked, but the new one is unavailable; check "
+                 "that the key has not expired, and renew it again");
+}
+
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
