@@ -43,6 +43,7 @@ struct broker {
     zap_t *zap;
     uint8_t grant_key[32];
     uint8_t handle_key[32];
+    uint64_t hmac_id;
     master_keys_t *master_keys;
     mailbox_t *mail; /* the reactor's */
     storage_t *storage;
@@ -221,7 +222,8 @@ static int start_node (void *ctx, dfs_error_t *err)
     memcpy (&self->disk, mark.disk_id, sizeof self->disk);
     self->disk = le64toh (self->disk) & INT64_MAX;
     uint8_t master[32];
-    int rc = broker_load_keys (cluster, self->node->name, master, &self->id.keys, err);
+    int rc = broker_load_keys (cluster, self->node->name, master, &self->hmac_id,
+                               &self->id.keys, err);
     if (rc < 0)
         return rc;
     keys_derive (master, KEYS_GRANT, self->grant_key);
@@ -270,6 +272,7 @@ static int start_storage (void *ctx, dfs_error_t *err)
     storage_config_t config = {
         .dir = self->node->data[0],
         .out = self->mail,
+        .hmac_id = self->hmac_id,
         .master_keys = self->master_keys,
         .core = {.seed = rng_secret_u64 (),
                  .now = clock_mono (),
@@ -315,6 +318,7 @@ static int start_links (void *ctx, dfs_error_t *err)
                              .zap = self->zap,
                              .directory = storage_directory (self->storage),
                              .fence_key = self->fence.id.keys.public_key,
+                             .hmac_id = self->hmac_id,
                              .mail = self->mail,
                              .master_keys = self->master_keys,
                              .fatal_fd = fatal_fd (self->fatal)};

@@ -33,7 +33,7 @@ bool broker_restart (broker_t *self, dfs_error_t *err);
 
 /* Loads the keys of the broker NAME. A missing key is DFS_ECONFIG. */
 int broker_load_keys (const cluster_t *cluster, const char *name, uint8_t master[32],
-                      keypair_t *keys, dfs_error_t *err);
+                      uint64_t *hmac_id, keypair_t *keys, dfs_error_t *err);
 /* Looks at the keys and the mark of its data directory, if that is on this host. */
 int broker_check (const cluster_t *cluster, const cluster_node_t *node,
                   dfs_error_t *err);

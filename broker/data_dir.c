@@ -19,9 +19,9 @@
 #include "common/memory.h"
 
 int broker_load_keys (const cluster_t *cluster, const char *name, uint8_t master[32],
-                      keypair_t *keys, dfs_error_t *err)
+                      uint64_t *hmac_id, keypair_t *keys, dfs_error_t *err)
 {
-    int rc = keys_hmac_load (cluster->keys_dir, master, err);
+    int rc = keys_hmac_read (cluster->keys_dir, master, hmac_id, err);
     if (rc == DFS_OK && cluster->secure)
         rc = keys_load_secret (cluster->keys_dir, "broker", name, keys, err);
     if (rc == DFS_ENOENT)
@@ -38,7 +38,7 @@ int broker_check (const cluster_t *cluster, const cluster_node_t *node,
 
     if (access (node->data[0], F_OK) < 0)
         return DFS_OK;
-    int rc = broker_load_keys (cluster, node->name, master, &keys, err);
+    int rc = broker_load_keys (cluster, node->name, master, &(uint64_t){0}, &keys, err);
     OPENSSL_cleanse (master, sizeof master);
     OPENSSL_cleanse (&keys, sizeof keys);
     if (rc < 0)

@@ -69,6 +69,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/versions/version_save.c broker/namespace/versions/version_save.h \
 	broker/namespace/versions/version_tree.c broker/namespace/versions/version_tree.h \
 	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
+	broker/namespace/users/users_hmac.c \
 	broker/namespace/users/users_map.c \
 	broker/namespace/users/logout.c \
 	broker/namespace/users/accounts.c \

@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/auth/handle.h"
+#include "msgs/auth/keys.h"
 #include "msgs/check.h"
 
 #define EXTENT_PAGE  512
@@ -281,6 +282,8 @@ static int take_handle (tables_t *tables, job_t *job, const ProtobufCBinaryData 
 {
     int rc = handle_unpack (data->data, data->len, tables->handle_key, handle, err);
 
+    if (rc == DFS_EAUTH && KEYS_HMAC_GENERATION (tables->hmac_id))
+        return fail (err, DFS_ESTALE, "cluster-hmac was replaced: open the file again");
     if (rc < 0)
         return rc;
     if (handle->user != job->user)

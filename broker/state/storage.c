@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/auth/keys.h"
 #include "msgs/mark.h"
 
 #define ROOM_EVERY      (500 * MS) /* looks for room while there is none */
@@ -62,10 +63,28 @@ void storage_mark_level (storage_t *self)
         self->mark_at = clock_mono ();
 }
 
+/* A newer key is valid too: it is about to be recorded, or the metadata is behind. */
+static int check_hmac (const storage_t *self, dfs_error_t *err)
+{
+    const uint64_t own = self->config.hmac_id,
+                   valid = namespace_hmac_id (self->tables.ns);
+
+    if (!valid || own == valid ||
+        KEYS_HMAC_GENERATION (own) > KEYS_HMAC_GENERATION (valid))
+        return DFS_OK;
+    return fail (err, DFS_EAUTH,
+                 "this broker's cluster-hmac is not the current key (generation %u): "
+                 "copy that key with 'dfs-cluster apply' or, if it is lost, run "
+                 "'dfs-cluster rotate-hmac --apply --force'",
+                 KEYS_HMAC_GENERATION (valid));
+}
+
 void storage_push_directory (storage_t *self, uint64_t asked)
 {
     dfs_error_t err;
-    mail_directory_t *mail = lookup_directory (&self->tables, asked, &err);
+    mail_directory_t *mail = check_hmac (self, &err) < 0
+                                 ? NULL
+                                 : lookup_directory (&self->tables, asked, &err);
 
     storage_check_reads (self);
     if (mail)
@@ -298,7 +317,7 @@ static int open_tables (storage_t *self)
     self->applied_term = namespace_term (self->tables.ns);
     self->first = lookup_directory (&self->tables, 0, NULL);
     storage_look_for_room (self);
-    return DFS_OK;
+    return check_hmac (self, err);
 }
 
 static void close_tables (storage_t *self)
@@ -371,6 +390,7 @@ storage_t *storage_open (const storage_config_t *config, dfs_error_t *err)
 
     self->config = *config;
     self->tables.handle_key = self->config.handle_key;
+    self->tables.hmac_id = self->config.hmac_id;
     self->tables.master_keys = self->config.master_keys;
     self->config.core.facts = lookup_facts (&self->tables);
     self->tables.core = core_new (&self->config.core);

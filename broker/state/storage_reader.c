@@ -71,6 +71,7 @@ static void read_listing (storage_t *self, job_t *job)
 static void read_moment (storage_t *self, job_t *job)
 {
     tables_t tables = {.handle_key = self->tables.handle_key,
+                       .hmac_id = self->tables.hmac_id,
                        .master_keys = self->tables.master_keys};
     dfs_error_t err;
 

@@ -44,6 +44,13 @@ char *remote_script (const cluster_t *cluster, const char *script)
     return remote_sh (host_mode_script (cluster, script, false));
 }
 
+static const char *excluded;
+
+void remote_exclude (const char *host)
+{
+    excluded = host;
+}
+
 char *remote_shell (const char *host, const char *command)
 {
     const char *ssh = getenv ("DFS_SSH");
@@ -53,6 +60,8 @@ char *remote_shell (const char *host, const char *command)
         assert (copy);
         return copy;
     }
+    if (excluded && strcasecmp (host, excluded) == 0)
+        return memory_strdup ("echo a stolen host is not contacted >&2; exit 255");
     size_t len = strlen (host);
     if (*host == '[' && len > 2 && host[len - 1] == ']')
         snprintf (bare, sizeof bare, "%.*s", (int)(len - 2), host + 1);

@@ -22,6 +22,8 @@ typedef struct remote {
     int pid, fds[2];
 } remote_t;
 
+/* Makes every later command for HOST, which is borrowed, fail without a connection. */
+void remote_exclude (const char *host);
 /* Runs all N; those that are not done in TIMEOUT_MS (0: no bound) count as silent.
  * Names each host that did not answer on stderr. */
 void remote_run (remote_t *all, size_t n, unsigned timeout_ms);

@@ -8,8 +8,11 @@
 #include <unistd.h>
 #include <zmq.h>
 
+#include "common/bytes.h"
+#include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
+#include "common/units.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
@@ -247,20 +250,52 @@ bool keys_is_user (const char *dir, const char *file, char name[KEY_USER])
             memcmp (own.public_key, other.public_key, sizeof own.public_key) != 0);
 }
 
-int keys_hmac_save (const char *dir, const uint8_t key[32], dfs_error_t *err)
+/* A rotated key has its generation in a second line. */
+static int save_hmac (const char *dir, const uint8_t key[32], uint32_t generation,
+                      dfs_error_t *err)
 {
     char path[512];
-    char hex[66];
+    char hex[96];
     if (snprintf (path, sizeof path, "%s/cluster-hmac", dir) >= (int)sizeof path)
         return fail (err, DFS_ENAMETOOLONG, "%s: path too long", dir);
     digest_hex (key, 32, hex);
-    hex[64] = '\n';
-    int rc = io_replace (path, hex, 65, 0600, err);
+    snprintf (hex + 64, sizeof hex - 64, "\ngeneration %u\n", generation);
+    int rc = io_replace (path, hex, generation ? strlen (hex) : 65, 0600, err);
     memset (hex, 0, sizeof hex);
     return rc;
 }
 
-int keys_hmac_load (const char *dir, uint8_t key[32], dfs_error_t *err)
+int keys_hmac_save (const char *dir, const uint8_t key[32], dfs_error_t *err)
+{
+    return save_hmac (dir, key, 0, err);
+}
+
+static uint64_t hmac_id (const uint8_t key[32], uint32_t generation)
+{
+    uint8_t fingerprint[32];
+
+    keys_derive (key, "fingerprint", fingerprint);
+    return (uint64_t)generation << 32 | get_le32 (fingerprint);
+}
+
+/* The time makes the generation rise even if the file comes from an old archive. */
+int keys_hmac_rotate (const char *dir, uint64_t *id, dfs_error_t *err)
+{
+    const uint32_t now = (uint32_t)(clock_wall () / SEC);
+    uint8_t key[32];
+    int rc = keys_hmac_read (dir, key, id, err);
+
+    if (rc < 0)
+        return rc;
+    const uint32_t old = KEYS_HMAC_GENERATION (*id);
+    rng_secret (key, sizeof key);
+    *id = hmac_id (key, now > old ? now : old + 1);
+    rc = save_hmac (dir, key, KEYS_HMAC_GENERATION (*id), err);
+    explicit_bzero (key, sizeof key);
+    return rc;
+}
+
+int keys_hmac_read (const char *dir, uint8_t key[32], uint64_t *id, dfs_error_t *err)
 {
     char path[512];
     struct stat st;
@@ -279,10 +314,14 @@ int keys_hmac_load (const char *dir, uint8_t key[32], dfs_error_t *err)
     if (rc < 0)
         return rc;
     char *text = data;
+    uint32_t generation = 0;
+    sscanf (text, "%*s generation %u", &generation);
     text[strcspn (text, "\r\n")] = 0;
     if (strlen (text) != 64 || digest_unhex (text, key, 32) < 0)
         rc = fail (err, DFS_ECONFIG,
                    "key file %s must contain exactly 64 hexadecimal digits", path);
+    else
+        *id = hmac_id (key, generation);
     memset (data, 0, len);
     free (data);
     return rc;

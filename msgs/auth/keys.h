@@ -51,8 +51,7 @@ void keys_raw_to_text (const uint8_t raw[32], char text[KEY_TEXT]);
  * sealed with them: each purpose has a key of its own, derived from them, of which the
  * others cannot be told. */
 int keys_hmac_save (const char *dir, const uint8_t key[32], dfs_error_t *err);
-int keys_hmac_load (const char *dir, uint8_t key[32], dfs_error_t *err);
-/* Also sets *ID, which is public. Its upper half is the key's generation, which is 0
+/* Loads the key and its public *ID. The upper half of the ID is the generation, or 0
  * before the first rotation, and its lower half is a fingerprint. */
 int keys_hmac_read (const char *dir, uint8_t key[32], uint64_t *id, dfs_error_t *err);
 #define KEYS_HMAC_GENERATION(id) ((uint32_t)((id) >> 32))

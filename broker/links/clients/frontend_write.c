@@ -91,6 +91,10 @@ static int admit_user_edit (const admission_t *self, const Dfs__OpUserEdit *edit
 {
     if (check_secure (self, err) < 0)
         return err->code;
+    /* The ID of a key that no broker has would stop them all. */
+    if (edit->has_hmac_id && edit->hmac_id != self->links->config.hmac_id)
+        return fail (err, DFS_ECONFLICT, "the leader, %s, has another cluster-hmac",
+                     self->links->config.broker->name);
     if (self->links->level < FEATURE_UNINVITE &&
         edit->step == DFS__USER_STEP__USER_FORGET && edit->label &&
         strcmp (edit->label, NAMES_INVITATIONS) == 0)

@@ -214,6 +214,8 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     Dfs__UserKey *key = NULL;
     int rc = 0;
 
+    if (request->has_hmac_id)
+        return users_set_hmac (op, request->hmac_id, err);
     if (request->step == DFS__USER_STEP__USER_ADD)
         return add_user (op, request, err);
     if (request->step == DFS__USER_STEP__USER_GUEST)

@@ -32,5 +32,7 @@ int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
 int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err);
 /* Applies the step USER_MAP. */
 int users_map (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
+/* Makes ID the valid cluster-hmac, and ends all web sessions. */
+int users_set_hmac (op_t *op, uint64_t id, dfs_error_t *err);
 
 #endif

@@ -9,6 +9,8 @@
 #include "client/lib/dfs.h"
 
 #define CHANGE_POLL_MS 300
+/* The file run/HOST.stolen exists until that host has left the cluster. */
+#define CHANGE_STOLEN ".stolen"
 #define CHANGE_TAKE_OVER                                                               \
     "%s only reads its bucket until you stop it and run 'dfs-worker --node %s "        \
     "--take-over' on its host\n"

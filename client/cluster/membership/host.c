@@ -9,6 +9,7 @@
 #include "client/cluster/membership/brokers.h"
 #include "client/cluster/membership/change.h"
 #include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/remote.h"
 #include "client/cluster/service/apply.h"
 #include "client/cluster/service/preflight.h"
 #include "client/cluster/verbs.h"
@@ -19,13 +20,14 @@
 enum { WANTED_BROKERS = 3, RECORD_MAX = 1024 };
 
 #define DRY_RUN_HELP "only check the preconditions and show the plan"
+#define STOLEN_HELP  "never contact the old host, and revoke the keys of all its nodes"
 
 typedef struct request {
     change_t change;
     char **hosts;
     int n_hosts;
     const char *this_host, *data, *location;
-    bool broker, no_broker, no_worker;
+    bool broker, no_broker, no_worker, stolen;
 } request_t;
 
 /* Returns whether HOST has a node of ROLE, or any node if ROLE is NULL. */
@@ -328,7 +330,7 @@ static int replace_host (request_t *self)
         return dfs_error_status (DFS_EEXIST);
     }
     for (size_t i = 0; (node = cluster_member (cluster, i, NULL)); i++)
-        if (strcasecmp (node->host, from) == 0 &&
+        if (!self->stolen && strcasecmp (node->host, from) == 0 &&
             change_in_service (&self->change, node->name))
             return migrate_host (self, from, to);
     return renew_host (self, from, to);
@@ -355,6 +357,7 @@ const tool_option_t host_add_options[] = {
 };
 
 const tool_option_t host_replace_options[] = {
+    {0, "stolen", NULL, STOLEN_HELP, TOOL_FLAG (request_t, stolen)},
     {0, "force", NULL, "continue even if some chunks have no other replica",
      TOOL_FLAG (request_t, change.force)},
     {0, "dry-run", NULL, DRY_RUN_HELP, TOOL_FLAG (request_t, change.dry_run)},
@@ -362,6 +365,7 @@ const tool_option_t host_replace_options[] = {
 };
 
 const tool_option_t host_remove_options[] = {
+    {0, "stolen", NULL, STOLEN_HELP, TOOL_FLAG (request_t, stolen)},
     {0, "force", NULL,
      "accept fewer than three brokers, and give up the replicas of dead workers",
      TOOL_FLAG (request_t, change.force)},
@@ -385,18 +389,49 @@ static void read_request (request_t *self, const tool_call_t *call)
             self->this_host);
 }
 
+/* The mark keeps "rotate-hmac" from sending a key to the host in the meantime. */
+static int mark_stolen (const request_t *self, bool present)
+{
+    const cluster_t *cluster = self->change.cluster;
+    const cluster_node_t *node;
+    dfs_error_t err = {0};
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && (node = cluster_member (cluster, i, NULL)); i++) {
+        if (self->change.dry_run || strcasecmp (node->host, self->hosts[0]) != 0)
+            continue;
+        char *path = node_path (cluster->run_dir, node->host, CHANGE_STOLEN);
+        if (present)
+            rc = io_replace (path, "", 0, 0644, &err);
+        else
+            unlink (path);
+        free (path);
+    }
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
+}
+
 static int run (tool_call_t *call, int (*action) (request_t *self))
 {
     request_t self = *TOOL_ARGS (call, request_t);
     change_t *change = &self.change;
 
     read_request (&self, call);
+    if (self.stolen && node_is_local (self.hosts[0]))
+        tool_usage ("--stolen: '%s' is this machine", self.hosts[0]);
+    if (self.stolen && action == replace_host &&
+        strcasecmp (self.hosts[0], self.hosts[self.n_hosts - 1]) == 0)
+        tool_usage ("--stolen needs a new host with another name");
+    remote_exclude (self.stolen ? self.hosts[0] : NULL);
     int status = change_begin (change);
+    if (status == 0 && self.stolen)
+        status = mark_stolen (&self, true);
     /* An interrupted --this-host may have left the cluster stopped. */
     if (status == 0 && !self.this_host && (status = change_refresh (change)) == 0)
         status = brokers_check_versions (change->dfs);
     if (status == 0)
         status = action (&self);
+    if (status == 0 && self.stolen)
+        status = mark_stolen (&self, false);
     if (status == 0 && change->dry_run)
         tool_say ("nothing was changed\n");
     else if (status == 0) {

@@ -138,7 +138,8 @@ static void report (const change_t *self, const node_t *node)
     tool_say ("removed %s %s%s\n", node->role, config->name,
               config->n_data > 0 ? "; its data directories were not deleted" : "");
     if (change_is (node, "broker") && !node_is_local (config->host))
-        tool_say ("%s still has the brokers' secrets, including any master key file\n",
+        tool_say ("%s still has the brokers' secrets, including any master key file; "
+                  "if it was stolen, continue with 'dfs-cluster rotate-hmac'\n",
                   config->host);
     digest_hex (self->cluster->id, sizeof self->cluster->id, id);
     if (config->bucket.url)

@@ -53,5 +53,22 @@ const tool_verb_t recovery_verbs[] = {
          "If a group or a program key is named admin, a number is appended to its "
          "name. The exit status is 6 if no leader accepts the key.",
      .examples = "dfs-cluster reset-admin-key /srv/dfs\n"},
+    {.name = "rotate-hmac",
+     .args = "DIR",
+     .help = "replace the brokers' shared key after a server was stolen",
+     .options = rotate_hmac_options,
+     .run = verb_rotate_hmac,
+     .description =
+         "Show which hosts would get a new cluster-hmac, and which credentials would "
+         "end. First take the stolen server out with 'host remove --stolen' or 'host "
+         "replace --stolen'.\n\n"
+         "With --apply, replace the key and restart the brokers together. All S3 "
+         "secrets, download links and web sessions end. Files, passwords, the keys of "
+         "machines and backups stay valid. After an interruption, run it again.",
+     .details = "Each run creates another key. A broker that has missed the key exits "
+                "with status 5 until 'dfs-cluster apply' copies it. The command needs "
+                "format level 5.",
+     .examples = "dfs-cluster rotate-hmac ~/office\n"
+                 "dfs-cluster rotate-hmac --apply ~/office\n"},
     {0},
 };

@@ -7,9 +7,10 @@
 #include "client/cluster/node.h"
 #include "client/tool/tool.h"
 
-extern const tool_option_t recover_options[], rescue_options[], fetch_options[];
+extern const tool_option_t recover_options[], rescue_options[], fetch_options[],
+    rotate_hmac_options[];
 
-tool_run_f verb_recover, verb_rescue, verb_fetch;
+tool_run_f verb_recover, verb_rescue, verb_fetch, verb_rotate_hmac;
 /* Gives the user admin a new key, through the hosts of the chosen nodes. */
 int rescue_admin (nodes_t *nodes);
 /* Waits briefly for a leader to accept the local key of admin. Returns true if it does.

@@ -7,5 +7,6 @@ client_cluster_libcluster_a_SOURCES += \
 	client/cluster/recovery/recover_keys.c \
 	client/cluster/recovery/recover_local.c \
 	client/cluster/recovery/rescue.c \
+	client/cluster/recovery/rotate_hmac.c \
 	client/cluster/recovery/sources.c \
 	client/cluster/recovery/sources.h

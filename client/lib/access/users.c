@@ -341,6 +341,17 @@ int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
     return edit (dfs, &body, NULL, err);
 }
 
+int users_commit_hmac (dfs_t *dfs, uint64_t id, dfs_error_t *err)
+{
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+
+    body.name = (char *)(uintptr_t)KEYS_EVERYONE;
+    body.step = DFS__USER_STEP__USER_FORGET;
+    body.has_hmac_id = true;
+    body.hmac_id = id;
+    return edit (dfs, &body, NULL, err);
+}
+
 int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
                     dfs_error_t *err)
 {

@@ -231,7 +231,7 @@ static void test_keys (void **state)
     assert_int_equal (keys_load_secret (dir, "worker", "w1", &b, &err), DFS_EAUTH);
     uint8_t hmac[32] = {9, 8, 7}, again[32];
     assert_int_equal (keys_hmac_save (dir, hmac, &err), 0);
-    assert_int_equal (keys_hmac_load (dir, again, &err), 0);
+    assert_int_equal (keys_hmac_read (dir, again, &(uint64_t){0}, &err), 0);
     assert_memory_equal (hmac, again, 32);
     uint8_t grant[32], handle[32];
     keys_derive (hmac, KEYS_GRANT, grant);

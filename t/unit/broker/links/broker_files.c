@@ -129,7 +129,8 @@ static void inlined (void **state)
     /* No worker could have made it. */
     uint8_t master[32], key[32];
     handle_t h;
-    assert_int_equal (keys_hmac_load (peer->rig->cluster->keys_dir, master, NULL), 0);
+    assert_int_equal (
+        keys_hmac_read (peer->rig->cluster->keys_dir, master, &(uint64_t){0}, NULL), 0);
     keys_derive (master, KEYS_HANDLE, key);
     assert_int_equal (handle_unpack (handle, len, key, &h, NULL), 0);
     keys_derive (master, KEYS_GRANT, key);

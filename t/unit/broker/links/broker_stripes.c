@@ -100,7 +100,9 @@ static void split (scene_t *scene, const Dfs__Recode *order)
 {
     uint8_t master[32], key[32];
 
-    assert_int_equal (keys_hmac_load (scene->rig->cluster->keys_dir, master, NULL), 0);
+    assert_int_equal (
+        keys_hmac_read (scene->rig->cluster->keys_dir, master, &(uint64_t){0}, NULL),
+        0);
     keys_derive (master, KEYS_GRANT, key);
     assert_int_equal (order->n_grants, 3);
     assert_int_equal (order->n_targets, 3);

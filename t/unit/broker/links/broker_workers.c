@@ -61,7 +61,8 @@ static int join_as (peer_t *peer, char *name, uint32_t *worker)
     const Dfs__Welcome *w = answer->welcome;
     /* What seals grants, and of that nothing that seals handles. */
     uint8_t master[32], key[32];
-    assert_int_equal (keys_hmac_load (peer->rig->cluster->keys_dir, master, NULL), 0);
+    assert_int_equal (
+        keys_hmac_read (peer->rig->cluster->keys_dir, master, &(uint64_t){0}, NULL), 0);
     keys_derive (master, KEYS_GRANT, key);
     assert_int_equal (w->n_grant_keys, 1);
     assert_int_equal (w->grant_keys[0]->key.len, sizeof key);

@@ -99,7 +99,7 @@ static void init_makes_what_a_cluster_needs (void **state)
     assert_int_equal (keys_load_secret (c->keys_dir, "broker", "b1", &pair, &why), 0);
     assert_int_equal (keys_load_secret (c->keys_dir, "worker", "w2", &pair, &why), 0);
     assert_int_equal (keys_load_secret (c->keys_dir, "user", "admin", &pair, &why), 0);
-    assert_int_equal (keys_hmac_load (c->keys_dir, hmac, &why), 0);
+    assert_int_equal (keys_hmac_read (c->keys_dir, hmac, &(uint64_t){0}, &why), 0);
     assert_int_equal (
         mark_expect (c->workers[1].data[0], c->id, "worker", "w2", &mark, &why), 0);
     assert_int_equal (
