@@ -3,9 +3,9 @@
  * `cost`. */
 #include "msgs/operation.h"
 
-#define ROW(NAME, field, level, sender, check, admit, content, cost, need, locks,      \
-            catalog, apply, audit)                                                     \
-    {DFS__OP__OP_##NAME, #field, level, sender, locks, catalog},
+#define ROW(NAME, field, level, sender, check, admit, content, cost, need, transfer,   \
+            locks, catalog, apply, audit)                                              \
+    {DFS__OP__OP_##NAME, #field, level, sender, transfer, locks, catalog},
 const operation_t operations[] = {OPERATION_TABLE (ROW)};
 const size_t n_operations = sizeof operations / sizeof operations[0];
 

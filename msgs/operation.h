@@ -56,6 +56,7 @@ typedef struct operation {
     const char *name; /* of its field in Op */
     uint32_t level;
     enum operation_sender sender;
+    unsigned transfers; /* enum transfer_effect */
     unsigned locks; /* enum lock_effect */
     enum catalog_effect catalog;
 } operation_t;

@@ -51,8 +51,8 @@ static int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
         return fail_reason (err, DFS_EUNAVAIL, REASON_NOT_SEEDED);
     op->ns->directory = row && row->catalog == CATALOG_CHANGES;
     op->ns->directory_asked = op->ns->directory && row->sender == BY_CLIENT;
-#define APPLY(NAME, field, level, sender, check, admit, content, cost, need, locks,    \
-              catalog, apply, audit)                                                   \
+#define APPLY(NAME, field, level, sender, check, admit, content, cost, need, transfer, \
+              locks, catalog, apply, audit)                                            \
     case DFS__OP__OP_##NAME:                                                           \
         return apply (op, what->field, err);
     switch (what->op_case) {
@@ -62,6 +62,21 @@ static int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
                        "a log entry has an operation from a later release of dfs",
                        op->index);
     }
+}
+
+/* Refuses an operation that contradicts its column `transfer`, so that such a bug gives
+ * no access away. A move, a link or a copy writes nothing without a decision. */
+static int check_transfers (const op_t *op, const Dfs__Op *what, dfs_error_t *err)
+{
+    const unsigned declared = operation_of (what)->transfers;
+    const unsigned needed =
+        declared == TRANSFER_ANY || op->records == 0
+            ? 0
+            : declared & (TRANSFER_MOVE | TRANSFER_LINK | TRANSFER_COPY);
+
+    return op->transfers & ~declared || needed & ~op->transfers
+               ? refuse (err, DFS_EPERM)
+               : 0;
 }
 
 /* The operation as every broker of the level in force reads it: an older program passes
@@ -118,6 +133,8 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
         rc = apply_op (op, what, &refusal);
     op->view->checked = NULL;
     op->view->changing = false;
+    if (rc == 0)
+        rc = check_transfers (op, what, &refusal);
     if (rc == 0)
         rc = expiry_finish (op, &refusal);
     if (rc == 0)

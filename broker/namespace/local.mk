@@ -85,6 +85,9 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/redact.c \
 	broker/namespace/access/share.c \
 	broker/namespace/access/transfer.c \
+	broker/namespace/access/transfer.h \
+	broker/namespace/access/exposure.c \
+	broker/namespace/access/tree_settings.c \
 	broker/namespace/access/who.c \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
 	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
@@ -191,6 +194,7 @@ namespace_libs = broker/libnamespace.a $(msgs_libs)
 ns_fixture = t/unit/broker/namespace/ns_fixture.c t/unit/broker/namespace/ns_fixture.h
 # The files that contain the bugs of history/planted.h.
 ns_plantable = \
+	broker/namespace/access/transfer.c \
 	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
 	broker/namespace/retention/snapshot_retain.c broker/namespace/retention/prune.c \
 	broker/namespace/retention/erase.c broker/namespace/history/lock.c \

@@ -9,6 +9,7 @@
 #include "broker/namespace/records/dentry.h"
 #include "msgs/access.h"
 #include "msgs/features.h"
+#include "msgs/operation.h"
 
 typedef struct subject {
     uint32_t user;   /* a user or a key; 0: the broker itself */
@@ -118,14 +119,28 @@ bool access_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir);
 
 /* --- changes of access --- */
 
-/* Returns DFS_EXDEV if a name in the directory TO would take FROM out of an enforcing
- * tree, so that other users could read it. */
-int access_check_move (op_t *op, const place_t *from, uint64_t to, dfs_error_t *err);
-/* Checks that USER may put the directory DIR, or a copy with its permissions, below
- * PARENT in a versioned bucket. These permissions would apply to the versions of the
- * keys that were deleted there, so the user must be allowed to share them. */
-int access_check_arrival (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                          uint64_t parent, dfs_error_t *err);
+typedef struct transfer {
+    enum transfer_effect kind;
+    const place_t *from; /* its inode and its parent may be deleted */
+    uint64_t to;         /* the new parent, if there is one */
+} transfer_t;
+
+/* Returns 0 if SUBJECT, who may use the names, may also change the protection of their
+ * content. Writes no record, and reports lost protection in the result of OP. */
+int access_transfer (op_t *op, arena_t *arena, subject_t subject,
+                     const transfer_t *transfer, dfs_error_t *err);
+/* Calls access_transfer for the author of OP. */
+static inline int access_transfer_op (op_t *op, enum transfer_effect kind,
+                                      const place_t *from, uint64_t to,
+                                      dfs_error_t *err)
+{
+    return access_transfer (op, op->scratch, SUBJECT_OF (op),
+                            &(transfer_t){kind, from, to}, err);
+}
+/* Returns 1 if the shares or public grants of the directory TO admit a reader whom
+ * those of FROM do not, else 0 or a negative code. Both may be deleted. */
+int access_exposes (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
+                    dfs_error_t *err);
 int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err);
 int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err);
 

@@ -119,6 +119,8 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
     if (acl.home && request->home && !*request->home)
         expiry_note_rescan (op, at.inode); /* lifecycle rules apply after a takeover */
     rc = request->home ? mirror_set_primary (op, request->home, &acl, err) : 0;
+    if (rc >= 0 && request->closed)
+        rc = access_transfer_op (op, TRANSFER_ENCLOSE, &at, 0, err);
     if (rc < 0)
         return rc;
     set_field (op->result, inode, at.inode);

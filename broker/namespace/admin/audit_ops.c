@@ -320,8 +320,8 @@ static int audit_level (op_t *op, const Dfs__OpLevel *request, dfs_error_t *err)
 
 int audit_record_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
-#define AUDIT(NAME, field, level, sender, check, admit, content, cost, need, locks,    \
-              catalog, apply, audit)                                                   \
+#define AUDIT(NAME, field, level, sender, check, admit, content, cost, need, transfer, \
+              locks, catalog, apply, audit)                                            \
     case DFS__OP__OP_##NAME:                                                           \
         return audit (op, what->field, err);
     switch (what->op_case) {

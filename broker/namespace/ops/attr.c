@@ -202,8 +202,6 @@ static int change_owner (const op_t *op, const char *name, Dfs__RecInode *rec,
 {
     const Dfs__User *owner = principal_find_user (&op->ns->catalog, name);
 
-    if (!principal_is_admin (&op->ns->catalog, op->user))
-        return fail_reason (err, DFS_EPERM, REASON_CHOWN_DENIED);
     if (!owner)
         return fail_reason (err, DFS_EINVAL, REASON_OWNER_NOT_USER, name);
     if (owner->uid && rec->has_uid && rec->uid != owner->uid) {
@@ -247,6 +245,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
         rc = setid_check_mode (op, rec, setattr->mode, err);
     if (rc == 0)
         rc = change_in_place (op, setattr, rec, err);
+    if (rc == 0 && setattr->owner)
+        rc = access_transfer_op (op, TRANSFER_OWNER, &at, 0, err);
     if (rc == 0 && setattr->owner)
         rc = change_owner (op, setattr->owner, rec, err);
     if (rc < 0)

@@ -2,6 +2,7 @@
 /* Implements OpClone, which copies a file or one of its old versions without moving
  * data. The copy shares the extent pages of the source. Cloning an old version onto its
  * own file rolls that file back. The functions run on the storage thread. */
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/principal.h"
@@ -126,6 +127,8 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         return refuse (err, DFS_EISDIR);
     if (to.inode && clone->no_replace)
         return refuse (err, DFS_EEXIST);
+    if ((rc = access_transfer_op (op, TRANSFER_COPY, &from, to.parent, err)) < 0)
+        return rc;
     if (to.inode == from.inode && clone->at && !clone->lock && !clone->imported)
         return file_go_back (op, to.inode, rec, err);
     version_change_t change = {.hint = WHERE_TO (clone),

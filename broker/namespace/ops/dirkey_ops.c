@@ -4,6 +4,7 @@
  * shredding removes a generation, so no other step can make the history unreadable. */
 #include <string.h>
 
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/mirror.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
@@ -103,6 +104,8 @@ static int set_key (op_t *op, const Dfs__OpDirKey *request, uint64_t id,
 
     if (rc == 0)
         rc = check_new_root (op, &at, id, err);
+    if (rc == 0)
+        rc = access_transfer_op (op, TRANSFER_REMOVE, &at, 0, err);
     if (rc == 0)
         rc = bucket_check_key_root (op, &at, err);
     if (rc == 0 && !at.inode)

@@ -184,6 +184,8 @@ int op_rmdir (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
     if (rc == 0)
         return refuse (err, DFS_ENOTEMPTY);
     if (rc > 0)
+        rc = access_transfer_op (op, TRANSFER_REMOVE, &at, 0, err);
+    if (rc == 0)
         rc = bucket_check_rmdir (op, &at, err);
     if (rc == 0)
         rc = bucket_forget (op, at.inode, err);
@@ -215,6 +217,8 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
                         err);
     if (rc == 0 && directory)
         rc = restore_gate_above (op->view, op->scratch, at.inode, err);
+    if (rc == 0 && directory)
+        rc = access_transfer_op (op, TRANSFER_REMOVE, &at, 0, err);
     version_change_t change = {.hint = WHERE (unlink), .type = at.type};
     if (rc == 0)
         rc = directory ? bucket_check_remove_tree (op, &at, err)
@@ -300,7 +304,7 @@ int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
     const sums_t its = sums_of (rec); /* it may count there one day */
     rc = bucket_check_link (op, rec, &to, err);
     if (rc == 0)
-        rc = access_check_move (op, &from, to.parent, err);
+        rc = access_transfer_op (op, TRANSFER_LINK, &from, to.parent, err);
     if (rc == 0)
         rc = dirkey_check_name (op, rec, 0, &to, err);
     if (rc == 0)

@@ -43,7 +43,8 @@ static int check_target (op_t *op, const place_t *from, const place_t *to,
     int rc = dentry_none (op->view, to->inode, err);
     if (rc <= 0)
         return rc < 0 ? rc : refuse (err, DFS_ENOTEMPTY);
-    return bucket_check_rmdir (op, to, err);
+    rc = access_transfer_op (op, TRANSFER_REMOVE, to, 0, err);
+    return rc < 0 ? rc : bucket_check_rmdir (op, to, err);
 }
 
 /* What moves fits where it goes. */
@@ -100,10 +101,10 @@ static int plan_versions (op_t *op, keys_t *keys, const place_t *from,
     if (from->type == DFS__FILE_TYPE__FILE_DIRECTORY) {
         rc = bucket_check_move (op, from, keys->from.key.bucket.dir,
                                 keys->to.key.bucket.dir, err);
+        /* Its permissions would cover the versions of keys that were deleted there. */
         return rc < 0 || !bucket_is_versioned (&keys->to.key.bucket)
                    ? rc
-                   : access_check_arrival (op->view, op->scratch, op->user, from->inode,
-                                           to->parent, err);
+                   : access_transfer_op (op, TRANSFER_SETTINGS, from, to->parent, err);
     }
     if (keys->to.key.bucket.dir && rec->nlink > 1)
         return fail_reason (err, DFS_EXDEV, REASON_BUCKET_LINK);
@@ -252,19 +253,6 @@ static int exchange (op_t *op, side_t sides[2], dfs_error_t *err)
 
 /* --- the operation --- */
 
-/* As on Linux, a directory that gets another parent must be writable. */
-static int check_modes (op_t *op, const place_t *from, const place_t *to,
-                        dfs_error_t *err)
-{
-    const int rc =
-        from->type == DFS__FILE_TYPE__FILE_DIRECTORY && from->parent != to->parent
-            ? access_require (op->view, op->scratch, SUBJECT_OF (op), from,
-                              ACCESS_MODE_WRITE, err)
-            : 0;
-
-    return rc < 0 ? rc : access_check_move (op, from, to->parent, err);
-}
-
 int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
 {
     keys_t keys = {.from.hint = WHERE_FROM (rename), .to.hint = WHERE_TO (rename)};
@@ -293,8 +281,10 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     answer (op, from.inode, rec);
     if (to.inode == from.inode) /* the same name, or two names of one file */
         return 0;
-    if ((rc = check_modes (op, &from, &to, err)) < 0 ||
-        (rename->exchange && (rc = check_modes (op, &to, &from, err)) < 0))
+    rc = access_transfer_op (op, TRANSFER_MOVE, &from, to.parent, err);
+    if (rc == 0 && rename->exchange)
+        rc = access_transfer_op (op, TRANSFER_MOVE, &to, from.parent, err);
+    if (rc < 0)
         return rc;
     if (rename->exchange)
         return exchange (op, (side_t[]){{from, rec, keys.from}, {to, NULL, keys.to}},

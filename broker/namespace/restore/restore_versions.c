@@ -86,8 +86,11 @@ int restore_decide_versions (restore_t *r, pair_t *pair, dfs_error_t *err)
             pair->top || pair->flags & DIR_TO_REMOVE ? DECISION_FAIL : DECISION_EXEMPT;
     if (rc == 0 && pair->flags & DIR_VERSIONED && !r->state->in_place &&
         side_is_directory (&pair->want))
-        rc = access_check_arrival (r->op->view, r->arena, r->state->user, pair->want.id,
-                                   r->top_parent, err);
+        rc = access_transfer (r->op, r->arena, SUBJECT (r->state->user),
+                              &(transfer_t){TRANSFER_SETTINGS,
+                                            &(place_t){.inode = pair->want.id},
+                                            r->top_parent},
+                              err);
     if (rc != 0 || !(pair->flags & DIR_TRACKED) || pair->decision != DECISION_REPLACE)
         return rc < 0 ? rc : 0;
     rc = has_own_key (r, &r->then, &pair->want, err);
