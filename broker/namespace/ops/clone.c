@@ -2,6 +2,8 @@
 /* Implements OpClone, which copies a file or one of its old versions without moving
  * data. The copy shares the extent pages of the source. Cloning an old version onto its
  * own file rolls that file back. The functions run on the storage thread. */
+#include <string.h>
+
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
@@ -108,6 +110,33 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
     return version_replace (op, &change, &at, rec, err);
 }
 
+/* Gives COPY, which replaces OLD (or NULL) at TO, its owner, mode and ACL. If both the
+ * source and the destination prescribe an ACL, it admits only users whom both admit. */
+static int protect_copy (op_t *op, place_t *to, const Dfs__RecInode *old, bool object,
+                         Dfs__RecInode *copy, dfs_error_t *err)
+{
+    const posix_acl_t own = xattrs_acl (op->view, copy, XATTR_ACL_ACCESS);
+    int rc = old ? inherit_keeps_mode (op, old, err) : 0;
+    const bool keep = old && (object || rc > 0);
+
+    if (rc >= 0)
+        rc = old ? inherit_from_replaced (op, old, keep, copy, err)
+                 : inherit_from_directory (op, to, 0, copy, err);
+    if (rc < 0 || keep || own.len == 0 ||
+        namespace_level (op->ns) < FEATURE_TRANSFER_RULES)
+        return rc;
+    posix_acl_t acl = old ? xattrs_acl (op->view, old, XATTR_ACL_ACCESS)
+                          : xattrs_acl (op->view, to->dir, XATTR_ACL_DEFAULT);
+    if (acl.len == 0)
+        return 0;
+    uint8_t *data = memcpy (arena_need (op->scratch, acl.len), acl.data, acl.len);
+    posix_acl_limit (data, acl.len, own);
+    acl.data = data;
+    copy->mode &= posix_acl_mode (acl) | 07700;
+    return xattrs_put_acl (op, copy, XATTR_ACL_ACCESS,
+                           posix_acl_is_minimal (acl) ? (posix_acl_t){0} : acl, err);
+}
+
 int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
 {
     place_t from, to;
@@ -168,9 +197,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     hardlinks_set_parent (op, &copy, to.parent);
     answer (op, id, &copy);
     rc = xattrs_keep_privileged (op, old, &copy, err);
-    if (rc == 0 && old && (rc = inherit_keeps_mode (op, old, err)) >= 0)
-        rc = inherit_from_replaced (op, old, clone->object || rc > 0, &copy, err);
-    else if (rc == 0)
-        rc = inherit_from_directory (op, &to, 0, &copy, err);
+    if (rc == 0)
+        rc = protect_copy (op, &to, old, clone->object, &copy, err);
     return rc < 0 ? rc : version_place (op, &change, &to, id, &copy, err);
 }
