@@ -70,7 +70,7 @@ static int check_transfers (const op_t *op, const Dfs__Op *what, dfs_error_t *er
 {
     const unsigned declared = operation_of (what)->transfers;
     const unsigned needed =
-        declared == TRANSFER_ANY || op->records == 0
+        declared == TRANSFER_ANY || op->ns->undo.len == 0
             ? 0
             : declared & (TRANSFER_MOVE | TRANSFER_LINK | TRANSFER_COPY);
 
