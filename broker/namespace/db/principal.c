@@ -60,6 +60,18 @@ bool principal_includes (const catalog_t *catalog, uint32_t who, uint32_t user)
     return false;
 }
 
+uint32_t principal_gid (const Dfs__User *user)
+{
+    return user && !user->removed && user->uid && user->has_gid ? user->gid
+                                                                : UINT32_MAX;
+}
+
+void principal_keep_gid (Dfs__User *user)
+{
+    if (!user->has_first_gid && principal_gid (user) != UINT32_MAX)
+        set_field (user, first_gid, user->gid);
+}
+
 bool principal_has_gid (const catalog_t *catalog, const Dfs__User *person, uint32_t gid)
 {
     const Dfs__User *group = catalog_by_posix_id (catalog, true, gid);

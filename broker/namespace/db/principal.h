@@ -45,5 +45,10 @@ uint32_t principal_author (const op_t *op);
 uint32_t principal_creator (const op_t *op);
 /* Returns the user who has UID, if USER may store owners. Otherwise returns 0. */
 uint32_t principal_of_uid (const catalog_t *catalog, uint32_t user, uint32_t uid);
+/* Returns the group of the new files of USER, who may be NULL, or UINT32_MAX. */
+uint32_t principal_gid (const Dfs__User *user);
+/* Lets the existing files of USER keep their group when the user's GID changes or ends.
+ * Below FEATURE_STORED_GROUP, the effect is not stored. */
+void principal_keep_gid (Dfs__User *user);
 
 #endif

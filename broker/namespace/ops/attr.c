@@ -65,7 +65,7 @@ static void change_uid (const op_t *op, uint32_t uid, Dfs__RecInode *rec)
     const uint32_t user = principal_of_uid (catalog, op->user, uid);
 
     if (user || inode_ids (catalog, rec).mapped)
-        set_field (rec, user, user ? user : principal_owner (catalog, op->user));
+        inode_set_owner (op, rec, user ? user : principal_owner (catalog, op->user));
     set_field (rec, uid, uid);
 }
 
@@ -208,7 +208,7 @@ static int change_owner (const op_t *op, const char *name, Dfs__RecInode *rec,
         setid_revoke (op, rec);
         rec->uid = owner->uid;
     }
-    set_field (rec, user, owner->id);
+    inode_set_owner (op, rec, owner->id);
     return 0;
 }
 

@@ -125,6 +125,8 @@ int inherit_from_replaced (op_t *op, const Dfs__RecInode *old, bool keep_mode,
     rec->uid = before.uid;
     rec->has_gid = before.has_gid;
     rec->gid = before.gid;
+    rec->has_owner_gid = before.has_owner_gid;
+    rec->owner_gid = before.owner_gid;
     if (keep_mode)
         rec->mode = before.mode & ~(uint32_t)(S_ISUID | S_ISGID);
     setid_revoke (op, rec);

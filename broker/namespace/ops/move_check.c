@@ -223,15 +223,15 @@ static int check_group (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
     if (!self->in_modes || self->leaves_modes ||
         (rec->mode >> 3 & 7) == (rec->mode & 7))
         return 0;
-    const Dfs__RecInode fresh = {.has_user = true,
-                                 .user = principal_creator (self->op)};
-    const Dfs__RecInode *giver =
-        self->dest_dir->mode & S_ISGID ? self->dest_dir : &fresh;
+    const uint32_t given =
+        self->dest_dir->mode & S_ISGID
+            ? inode_ids (catalog, self->dest_dir).gid
+            : principal_gid (catalog_user (catalog, principal_creator (self->op)));
     const uint32_t gid = inode_ids (catalog, rec).gid, caller = self->op->caller;
     const bool may_chgrp =
         !self->entry->caller_uid ||
         (caller && principal_has_gid (catalog, catalog_user (catalog, caller), gid));
-    if (gid == inode_ids (catalog, giver).gid ||
+    if (gid == given ||
         (!self->admin && principal_may_chown (catalog, self->op->user) && may_chgrp))
         return 0;
     return note_loss (self, LOSS_GROUP, self->admin, err);

@@ -162,10 +162,28 @@ uint32_t inode_owner (const Dfs__RecInode *rec)
     return rec->has_user ? rec->user : rec->uid;
 }
 
+/* Returns the group that REC has without a stored GID, or UINT32_MAX. */
+static uint32_t implied_gid (const Dfs__User *owner, const Dfs__RecInode *rec)
+{
+    if (rec->has_owner_gid)
+        return rec->owner_gid;
+    return owner && owner->has_first_gid ? owner->first_gid : principal_gid (owner);
+}
+
+void inode_set_owner (const op_t *op, Dfs__RecInode *rec, uint32_t user)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    const uint32_t gid = implied_gid (catalog_user (catalog, inode_owner (rec)), rec);
+
+    if (!rec->has_gid && gid != implied_gid (catalog_user (catalog, user), rec) &&
+        namespace_level (op->ns) >= FEATURE_STORED_GROUP)
+        set_field (rec, owner_gid, gid);
+    set_field (rec, user, user);
+}
+
 inode_ids_t inode_ids (const catalog_t *catalog, const Dfs__RecInode *rec)
 {
-    const Dfs__User *owner =
-        catalog->by_posix_id ? catalog_user (catalog, inode_owner (rec)) : NULL;
+    const Dfs__User *owner = catalog_user (catalog, inode_owner (rec));
     inode_ids_t ids = {rec->has_user && rec->has_uid ? rec->uid : UINT32_MAX,
                        rec->has_gid ? rec->gid : UINT32_MAX, false};
     /* Any writer may have chosen the set-ID bits or the device of a file without IDs.
@@ -174,12 +192,12 @@ inode_ids_t inode_ids (const catalog_t *catalog, const Dfs__RecInode *rec)
         rec->has_rdev ||
         (rec->type == DFS__FILE_TYPE__FILE_REGULAR && rec->mode & (S_ISUID | S_ISGID));
 
+    if (ids.gid == UINT32_MAX && !lends_privileges)
+        ids.gid = implied_gid (owner, rec);
     if (!owner || owner->removed || owner->uid == 0)
         return ids;
     if (ids.uid == UINT32_MAX && !lends_privileges)
         ids.uid = owner->uid;
-    if (ids.gid == UINT32_MAX && !lends_privileges && owner->has_gid)
-        ids.gid = owner->gid;
     ids.mapped = ids.uid == owner->uid;
     return ids;
 }
@@ -229,6 +247,9 @@ void inode_init (op_t *op, Dfs__RecInode *rec, Dfs__FileType type, uint32_t mode
     if (op->user)
         set_field (rec, uid, principal_creator (op));
     inode_part_owner (op, rec);
+    const Dfs__User *owner = catalog_user (&op->ns->catalog, inode_owner (rec));
+    if (principal_gid (owner) != implied_gid (owner, rec))
+        set_field (rec, owner_gid, principal_gid (owner));
     rec->nlink = 1;
     rec->mtime_ns = op->time;
     rec->ctime_ns = op->time;

@@ -66,7 +66,10 @@ typedef struct inode_ids {
     bool mapped;       /* UID is that of the user who owns the inode */
 } inode_ids_t;
 
-/* Returns the stored UID and GID of REC, or else those that are mapped to its owner. */
+/* Gives REC to USER in memory. From FEATURE_STORED_GROUP on, it keeps its group. */
+void inode_set_owner (const op_t *op, Dfs__RecInode *rec, uint32_t user);
+/* Returns the stored UID and GID of REC, or else its owner's UID and its creator's GID.
+ */
 inode_ids_t inode_ids (const catalog_t *catalog, const Dfs__RecInode *rec);
 
 enum inode_record { INODE_READ, INODE_MUST, INODE_LATEST };

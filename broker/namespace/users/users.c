@@ -246,6 +246,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         break;
     case DFS__USER_STEP__USER_REMOVE:
         rc = check_last_admin (catalog, old, err);
+        principal_keep_gid (&user);
         set_field (&user, removed, true);
         user.has_key = user.has_secret = 0;
         user.web = NULL;

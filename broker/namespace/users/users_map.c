@@ -17,6 +17,7 @@ int users_map (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     if (old->owner || old->gateway || (request->has_uid && old->group))
         return fail_reason (err, DFS_EINVAL, REASON_ID_INVALID);
     Dfs__User user = *old;
+    principal_keep_gid (&user);
     user.has_uid = request->has_uid && request->uid != UINT32_MAX;
     user.uid = request->uid;
     user.has_gid = request->has_gid && request->gid != UINT32_MAX;
