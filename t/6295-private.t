@@ -41,6 +41,12 @@ test_expect_success 'a mirror counts and names the omitted directory' '
     away dfs-client put card /docs/hr/later && away dfs-client put card /docs/later && wait_until 60 has /docs/later && ! grep trouble home/logs/l1.log
 '
 
+test_expect_success 'the mirror of a directory inside a private one is private' '
+    away dfs-client put -p card /board/minutes/first && away dfs-client share --private /board && away dfs-client share /board/minutes everyone &&
+    dfs-client admin tree follow away:/board/minutes /minutes && wait_until 60 has /minutes/first && is_private /minutes &&
+    dfs-client mirror remove /minutes
+'
+
 test_expect_success 'it follows the path when the directory is replaced, and reports when it is gone' '
     away dfs-client mv /docs /docs.old && wait_until 60 tree_has here stuck && has /docs/later &&
     away dfs-client put -p card /docs/new && wait_until 60 has /docs/new && wait_until 60 tree_has omitted 0 && ! has /docs/later &&

@@ -220,7 +220,8 @@ static bool enter (planner_dir_t *dir, void *arg)
         return false;
     if (is_new)
         add_new (self, from);
-    if (from->is_private && !dir->to.is_private)
+    if ((from->is_private || (!*from->path && self->scope->top_private)) &&
+        !dir->to.is_private)
         link_paths_add (&self->plan->private_dirs, from->path);
     if ((*from->path ? from->enforces_modes : from->modes_apply) &&
         !dir->to.modes_apply)

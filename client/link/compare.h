@@ -113,6 +113,7 @@ typedef struct link_scope {
     /* Both trees are one cluster at two points in time, so an equal inode and version
      * imply equal content. */
     bool same_cluster;
+    bool top_private; /* the top of FROM counts as private */
     /* An optional callback for each directory of FROM. It returns true if INODE was
      * already at PATH before. Any other directory is compared recursively. */
     bool (*directory) (const char *path, uint64_t inode, void *arg);

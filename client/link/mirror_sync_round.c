@@ -13,6 +13,7 @@
 #include "client/link/mirror_sync_private.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/memory.h"
 
 #define PLAN_MAX 100000 /* changes that are held in memory */
 /* A periodic full comparison finds any difference that the change feed has missed. */
@@ -240,6 +241,7 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
                                     self->copies_versions ? &self->buckets : NULL,
                                 .n = n,
                                 .max_changes = PLAN_MAX,
+                                .top_private = self->source_private,
                                 .directory = on_directory,
                                 .settings = on_settings,
                                 .arg = self,
@@ -291,6 +293,29 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
     return rc;
 }
 
+/* Sets SOURCE_PRIVATE. The change feed does not cover the parents of the source. */
+static int check_parents (mirror_sync_t *self, dfs_error_t *err)
+{
+    char *path = memory_strdup (self->record.source);
+    list_extra_t extra = {0};
+    int code, rc = 0;
+
+    for (char *end;
+         rc == 0 && !extra.is_private && (end = strrchr (path, '/')) && end > path;) {
+        dfs_stat_t st = {0};
+
+        *end = 0;
+        rc = stat_with_extra (self->remote, &(const char *){path}, 1, true, &st, &extra,
+                              &code, err);
+        dfs_stat_clear (&st);
+    }
+    if (extra.is_private && !self->source_private)
+        change_tracker_invalidate (self->tracker);
+    self->source_private = extra.is_private;
+    free (path);
+    return rc;
+}
+
 /* A mirror follows a path. The change feed does not reveal that the path now leads to
  * another directory, so this function checks its inode. */
 static int check_source (mirror_sync_t *self, dfs_error_t *err)
@@ -323,6 +348,8 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
         clock_mono () > self->full_compare_at + FULL_COMPARE_INTERVAL)
         change_tracker_invalidate (self->tracker);
     int rc = check_source (self, err);
+    if (rc == 0)
+        rc = check_parents (self, err);
     int incremental =
         rc < 0 ? rc : change_tracker_collect (self->tracker, version, &dirs, &n, err);
     const uint64_t source_inode = self->source_inode;
