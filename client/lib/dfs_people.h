@@ -321,6 +321,10 @@ int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_
 /* Sets whether modes and POSIX ACLs also restrict the users of dfs in the tree PATH.
  * Requires an administrator. */
 int dfs_enforce_modes (dfs_t *dfs, const char *path, bool enforce, dfs_error_t *err);
+/* Returns and forgets one warning about protection that was lost in a successful move,
+ * link, copy or dfs_share_private of the calling thread, or NULL if none is left. Equal
+ * warnings are merged, and the text is static. Clusters warn from format level 5 on. */
+const char *dfs_warning (void);
 
 /* A permission that is set on a directory. The library allocates this struct, and may
  * add members at its end. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
 #include "client/tool/command/command.h"
@@ -112,6 +113,8 @@ static int run_verb (void)
 {
     int status = (choice.sub ? choice.sub : choice.verb)->run (&parsed);
 
+    for (const char *text; (text = dfs_warning ());)
+        tool_error (NULL, "warning: %s", text);
     if (parsed.dfs)
         dfs_close (&parsed.dfs);
     if (fflush (stdout) || ferror (stdout)) {

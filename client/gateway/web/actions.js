@@ -2,7 +2,7 @@
 // The actions on one or several entries: download, rename, copy, move and delete.
 // An action on a selection returns false if the user cancels it.
 
-import {alreadyExists, below, call, isWithin, numbered, parent, query, sentence, shownPath} from "./api.js";
+import {alreadyExists, below, call, isWithin, numbered, parent, query, sentence, shownPath, takeWarnings} from "./api.js";
 import {ask, askAndRun, item, make, messageOf, showDialog, tell} from "./dom.js";
 import {UNDO_SECONDS, remove, renew} from "./past.js";
 import {pickFolder} from "./picker.js";
@@ -82,7 +82,7 @@ export async function moveAll(entries) {
         return false;
     const done = await runAll(entries, "moved", (entry) => move(entry.ref, placeIn(folder, entry)));
     if (done.length > 0)
-        tell(`Moved ${describe(done)} to ${shownPath(folder)}.`, () => runAll(done, "moved back", (entry) => move(placeIn(folder, entry), entry.ref)));
+        tell(`Moved ${describe(done)} to ${shownPath(folder)}.${takeWarnings()}`, () => runAll(done, "moved back", (entry) => move(placeIn(folder, entry), entry.ref)).finally(takeWarnings));
 }
 
 /** Runs the first step of a copy. If the name is taken, the copy becomes "name (2).txt". @param {Entry} entry @param {string} folder */
@@ -118,7 +118,7 @@ export async function copyAll(entries) {
         }
         renew(placeIn(folder, entry));
     });
-    tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.${warning}` : "The copy has failed.");
+    tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.${takeWarnings() || warning}` : "The copy has failed.");
 }
 
 /** @param {Entry[]} entries */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/gateway/http/errors.h"
+#include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
 #include "common/memory.h"
 #include "msgs/path.h"
@@ -117,6 +118,13 @@ json_t *api_ref (const char *path)
     return ref;
 }
 
+void api_pass_warnings (request_t *request)
+{
+    for (const char *text; (text = dfs_warning ());)
+        if (request)
+            reply_field (request, "X-Dfs-Warning", "\"%s\"", text);
+}
+
 void api_run (const gateway_t *gateway, request_t *request, api_action_f *action)
 {
     api_call_t call = {.gateway = gateway, .request = request, .reply = json_object ()};
@@ -127,7 +135,9 @@ void api_run (const gateway_t *gateway, request_t *request, api_action_f *action
     if (n >= 0) {
         call.n_query = (size_t)n;
         call.dfs = backend_dfs (gateway->backend, &call.err);
+        api_pass_warnings (NULL);
         rc = call.dfs ? action (&call) : call.err.code;
+        api_pass_warnings (request);
         fields_free (call.query, call.n_query);
     }
     if (rc < 0) {

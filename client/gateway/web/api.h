@@ -30,6 +30,9 @@ void api_reply_json (request_t *request, unsigned status, json_t *value);
 void api_reply_error (request_t *request, const dfs_error_t *err);
 /* Replies with ERR if RC is negative, and with status 204 otherwise. */
 void api_reply_result (request_t *request, int rc, const dfs_error_t *err);
+/* Adds the warnings of this thread's libdfs calls to the reply. Pass NULL before the
+ * calls, to drop those of earlier requests. */
+void api_pass_warnings (request_t *request);
 
 /* One call of an action. The action adds its results to the object REPLY, or fills ERR
  * and returns a negative code. */

@@ -38,6 +38,16 @@ export function sentence(text) {
     return WORDING.get(plain) ?? `${plain.replace(/^[a-z]/, (c) => c.toUpperCase())}${plain.endsWith(".") ? "" : "."}`;
 }
 
+/** @type {Set<string>} */
+const warnings = new Set();
+
+/** Returns and forgets the warnings about lost protection, each after a space. */
+export function takeWarnings() {
+    const text = [...warnings].map((warning) => ` ${sentence(warning)}`).join("");
+    warnings.clear();
+    return text;
+}
+
 /** What it said when it refused. @param {number} status @param {string} text */
 export function refusal(status, text) {
     if (status === 401)
@@ -96,6 +106,8 @@ export async function call(method, path, body) {
         return call(method, path, body);
     if (!response.ok)
         throw refusal(response.status, text);
+    for (const warning of JSON.parse(`[${response.headers.get("X-Dfs-Warning") ?? ""}]`))
+        warnings.add(warning);
     return text ? JSON.parse(text) : null;
 }
 

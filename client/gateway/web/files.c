@@ -199,7 +199,9 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
     if (!to)
         return;
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
+    api_pass_warnings (NULL);
     int rc = dfs ? dfs_rename (dfs, path, to, true, &err) : err.code;
+    api_pass_warnings (request);
     if (rc == DFS_EXDEV)
         fail (&err, rc, "%s: use Copy, and then delete the original",
               bucket_refused_rename (&err)

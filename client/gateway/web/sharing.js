@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // The dialogs for the permissions and quota of a folder, and for the download link of a file.
 
-import {call, encode, query} from "./api.js";
+import {call, encode, query, takeWarnings} from "./api.js";
 import {actionButton, askAndRun, copyable, item, make, showDialog} from "./dom.js";
 import {PERMISSIONS} from "./me.js";
 import {quotaLine} from "./quotas.js";
@@ -55,7 +55,7 @@ export async function showSharing({name, ref}, managesParent) {
         try {
             await call("POST", `${route}?path=${query(ref)}&${parameters}`);
             await reload();
-            problem.textContent = "";
+            problem.textContent = takeWarnings();
         } catch (error) { /* the dialog would cover a message on the page */
             problem.textContent = error instanceof Error ? error.message : String(error);
             for (const box of content.querySelectorAll("input"))

@@ -197,6 +197,7 @@ void call_end (call_t *call)
     SLIST_INSERT_HEAD (&dfs->calls->unused, (call_semaphore_t *)call->wake, link);
     flush_log (dfs);
     pthread_mutex_unlock (&dfs->lock);
+    client_note_exposed (call->exposed);
     if (call->hops) {
         size_t n;
         uint64_t ns;

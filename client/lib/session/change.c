@@ -176,6 +176,8 @@ static void finish (changes_t *self, change_t *change, int code,
 {
     trace_since (op_hops (change->op), "change", change->since, 0);
     op_progress (change->op);
+    if (code == 0 && result && result->exposed && change->op->call)
+        change->op->call->exposed |= result->exposed;
     changes_drop (self, change);
     change->done (change, code, result, err);
 }

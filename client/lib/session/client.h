@@ -48,6 +48,7 @@ struct call {
     bool used; /* it had an operation */
     /* its last change failed, and may be done all the same: nobody has heard of it */
     bool unsure;
+    unsigned exposed; /* enum exposure, from the results of its changes */
 };
 
 /* The session calls the higher layers of the library only through these functions,
@@ -199,6 +200,8 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
 
 /* fs_client.c: returns the value of the thread's last dfs_set_caller. */
 uint32_t client_caller_uid (void);
+/* Adds the bits of enum exposure to the result of dfs_warning on this thread. */
+void client_note_exposed (unsigned bits);
 /* These apply the handle's options from dfs_fs.h to each request and reply, in the I/O
  * thread. */
 void client_adapt_request (const dfs_t *dfs, Dfs__Envelope *env);

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the options of dfs_fs.h that apply to all requests and replies of a
- * handle. Any thread may set them, and the I/O thread applies them. */
+ * handle. Any thread may set them, and the I/O thread applies them. The caller and the
+ * warnings belong to one thread. */
 #include "client/lib/dfs_fs.h"
+#include "client/lib/dfs_people.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/xattr_cache.h"
+#include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
 
 static _Thread_local uint32_t caller_uid;
+static _Thread_local unsigned exposed;
 
 void dfs_set_caller (uint32_t uid)
 {
@@ -16,6 +20,40 @@ void dfs_set_caller (uint32_t uid)
 uint32_t client_caller_uid (void)
 {
     return caller_uid;
+}
+
+void client_note_exposed (unsigned bits)
+{
+    exposed |= bits;
+}
+
+const char *dfs_warning (void)
+{
+    const unsigned lowest = exposed & -exposed;
+
+    exposed -= lowest;
+    switch (lowest) {
+    case 0:
+        return NULL;
+    case EXPOSED_PRIVATE:
+        return "the source was in a private directory, and more users can read the "
+               "destination";
+    case EXPOSED_MODES:
+        return "the destination does not enforce modes, so all of its readers can read "
+               "the copy";
+    case EXPOSED_HISTORY:
+        return "more users can now read the moved directory, including its old "
+               "versions and deleted files";
+    case EXPOSED_LINKS:
+        return "a file in the private directory may stay accessible through a hard "
+               "link elsewhere: check it with 'dfs-client share --who', and replace it "
+               "by a copy";
+    case EXPOSED_UNCHECKED:
+        return "the cluster has too many hard links to check whether files in the "
+               "private directory stay accessible through one";
+    default:
+        return "the change has weakened the protection of a file";
+    }
 }
 
 void dfs_hide_mapped_ids (dfs_t *dfs)

@@ -6,6 +6,7 @@ import errno
 import os
 import sys
 import threading
+import warnings
 import weakref
 from ctypes import byref
 from datetime import datetime
@@ -59,6 +60,9 @@ class Connection:
         error = library.Error()
         first = self._handle if file is None else file
         result = getattr(self._library, name)(first, *arguments, byref(error))
+        if name in library.CHANGES and hasattr(self._library, "dfs_warning"):
+            for warning in list(iter(self._library.dfs_warning, None)):
+                warnings.warn(warning.decode(), stacklevel=4)
         if result is None or result < 0:
             raise library.failure(error, path)
         return int(result)

@@ -288,6 +288,9 @@ def load() -> ctypes.CDLL:
     library.dfs_upload_discard.argtypes = [POINTER(c_void_p)]
     library.dfs_version.restype = c_char_p
     library.dfs_version.argtypes = []
+    if hasattr(library, "dfs_warning"):
+        library.dfs_warning.restype = c_char_p
+        library.dfs_warning.argtypes = []
     return library
 
 
