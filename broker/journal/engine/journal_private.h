@@ -112,14 +112,14 @@ typedef struct change {
     uint64_t hold_at;  /* proposals were last held for the promotion */
 } change_t;
 
-typedef struct transfer {
+typedef struct handover {
     bool active;
     uint64_t cookie;
     uint64_t to; /* id; 0: any */
     uint64_t until;
     uint64_t again; /* not tried again before this */
     bool held;      /* proposals are held, for the next try */
-} transfer_t;
+} handover_t;
 
 /* The state of engine_refetch.c. Times are in ms. */
 typedef struct refetch {
@@ -203,7 +203,7 @@ struct journal {
     char refused[256];      /* why; "": it was not */
     uint64_t conf_seen;     /* hash of the set that was last announced */
     change_t change;
-    transfer_t transfer;
+    handover_t transfer;
     refetch_t refetch;
     bool founding;       /* not all are known to have the first set of brokers */
     uint64_t members_at; /* when they were last published */

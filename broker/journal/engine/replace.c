@@ -57,7 +57,7 @@ void brokers_ask_transfer (journal_t *self, const note_t *note, uint64_t now)
         brokers_answer (self, note->cookie, err.code, err.text);
         return;
     }
-    self->transfer = (transfer_t){true, note->cookie, to, now + TRANSFER_MS, 0, false};
+    self->transfer = (handover_t){true, note->cookie, to, now + TRANSFER_MS, 0, false};
 }
 
 static const raft_server_info_t *by_id (const raft_server_info_t *s, size_t n,
@@ -74,7 +74,7 @@ static const raft_server_info_t *by_id (const raft_server_info_t *s, size_t n,
  * again, nothing is proposed until the one that shall lead has all there is. */
 static void try_again (journal_t *self, uint64_t now)
 {
-    transfer_t *t = &self->transfer;
+    handover_t *t = &self->transfer;
     raft_server_info_t s[JOURNAL_MEMBERS];
     size_t n = brokers_servers (self, s);
     uint64_t last = raft_driver_last (self->driver);
@@ -101,7 +101,7 @@ static void try_again (journal_t *self, uint64_t now)
 
 static void work_transfer (journal_t *self, uint64_t now)
 {
-    transfer_t *t = &self->transfer;
+    handover_t *t = &self->transfer;
     uint64_t leader = raft_driver_leader (self->driver);
     if (!t->active)
         return;
