@@ -61,7 +61,7 @@ for level in $(seq 2 $new_level); do
     # Level 2 replaces the target by a copy that has the permissions of the source.
     test "$level" = 2 || {
         test_expect_success "$needs" "level $level: a directory that has taken the name does not get the content" '
-            office /swap && ben mv /swap/team/salaries /swap/old && ben mv /swap/ben /swap/team/salaries &&
+            office /swap && dfs-client mv /swap/team/salaries /swap/old && dfs-client mv /swap/ben /swap/team/salaries &&
             refused --at $at /swap/team/salaries && refused --at $at /swap/team && grep salaries: err &&
             test_must_fail ben restore --partial --at $at /swap/team &&
             ben ls /swap/team/salaries >out && test_must_be_empty out

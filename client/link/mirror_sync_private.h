@@ -37,7 +37,7 @@ struct mirror_sync {
     dfs_error_t refusal;   /* describes them */
     uint64_t source_inode; /* the inode that the source path led to */
     bool source_encrypted;
-    bool source_private; /* the source lies in a private directory */
+    bool source_private;      /* the source lies in a private directory */
     uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */
     uint64_t served_check;    /* check_ns when the last full comparison began */
     bool partial;                  /* the last plan was incomplete */
