@@ -145,6 +145,76 @@ void posix_acl_set_mode (uint8_t *data, size_t len, uint32_t mode)
     other[PERM_OFFSET] = mode & 7;
 }
 
+/* A file without an ACL has the three entries of its mode. */
+static size_t count_of (posix_file_t file)
+{
+    return file.acl.len ? count (file.acl) : 3;
+}
+
+/* Returns an entry with its effective permissions. The owner and the group are named.
+ */
+static entry_t effective (posix_file_t file, size_t i)
+{
+    const entry_t entry =
+        file.acl.len ? entry_at (file.acl, i) : (entry_t){ACL_GROUP_OBJ, 7, 0};
+    const uint16_t perm = entry.perm & file.mode >> 3 & 7;
+
+    return i == 0                       ? (entry_t){ACL_USER, 7, file.uid}
+           : i + 1 == count_of (file)   ? (entry_t){ACL_OTHER, file.mode & 7, 0}
+           : entry.tag == ACL_GROUP_OBJ ? (entry_t){ACL_GROUP, perm, file.gid}
+                                        : (entry_t){entry.tag, perm, entry.id};
+}
+
+/* Returns the permissions of FILE for the user or group of ENTRY, or -1. */
+static int find_like (posix_file_t file, entry_t entry)
+{
+    int found = -1;
+
+    for (size_t i = 0; i < count_of (file); i++) {
+        const entry_t other = effective (file, i);
+        if (other.tag == entry.tag && other.id == entry.id)
+            found = found < 0 ? other.perm : found | other.perm;
+    }
+    return found;
+}
+
+uint32_t posix_acl_intersect (posix_file_t file, uint8_t *data, posix_file_t limit)
+{
+    /* LIMIT leaves these permissions to a user with unknown groups, and to the users
+     * and groups that only LIMIT names. An entry that may read limits no other entry.
+     */
+    unsigned unknown = 7, users = 7, groups = 7;
+    const size_t n = count_of (file);
+    uint32_t mode = file.mode;
+
+    if (file.gid == limit.gid && file.mode == limit.mode &&
+        posix_acl_equal (file.acl, limit.acl))
+        return mode;
+    for (size_t i = 1; i < count_of (limit); i++) {
+        const entry_t entry = effective (limit, i);
+        if (entry.perm & ACL_READ || entry.tag == ACL_MASK)
+            continue;
+        if (entry.tag != ACL_USER)
+            unknown &= entry.perm;
+        if (find_like (file, entry) < 0)
+            *(entry.tag == ACL_USER ? &users : &groups) &= entry.perm;
+    }
+    for (size_t i = 1; i < n; i++) {
+        const entry_t entry = effective (file, i);
+        const int like = find_like (limit, entry);
+        const unsigned kept = (like < 0 ? unknown : (unsigned)like) &
+                              (entry.tag == ACL_USER ? 7 : users) &
+                              (entry.tag == ACL_OTHER ? groups : 7);
+        const unsigned lost = entry.tag == ACL_MASK ? 0 : entry.perm & ~kept;
+
+        if (file.acl.len)
+            data[HEADER_SIZE + i * ENTRY_SIZE + PERM_OFFSET] &= (uint8_t)~lost;
+        if (i + 2 >= n)
+            mode &= ~(lost << 3 * (n - 1 - i));
+    }
+    return mode;
+}
+
 bool posix_acl_allows (posix_acl_t acl, uint32_t mode, uint32_t gid,
                        const posix_user_t *user, unsigned needed)
 {

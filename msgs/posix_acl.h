@@ -41,6 +41,16 @@ void posix_acl_limit (uint8_t *data, size_t len, posix_acl_t limit);
 /* Changes the LEN bytes of an ACL as chmod(2) does. */
 void posix_acl_set_mode (uint8_t *data, size_t len, uint32_t mode);
 
+typedef struct posix_file {
+    uint32_t uid, gid, mode;
+    posix_acl_t acl;
+} posix_file_t;
+
+/* Narrows FILE so that, apart from its owner, it has no reader that LIMIT lacks,
+ * whatever the members of the groups are. An entry that both have keeps their common
+ * permissions. Writes to DATA, which is the ACL of FILE, and returns the new mode. */
+uint32_t posix_acl_intersect (posix_file_t file, uint8_t *data, posix_file_t limit);
+
 /* A user who does not own the file in question. */
 typedef struct posix_user {
     uint32_t uid; /* UINT32_MAX: none */

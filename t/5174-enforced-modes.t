@@ -129,7 +129,7 @@ test_expect_success FUSE,ACL 'an old version needs both the old and the current 
     as_anna sh -c "umask 077 && echo saved >m/tmp && mv m/tmp m/memo" && denied ben cat --at first /office/memo &&
     denied ben restore --at first /office/memo &&
     rm m/hr/pay && chmod 755 m/hr && denied ben cat --at first /office/hr/pay && denied ben restore /office/hr/pay --to /open/x &&
-    anna restore --at first /office/hr && anna restore --at first /office/memo && test "$(ben cat /office/memo)" = memo
+    anna restore --at first /office/hr && anna restore --permissions --at first /office/memo && test "$(ben cat /office/memo)" = memo
 '
 
 test_expect_success FUSE,ACL 'a user restores what that user could copy back' '
@@ -150,7 +150,7 @@ test_expect_success FUSE,ACL 'a restore deletes nothing that the user could not 
     as_anna sh -c "mkdir -m 775 m/p && mkdir -m 700 m/p/hr && echo old >m/p/hr/moved && mkdir m/p/given && echo old >m/p/given/f" &&
     dfs-client snapshot create second && mv m/p/hr/moved m/p && echo new >m/p/moved && cp -p m/diary m/p/private &&
     touch m/p/extra && { ben restore --partial --at second /office/p; test "$(ls m/p | xargs)" = "given hr moved private"; } &&
-    chown 1002 m/p/given && echo new >m/p/given/f && denied ben restore --at second /office/p/given &&
+    chown 1002 m/p/given && echo new >m/p/given/f && denied ben restore --permissions --at second /office/p/given &&
     ben cat --at second /office/p/given/f && mv m/p/given/f m/p/hr && denied ben cat --at second /office/p/given/f &&
     denied cat own/.at/second/p/given/f
 '

@@ -115,7 +115,7 @@ EXTENDED_TESTS += t/6210-follow.t t/6225-attributes.t t/6240-line.t t/6250-mid-r
 
 # History, restore, snapshots and erasure
 SHELL_TESTS += t/6500-past.t t/6510-restore.t t/6520-snapshots.t t/6540-erase.t
-EXTENDED_TESTS += t/6515-restore-access.t t/6545-locks.t t/6550-room.t
+EXTENDED_TESTS += t/6515-restore-access.t t/5730-restore-permissions.t t/6545-locks.t t/6550-room.t
 
 # Upgrades
 SHELL_TESTS += t/7003-release-4.t t/7005-replay.t

@@ -79,6 +79,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/credential.c \
 	broker/namespace/access/decide.c \
 	broker/namespace/access/decision.h \
+	broker/namespace/access/heirs.c \
 	broker/namespace/access/modes.c \
 	broker/namespace/access/operations.c \
 	broker/namespace/access/permissions.c \
@@ -133,6 +134,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/query/shred_check.c broker/namespace/query/shred_check.h \
 	broker/namespace/restore/restore_keys.c \
 	broker/namespace/restore/restore_modes.c \
+	broker/namespace/restore/restore_permissions.c \
+	broker/namespace/restore/restore_transfer.c \
 	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
 	broker/namespace/ops/tree_walk.c \
 	broker/namespace/ops/tree_walk.h \

@@ -103,7 +103,9 @@ const tool_verb_t history_verbs[] = {
                     "state. Without --at, restore undoes the last deletion of PATH, or "
                     "of the files in it. No data is transferred.\n\nThe replaced state "
                     "stays in history, and restore prints the command that undoes it. "
-                    "Permissions, quotas and policies keep their current settings.",
+                    "Permissions, quotas and policies keep their current settings. "
+                    "From format level 5 on, enforced modes and ACLs give no more "
+                    "access than they do now, unless you add --permissions.",
      .details =
          "Without --at, the command restores the state from just before the last run "
          "of deletions at or below PATH. A write in the tree, or a pause of more than "

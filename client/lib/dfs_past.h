@@ -97,13 +97,14 @@ typedef struct dfs_restore_report {
     uint64_t files;               /* in the restored tree */
     uint64_t back, changed, gone; /* files that it brings back, reverts and removes */
     uint64_t failed;              /* files and directories that cannot be restored */
-    uint64_t reserved[8];
+    uint64_t permissions; /* entries for which DFS_RESTORE_PERMISSIONS matters */
+    uint64_t reserved[7];
 } dfs_restore_report_t;
 
 enum dfs_restore_note {
     DFS_RESTORE_FAILED = 1, /* the path cannot be restored */
     DFS_RESTORE_EXEMPT,     /* the path is unchanged, because another cluster owns it */
-    DFS_RESTORE_PROTECTED,  /* the directory becomes private */
+    DFS_RESTORE_PROTECTED,  /* the path is restored; the note is about its access */
 };
 /* Receives a path that needs attention. PATH is relative to the restored path. REASON
  * is a message for a person. */
@@ -113,6 +114,9 @@ typedef void (dfs_restore_note_f) (enum dfs_restore_note kind, const char *path,
 enum {
     DFS_RESTORE_PARTIAL = 1, /* skip the paths that cannot be restored */
     DFS_RESTORE_DRY_RUN = 2, /* only check and report */
+    /* Also roll back enforced modes, ACLs, owners and groups, and undo moves to places
+     * with fewer readers. This flag needs format level 5; lower levels always do so. */
+    DFS_RESTORE_PERMISSIONS = 4,
 };
 
 typedef struct dfs_restore_options {

@@ -58,7 +58,7 @@ enum access_action {
     ACCESS_READ_VERSIONS, /* of the key that version_key_place has resolved */
     ACCESS_FOLLOW,        /* a symbolic link, which reveals that it exists */
     /* Actions that only enforced modes can deny. The parent of the object may be 0. */
-    ACCESS_MODE_READ,
+    ACCESS_MODE_READ, /* in the history, the shares of its heirs count too */
     ACCESS_MODE_LIST,
     ACCESS_MODE_WRITE,
     ACCESS_OWN,
@@ -107,6 +107,13 @@ bool access_everywhere (view_t *view, arena_t *arena, subject_t subject,
 int access_redact (view_t *view, arena_t *arena, subject_t subject, Dfs__Attr *attr,
                    const Dfs__RecInode *listed, bool settings, dfs_error_t *err);
 
+/* Receives the latest place and record of a file. Returns 1 to continue, 0 to stop, or
+ * a negative code. Its allocations in the arena do not last. */
+typedef int (access_heir_f) (void *arg, const place_t *at, const Dfs__RecInode *rec);
+/* Visits the files whose permissions protect FILE as of view->at (see heirs.c). Returns
+ * the result of the visit that has stopped, or 1. */
+int access_heirs (view_t *view, arena_t *arena, const place_t *file,
+                  access_heir_f *visit, void *arg, dfs_error_t *err);
 /* Decides ACCESS_READ_IN for DIR, which may be deleted. This is a last_name_filter_f.
  */
 int access_history_filter (const view_t *view, arena_t *arena, uint32_t user,

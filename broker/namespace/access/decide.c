@@ -288,6 +288,9 @@ int access_decide (view_t *view, arena_t *arena, subject_t subject,
         d.verdict.right = 0;
         d.verdict.limit.cause = CAUSE_MODE;
     }
+    if (rc > 0 && view->at && view->level >= FEATURE_HISTORY_HEIRS &&
+        access_rules[d.action].mode == MODE_R && object->inode)
+        rc = heirs_decide (&d, !(action & ACCESS_ONLY_MODES));
     if (verdict)
         *verdict = d.verdict;
     return rc;

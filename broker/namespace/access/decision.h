@@ -83,6 +83,11 @@ int modes_decide (decision_t *d);
 /* Does AT lie in a tree with enforced modes? */
 int modes_cover (view_t *view, arena_t *arena, const place_t *at, dfs_error_t *err);
 
+/* --- heirs.c --- */
+
+/* May the subject read all heirs of the old file? Without SHARES, only modes count. */
+int heirs_decide (decision_t *d, bool shares);
+
 /* --- check.c --- */
 
 /* Works like access_check for a path of OP in VIEW, and adds it to op->checked. */

@@ -176,7 +176,8 @@ static int allow_inode (decision_t *d, unsigned needed)
     return dir ? 0 : allow (d, at->parent, at->inode, needed);
 }
 
-/* An old version also needs the permission on the file that has taken its name. */
+/* Checks the file that has taken the name of an old version. From FEATURE_HISTORY_HEIRS
+ * on, heirs.c replaces this frozen rule. */
 static int allow_old_version (const decision_t *then)
 {
     const place_t *at = then->at;
@@ -295,5 +296,7 @@ int modes_decide (decision_t *d)
     if (rule->mode != MODE_R)
         return allow_inode (d, rule->mode);
     const int rc = allow_inode (d, directory ? MODE_R | MODE_X : MODE_R);
-    return rc > 0 && !directory && d->view->at ? allow_old_version (d) : rc;
+    return rc > 0 && !directory && d->view->at && d->view->level < FEATURE_HISTORY_HEIRS
+               ? allow_old_version (d)
+               : rc;
 }

@@ -22,11 +22,15 @@ static int redact_content (const decision_t *d, Dfs__Attr *attr,
 {
     size_t kept = 0;
 
-    if (d->exempt || (listed && !d->view->at && modes_grant (d, listed, MODE_R)))
+    if (d->view->at ? d->admin && d->exempt && !d->subject.caller
+                    : d->exempt || (listed && modes_grant (d, listed, MODE_R)))
         return 0;
-    const int rc =
-        access_decide (d->view, d->arena, d->subject, &(place_t){.inode = attr->inode},
-                       ACCESS_MODE_READ, NULL, d->err);
+    /* A move changes the ctime, so this parent is the directory that was listed. */
+    const bool unmoved = listed && listed->nlink == 1 && !listed->hidden &&
+                         listed->ctime_ns <= d->view->at_ns;
+    const place_t at = {.parent = unmoved ? listed->parent : 0, .inode = attr->inode};
+    const int rc = access_decide (d->view, d->arena, d->subject, &at, ACCESS_MODE_READ,
+                                  NULL, d->err);
     if (rc != 0)
         return rc < 0 ? rc : 0;
     attr->has_sha256_tree = false;

@@ -126,7 +126,7 @@ static int split_link (op_t *op, const tracked_t *bucket, const place_t *at,
     if (rc == 0)
         rc = dentry_replace (op, at->parent, at->name, at->name_len, id, at->type, err);
     inode_touch (op, at->parent);
-    return rc < 0 ? rc : inode_unlink (op, at->inode, at->parent, err);
+    return rc < 0 ? rc : inode_unlink (op, at, err);
 }
 
 static int label (op_t *op, const tracked_t *bucket, const place_t *at,

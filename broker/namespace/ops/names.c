@@ -109,7 +109,7 @@ int place_inode (op_t *op, const place_t *at, uint64_t id, Dfs__FileType type,
         subdirs -= at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
         rc = dentry_replace (op, at->parent, at->name, at->name_len, id, type, err);
         if (rc == 0)
-            rc = inode_unlink (op, at->inode, at->parent, err);
+            rc = inode_unlink (op, at, err);
     } else
         rc = dentry_add (op, at->parent, at->name, at->name_len, id, type, err);
     return rc < 0 ? rc : touch_directory (op, at->parent, at->dir, subdirs, err);
@@ -165,7 +165,7 @@ int take_away (op_t *op, const place_t *at, dfs_error_t *err)
     int subdirs = at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     if (rc == 0)
         rc = touch_directory (op, at->parent, at->dir, -subdirs, err);
-    return rc < 0 ? rc : inode_unlink (op, at->inode, at->parent, err);
+    return rc < 0 ? rc : inode_unlink (op, at, err);
 }
 
 int op_rmdir (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)

@@ -341,10 +341,6 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
                    : asked->limit > LIST_MAX ? LIST_MAX
                                              : asked->limit;
         rc = asked->removed ? list_deleted (l, at.inode) : list (l, &at);
-        for (size_t i = 0;
-             rc == 0 && asked->removed && l->modes && i < listing->n_entries; i++)
-            listing->entries[i]->attr->has_sha256_tree =
-                listing->entries[i]->attr->has_xattrs_hash = false;
     }
     reader_give (self, &snapshot, rc == 0 && listing->has_cursor && !asked->at);
     return rc;

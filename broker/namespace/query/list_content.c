@@ -51,7 +51,7 @@ int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended)
         return rc == DFS_EPRUNED ? 0 : rc;
     const level_t *level = &l->levels[l->depth - 1];
     const place_t file = {.parent = level->versions ? 0 : level->dir, .inode = inode};
-    if (l->asked->contents && l->modes &&
+    if (l->asked->contents && (l->modes || (l->restricted && l->view->at)) &&
         (rc = access_decide (l->view, l->scratch, SUBJECT (l->asker), &file,
                              ACCESS_MODE_READ, NULL, l->err)) <= 0)
         return rc;

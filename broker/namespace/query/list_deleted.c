@@ -87,6 +87,9 @@ static int add_entry (deleted_lister_t *r, size_t len, const Dfs__RecDentry *den
         return rc;
     rc = attributes_new (&then, r->arena, dentry->inode, rec, false, &entry->attr,
                          r->err);
+    if (rc == 0)
+        rc = access_redact (&then, r->scratch, SUBJECT (r->lister->asker), entry->attr,
+                            rec, false, r->err);
     if (rc < 0)
         return rc;
     set_field (entry, removed, end);

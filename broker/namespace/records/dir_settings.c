@@ -218,7 +218,8 @@ int dir_settings_revive (op_t *op, uint64_t dir, dfs_error_t *err)
     return rc <= 0 ? rc : activate (op, dir, &acl, err);
 }
 
-int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
+int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, bool shares,
+                       dfs_error_t *err)
 {
     Dfs__RecAcl acl;
     dirstat_t row;
@@ -231,6 +232,10 @@ int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
         rc = acl_read (op, from, &acl, err);
     if (rc <= 0)
         return rc;
+    if (!shares) {
+        acl.n_shares = 0;
+        message_tell (&acl, closed, false);
+    }
     acl.home = NULL;
     acl.has_keeper = acl.has_anonymous = false;
     rc = activate (op, to, &acl, err);

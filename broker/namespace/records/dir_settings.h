@@ -32,8 +32,9 @@ int dir_settings_retire (op_t *op, uint64_t dir, const dirstat_t *row,
 /* Puts the saved quota of DIR back in force after DIR was restored. */
 int dir_settings_revive (op_t *op, uint64_t dir, dfs_error_t *err);
 /* Copies the settings of FROM to the new directory TO. TO becomes neither a mirror nor
- * public. */
-int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err);
+ * public. Without SHARES, it gets neither the shares nor the private flag. */
+int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, bool shares,
+                       dfs_error_t *err);
 /* Makes TO private, because it receives content of the private directory FROM. If TO
  * has no permissions of its own, it gets those of FROM. */
 int dir_settings_make_private (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err);

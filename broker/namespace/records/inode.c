@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "broker/namespace/db/catalog.h"
@@ -8,6 +9,7 @@
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/policies_below.h"
+#include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -18,6 +20,7 @@
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/records/xattrs.h"
+#include "common/memory.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
 #include "msgs/transport/envelope.h"
@@ -322,9 +325,9 @@ static uint64_t only_in (const op_t *op, const Dfs__RecInode *old,
 }
 
 /* Copies the current record, *OUT, to the past and takes it out of the totals. NEXT
- * comes in its place, or nothing. */
+ * comes in its place, or nothing. The past gets LAST instead, unless it is NULL. */
 static int retire (op_t *op, uint64_t id, const Dfs__RecInode *next,
-                   Dfs__RecInode **out, dfs_error_t *err)
+                   const Dfs__RecInode *last, Dfs__RecInode **out, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t n = key_id (key, id);
@@ -341,8 +344,13 @@ static int retire (op_t *op, uint64_t id, const Dfs__RecInode *next,
     *out = old;
     recent_versions_note (op, old);
     count (op, old, -1ULL);
-    return past_put (op, T_PAST_INODE, key, n, value, len, old->policy, old->policy,
-                     only_in (op, old, next), err);
+    uint8_t *packed = last ? memory_alloc (dfs__rec_inode__get_packed_size (last)) : NULL;
+    if (packed)
+        len = dfs__rec_inode__pack (last, packed);
+    rc = past_put (op, T_PAST_INODE, key, n, packed ? packed : value, len, old->policy,
+                   old->policy, only_in (op, old, next), err);
+    free (packed);
+    return rc;
 }
 
 /* Overwrites the record OLD with REC. OLD may be NULL if it has no lock. */
@@ -371,7 +379,7 @@ int inode_replace (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
     Dfs__RecInode *old;
-    int rc = retire (op, id, rec, &old, err);
+    int rc = retire (op, id, rec, NULL, &old, err);
     if (rc < 0)
         return rc;
     const sums_t less = sums_of (old);
@@ -427,35 +435,13 @@ static bool is_kept (const op_t *op, uint64_t id)
     return false;
 }
 
-int inode_unlink (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
-{
-    Dfs__RecInode *rec;
-    int rc = inode_must (op->view, op->scratch, id, &rec, err);
-    if (rc < 0)
-        return rc;
-    op->ns->view.ways_epoch += rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    if (rec->nlink > 1) {
-        rc = hardlinks_remove (op, id, rec, dir, err);
-        if (rc < 0)
-            return rc;
-        rec->nlink--;
-        if (namespace_level (op->ns) >= FEATURE_HISTORY_DETAILS)
-            set_field (rec, linked, true);
-        inode_stamp (op, rec, false);
-        return inode_amend (op, id, rec, err);
-    }
-    return rec->type != DFS__FILE_TYPE__FILE_DIRECTORY && is_kept (op, id)
-               ? open_files_orphan (op, id, rec, err)
-               : inode_remove (op, id, err);
-}
-
-int inode_remove (op_t *op, uint64_t id, dfs_error_t *err)
+static int remove_as (op_t *op, uint64_t id, const Dfs__RecInode *last, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     inode_touch (op, id);
     Dfs__RecInode *old;
     sums_t less = {{0}};
-    int rc = retire (op, id, NULL, &old, err);
+    int rc = retire (op, id, NULL, last, &old, err);
     if (rc == 0)
         rc = table_del (op, T_INODE, key, key_id (key, id), err);
     if (rc == 0)
@@ -471,4 +457,35 @@ int inode_remove (op_t *op, uint64_t id, dfs_error_t *err)
     const sums_t its = sums_of (old);
     sums_subtract (&less, &its);
     return op->detached ? 0 : dirstat_change (op, old->parent, &less, err);
+}
+
+int inode_remove (op_t *op, uint64_t id, dfs_error_t *err)
+{
+    return remove_as (op, id, NULL, err);
+}
+
+int inode_unlink (op_t *op, const place_t *at, dfs_error_t *err)
+{
+    const uint64_t id = at->inode, dir = at->parent;
+    Dfs__RecInode *rec;
+    int rc = inode_must (op->view, op->scratch, id, &rec, err);
+    if (rc < 0)
+        return rc;
+    op->ns->view.ways_epoch += rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    if (rec->nlink > 1) {
+        rc = hardlinks_remove (op, id, rec, dir, err);
+        if (rc < 0)
+            return rc;
+        rec->nlink--;
+        if (namespace_level (op->ns) >= FEATURE_HISTORY_DETAILS)
+            set_field (rec, linked, true);
+        inode_stamp (op, rec, false);
+        return inode_amend (op, id, rec, err);
+    }
+    if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        return inode_remove (op, id, err);
+    rec->has_last_name = namespace_level (op->ns) >= FEATURE_HISTORY_HEIRS;
+    rec->last_name = (ProtobufCBinaryData){at->name_len, (uint8_t *)(uintptr_t)at->name};
+    return is_kept (op, id) ? open_files_orphan (op, id, rec, err)
+                            : remove_as (op, id, rec->has_last_name ? rec : NULL, err);
 }

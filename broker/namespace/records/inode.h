@@ -53,9 +53,9 @@ int inode_replace (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
 int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
 /* Changes times or link count: the record stays what it is. */
 int inode_amend (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
-/* One name less, which was in DIR; with the last one it goes, unless the session keeps
- * it (op->keep). */
-int inode_unlink (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err);
+/* Accounts for the removal of the name AT. The inode is deleted with its last name,
+ * unless the session keeps it (op->keep). */
+int inode_unlink (op_t *op, const struct place *at, dfs_error_t *err);
 /* The record moves to the past. */
 int inode_remove (op_t *op, uint64_t id, dfs_error_t *err);
 /* Others are to hear that something about inode ID is new. */

@@ -63,7 +63,8 @@ static int remove_first (op_t *op, uint64_t *dir, dfs_error_t *err)
         }
     }
     rc = dentry_remove (op, *dir, name, len, err);
-    return rc < 0 ? rc : inode_unlink (op, dentry->inode, *dir, err);
+    const place_t at = {*dir, (const char *)name, len, .inode = dentry->inode};
+    return rc < 0 ? rc : inode_unlink (op, &at, err);
 }
 
 static int set_parent (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err)
@@ -92,7 +93,7 @@ int job_remove_below (op_t *op, uint64_t root, uint64_t parent, uint64_t *curren
         if (*current == root) {
             rc = parent ? set_parent (op, root, parent, err) : 0;
             if (rc == 0)
-                rc = inode_unlink (op, root, 0, err);
+                rc = inode_unlink (op, &(place_t){.inode = root}, err);
             return rc < 0 ? rc : 1;
         }
         Dfs__RecInode *rec;

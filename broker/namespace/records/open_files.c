@@ -112,7 +112,7 @@ int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *er
     if (!rec->orphan)
         return 0;
     rec->has_orphan = rec->has_orphan_owner = 0;
-    rec->has_last_parent = rec->has_last_scope = false;
+    rec->has_last_parent = rec->has_last_scope = rec->has_last_name = false;
     rec->orphan = false;
     rec->orphan_owner = 0;
     return open_files_end_draft (op, session, id, err);

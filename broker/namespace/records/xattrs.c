@@ -278,6 +278,28 @@ int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
     return keep_selected (arena, is_setting, current, then, err);
 }
 
+static bool is_acl (const Dfs__RecXattr *xattr)
+{
+    return posix_acl_is_name (xattr->name.data, xattr->name.len);
+}
+
+int xattrs_keep_acls (arena_t *arena, const Dfs__RecInode *current, Dfs__RecInode *then,
+                      dfs_error_t *err)
+{
+    const int rc = keep_selected (arena, is_acl, current, then, err);
+
+    for (size_t i = 0; rc == 0 && i < then->n_xattrs; i++) {
+        if (!is_acl (then->xattrs[i]) || then->xattrs[i]->value.len == 0)
+            continue;
+        Dfs__RecXattr *own = arena_dup (arena, then->xattrs[i], sizeof *own);
+        if (!own ||
+            !(own->value.data = arena_dup (arena, own->value.data, own->value.len)))
+            return refuse (err, DFS_ENOMEM);
+        then->xattrs[i] = own;
+    }
+    return rc;
+}
+
 int xattrs_keep_privileged (op_t *op, const Dfs__RecInode *old, Dfs__RecInode *copy,
                             dfs_error_t *err)
 {

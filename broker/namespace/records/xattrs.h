@@ -20,6 +20,9 @@ int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
  * those of CURRENT. */
 int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
                           Dfs__RecInode *then, dfs_error_t *err);
+/* Gives THEN its own, writable copies of the ACLs of CURRENT. */
+int xattrs_keep_acls (arena_t *arena, const Dfs__RecInode *current, Dfs__RecInode *then,
+                      dfs_error_t *err);
 /* Copies the attributes of REC into the reply OUT, allocated from ARENA. If ONLY is not
  * NULL, copies only the attribute with that name. */
 int xattrs_describe (const view_t *view, arena_t *arena, const Dfs__RecInode *rec,

@@ -273,6 +273,13 @@ static int advance (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *er
     else if ((rc = examine (r, request, &to, &why)) > 0 && !r->state->dry_run) {
         set_field (r->state, index, r->op->index);
         rc = modify (r, WHERE (request), &to, &why);
+        if (rc >= 0 && r->state->permissions && r->report->permissions &&
+            audit_write (r->op, r->state->user,
+                         REASON (REASON_AUDIT_RESTORE_PERMISSIONS,
+                                 reason_path (request->to_base, request->to.data,
+                                              request->to.len)),
+                         err) < 0)
+            return err->code;
     }
     return finish_entry (r, rc, &why, err);
 }
@@ -311,6 +318,7 @@ static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *request)
     state->report = message_new (op->scratch, restore_report);
     message_tell (state, partial, request->partial);
     message_tell (state, dry_run, request->dry_run);
+    message_tell (state, permissions, request->permissions);
     message_tell (state->report, rewrites,
                   namespace_level (op->ns) >= FEATURE_RESTORE_REWRITES);
     return job;

@@ -5,6 +5,7 @@
  * Below FEATURE_RESTORE_READERS, the result of an entry is frozen, so the rule applies
  * only in the leader's preview. */
 #include "broker/namespace/access/access.h"
+#include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/restore/restore_private.h"
@@ -99,12 +100,16 @@ int restore_check_access (restore_t *r, const pair_t *pair, dfs_error_t *err)
      */
     const bool passed = r->state->index && !r->state->first_code;
 
-    if (r->reads_all || passed ||
+    if (r->reads_all || passed || PLANTED_HISTORY (ACCESS_BUG_RESTORES_UNREADABLE) ||
         (!r->preview && namespace_level (r->op->ns) < FEATURE_RESTORE_READERS))
         return 0;
     if (side_is_directory (&pair->want))
         return require (r, may_restore_directory (r, pair, err), err);
-    return pair->top ? require (r, parent_allows (r, ACCESS_READ_IN, err), err) : 0;
+    /* A file that returns in place keeps its owner, and takes its history along. */
+    const unsigned needed = r->state->in_place && pair->have.id != pair->want.id
+                                ? ACCESS_ADD_IN
+                                : ACCESS_READ_IN;
+    return pair->top ? require (r, parent_allows (r, needed, err), err) : 0;
 }
 
 /* The check pass skips a directory that has failed. If the user removes the cause in

@@ -38,7 +38,8 @@ static int remove_name (restore_t *r, const pair_t *pair, uint64_t id, bool dire
         rc = dentry_displace (op, pair->dir, pair->name, pair->len, err);
     if (rc == 0)
         rc = touch_directory (op, pair->dir, NULL, -directory, err);
-    return rc < 0 ? rc : inode_unlink (op, id, pair->dir, err);
+    const place_t at = {pair->dir, pair->name, pair->len, .inode = id};
+    return rc < 0 ? rc : inode_unlink (op, &at, err);
 }
 
 static int visit_to_remove (restore_t *r, pair_t *pair, dfs_error_t *err)
@@ -73,7 +74,7 @@ const pass_t restore_remove_pass = {visit_to_remove, leave_to_remove};
 /* --- the add pass: records --- */
 
 /* Gives the record of pair->have, in memory, the source's content and attributes. Its
- * owner, policy and links stay. */
+ * policy and links stay, and normally its owner. */
 static int copy_from_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     op_t *op = r->op;
@@ -90,6 +91,8 @@ static int copy_from_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
     rec->uid = want->uid;
     rec->has_gid = want->has_gid;
     rec->gid = want->gid;
+    if (pair->new_owner)
+        restore_copy_owner (rec, want);
     rec->has_atime_ns = want->has_atime_ns;
     rec->atime_ns = want->atime_ns;
     rec->mtime_ns = want->mtime_ns;
@@ -110,7 +113,7 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, const pair_
     rec->since = rec->version = op->index;
     inode_stamp (op, rec, true);
     rec->has_orphan = rec->has_orphan_owner = false;
-    rec->has_last_parent = rec->has_last_scope = false;
+    rec->has_last_parent = rec->has_last_scope = rec->has_last_name = false;
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         set_field (rec, subdirs, 0);
     set_field (rec, restored, op->index);
@@ -153,7 +156,7 @@ static int add_copy (restore_t *r, const pair_t *pair, const Dfs__RecInode *late
     rec.has_linked = rec.linked = false;
     message_tell (&rec, version_tree, 0);
     if (latest && r->state->in_place)
-        set_field (&rec, user, inode_owner (latest));
+        restore_copy_owner (&rec, latest);
     set_field (&rec, policy, policy);
     set_field (&rec, origin, pair->want.id);
     set_field (&rec, origin_at, r->then.at);
@@ -212,7 +215,9 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
         rc = add_copy (r, pair, latest, (latest ? latest : pair->want.rec)->policy, id,
                        err);
         if (rc == 0)
-            rc = dir_settings_copy (r->op, pair->want.id, *id, err);
+            rc = restore_drops_shares (r, pair, err);
+        if (rc >= 0 || rc == DFS_EPERM) /* it is too late to refuse a private copy */
+            rc = dir_settings_copy (r->op, pair->want.id, *id, rc <= 0, err);
     }
     if (rc == 0)
         rc = restore_keep_enforcing (r, pair->want.id, *id, err);
@@ -402,22 +407,51 @@ static uint64_t next_parent (restore_t *r, uint64_t source, place_t *to)
                : 0;
 }
 
+/* Reads the missing parent PAIR. Returns 1, 0 if its record has expired, or a negative
+ * code. */
+static int read_parent (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    if (inode_read (&r->then, r->arena, pair->want.id, &pair->want.rec, err) <= 0)
+        return 0;
+    inode_part_owner (r->op, pair->want.rec);
+    pair->decision = DECISION_REPLACE;
+    int rc = dir_settings_is_private (r->op->view, r->arena, pair->want.id, err);
+    pair->private = rc > 0;
+    if (rc >= 0)
+        rc = restore_choose_permissions (r, pair, false, err);
+    return rc < 0 ? rc : 1;
+}
+
 int restore_check_parents (restore_t *r, const where_t *path, const place_t *to,
                            dfs_error_t *err)
 {
-    const uint32_t user = r->state->user;
+    const subject_t user = SUBJECT (r->state->user);
     place_t at = *to;
 
-    if (namespace_level (r->op->ns) < FEATURE_RESTORE_PARENTS ||
-        access_everywhere (r->op->view, r->op->scratch, SUBJECT (user), ACCESS_ADD_IN))
+    if (namespace_level (r->op->ns) < FEATURE_RESTORE_PARENTS)
         return 0;
+    const bool adds =
+        access_everywhere (r->op->view, r->op->scratch, user, ACCESS_ADD_IN);
     uint64_t source = restore_first_parent (r, path, to);
     for (int i = 0; source && at.rest_len; i++, source = next_parent (r, source, &at)) {
+        pair_t pair = {.source_dir = at.parent,
+                       .below_current = i == 0,
+                       .want = {source, DFS__FILE_TYPE__FILE_DIRECTORY, NULL}};
         arena_reset (r->arena);
-        int rc = access_decide (&r->then, r->arena, SUBJECT (user), INSIDE (source),
-                                ACCESS_ADD_IN, NULL, err);
-        if (rc <= 0 || i == CHECKED_PARENTS_MAX)
+        int rc = adds ? 1
+                      : access_decide (&r->then, r->arena, user, INSIDE (source),
+                                       ACCESS_ADD_IN, NULL, err);
+        if (rc <= 0 || (!adds && i == CHECKED_PARENTS_MAX))
             return rc < 0 ? rc : refuse (err, DFS_EPERM);
+        if (r->then.level >= FEATURE_RESTORE_READERS &&
+            (rc = read_parent (r, &pair, err)) > 0 &&
+            (rc = restore_check_pair_keys (r, &pair, err)) == 0)
+            rc = restore_check_transfer (r, &pair, err);
+        if (rc < 0)
+            return rc;
+        message_tell (r->report, permissions,
+                      r->report->permissions + pair.permissions);
+        at.parent = source;
     }
     return 0;
 }
@@ -432,11 +466,10 @@ int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t
                        .len = to->name_len,
                        .want = {source, DFS__FILE_TYPE__FILE_DIRECTORY, NULL}};
         arena_reset (r->arena);
-        if (inode_read (&r->then, r->arena, source, &pair.want.rec, err) <= 0)
+        int rc = read_parent (r, &pair, err);
+        if (rc == 0)
             break;
-        inode_part_owner (r->op, pair.want.rec);
-        int rc = add_directory (r, &pair, &to->parent, err);
-        if (rc < 0)
+        if (rc < 0 || (rc = add_directory (r, &pair, &to->parent, err)) < 0)
             return rc;
         source = next_parent (r, source, to);
     }

@@ -198,6 +198,12 @@ int restore_check_totals (restore_t *r, const place_t *to, dfs_error_t *err)
         by = growth (state->owners[i + 1], state->owners[i + 2]);
         rc = quota_check_user (r->op, (uint32_t)state->owners[i], &by, err);
     }
+    if (rc == 0 && r->report->permissions) {
+        dfs_error_t why;
+        fail_reason (&why, DFS_OK, REASON_RESTORE_PERMISSIONS, r->report->permissions,
+                     state->permissions);
+        add_note (r, &why, false);
+    }
     return rc;
 }
 
@@ -215,6 +221,7 @@ static void count_pair (restore_t *r, const pair_t *pair)
     count (r->report, back, wanted && !present);
     count (r->report, changed, wanted && present && !same);
     count (r->report, gone, present && !wanted);
+    count (r->report, permissions, pair->permissions);
     if (!keep && pair->have.id)
         set_field (r->state, removes, true);
 }
@@ -244,7 +251,7 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
         if (failed && (pair->top || (r->preview && restore_preview_refuses (r, pair))))
             return refuse_name (r, &pair->why, err);
         note_omission (r, pair, failed);
-        return 0;
+        return failed ? restore_skip (r, pair, err) : 0;
     }
     if (pair->incomplete)
         note_omission (r, pair, true);
@@ -252,6 +259,11 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (keep && (rc = restore_must_protect (r, pair, err)) > 0) {
         dfs_error_t why;
         fail_reason (&why, DFS_OK, REASON_RESTORE_BECOMES_PRIVATE);
+        add_note (r, &why, false);
+    }
+    if (pair->drops_shares) {
+        dfs_error_t why;
+        fail_reason (&why, DFS_OK, REASON_RESTORE_WITHOUT_SHARES);
         add_note (r, &why, false);
     }
     count_pair (r, pair);

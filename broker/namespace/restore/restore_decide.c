@@ -47,10 +47,10 @@ bool restore_same_attributes (const pair_t *pair)
 {
     const Dfs__RecInode *want = pair->want.rec, *have = pair->have.rec;
 
-    return want->mode == have->mode && want->setuid == have->setuid &&
-           want->has_uid == have->has_uid && want->uid == have->uid &&
-           want->has_gid == have->has_gid && want->gid == have->gid &&
-           want->n_xattrs == have->n_xattrs &&
+    return !pair->new_owner && want->mode == have->mode &&
+           want->setuid == have->setuid && want->has_uid == have->has_uid &&
+           want->uid == have->uid && want->has_gid == have->has_gid &&
+           want->gid == have->gid && want->n_xattrs == have->n_xattrs &&
            (!want->n_xattrs || xattrs_hash (want) == xattrs_hash (have)) &&
            (side_is_directory (&pair->want) || want->mtime_ns == have->mtime_ns);
 }
@@ -217,6 +217,9 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
         rc = read_source (r, pair, err);
     if (rc == 0 && pair->want.id)
         rc = restore_check_pair_keys (r, pair, err);
+    const bool same_inode = pair->want.id == pair->have.id;
+    if (rc == 0 && same_inode) /* its attributes decide whether a hard link stays */
+        rc = restore_choose_permissions (r, pair, true, err);
     if (rc == 0)
         rc = is_kept (r, pair, err);
     if (rc < 0)
@@ -227,9 +230,13 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
         return rc;
     if ((rc = restore_check_access (r, pair, err)) < 0)
         return rc;
-    if (pair->incomplete)
-        fail_reason (&pair->why, DFS_EPRUNED, REASON_RESTORE_INCOMPLETE);
     rc = keep_settings (r, pair, err);
+    if (rc == 0 && !same_inode)
+        rc = restore_choose_permissions (r, pair, pair->decision == DECISION_KEEP, err);
+    if (rc == 0)
+        rc = restore_check_transfer (r, pair, err);
+    if (rc == 0 && pair->incomplete)
+        fail_reason (&pair->why, DFS_EPRUNED, REASON_RESTORE_INCOMPLETE);
     return rc < 0 ? rc : restore_check_modes (r, pair, err);
 }
 

@@ -8,6 +8,7 @@
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/restore/restore_private.h"
+#include "msgs/features.h"
 
 /* Returns 1 if inode ID is a key root in VIEW, 0 if not, or a negative code. */
 static int is_key_root (restore_t *r, view_t *view, uint64_t id,
@@ -32,14 +33,25 @@ static int check_source_key (restore_t *r, const pair_t *pair, dfs_error_t *err)
     Dfs__DirKey *key;
     int rc = dirkey_read_usable (r->op->view, r->arena, want->rec->key_id, &key, err);
 
-    if (rc < 0 || r->state->in_place ||
+    /* A target that stays has the key already. */
+    int stays =
+        side_is_directory (&pair->have) && pair->have.rec->key_id == want->rec->key_id;
+    if (rc == 0 && stays && !pair->top && pair->have.id != want->id &&
+        (stays = restore_is_newer (r, pair->have.id, err)) < 0)
+        return stays;
+    if (rc < 0 ||
+        (r->state->in_place && (stays || r->then.level < FEATURE_RESTORE_READERS)) ||
         key->kind != DFS__DIR_KEY_KIND__DIR_KEY_MANAGED ||
         principal_is_admin (&r->op->ns->catalog, r->state->user) ||
-        (rc = is_key_root (r, &r->then, want->id, want->rec,
-                           pair->top ? r->state->source_parent : pair->source_dir,
-                           err)) <= 0)
+        (rc = is_key_root (r, pair->below_current ? r->op->view : &r->then, want->id,
+                           want->rec, pair->source_dir, err)) <= 0)
         return rc;
-    return fail_reason (err, DFS_EPERM, REASON_RESTORE_KEY_DENIED);
+    if (!r->state->in_place)
+        return fail_reason (err, DFS_EPERM, REASON_RESTORE_KEY_DENIED);
+    rc = restore_returns (r, pair, err);
+    return rc == 0  ? fail_reason (err, DFS_EPERM, REASON_RESTORE_KEY_MOVED)
+           : rc < 0 ? rc
+                    : 0;
 }
 
 int restore_check_pair_keys (restore_t *r, const pair_t *pair, dfs_error_t *err)

@@ -63,7 +63,7 @@ static int copy_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
     rc = inode_add (op, *id, &copy, err);
     return rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
                ? rc
-               : dir_settings_copy (op, source, *id, err);
+               : dir_settings_copy (op, source, *id, true, err);
 }
 
 /* Counts another hard link in DIR for the file ID, which this restore has created. */

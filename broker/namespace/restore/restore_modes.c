@@ -7,33 +7,28 @@
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/restore/restore_private.h"
 
-static bool same_acl (const view_t *view, const pair_t *pair, const char *name)
+static bool same_acl (const view_t *view, const Dfs__RecInode *a,
+                      const Dfs__RecInode *b, const char *name)
 {
-    return posix_acl_equal (xattrs_acl (view, pair->want.rec, name),
-                            xattrs_acl (view, pair->have.rec, name));
+    return posix_acl_equal (xattrs_acl (view, a, name), xattrs_acl (view, b, name));
 }
 
-static bool same_access (const view_t *view, const pair_t *pair)
+bool restore_same_access (const view_t *view, const Dfs__RecInode *a,
+                          const Dfs__RecInode *b)
 {
-    const Dfs__RecInode *want = pair->want.rec, *have = pair->have.rec;
-
-    return want->mode == have->mode && want->has_uid == have->has_uid &&
-           want->uid == have->uid && want->has_gid == have->has_gid &&
-           want->gid == have->gid && same_acl (view, pair, XATTR_ACL_ACCESS) &&
-           same_acl (view, pair, XATTR_ACL_DEFAULT);
+    return a->mode == b->mode && a->has_uid == b->has_uid && a->uid == b->uid &&
+           a->has_gid == b->has_gid && a->gid == b->gid &&
+           same_acl (view, a, b, XATTR_ACL_ACCESS) &&
+           same_acl (view, a, b, XATTR_ACL_DEFAULT);
 }
 
+/* From FEATURE_RESTORE_READERS on, restore_check_transfer has checked a file. */
 static int may_read_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
-    const place_t at = {.parent =
-                            pair->top ? r->state->source_parent : pair->source_dir,
-                        .inode = pair->want.id,
-                        .type = pair->want.type,
-                        .name = pair->name,
-                        .name_len = pair->top && !r->state->in_place ? 0 : pair->len};
-
-    return access_decide (&r->then, r->arena, SUBJECT (r->state->user), &at,
-                          ACCESS_READ | ACCESS_ONLY_MODES, NULL, err);
+    if (r->then.level >= FEATURE_RESTORE_READERS && !side_is_directory (&pair->want))
+        return 1;
+    return access_decide (&r->then, r->arena, SUBJECT (r->state->user),
+                          SOURCE_OF (pair), ACCESS_READ | ACCESS_ONLY_MODES, NULL, err);
 }
 
 static int has (restore_t *r, const pair_t *pair, unsigned action, dfs_error_t *err)
@@ -61,11 +56,12 @@ static int may_replace (restore_t *r, const pair_t *pair, dfs_error_t *err)
 /* A user who could read and replace a file may also restore it. */
 static int may_update (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
-    int rc = has (
-        r, pair, same_access (r->op->view, pair) ? ACCESS_MODE_WRITE : ACCESS_OWN, err);
+    const bool same = !pair->new_owner &&
+                      restore_same_access (r->op->view, pair->want.rec, pair->have.rec);
+    int rc = has (r, pair, same ? ACCESS_MODE_WRITE : ACCESS_OWN, err);
 
     /* With another owner, the later passes could deny what the check has allowed. */
-    if (rc > 0 && side_is_directory (&pair->have) && !same_access (r->op->view, pair))
+    if (rc > 0 && side_is_directory (&pair->have) && !same)
         return access_decide (&r->then, r->arena, SUBJECT (r->state->user),
                               &(place_t){.inode = pair->want.id}, ACCESS_OWN, NULL,
                               err);
@@ -88,7 +84,12 @@ static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
 
 int restore_check_modes (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
-    if (access_everywhere (r->op->view, r->arena, SUBJECT (r->state->user), ACCESS_OWN))
+    /* The modes that the restore sets must not overturn a check that has passed. */
+    const bool passed = r->then.level >= FEATURE_RESTORE_READERS && r->state->index &&
+                        !r->state->first_code;
+
+    if (passed ||
+        access_everywhere (r->op->view, r->arena, SUBJECT (r->state->user), ACCESS_OWN))
         return 0;
     const bool keep = pair->decision == DECISION_KEEP,
                directory = side_is_directory (&pair->have);

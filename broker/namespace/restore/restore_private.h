@@ -24,6 +24,9 @@ typedef struct restore {
     uint64_t top_parent; /* the deepest existing ancestor of the target */
     unsigned top_flags;  /* enum dir_flags of the target's parent */
     unsigned protected;  /* directories that this entry has made private */
+    /* The last two directories between which a file can move without gaining readers.
+     */
+    uint64_t safe_from, safe_to;
 } restore_t;
 
 /* The flags of one directory on the stack. */
@@ -54,14 +57,33 @@ typedef struct pair {
     uint64_t source_dir, dir; /* the parent in each tree, or 0 if it has none */
     const char *name;
     size_t len;
-    bool top;       /* this is the path that the user named */
-    unsigned flags; /* enum dir_flags of the parent directories */
+    bool top;           /* this is the path that the user named */
+    bool renamed;       /* NAME is only that of the target */
+    bool below_current; /* SOURCE_DIR is in the current tree */
+    unsigned flags;     /* enum dir_flags of the parent directories */
     side_t want, have;
     enum decision decision;
     bool private;    /* the source is a private directory */
     bool incomplete; /* the source directory has lost names, but the others come back */
-    dfs_error_t why; /* the reason for that, DECISION_EXEMPT or DECISION_FAIL */
+    bool permissions;  /* the outcome depends on OpRestore.permissions */
+    bool new_owner;    /* the inode that stays gets the source's owner */
+    bool drops_shares; /* the copy of the directory gets no shares */
+    dfs_error_t why;   /* the reason for that, DECISION_EXEMPT or DECISION_FAIL */
 } pair_t;
+
+/* The place of the source. The top of a restore may have had another name. */
+#define SOURCE_OF(pair)                                                                \
+    (&(const place_t){(pair)->source_dir, (pair)->name,                                \
+                      (pair)->renamed ? 0 : (pair)->len, (pair)->want.id,              \
+                      .type = (pair)->want.type})
+
+/* The argument of an access_heir_f. */
+typedef struct heir_visit {
+    restore_t *r;
+    pair_t *pair;
+    dfs_error_t *err;
+    uint64_t last; /* the heir that was visited last */
+} heir_visit_t;
 
 static inline bool side_is_directory (const side_t *side)
 {
@@ -95,6 +117,30 @@ int restore_check_access (restore_t *r, const pair_t *pair, dfs_error_t *err);
 int restore_check_level2_access (restore_t *r, dfs_error_t *err);
 /* In a preview: returns true if the failure of PAIR refuses even a partial restore. */
 bool restore_preview_refuses (restore_t *r, const pair_t *pair);
+
+/* --- restore_transfer.c --- */
+
+/* Returns DFS_EPERM if the decision for PAIR would give away access. */
+int restore_check_transfer (restore_t *r, pair_t *pair, dfs_error_t *err);
+/* Makes the later passes skip PAIR, which has failed, and leave its source in place. */
+int restore_skip (restore_t *r, pair_t *pair, dfs_error_t *err);
+/* Returns the nearest directory above the current name that the restore keeps. */
+uint64_t restore_destination (const restore_t *r);
+/* Returns 1 if the source directory of PAIR comes back itself, and 0 if it is copied.
+ */
+int restore_returns (restore_t *r, const pair_t *pair, dfs_error_t *err);
+/* Returns 1 if the user may not give the shares of that directory to its copy, or
+ * DFS_EPERM if the copy would need them. */
+int restore_drops_shares (restore_t *r, const pair_t *pair, dfs_error_t *err);
+
+/* --- restore_permissions.c --- */
+
+/* Gives pair->want.rec the permissions of the result. KEEP says that the target stays.
+ */
+int restore_choose_permissions (restore_t *r, pair_t *pair, bool keep,
+                                dfs_error_t *err);
+/* Copies the owning user, but not the stored UID and GID. */
+void restore_copy_owner (Dfs__RecInode *to, const Dfs__RecInode *from);
 
 /* --- restore_walk.c --- */
 
@@ -143,7 +189,8 @@ int restore_new_version (restore_t *r, const pair_t *pair, uint64_t old, uint64_
 
 /* Returns the restore point that the find pass has determined, or 0. */
 uint64_t restore_find_result (const restore_t *r);
-/* After the check pass: checks the quotas above TO, and those of the owners. */
+/* After the check pass: checks the quotas above TO, and those of the owners. Adds the
+ * note about permissions. */
 int restore_check_totals (restore_t *r, const place_t *to, dfs_error_t *err);
 /* Creates the missing parents of TO. If the source PATH is also the target, the parents
  * come back from the history with their settings. */
@@ -163,6 +210,9 @@ int restore_check_target_key (restore_t *r, const where_t *path, const place_t *
 
 /* --- restore_modes.c --- */
 
+/* Returns true if A and B have the same mode, ACLs, UID and GID. */
+bool restore_same_access (const view_t *view, const Dfs__RecInode *a,
+                          const Dfs__RecInode *b);
 /* Returns DFS_EPERM if enforced modes forbid the decision for PAIR. */
 int restore_check_modes (restore_t *r, const pair_t *pair, dfs_error_t *err);
 /* Makes the directory TARGET enforce modes if they are enforced in SOURCE. */

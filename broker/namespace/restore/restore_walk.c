@@ -75,6 +75,7 @@ void restore_position (const restore_t *r, pair_t *out)
     const size_t depth = job->n_made, part = last_name_offset (job);
 
     out->top = depth == 0;
+    out->renamed = out->top && !r->state->in_place;
     out->source_dir = depth ? job->sources[depth - 1] : r->state->source_parent;
     out->dir = depth ? job->made[depth - 1] : job->to_base;
     out->flags = depth ? (unsigned)r->state->flags[depth - 1] : r->top_flags;

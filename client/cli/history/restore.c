@@ -22,8 +22,9 @@ typedef struct restorer {
     dfs_t *dfs, *source; /* for the current state, and for the state to restore */
     uint64_t at; /* version to restore, or 0 for the last one before the deletion */
     const char *to;
-    bool missing, dry, partial;
+    bool missing, dry, partial, permissions;
     uint64_t changed; /* the count of a dry run, which includes re-encrypted files */
+    uint64_t planned_permissions; /* another count of a dry run */
 } restorer_t;
 
 /* --- one request --- */
@@ -53,6 +54,7 @@ static int request (const restorer_t *self, dfs_restore_options_t options,
                     outcome_t *outcome, dfs_error_t *err)
 {
     options.flags |= self->partial ? DFS_RESTORE_PARTIAL : 0;
+    options.flags |= self->permissions ? DFS_RESTORE_PERMISSIONS : 0;
     options.report = &outcome->report;
     options.note = outcome->silent ? NULL : print_note;
     options.arg = outcome;
@@ -123,6 +125,7 @@ static int print_plan (const restorer_t *self, const char *path, const diff_t *d
         json_object_set_new (o, "gone", out_number (sums.gone));
         json_object_set_new (o, "bytes", out_number (sums.bytes));
         json_object_set_new (o, "lost", out_number (sums.lost));
+        json_object_set_new (o, "permissions", out_number (self->planned_permissions));
         out_json (o);
         return 0;
     }
@@ -201,6 +204,7 @@ static void print_json (const char *dest, const outcome_t *outcome)
     json_object_set_new (o, "changed", out_number (report->changed));
     json_object_set_new (o, "gone", out_number (report->gone));
     json_object_set_new (o, "failed", out_number (report->failed));
+    json_object_set_new (o, "permissions", out_number (report->permissions));
     out_json (o);
 }
 
@@ -216,8 +220,9 @@ static void print_result (const char *dest, bool existed, const outcome_t *outco
                   report->at_ns ? ", " : "", report->at, report->files,
                   report->files == 1 ? "" : "s");
     if (existed)
-        tool_say ("; to undo this: dfs-client restore --at %" PRIu64 " %s\n",
-                  outcome->version - 1, quoted);
+        tool_say ("; to undo this: dfs-client restore %s--at %" PRIu64 " %s\n",
+                  report->permissions ? "--permissions " : "", outcome->version - 1,
+                  quoted);
     else
         tool_say ("; to undo this: dfs-client rm -r %s\n", quoted);
     free (quoted);
@@ -376,6 +381,8 @@ static int restore_one (const restorer_t *self, const char *path)
         rc = request (
             self, (dfs_restore_options_t){.at = self->at, .flags = DFS_RESTORE_DRY_RUN},
             &trial, &err);
+    if (rc == DFS_EVERSION && self->permissions)
+        return tool_fail (path, &err);
     const bool answered = trial.report.at && rc != DFS_EEXIST;
     if (answered && !self->missing) {
         status = report_status (self, &trial, rc, &err);
@@ -389,6 +396,7 @@ static int restore_one (const restorer_t *self, const char *path)
         dfs_read_at (self->source, own.at);
     }
     own.changed = trial.report.changed;
+    own.planned_permissions = trial.report.permissions;
     tool_worst (&status, restore_from_diff (&own, path));
     return status;
 }
@@ -405,6 +413,10 @@ const tool_option_t restore_options[] = {
     {0, "partial", NULL,
      "skip the files that cannot be restored, and exit with status 1 if there are any",
      TOOL_FLAG (restorer_t, partial)},
+    {0, "permissions", NULL,
+     "also roll back enforced modes, ACLs, owners and groups, and undo moves to places "
+     "with fewer readers",
+     TOOL_FLAG (restorer_t, permissions)},
     {0, "dry-run", NULL, "show the effect, and change nothing",
      TOOL_FLAG (restorer_t, dry)},
     {0},

@@ -52,12 +52,14 @@ int snapshots_restore (api_call_t *call)
         return call->err.code;
     const dfs_restore_options_t options = {
         .at = moment.version,
-        .flags = *api_param (call, "dry-run") ? DFS_RESTORE_DRY_RUN : 0,
+        .flags = (*api_param (call, "dry-run") ? DFS_RESTORE_DRY_RUN : 0) |
+                 (*api_param (call, "permissions") ? DFS_RESTORE_PERMISSIONS : 0),
         .report = &report};
     int rc =
         dfs_restore (call->dfs, api_param (call, "path"), &options, NULL, &call->err);
     json_object_set_new (call->reply, "recovered", out_number (report.back));
     json_object_set_new (call->reply, "reverted", out_number (report.changed));
     json_object_set_new (call->reply, "deleted", out_number (report.gone));
+    json_object_set_new (call->reply, "permissions", out_number (report.permissions));
     return rc;
 }

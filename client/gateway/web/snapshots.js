@@ -43,11 +43,14 @@ async function showList(main) {
 /** @param {string} snapshot @param {string} ref */
 async function restore(snapshot, ref) {
     const request = `rollback?path=${query(ref)}&at=${encode(snapshot)}`, name = lastName(ref);
-    const {recovered, reverted, deleted} = await call("POST", `${request}&dry-run=yes`);
+    /* The second plan also undoes moves into places with fewer readers. */
+    const {recovered, reverted, deleted, permissions} = await call("POST", `${request}&dry-run=yes`).catch((error) =>
+        call("POST", `${request}&dry-run=yes&permissions=yes`).catch(() => Promise.reject(error)));
     const effect = `This recovers ${count(recovered, "deleted item")}, reverts ${count(reverted, "changed item")} and deletes ${count(deleted, "newer item")}. The current state stays in the history for its retention time.`;
-    if (!await ask(`Restore “${name}” from “${snapshot}”?`, effect, "Restore", {danger: deleted + reverted > 0}))
+    const fields = permissions ? {[`Also roll back the permissions of ${count(permissions, "item")}, which can bring back revoked access`]: false} : {};
+    if (!await askAndRun(`Restore “${name}” from “${snapshot}”?`, effect, "Restore", {danger: deleted + reverted > 0, fields},
+        ([rollBack]) => call("POST", rollBack ? `${request}&permissions=yes` : request).then(() => true)))
         return;
-    await call("POST", request);
     tell(`Restored “${name}” from “${snapshot}”.`);
 }
 

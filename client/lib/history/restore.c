@@ -69,7 +69,8 @@ static void pass_report (step_t *step, const dfs_restore_options_t *options)
                                                   .back = report->back,
                                                   .changed = report->changed,
                                                   .gone = report->gone,
-                                                  .failed = report->failed};
+                                                  .failed = report->failed,
+                                                  .permissions = report->permissions};
     for (size_t i = 0; options->note && i < report->n_notes; i++)
         pass_note (report->notes[i], options);
     dfs__restore_report__free_unpacked (report, NULL);
@@ -170,6 +171,7 @@ int dfs_restore (dfs_t *dfs, const char *path, const dfs_restore_options_t *opti
     body.max_records = STEP_RECORDS;
     message_tell (&body, partial, (options->flags & DFS_RESTORE_PARTIAL) != 0);
     message_tell (&body, dry_run, (options->flags & DFS_RESTORE_DRY_RUN) != 0);
+    message_tell (&body, permissions, (options->flags & DFS_RESTORE_PERMISSIONS) != 0);
     if (options->report)
         *options->report = (dfs_restore_report_t){0};
     int rc = call_begin (&call, dfs, err);

@@ -6,7 +6,7 @@ import functools
 import io
 import os
 from contextlib import suppress
-from ctypes import byref, c_void_p, create_string_buffer
+from ctypes import addressof, byref, c_void_p, create_string_buffer
 from dataclasses import dataclass
 from typing import IO, Any, Literal, Optional, Union
 
@@ -402,6 +402,22 @@ class Client:
     def chmod(self, path: Path, mode: int) -> None:
         """Set the permission bits of `path`."""
         self._call("dfs_setattr", path, mode, library.UNCHANGED_64)
+
+    def restore(
+        self, path: Path, at: Optional[PointInTime] = None, permissions: bool = False, dry_run: bool = False
+    ) -> dict[str, int]:
+        """Roll `path` back to `at`, or undo its deletion. Return the counts of `dfs-client restore --json`.
+
+        With `permissions`, also roll back enforced modes, and undo moves to places with fewer readers.
+        """
+        report = library.RestoreReport()
+        options = library.RestoreOptions(
+            at=0 if at is None else self._connections.at(at).version,
+            flags=permissions * library.RESTORE_PERMISSIONS | dry_run * library.RESTORE_DRY_RUN,
+            report=addressof(report),
+        )
+        self._call("dfs_restore", path, byref(options), None)
+        return {name: getattr(report, name) for name in library.RESTORE_COUNTS}
 
     # --- encrypted directories ---
 

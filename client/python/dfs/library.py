@@ -137,6 +137,27 @@ class Moment(ctypes.Structure):
     _fields_ = [("version", c_uint64), ("time_ns", c_uint64), ("reserved", c_uint64 * 8)]
 
 
+RESTORE_DRY_RUN, RESTORE_PERMISSIONS = 2, 4
+RESTORE_COUNTS = ("at", "at_ns", "files", "back", "changed", "gone", "failed", "permissions")
+
+
+class RestoreReport(ctypes.Structure):
+    _fields_ = [*((name, c_uint64) for name in RESTORE_COUNTS), ("reserved", c_uint64 * 7)]
+
+
+class RestoreOptions(ctypes.Structure):
+    _fields_ = [
+        ("at", c_uint64),
+        ("to", c_char_p),
+        ("no_replace", ctypes.c_bool),
+        ("flags", c_uint64),
+        ("report", c_void_p),
+        ("note", c_void_p),
+        ("arg", c_void_p),
+        ("reserved", c_uint64 * 4),
+    ]
+
+
 class At(ctypes.Structure):
     _fields_ = [("inode", c_uint64), ("path", c_char_p)]
 
@@ -187,6 +208,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_setattr": (c_int, [c_char_p, c_uint32, c_uint64]),
     "dfs_rights": (c_int, [c_char_p, c_char_p, POINTER(Rights), c_void_p, c_void_p]),
     "dfs_moment": (c_int, [c_char_p, POINTER(Moment)]),
+    "dfs_restore": (c_int, [c_char_p, POINTER(RestoreOptions), c_void_p]),
     "dfs_put": (c_int, [POINTER(PutItem), c_size_t, POINTER(PutOptions)]),
     "dfs_get": (c_int, [POINTER(GetItem), c_size_t, POINTER(GetOptions)]),
     "dfs_file_open": (c_void_p, [c_char_p]),
@@ -195,7 +217,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
 # These change the cluster, which a client that reads history must not do.
 CHANGES = frozenset(
     "dfs_mkdir dfs_rmdir dfs_unlink dfs_rename dfs_clone dfs_symlink dfs_setattr dfs_put "
-    "dfs_mkdir_encrypted dfs_upload_start dfs_change_many dfs_xattr_set".split()
+    "dfs_mkdir_encrypted dfs_upload_start dfs_change_many dfs_xattr_set dfs_restore".split()
 )
 # These are used only if libdfs supports encryption.
 _ENCRYPTION_FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {

@@ -63,3 +63,12 @@ def test_mistakes_are_refused(client: dfs.Client, config: str) -> None:
             dfs.open("/t/f", config=config, at=at)
     with pytest.raises(TypeError, match="snapshot"):
         DfsFileSystem(config, snapshot="monday")
+
+
+def test_restore(client: dfs.Client) -> None:
+    version = write(client, "/t/a", "old")
+    write(client, "/t/a", "newer")
+    assert client.restore("/t/a", version, dry_run=True)["changed"] == 1
+    assert client.stat("/t/a").size == 5
+    assert client.restore("/t/a", version, permissions=True)["permissions"] == 0
+    assert client.stat("/t/a").size == 3

@@ -31,6 +31,7 @@ static const struct {
     {"dfs-client", "mirror", "help", "h"},
     {"dfs-client", "mkdir", "config", "c"},
     {"dfs-client", "remote", "user", "u"},
+    {"dfs-client", "restore", "partial", "p"},
     {"dfs-client", "share", "add", "a"},
     {"dfs-client", "status", "config", "c"},
     {"dfs-client", "sync", "bwlimit", "b"},

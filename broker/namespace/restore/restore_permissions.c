@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Chooses the owner, group, mode and ACLs of a restored entry, on the storage thread.
+ * The choice replaces those of the source's record in memory, so that all passes treat
+ * it as the state to restore. */
+#include <sys/stat.h>
+
+#include "broker/namespace/access/access.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
+#include "broker/namespace/history/planted.h"
+#include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/restore/restore_private.h"
+#include "msgs/transport/envelope.h"
+
+void restore_copy_owner (Dfs__RecInode *to, const Dfs__RecInode *from)
+{
+    set_field (to, user, inode_owner (from));
+    to->has_owner_gid = from->has_owner_gid;
+    to->owner_gid = from->owner_gid;
+}
+
+static void copy_ids (Dfs__RecInode *to, const Dfs__RecInode *from)
+{
+    to->has_uid = from->has_uid && from->has_user;
+    to->uid = to->has_uid ? from->uid : 0;
+    to->has_gid = from->has_gid;
+    to->gid = from->gid;
+}
+
+static posix_file_t describe (const view_t *view, const Dfs__RecInode *rec)
+{
+    const inode_ids_t ids = inode_ids (view->catalog, rec);
+
+    return (posix_file_t){ids.uid, ids.gid, rec->mode,
+                          xattrs_acl (view, rec, XATTR_ACL_ACCESS)};
+}
+
+/* Removes from the source of PAIR the access that LIMIT does not give. */
+static void narrow (restore_t *r, const pair_t *pair, const Dfs__RecInode *limit)
+{
+    const posix_file_t file = describe (r->op->view, pair->want.rec);
+
+    pair->want.rec->mode = posix_acl_intersect (
+        file, (uint8_t *)(uintptr_t)file.acl.data, describe (r->op->view, limit));
+}
+
+static int narrow_by_heir (void *arg, const place_t *at, const Dfs__RecInode *rec)
+{
+    const heir_visit_t *v = arg;
+    op_t *op = v->r->op;
+    /* A file that this restore has put at a name is no heir. */
+    const int rc = at->inode != v->pair->want.id && rec->restored == op->index
+                       ? 0
+                       : acl_enforces (op->view, v->r->arena, at->parent, v->err);
+
+    op->records += at->inode != v->pair->want.id;
+    if (rc > 0)
+        narrow (v->r, v->pair, rec);
+    return rc < 0 ? rc : 1;
+}
+
+/* Returns 1 if the owner of the target may read the source, as far as modes decide. */
+static int owner_may_read (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    const catalog_t *catalog = r->then.catalog;
+    const uint32_t uid = inode_ids (catalog, pair->have.rec).uid;
+    const Dfs__User *mapped = catalog_by_posix_id (catalog, false, uid);
+    const uint32_t owner = uid == UINT32_MAX ? inode_owner (pair->have.rec)
+                           : mapped          ? mapped->id
+                                             : PRINCIPAL_ANYONE;
+
+    return access_decide (&r->then, r->arena, SUBJECT (owner), SOURCE_OF (pair),
+                          ACCESS_READ | ACCESS_ONLY_MODES, NULL, err);
+}
+
+/* A user who may not set owners gets an own copy, as from cp(1). */
+static void take_ownership (restore_t *r, const pair_t *pair, bool keep)
+{
+    const catalog_t *catalog = r->then.catalog;
+    Dfs__RecInode own = {.has_user = true,
+                         .user = principal_owner (catalog, r->state->user)};
+    Dfs__RecInode *want = pair->want.rec;
+
+    if (r->state->in_place || principal_may_chown (catalog, r->state->user))
+        return;
+    const uint32_t gid = inode_ids (catalog, want).gid;
+    if (gid != UINT32_MAX &&
+        principal_has_gid (catalog, catalog_user (catalog, own.user), gid))
+        set_field (&own, gid, gid);
+    restore_copy_owner (want, keep ? pair->have.rec : &own);
+    copy_ids (want, keep ? pair->have.rec : &own);
+    if (!side_is_directory (&pair->want))
+        want->mode &= ~(uint32_t)(S_ISUID | S_ISGID);
+}
+
+/* Gives the source of PAIR the current permissions, without the access that would be
+ * new for the content of OLD. LATEST is the last record of the source. */
+static int keep_current (restore_t *r, pair_t *pair, bool keep,
+                         const Dfs__RecInode *old, const Dfs__RecInode *latest,
+                         dfs_error_t *err)
+{
+    const bool directory = side_is_directory (&pair->want);
+    const bool unchanged = keep && !directory && restore_same_content (r, pair);
+    Dfs__RecInode *want = pair->want.rec;
+    int rc = keep && !unchanged && r->state->in_place && pair->have.id != pair->want.id
+                 ? owner_may_read (r, pair, err)
+                 : keep;
+    const Dfs__RecInode *base = rc > 0 ? pair->have.rec : latest;
+
+    if (rc < 0 || (rc = xattrs_keep_acls (r->arena, base, want, err)) < 0)
+        return rc;
+    restore_copy_owner (want, base);
+    copy_ids (want, base);
+    want->mode = base->mode;
+    if (unchanged)
+        return 0;
+    if (directory) /* this bit marks an implicit directory */
+        want->mode = (want->mode & ~(uint32_t)S_ISUID) | (old->mode & S_ISUID);
+    else
+        want->mode &= (old->uid == want->uid && old->gid == want->gid ? old->mode : 0) |
+                      ~(uint32_t)(S_ISUID | S_ISGID);
+    take_ownership (r, pair, keep);
+    narrow (r, pair, old);
+    narrow (r, pair, latest);
+    if (keep)
+        narrow (r, pair, pair->have.rec);
+    return pair->have.id == pair->want.id
+               ? 0
+               : access_heirs (&r->then, r->arena, SOURCE_OF (pair), narrow_by_heir,
+                               &(heir_visit_t){r, pair, err, 0}, err);
+}
+
+/* Returns 1 if the source or the target of PAIR is under enforced modes. */
+static int is_enforced (restore_t *r, const pair_t *pair, bool keep, dfs_error_t *err)
+{
+    const bool directory = side_is_directory (&pair->want);
+    const uint64_t source = directory ? pair->want.id : pair->source_dir;
+    const uint64_t target = directory && keep ? pair->have.id : restore_destination (r);
+    const int rc = acl_enforces (r->op->view, r->arena, source, err);
+
+    return rc != 0 || source == target
+               ? rc
+               : acl_enforces (r->op->view, r->arena, target, err);
+}
+
+int restore_choose_permissions (restore_t *r, pair_t *pair, bool keep, dfs_error_t *err)
+{
+    Dfs__RecInode *want = pair->want.rec, *latest;
+    uint64_t id = pair->want.id;
+
+    if (r->then.level < FEATURE_RESTORE_READERS || !id || want == pair->have.rec)
+        return 0;
+    const Dfs__RecInode old = *want;
+    int rc = PLANTED_HISTORY (ACCESS_BUG_RESTORES_MODES)
+                 ? 0
+                 : is_enforced (r, pair, keep, err);
+    take_ownership (r, pair, keep);
+    if (rc <= 0 ||
+        (rc = dir_settings_latest (r->op->view, r->arena, &id, &latest, err)) <= 0)
+        return rc;
+    if (r->state->in_place)
+        restore_copy_owner (want, latest);
+    else if ((rc = xattrs_keep_acls (r->arena, &old, want, err)) < 0)
+        return rc;
+    else
+        narrow (r, pair, &old); /* the copy may have another group */
+    const Dfs__RecInode rolled_back = *want;
+    if ((rc = keep_current (r, pair, keep, &old, latest, err)) < 0)
+        return rc;
+    pair->permissions = !restore_same_access (r->op->view, want, &rolled_back) ||
+                        want->user != rolled_back.user;
+    if (r->state->permissions)
+        *want = rolled_back;
+    pair->new_owner = keep && want->user != pair->have.rec->user;
+    return 0;
+}
