@@ -196,7 +196,8 @@ uint32_t posix_acl_intersect (posix_file_t file, uint8_t *data, posix_file_t lim
             continue;
         if (entry.tag != ACL_USER)
             unknown &= entry.perm;
-        if (find_like (file, entry) < 0)
+        /* Linux ignores an ACL with an empty mask. */
+        if (find_like (file, entry) < 0 || (file.acl.len && !(file.mode & 070)))
             *(entry.tag == ACL_USER ? &users : &groups) &= entry.perm;
     }
     for (size_t i = 1; i < n; i++) {

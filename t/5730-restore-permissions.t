@@ -78,7 +78,7 @@ for top in /p /o; do
         anna mv $d/f $d/hr/ && closed $d/f && denied ben restore --permissions --at $at $d/f &&
         ben stat --json --at $at $d/f >out && ! grep -E "[0-9a-f]{64}" out &&
         fails_with 5 "use --permissions" anna restore --at $at $d && anna put -q new $d/junk &&
-        test_expect_code 1 anna restore --partial --at $at $d && test "$(anna ls $d)" = hr && reads_as $d/hr/f old &&
+        test_expect_code 1 anna restore --partial --at $at $d && test "$(anna ls $d)" = hr/ && reads_as $d/hr/f old &&
         anna rm $d/hr/f && closed $d/f && anna restore --permissions --at $at $d && reads_as $d/f old --user ben
     '
 done
@@ -104,10 +104,11 @@ test_expect_success 'a copy gets shares and owners only from a user who may give
 '
 
 test_expect_success 'a writer of the parent cannot copy a managed key by moving its directory away' '
+    dfs-client admin encryption init &&
     dfs-client mkdir /p/t && dfs-client mkdir --encrypt managed /p/t/acme && dfs-client put -q old /p/t/acme/f && mark &&
     ben mv /p/t/acme /p/t/away && fails_with 5 "managed key" ben restore --at $at /p/t/acme &&
     fails_with 5 "managed key" ben restore --at $at /p/t/acme/f &&
-    ben restore --at $at /p/t && test "$(ben ls /p/t)" = acme
+    ben restore --at $at /p/t && test "$(ben ls /p/t)" = acme/
 '
 
 test_expect_success 'the metadata is consistent' '

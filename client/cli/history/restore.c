@@ -12,10 +12,13 @@
 #include "client/cli/history/diff.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
+#include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 typedef struct restorer {
@@ -241,6 +244,18 @@ static void warn_of_settings (dfs_t *dfs, const char *dest)
     dfs_stat_clear (&st);
 }
 
+static void warn_of_modes (dfs_t *dfs, const char *path)
+{
+    dfs_rights_t rights = {0};
+
+    if (!client_has_level (dfs, FEATURE_RESTORE_READERS) &&
+        dfs_rights (dfs, path, NULL, &rights, NULL, NULL, NULL) == 0 &&
+        rights.modes_apply)
+        tool_error (path,
+                    "warning: below format level 5, a restore also rolls back enforced "
+                    "modes and ACLs; check them, and run 'dfs-client admin upgrade'");
+}
+
 static int restore_root (const restorer_t *self);
 
 static int restore_tree (const restorer_t *self, const char *path)
@@ -437,7 +452,10 @@ int verb_restore (tool_call_t *call)
     self.at = tool_moment ();
     for (int i = 0; i < call->n; i++) {
         char *path = path_remote (call->operands[i]);
-        tool_worst (&status, restore_one (&self, path));
+        const int result = restore_one (&self, path);
+        if (result == 0)
+            warn_of_modes (self.dfs, path);
+        tool_worst (&status, result);
         free (path);
     }
     dfs_close (&self.dfs);

@@ -2,6 +2,11 @@
 /* Tests what an ordinary user can find and restore below a directory that was deleted
  * or moved. In each case, anna may write everywhere except in the private directory
  * /hr. */
+#include <linux/posix_acl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "msgs/posix_acl.h"
 #include "t/unit/broker/namespace/ns_rollback.h"
 #include "t/unit/broker/namespace/ns_users.h"
 
@@ -110,6 +115,83 @@ static void a_directory_that_only_leads_to_a_share_is_not_restored (void **state
     assert_code (restore (fx, .path = "/hr/staff", .at = at), DFS_EPERM);
 }
 
+static void an_inode_number_leads_to_the_last_of_many_heirs (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const uint64_t at = make_tree (fx);
+    const char *path = "/srv/projects/plan";
+    Dfs__Attr *attr;
+    dfs_error_t err;
+
+    assert_ok (namespace_stat (fx->ns, &(where_t){0, path, strlen (path)}, 0, fx->arena,
+                               &attr, &err));
+    const where_t number = {attr->inode, "", 0};
+    for (int i = 0; i < 300; i++) {
+        assert_ok (ns_put (fx, "cp", "/srv/saved", "Q"));
+        assert_ok (ns_mv (fx, "/srv/saved", path));
+    }
+    namespace_ask_as (fx->ns, anna);
+    assert_ok (
+        namespace_stat_at (fx->ns, at, &number, STAT_OPEN, fx->arena, &attr, &err));
+    assert_ok (ns_mv (fx, path, "/hr/plan"));
+    assert_code (
+        namespace_stat_at (fx->ns, at, &number, STAT_OPEN, fx->arena, &attr, &err),
+        DFS_EPERM);
+    namespace_ask_as (fx->ns, 0);
+}
+
+/* Draws a file whose IDs are below 3. DATA receives its ACL, if it has one. */
+static posix_file_t random_file (unsigned *seed, uint8_t data[52])
+{
+    static const uint8_t tags[] = {ACL_USER_OBJ, ACL_USER, ACL_GROUP_OBJ,
+                                   ACL_GROUP,    ACL_MASK, ACL_OTHER};
+    const unsigned bits = (unsigned)rand_r (seed);
+
+    memset (data, 0, 52);
+    data[0] = 2;
+    for (size_t i = 0; i < sizeof tags; i++) {
+        data[4 + 8 * i] = tags[i];
+        data[6 + 8 * i] = rand_r (seed) & 7;
+        data[8 + 8 * i] = (uint8_t)(rand_r (seed) % 3);
+    }
+    return (posix_file_t){bits % 3,
+                          bits / 3 % 3,
+                          posix_acl_mode ((posix_acl_t){data, 52}),
+                          {data, bits / 9 % 2 ? 52 : 0}};
+}
+
+static int in_groups (const void *groups, uint32_t gid)
+{
+    return (*(const unsigned *)groups >> gid & 1) != 0;
+}
+
+static bool reads (posix_file_t file, uint32_t uid, unsigned groups)
+{
+    return uid == file.uid ||
+           posix_acl_allows (file.acl, file.mode, file.gid,
+                             &(posix_user_t){uid, in_groups, &groups}, ACL_READ);
+}
+
+static void an_intersection_of_acls_has_no_new_reader (void **state)
+{
+    unsigned seed = 1;
+
+    (void)state;
+    for (int i = 0; i < 20000; i++) {
+        uint8_t a[52], b[52], c[52];
+        const posix_file_t file = random_file (&seed, a),
+                           limit = random_file (&seed, b);
+        posix_file_t both = file;
+
+        both.acl.data = memcpy (c, a, sizeof c);
+        both.mode = posix_acl_intersect (both, c, limit);
+        for (unsigned who = 0; who < 4 * 8; who++)
+            if (who / 8 != file.uid && reads (both, who / 8, who % 8))
+                assert_true (reads (file, who / 8, who % 8) &&
+                             reads (limit, who / 8, who % 8));
+    }
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown (f, ns_setup, ns_teardown)
 
 int main (void)
@@ -120,6 +202,8 @@ int main (void)
         TEST (private_names_look_like_missing_names),
         TEST (a_parent_that_became_private_stays_away),
         TEST (a_directory_that_only_leads_to_a_share_is_not_restored),
+        TEST (an_inode_number_leads_to_the_last_of_many_heirs),
+        cmocka_unit_test (an_intersection_of_acls_has_no_new_reader),
     };
 
     return cmocka_run_group_tests (tests, NULL, NULL);
