@@ -2,7 +2,6 @@
 """Sends a rename and a restore to a paused broker, so that both are in flight together. The restore must be refused.
 
 usage: restore_race.py BROKER-PID FROM TO VERSION"""
-import ctypes
 import os
 import signal
 import sys
@@ -13,7 +12,7 @@ from faults import BrokerFaults
 
 broker, source, target, version = sys.argv[1:]
 ben, requests = dfs.Client(user="ben", timeout=300), BrokerFaults()
-options = (ctypes.c_uint64 * 11)(int(version))  # a dfs_restore_options_t
+options = dfs.library.RestoreOptions(at=int(version))
 ben.stat(source)
 requests.start()
 os.kill(int(broker), signal.SIGSTOP)
