@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
+#include "msgs/auth/key_grant.h"
 #include "msgs/check.h"
 #include "msgs/chunk_cipher.h"
 #include "msgs/key_path.h"
@@ -350,6 +351,8 @@ static int check_restore (const Dfs__OpRestore *r, dfs_error_t *err)
 
 static int check_key_edit (const Dfs__OpKeyEdit *edit, dfs_error_t *err)
 {
+    if (edit->n_grants > 0)
+        return key_grant_check (edit, err);
     return edit->remove || edit->update ? DFS_OK : check_one_path (edit, err);
 }
 

@@ -86,7 +86,8 @@ test_expect_success 'an invalid ID or secret is refused with its cause' '
 '
 test_expect_success 'a key manages only with --manage, and only where its owner does' '
     dfs-client mkdir -p /team/inner && dfs-client share /team s3-user --manage &&
-    test_expect_code 5 dfs-client --user s3-user key add --manage boss && dfs-client --user s3-user key add --dir /team plain &&
+    dfs-client --user s3-user key add --manage follower && test_expect_code 5 dfs-client --user follower share / everyone &&
+    dfs-client --user s3-user key add --dir /team plain &&
     dfs-client --user s3-user key add --dir /team --manage boss && dfs-client admin audit | grep "key add boss.*--manage" &&
     test_expect_code 5 dfs-client --user plain share /team/inner --private &&
     dfs-client --user boss share /team/inner --private && dfs-client --user boss ls /team/inner

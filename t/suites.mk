@@ -60,6 +60,7 @@ SHELL_TESTS += t/3600-resurrect.t t/6530-backup.t
 EXTENDED_TESTS += t/3610-survivor.t t/3620-damaged-sources.t t/6531-slow-copies.t
 
 # Transport security, users, permissions and keys
+EXTENDED_TESTS += t/5740-key-grants.t
 SHELL_TESTS += t/4000-strangers.t t/4100-sealed.t t/4300-people.t t/4310-rights.t t/4320-keys.t \
 	t/4340-owners.t t/4350-overviews.t
 EXTENDED_TESTS += t/4200-faults.t t/4330-shut-out.t t/5330-revocation.t

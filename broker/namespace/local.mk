@@ -71,6 +71,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
 	broker/namespace/users/users_hmac.c \
 	broker/namespace/users/users_map.c \
+	broker/namespace/users/key_records.c broker/namespace/users/key_records.h \
 	broker/namespace/users/logout.c \
 	broker/namespace/users/accounts.c \
 	broker/namespace/users/rate_limit.c \

@@ -16,11 +16,14 @@ static const tool_verb_t key_commands[] = {
          "'--user NAME' selects it. With --s3, the command prints an access key ID and "
          "a secret instead. The secret is shown only once.",
      .details =
-         "Unless the options restrict it, the key has the write permission on the "
-         "root directory. The command fails if the owner does not have that "
-         "permission on that directory, or if the directory does not exist.\n\n"
-         "An S3 access key has at most the permission that its owner has throughout "
-         "DIR, and the files that it stores belong to its owner. The token of "
+         "Without --dir and --grant, the key follows the permissions of its owner, up "
+         "to write. Otherwise, each directory must exist, and the owner must have the "
+         "key's permission there.\n\n"
+         "A GRANT is PERMISSION:DIR or PERMISSION:DIR//PREFIX. PERMISSION is read, "
+         "add, write, manage, upload, or some of the actions get, list, create, change "
+         "and delete with commas between them. PREFIX is a path in DIR that ends in a "
+         "slash, and need not exist. A key has at most 100 directories.\n\n"
+         "The files that a key stores belong to its owner. The token of "
          "--invite works once, and expires after three days.\n\n"
          "With a key from --mount, dfs-mount(8) records which local user owns each "
          "file. With any other key, a mount serves one person, who appears as the "
@@ -28,6 +31,7 @@ static const tool_verb_t key_commands[] = {
      .examples = "# Create a key for a machine that sends backups.\n"
                  "dfs-client key add --dir /backup --add --invite nightly\n"
                  "dfs-client key add --s3 --dir /photos rclone\n"
+                 "dfs-client key add --grant read:/photos --grant upload:/backup app\n"
                  "# Keep the credentials that an application already has.\n"
                  "dfs-client key add --s3 --id gallery gallery <secret.txt\n"},
     {.name = "list",
@@ -62,7 +66,8 @@ static const tool_verb_t key_commands[] = {
      .options = key_remove_options,
      .run = verb_key_remove,
      .description = "Revoke the program key or access key NAME. A program that uses "
-                    "the key loses access within a second.",
+                    "the key loses access within a second. An administrator selects "
+                    "the key of another user with OWNER/NAME.",
      .examples = "dfs-client key remove nightly\n"},
     {0},
 };

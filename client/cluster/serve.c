@@ -17,6 +17,7 @@
 #include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/auth/access_secret.h"
+#include "msgs/auth/names.h"
 
 #define ID_VARIABLE     "DFS_ACCESS_KEY_ID"
 #define SECRET_VARIABLE "DFS_SECRET_ACCESS_KEY"
@@ -119,7 +120,7 @@ static char *take_variable (const char *name)
 static int check_id_unused (const dfs_user_t *user, void *id)
 {
     return user->access && strcmp (user->access, id) == 0 &&
-           strcmp (user->name, KEY_NAME) != 0;
+           strcmp (names_short (user->name), KEY_NAME) != 0;
 }
 
 static int update_key (const server_t *self, dfs_t *dfs, dfs_error_t *err)

@@ -36,7 +36,7 @@ typedef struct dfs_key {
 enum dfs_key_action {
     DFS_MAY_GET = 1,    /* read files */
     DFS_MAY_LIST = 2,   /* list directories; needs GET */
-    DFS_MAY_CREATE = 4, /* create entries, and change the key's own for a day */
+    DFS_MAY_CREATE = 4, /* create entries */
     DFS_MAY_CHANGE = 8, /* change and replace files */
     DFS_MAY_DELETE = 16,
     DFS_MAY_MANAGE = 32 /* needs all other actions */
@@ -74,14 +74,7 @@ typedef struct dfs_user {
     /* Only that user and administrators receive the next two members. */
     bool password; /* the user has a password for the web interface */
     bool invited;  /* the user has an open invitation link */
-    /* the grants of a program key, for which DIR and MOST are an upper bound */
-    const dfs_key_grant_t *grants;
-    size_t n_grants;
-    uint64_t expires_ns;    /* of a program key; 0: never */
-    const char *created_on; /* the label of the machine that created it, or NULL */
-    uint32_t created_by;    /* the user who created it; 0: unknown */
-    bool created_in_web;    /* it was created in the web interface */
-    bool self;              /* the handle acts as this user or key */
+    bool self;     /* the handle acts as this user or key */
 } dfs_user_t;
 /* Calls EACH for every user, group and program key. Removed users are included, so that
  * their names in the history can be resolved. */
@@ -215,7 +208,8 @@ typedef struct dfs_access {
     enum dfs_right right; /* the current permission throughout DIR */
     uint64_t dir_right;   /* that on DIR itself, regardless of private subdirectories */
     uint64_t owner;       /* the owner's user ID; 0 from older brokers */
-    uint64_t reserved[6];
+    uint64_t actions;     /* those of all its grants; 0 from older brokers */
+    uint64_t reserved[5];
 } dfs_access_t;
 /* Creates a key for a program. Any user may do so, but a program key may not. By
  * default, the key file is saved in the key directory of DFS, and NAME can be the user
@@ -237,6 +231,22 @@ int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
  * in ACCESS, whose `dir` the caller frees. This needs format level 5. */
 int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *secret,
                       dfs_access_t *access, dfs_error_t *err);
+/* A program key. The library allocates this struct. */
+typedef struct dfs_program_key {
+    const char *name;   /* OWNER/NAME for another user's key that shares its name */
+    const char *access; /* the ID of an access key, or NULL */
+    uint32_t id, owner;
+    const dfs_key_grant_t *grants; /* dfs_user_t has only an upper bound of these */
+    size_t n_grants;
+    uint64_t expires_ns;    /* 0: never */
+    const char *created_on; /* the label of the machine that created it, or NULL */
+    uint32_t created_by;    /* the user who created it; 0: unknown */
+    bool created_in_web;
+    uint64_t reserved[4];
+} dfs_program_key_t;
+/* Calls EACH for the keys of the user of DFS or, for an administrator, for all keys. */
+int dfs_program_keys (dfs_t *dfs, int (*each) (const dfs_program_key_t *key, void *arg),
+                      void *arg, dfs_error_t *err);
 /* Calls EACH for every key that has an expiry time, with its ID as in dfs_users. */
 int dfs_program_expiries (dfs_t *dfs,
                           int (*each) (uint32_t id, uint64_t expires_ns, void *arg),
@@ -339,10 +349,10 @@ typedef struct dfs_rights {
     enum dfs_right right; /* the effective permission, including inherited ones */
     bool admin;           /* the user is an administrator, with all permissions */
     bool is_private;
-    uint64_t is_public; /* 1: the directory itself has public grants */
+    uint64_t is_public;      /* 1: the directory itself has public grants */
     uint64_t enforces_modes; /* 1: the directory has the setting of dfs_enforce_modes */
     uint64_t
-        modes_apply; /* 1: it or an ancestor has it, and RIGHT reflects the modes */
+        modes_apply;    /* 1: it or an ancestor has it, and RIGHT reflects the modes */
     uint64_t in_mirror; /* 1: the path is in a mirror, which is read-only */
     uint64_t reserved[4];
 } dfs_rights_t;

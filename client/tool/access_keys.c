@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/tool/output.h"
 #include "common/memory.h"
+#include "msgs/auth/key_grant.h"
 
 #define FILE_MAX (4 * 1024 * 1024)
 #define TRIES    10 /* other clients may change the file concurrently */
@@ -20,21 +22,78 @@ void access_keys_clear (access_keys_t *keys)
         free (keys->all[i].id);
         free (keys->all[i].dir);
         free (keys->all[i].owner);
+        free (keys->all[i].created_on);
+        json_decref (keys->all[i].grants);
     }
     free (keys->all);
     *keys = (access_keys_t){0};
 }
 
-static void append (access_keys_t *keys, const char *name, const char *id,
-                    const char *dir, const char *owner, enum dfs_right most)
+int access_keys_parse_grant (char *text, dfs_key_grant_t *grant, dfs_error_t *err)
 {
+    const size_t len = strcspn (text, ":");
+    char *split = strstr (text, "//");
+
+    *grant = (dfs_key_grant_t){text + len + 1, split ? split + 2 : NULL,
+                               key_actions_parse (text, len)};
+    if (!grant->actions || !text[len] || *grant->dir != '/' || split == grant->dir)
+        return fail (err, DFS_EINVAL,
+                     "'%.200s' is not a grant such as read:/photos or upload:/inbox",
+                     text);
+    if (split)
+        *split = 0;
+    return 0;
+}
+
+void access_keys_set_grants (dfs_program_options_t *options,
+                             const dfs_key_grant_t *grants, size_t n)
+{
+    uint32_t all = 0;
+
+    for (size_t i = 0; i < n; i++)
+        all |= grants[i].actions;
+    options->dir = n == 1 ? grants->dir : "/";
+    options->most = (enum dfs_right)key_actions_bound (all);
+    options->grants = grants;
+    options->n_grants =
+        n == 1 && !grants->prefix && all == key_actions_of (options->most) ? 0 : n;
+}
+
+json_t *access_keys_grants_json (const dfs_key_grant_t *grants, size_t n)
+{
+    json_t *array = json_array ();
+    char text[KEY_ACTIONS_TEXT];
+
+    for (size_t i = 0; i < n; i++)
+        json_array_append_new (
+            array, json_pack ("{s:s, s:o, s:o}", "permission",
+                              key_actions_format (grants[i].actions, text), "dir",
+                              out_text (grants[i].dir), "prefix",
+                              out_text (grants[i].prefix ? grants[i].prefix : "")));
+    return array;
+}
+
+static int append (const dfs_program_key_t *from, void *arg)
+{
+    access_keys_t *keys = arg;
+    dfs_program_options_t bound;
+
+    access_keys_set_grants (&bound, from->grants, from->n_grants);
     keys->all = memory_realloc (keys->all, (keys->n + 1) * sizeof *keys->all);
-    access_key_t *key = &keys->all[keys->n++];
-    *key = (access_key_t){.name = memory_strdup (name),
-                          .id = memory_strdup (id),
-                          .dir = memory_strdup (dir),
-                          .owner = memory_strdup (owner),
-                          .most = most};
+    keys->all[keys->n++] = (access_key_t){
+        .name = memory_strdup (from->name),
+        .id = memory_strdup (from->access ? from->access : ""),
+        .dir = memory_strdup (bound.dir),
+        .owner = memory_strdup (""),
+        .owner_id = from->owner,
+        .most = bound.most,
+        .user_id = from->id,
+        .expires_ns = from->expires_ns,
+        .grants = access_keys_grants_json (from->grants, from->n_grants),
+        .created_on = from->created_on ? memory_strdup (from->created_on) : NULL,
+        .created_by = from->created_by,
+        .created_in_web = from->created_in_web};
+    return 0;
 }
 
 /* --- the legacy file --- */
@@ -56,7 +115,13 @@ static int parse (access_keys_t *keys, const char *text, size_t len, dfs_error_t
             rc = fail (err, DFS_EDAMAGED, "entry %zu is not a valid access key", i);
             break;
         }
-        append (keys, name, id, dir, "", read_only ? DFS_RIGHT_READ : DFS_RIGHT_WRITE);
+        const dfs_key_grant_t grant = {
+            .dir = dir,
+            .actions = key_actions_of (read_only ? DFS_RIGHT_READ : DFS_RIGHT_WRITE)};
+        append (
+            &(dfs_program_key_t){
+                .name = name, .access = id, .grants = &grant, .n_grants = 1},
+            keys);
     }
     json_decref (array);
     return rc;
@@ -126,38 +191,15 @@ static int remove_legacy (dfs_t *dfs, const char *name, dfs_error_t *err)
 
 /* --- all keys --- */
 
-typedef struct listing {
-    access_keys_t *keys;
-    char **names; /* user names, indexed by user ID */
-    size_t n_names;
-    uint64_t *expiries; /* indexed like NAMES */
-} listing_t;
-
-static int add_user_key (const dfs_user_t *user, void *arg)
+static int name_owner (const dfs_user_t *user, void *arg)
 {
-    listing_t *listing = arg;
-    if (user->id >= listing->n_names) {
-        size_t n = 2 * (size_t)user->id + 64;
-        listing->names = memory_realloc (listing->names, n * sizeof *listing->names);
-        memset (listing->names + listing->n_names, 0,
-                (n - listing->n_names) * sizeof *listing->names);
-        listing->n_names = n;
-    }
-    listing->names[user->id] = memory_strdup (user->name);
-    if (user->dir && !user->removed) {
-        append (listing->keys, user->name, user->access ? user->access : "", user->dir,
-                "", user->most);
-        listing->keys->all[listing->keys->n - 1].owner_id = user->owner;
-        listing->keys->all[listing->keys->n - 1].user_id = user->id;
-    }
-    return 0;
-}
+    access_keys_t *keys = arg;
 
-static int note_expiry (uint32_t id, uint64_t expires_ns, void *arg)
-{
-    listing_t *listing = arg;
-    if (id < listing->n_names)
-        listing->expiries[id] = expires_ns;
+    for (size_t i = 0; !user->owner && i < keys->n; i++)
+        if (keys->all[i].owner_id == user->id) {
+            free (keys->all[i].owner);
+            keys->all[i].owner = memory_strdup (user->name);
+        }
     return 0;
 }
 
@@ -167,23 +209,9 @@ int access_keys_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
     int rc = access_keys_load_legacy (dfs, keys, &why);
     if (rc < 0 && rc != DFS_EPERM) /* only administrators may read the file */
         return fail (err, rc, "%s", why.text);
-    listing_t listing = {.keys = keys};
-    rc = dfs_users (dfs, add_user_key, &listing, err);
-    listing.expiries = memory_calloc (listing.n_names + 1, sizeof *listing.expiries);
+    rc = dfs_program_keys (dfs, append, keys, err);
     if (rc == 0)
-        rc = dfs_program_expiries (dfs, note_expiry, &listing, err);
-    for (size_t i = 0; i < keys->n; i++) {
-        access_key_t *key = &keys->all[i];
-        key->expires_ns = listing.expiries[key->user_id];
-        if (key->owner_id < listing.n_names && listing.names[key->owner_id]) {
-            free (key->owner);
-            key->owner = memory_strdup (listing.names[key->owner_id]);
-        }
-    }
-    for (size_t i = 0; i < listing.n_names; i++)
-        free (listing.names[i]);
-    free (listing.names);
-    free (listing.expiries);
+        rc = dfs_users (dfs, name_owner, keys, err);
     if (rc < 0)
         access_keys_clear (keys);
     return rc;

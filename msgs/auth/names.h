@@ -13,6 +13,15 @@
 /* Formats the name and the ID of a removed user whose name has been used again. */
 #define NAMES_FORMER_USER "%.52s~%u"
 
+/* A program key that shares its name is stored as OWNER/NAME. This function returns
+ * NAME. */
+static inline const char *names_short (const char *stored)
+{
+    const char *slash = strchr (stored, '/');
+
+    return slash ? slash + 1 : stored;
+}
+
 /* The access key of a download link has this prefix and 8 hexadecimal digits. */
 #define NAMES_DOWNLOAD_LINK "download-link-"
 

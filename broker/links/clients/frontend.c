@@ -356,7 +356,7 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     static const Dfs__User no_user = DFS__USER__INIT;
     const bool node = strcmp (hello->name, FLUSH_NODE_USER) == 0 && !hello->as;
     const Dfs__User *user =
-        node ? &no_user : registry_user (self->registry, hello->name);
+        node ? &no_user : keyring_user (self, hello->name, job->from.key);
     job->answer.broker_list = self->broker_list;
     const bool seeded = self->registry->directory->seeded;
     /* On the leader, a second connection would take the session from the first. */

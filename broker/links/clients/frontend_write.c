@@ -13,6 +13,7 @@
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
 #include "msgs/auth/access_secret.h"
+#include "msgs/auth/account.h"
 #include "msgs/auth/names.h"
 #include "msgs/check.h"
 #include "msgs/features.h"
@@ -58,12 +59,36 @@ static int encrypt_secret (const admission_t *self, Dfs__OpKeyEdit *edit,
     return DFS_OK;
 }
 
+/* Returns the machine or the web session from which the request comes. */
+static Dfs__KeyOrigin *origin_of (const admission_t *self)
+{
+    const session_t *session = self->session;
+    const Dfs__WebSession *web =
+        account_session (registry_user_by_id (self->links->registry, session->acts_for),
+                         session->login_id, links_log_time (self->links));
+    const uint8_t *machine = !session->acts_for              ? session->key
+                             : !session->login_recorded      ? session->login_key
+                             : web && web->machine.len == 32 ? web->machine.data
+                                                             : NULL;
+    Dfs__KeyOrigin *origin = message_new (self->job->out, key_origin);
+
+    message_tell (origin, login, session->login_id);
+    if ((origin->has_machine = machine != NULL))
+        origin->machine = (ProtobufCBinaryData){
+            32, memcpy (arena_need (self->job->out, 32), machine, 32)};
+    return origin;
+}
+
 /* A new owner would revive the download link of a disabled user. */
 static int admit_key_edit (const admission_t *self, Dfs__OpKeyEdit *edit,
                            dfs_error_t *err)
 {
     const registry_t *registry = self->links->registry;
 
+    edit->created_on = self->links->level >= FEATURE_KEY_ORIGINS && !edit->remove &&
+                               !edit->update && self->links->config.cluster->secure
+                           ? origin_of (self)
+                           : NULL;
     if (edit->has_key && check_secure (self, err) < 0)
         return err->code;
     if (edit->has_secret && encrypt_secret (self, edit, err) < 0)

@@ -14,6 +14,7 @@
 #include "common/memory.h"
 #include "msgs/auth/account.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/names.h"
 #include "msgs/features.h"
 #include "msgs/flush.h"
 
@@ -42,7 +43,7 @@ static void add (ring_t *self, const void *key, Dfs__Role role, const char *name
     memset (to, 0, sizeof *to);
     memcpy (to->key, key, sizeof to->key);
     to->role = role;
-    snprintf (to->name, sizeof to->name, "%s", name);
+    snprintf (to->name, sizeof to->name, "%s", names_short (name));
 }
 
 void keyring_destroy (keyring_t **self_p)
@@ -93,6 +94,24 @@ enum keyring_status keyring_status (const links_t *links, const Dfs__User *user,
     if (user->disabled || (owner && owner->disabled))
         return KEYRING_DISABLED;
     return invited ? KEYRING_INVITED : KEYRING_VALID;
+}
+
+const Dfs__User *keyring_user (const links_t *links, const char *name,
+                               const uint8_t *key)
+{
+    const mail_directory_t *directory = links->registry->directory;
+    const Dfs__User *named = registry_user (links->registry, name);
+
+    if (named && keyring_status (links, named, key) != KEYRING_UNKNOWN)
+        return named;
+    for (size_t i = 0; i < directory->n_users; i++) {
+        const Dfs__User *user = directory->users[i];
+
+        if (user->n_keys && strcmp (names_short (user->name), name) == 0 &&
+            keyring_status (links, user, key) != KEYRING_UNKNOWN)
+            return user;
+    }
+    return named;
 }
 
 static void add_user_key (links_t *links, const Dfs__User *user,

@@ -34,5 +34,9 @@ enum keyring_status {
 /* Returns the status of the 32-byte KEY when USER presents it. */
 enum keyring_status keyring_status (const links_t *links, const Dfs__User *user,
                                     const uint8_t *key);
+/* Returns the principal that connects as NAME, or NULL. The public KEY selects among
+ * those that share this name. */
+const Dfs__User *keyring_user (const links_t *links, const char *name,
+                               const uint8_t *key);
 
 #endif

@@ -1,9 +1,127 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies the limits of a credential. The result only caps the permission of the
  * credential's person, so no rule in this file can widen an access. */
+#include <string.h>
+
 #include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/public.h"
 #include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "msgs/auth/key_grant.h"
+
+int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant)
+{
+    view_t now = *d->view;
+    int rc = dir_settings_resolve (d->view, &grant->dir, d->err);
+
+    now.at = now.at_ns = 0; /* permissions are not versioned */
+    while (rc >= 0 && grant->prefix) {
+        const size_t len = strcspn (grant->prefix, "/");
+        Dfs__RecDentry *entry;
+
+        rc = dentry_read (&now, d->arena, grant->dir, grant->prefix, len, &entry,
+                          d->err);
+        if (rc <= 0 || entry->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+            break;
+        grant->dir = entry->inode;
+        grant->prefix = grant->prefix[len + 1] ? grant->prefix + len + 1 : NULL;
+    }
+    d->view->broken |= now.broken;
+    return rc < 0 ? rc : 0;
+}
+
+/* Returns true if the object would lie in PREFIX, which DIR lacks. A lookup may also
+ * name the prefix itself. */
+static bool is_in_missing (const decision_t *d, uint64_t dir, const char *prefix)
+{
+    const place_t *at = d->at;
+    const size_t first = strcspn (prefix, "/"), more = strlen (prefix) - first - 1;
+    const bool lookup = d->action == ACCESS_STAT || d->action == ACCESS_READ;
+
+    if (!at || at->inode || at->in_way || at->parent != dir || at->name_len != first ||
+        memcmp (at->name, prefix, first) != 0 || d->action == ACCESS_RESTORE_FROM)
+        return false;
+    const size_t len = at->rest_len > more ? more : at->rest_len;
+    return (at->rest_len > more || (lookup && len + 1 >= more)) &&
+           (len == 0 || memcmp (at->rest, prefix + first + 1, len) == 0);
+}
+
+int credential_actions (const decision_t *d, uint64_t dir)
+{
+    const size_t mark = arena_mark (d->arena);
+    uint32_t actions = 0;
+    Dfs__KeyGrant grant;
+
+    for (size_t i = 0; key_grant_at (d->key, i, &grant); i++) {
+        if (!(grant.actions & ~actions))
+            continue;
+        int rc = grant.prefix && dir != EVERYWHERE ? credential_resolve (d, &grant) : 0;
+        if (rc == 0)
+            rc = grant.prefix ? dir == grant.dir && is_in_missing (d, dir, grant.prefix)
+                 : dir == EVERYWHERE
+                     ? grant.dir == ROOT_INODE
+                     : acl_is_below (d->view, d->arena, dir, grant.dir, d->err);
+        if (rc < 0)
+            return rc;
+        actions |= rc ? grant.actions : 0;
+        arena_rewind (d->arena, mark);
+    }
+    return (int)actions;
+}
+
+/* Returns the highest permission whose actions are all in MAY. */
+static int complete_permission (uint32_t may)
+{
+    int right = MANAGE;
+
+    while (key_actions_of (right) & ~may)
+        right--;
+    return right;
+}
+
+/* Returns the permission for which the single actions in MAY count in this decision.
+ * Several people can share a key that only creates, so the one-day rule covers only its
+ * directories. */
+static int partial_permission (const decision_t *d, uint32_t may)
+{
+    const bool directory = !d->at || place_is_directory (d->at);
+    const bool exists = directory || d->at->inode;
+    const int creates = may & KEY_CREATE ? ADD : 0;
+
+    switch (d->action) {
+    case ACCESS_KEY:
+        return READ;
+    case ACCESS_STAT:
+        return directory || !exists || may & KEY_GET ? READ : 0;
+    case ACCESS_READ:
+        return !directory && may & KEY_GET ? READ : 0;
+    case ACCESS_ENSURE:
+        return directory || !exists ? creates : 0;
+    case ACCESS_ADD:
+        return creates;
+    case ACCESS_PUT:
+    case ACCESS_REPLACE:
+        return !exists ? creates : may & KEY_CHANGE ? WRITE : 0;
+    case ACCESS_CHANGE: /* it allows a hard link, through which the key could read */
+        return may & KEY_CHANGE && may & KEY_GET ? WRITE : directory ? creates : 0;
+    case ACCESS_REMOVE:
+    case ACCESS_REMOVE_TREE:
+        return may & KEY_DELETE ? WRITE : 0;
+    default:
+        return 0;
+    }
+}
+
+static int limit_of_grants (const decision_t *d, uint64_t dir)
+{
+    const int may = credential_actions (d, dir);
+
+    if (may <= 0)
+        return may;
+    const int complete = complete_permission ((uint32_t)may);
+    const int partial = dir == EVERYWHERE ? 0 : partial_permission (d, (uint32_t)may);
+    return partial > complete ? partial : complete;
+}
 
 int credential_limit (const decision_t *d, uint64_t dir)
 {
@@ -11,12 +129,8 @@ int credential_limit (const decision_t *d, uint64_t dir)
 
     if (!key)
         return MANAGE;
-    if (dir == EVERYWHERE)
-        return key->dir == ROOT_INODE ? (int)key->most : 0;
-    if (!key->anonymous) {
-        const int rc = acl_is_below (d->view, d->arena, dir, key->dir, d->err);
-        return rc > 0 ? (int)key->most : rc;
-    }
+    if (dir == EVERYWHERE || !key->anonymous)
+        return limit_of_grants (d, dir);
     if (d->action == ACCESS_READ_VERSIONS) /* public grants cover only current files */
         return 0;
     const int rc = public_find_top (d->view, d->arena, key->id, &dir, d->err);

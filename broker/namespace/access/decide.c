@@ -11,6 +11,7 @@
 #include "broker/namespace/records/open_files.h"
 #include "broker/namespace/versions/version_key.h"
 #include "common/units.h"
+#include "msgs/auth/key_grant.h"
 
 #define RECENT_NS     (24ULL * 3600 * SEC)
 #define LINKS_CHECKED 1000 /* directories checked for one hard-linked file */
@@ -195,6 +196,11 @@ static int leads_to_readable (decision_t *d)
 
     if (rc != 0)
         return rc < 0 ? rc : 1;
+    /* A key that may use the directory without listing it must not see it as empty. */
+    if (d->key && d->key->n_grants && d->action != ACCESS_STAT &&
+        (rc = credential_actions (d, d->at->inode)) != 0 &&
+        (rc < 0 || !(rc & KEY_LIST)))
+        return rc < 0 ? rc : 0;
     rc = access_visible_dirs (d->view, d->arena, d->subject.user, &visible, &n, d->err);
     return rc < 0 ? rc : access_dirs_contain (visible, n, d->at->inode);
 }

@@ -62,6 +62,11 @@ int decision_refuse (const access_verdict_t *verdict, dfs_error_t *err);
 /* Returns the highest permission that the credential of D leaves to its person in DIR,
  * which may be EVERYWHERE, or a negative code. */
 int credential_limit (const decision_t *d, uint64_t dir);
+/* Returns the actions (enum key_action) that d->key has in DIR, or a negative code. */
+int credential_actions (const decision_t *d, uint64_t dir);
+/* Moves the copy GRANT to the deepest existing directory of its prefix. The prefix
+ * becomes the missing rest, or NULL. Returns 0 or a negative code. */
+int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant);
 
 /* --- permissions.c --- */
 

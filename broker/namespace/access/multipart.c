@@ -5,11 +5,13 @@
 
 #include <string.h>
 
+#include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
 
@@ -32,11 +34,18 @@ static int may_continue (view_t *view, arena_t *arena, uint32_t user, uint32_t c
     if (user == creator)
         return 1;
     if (view->level < FEATURE_SHARED_UPLOADS || !key || !first || !key->access ||
-        key->owner != first->owner || key->most < DFS__RIGHT__RIGHT_WRITE)
+        key->owner != first->owner)
         return 0;
-    return key->dir == ROOT_INODE
-               ? 1
-               : acl_is_below (view, arena, first->dir, key->dir, err);
+    const decision_t d =
+        decision_begin (view, arena, SUBJECT (user), NULL, ACCESS_WRITE_IN, err);
+    Dfs__KeyGrant grant;
+    int rc = credential_limit (&d, EVERYWHERE);
+    if (rc >= WRITE)
+        return 1;
+    for (size_t i = 0; key_grant_at (first, i, &grant); i++)
+        if ((rc = credential_limit (&d, grant.dir)) < WRITE)
+            break;
+    return rc < 0 ? rc : rc >= WRITE;
 }
 
 int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,

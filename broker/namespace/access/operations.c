@@ -292,6 +292,21 @@ static int check_version (op_t *op, const need_t *need, dfs_error_t *err)
                                           need->use, err);
 }
 
+/* A grant can allow deletions alone, but a rename also reveals its source, and an
+ * exchange replaces it. */
+static int check_moved (op_t *op, const where_t *where, bool exchange, dfs_error_t *err)
+{
+    const Dfs__User *key = principal_program_key (op->view->catalog, op->user);
+
+    if (!key || !key->n_grants)
+        return 0;
+    const int rc = access_check (op->view, op->scratch, SUBJECT_OF (op), where, 0,
+                                 ACCESS_READ_IN | ACCESS_NO_MODES, NULL, err);
+    return rc < 0 || !exchange ? rc
+                               : access_check (op->view, op->scratch, SUBJECT_OF (op),
+                                               where, 0, ACCESS_REPLACE, NULL, err);
+}
+
 static int check_need (op_t *op, const Dfs__Op *what, const need_t *need,
                        dfs_error_t *err)
 {
@@ -313,6 +328,10 @@ static int check_need (op_t *op, const Dfs__Op *what, const need_t *need,
     op->proves =
         !principal_is_gateway (op->view->catalog, op->asker) &&
         !access_everywhere (op->view, op->scratch, SUBJECT (op->asker), ACCESS_READ);
+    if (what->op_case == DFS__OP__OP_RENAME &&
+        (rc = check_moved (op, &need->where, what->rename->exchange, err)) == 0 &&
+        what->rename->exchange)
+        rc = check_moved (op, &need->to, true, err);
     if (need->at)
         rc = history_view (op->view, need->at, op->index, &then, err);
     if (rc == 0)

@@ -12,6 +12,7 @@
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "common/memory.h"
+#include "msgs/auth/key_grant.h"
 
 #define CACHED_DIRS_MAX 512 /* a longer list is not cached */
 
@@ -84,7 +85,8 @@ int permissions_in (const decision_t *d, uint64_t dir, access_verdict_t *out)
             .cause = most ? CAUSE_KEY_LIMIT : CAUSE_KEY_SCOPE, .right = most};
     }
     const int shared = out->right;
-    if (d->key && d->key->access && (int)d->key->most >= ADD && shared < WRITE &&
+    if (d->key && d->key->access && shared < WRITE &&
+        key_grant_actions (d->key) & (KEY_CREATE | KEY_CHANGE) &&
         !(d->key->anonymous && d->action == ACCESS_READ_VERSIONS))
         rc = multipart_permission (d->view, d->arena, d->key->id, dir, &out->right,
                                    d->err);
@@ -154,6 +156,7 @@ static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, uint64_t *
 static int find_visible_dirs (const decision_t *d, uint64_t **out, size_t *n)
 {
     Dfs__RecAcl *acl;
+    Dfs__KeyGrant grant;
     size_t cap = 0;
     int rc = 0;
 
@@ -161,11 +164,14 @@ static int find_visible_dirs (const decision_t *d, uint64_t **out, size_t *n)
     *n = 0;
     if (d->key && d->key->anonymous)
         return 0;
-    uint64_t dir = d->key ? d->key->dir : 0;
-    if (dir && (rc = dir_settings_resolve (d->view, &dir, d->err)) == 0 &&
-        (rc = permissions_in (d, dir, &(access_verdict_t){0})) > 0)
-        rc = add_ancestors (d->view, d->arena, dir, out, n, &cap, d->err);
-    for (dir = 0;
+    decision_t owner = *d; /* decides for the directory above a missing prefix */
+    owner.key = NULL;
+    for (size_t i = 0; rc >= 0 && d->key && key_grant_at (d->key, i, &grant); i++)
+        if ((rc = credential_resolve (d, &grant)) == 0 &&
+            (rc = permissions_in (d->key->n_grants ? &owner : d, grant.dir,
+                                  &(access_verdict_t){0})) > 0)
+            rc = add_ancestors (d->view, d->arena, grant.dir, out, n, &cap, d->err);
+    for (uint64_t dir = 0;
          rc >= 0 && (rc = acl_next (d->view, d->arena, &dir, &acl, d->err)) > 0;)
         if (best_share (d, dir, acl).right && (rc = credential_limit (d, dir)) > 0)
             rc = add_ancestors (d->view, d->arena, dir, out, n, &cap, d->err);

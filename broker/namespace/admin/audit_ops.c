@@ -7,6 +7,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "common/units.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/auth/keys.h"
 #include "msgs/features.h"
 #include "msgs/operation_table.h"
@@ -18,6 +19,25 @@
     reason_path ((message)->path_base, (message)->path.data, (message)->path.len)
 
 /* --- users, keys and permissions --- */
+
+static int audit_forget (op_t *op, const Dfs__OpUserEdit *edit, dfs_error_t *err)
+{
+    char names[REASON_TEXT_SIZE];
+    size_t at = 0, n = 0;
+
+    for (size_t i = 0; i < op->ns->catalog.n_users; i++) {
+        const Dfs__User *key = op->ns->catalog.users[i];
+        const bool revoked = key->created_on && key->created_on->revoked == op->index;
+
+        n += revoked;
+        if (revoked && at < sizeof names)
+            at += snprintf (names + at, sizeof names - at, " %s", key->name);
+    }
+    if (n > 0)
+        return RECORD (REASON_AUDIT_MACHINE_KEYS, edit->name, edit->label, n, names);
+    return RECORD (REASON_AUDIT_USER_FORGET, edit->name, edit->admin, edit->gateway,
+                   edit->label);
+}
 
 static int audit_user_edit (op_t *op, const Dfs__OpUserEdit *edit, dfs_error_t *err)
 {
@@ -32,8 +52,7 @@ static int audit_user_edit (op_t *op, const Dfs__OpUserEdit *edit, dfs_error_t *
     if (edit->step == DFS__USER_STEP__USER_GUEST)
         return RECORD (REASON_AUDIT_REMOTE_USER, edit->name, edit->n_keys);
     if (edit->step == DFS__USER_STEP__USER_FORGET)
-        return RECORD (REASON_AUDIT_USER_FORGET, edit->name, edit->admin, edit->gateway,
-                       edit->label);
+        return audit_forget (op, edit, err);
     return RECORD (REASON_AUDIT_USER, edit->step, edit->name, edit->admin,
                    edit->gateway);
 }
@@ -90,6 +109,16 @@ static int audit_key_edit (op_t *op, const Dfs__OpKeyEdit *key, dfs_error_t *err
         return RECORD (REASON_AUDIT_KEY_SET, key->name, key->owner, expires);
     if (key->remove)
         return RECORD (REASON_AUDIT_KEY_REMOVE, key->name, s3);
+    char grants[REASON_TEXT_SIZE], may[KEY_ACTIONS_TEXT];
+    for (size_t i = 0, at = 0; i < key->n_grants && at < sizeof grants; i++) {
+        const Dfs__KeyGrant *grant = key->grants[i];
+        at += snprintf (grants + at, sizeof grants - at, " %s:%s%s%s",
+                        key_actions_format (grant->actions, may), grant->path,
+                        grant->prefix ? "//" : "", grant->prefix ? grant->prefix : "");
+    }
+    if (key->n_grants > 0)
+        return RECORD (REASON_AUDIT_KEY_ADD_GRANTS, key->name, s3, key->owner,
+                       key->mount, key->invite_ns != 0, expires, key->n_grants, grants);
     if (key->most == DFS__RIGHT__RIGHT_MANAGE)
         return RECORD (REASON_AUDIT_KEY_ADD_MANAGE, key->name, s3, PATH (key),
                        key->owner, key->mount, key->invite_ns != 0, expires);
@@ -119,13 +148,14 @@ static int audit_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *er
     const Dfs__DefaultRetention *retention = request->retention;
     const Dfs__Lifecycle *lifecycle = request->lifecycle;
 
-    return RECORD (REASON_AUDIT_BUCKET, PATH (request),
-                   reason_if (request->has_versioning, request->versioning),
-                   reason_if (request->has_object_lock, retention ? retention->mode : 0),
-                   reason_if (retention && retention->days, retention ? retention->days : 0),
-                   reason_if (retention && retention->years, retention ? retention->years : 0),
-                   reason_if (lifecycle != NULL, lifecycle ? lifecycle->n_rules : 0),
-                   request->split_links);
+    return RECORD (
+        REASON_AUDIT_BUCKET, PATH (request),
+        reason_if (request->has_versioning, request->versioning),
+        reason_if (request->has_object_lock, retention ? retention->mode : 0),
+        reason_if (retention && retention->days, retention ? retention->days : 0),
+        reason_if (retention && retention->years, retention ? retention->years : 0),
+        reason_if (lifecycle != NULL, lifecycle ? lifecycle->n_rules : 0),
+        request->split_links);
 }
 
 static int audit_version_delete (op_t *op, const Dfs__OpVersionDelete *request,

@@ -16,6 +16,7 @@
 /* That it takes, on every machine: they all have to refuse the same. */
 #define KEY_BYTES    320
 #define MEMBER_BYTES 4
+#define GRANT_BYTES  384
 
 int catalog_all (view_t *view, enum table table, const ProtobufCMessageDescriptor *type,
                  arena_t *arena, size_t max, void ***out, size_t *n, dfs_error_t *err)
@@ -150,7 +151,8 @@ const Dfs__User *catalog_user (const catalog_t *self, uint32_t id)
 
 static uint64_t size_of (const Dfs__User *user)
 {
-    return KEY_BYTES * (uint64_t)user->n_keys + MEMBER_BYTES * (uint64_t)user->n_members;
+    return GRANT_BYTES * (uint64_t)user->n_grants +
+           KEY_BYTES * (uint64_t)user->n_keys + MEMBER_BYTES * (uint64_t)user->n_members;
 }
 
 int catalog_check_room (const catalog_t *self, const Dfs__User *user, dfs_error_t *err)

@@ -20,7 +20,8 @@ int dirkey_access (view_t *view, arena_t *arena, uint32_t user, const where_t *w
     const uint64_t inode = at.inode ? at.inode : at.parent;
     rc = inode_must (view, arena, inode, out, err);
     if (rc == 0 && (*out)->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        rc = access_require (view, arena, SUBJECT (user), INSIDE (inode),
-                             ACCESS_READ_IN | ACCESS_NO_MODES, err);
+        rc = access_require (view, arena, SUBJECT (user),
+                             at.inode ? INSIDE (inode) : &at,
+                             ACCESS_KEY | ACCESS_NO_MODES, err);
     return rc;
 }

@@ -27,6 +27,7 @@
 #include "common/map.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/auth/key_grant.h"
 
 #define ABANDONED_NS (10 * SEC) /* clients repeat a request every second */
 
@@ -401,12 +402,13 @@ static int find_key_dirs (check_t *self, dfs_error_t *err)
 
     for (size_t i = 0; rc == 0 && i < catalog->n_users; i++) {
         Dfs__User *key = catalog->users[i];
-        uint64_t dir = key->dir;
+        Dfs__KeyGrant grant;
 
-        if (dir && !key->removed && !key->anonymous &&
-            (rc = dir_settings_resolve (self->op->view, &dir, err)) == 0 &&
-            !map_get (self->key_dirs, dir))
-            map_put (self->key_dirs, dir, key);
+        for (size_t k = 0; rc == 0 && key_grant_at (key, k, &grant); k++)
+            if (grant.dir && !key->removed && !key->anonymous &&
+                (rc = dir_settings_resolve (self->op->view, &grant.dir, err)) == 0 &&
+                !map_get (self->key_dirs, grant.dir))
+                map_put (self->key_dirs, grant.dir, key);
     }
     return rc;
 }

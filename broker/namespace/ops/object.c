@@ -17,6 +17,7 @@
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
 
@@ -136,7 +137,8 @@ static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
         (rc = inherit_is_narrower (op, at, rec, err)) != 0)
         return rc;
     for (size_t i = 0; i < catalog->n_users; i++)
-        if (catalog->users[i]->dir == at->inode && !catalog->users[i]->removed)
+        if (key_grant_names (catalog->users[i], at->inode) &&
+            !catalog->users[i]->removed)
             return 1;
     return row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES] || row.n[D_BUCKETS] ||
            rec->policy != policy || rec->key_id != at->dir->key_id;

@@ -11,6 +11,7 @@
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
 
@@ -60,7 +61,8 @@ static int remember_parent (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
     if (namespace_level (op->ns) < FEATURE_ORPHAN_PARENT)
         return 0;
     for (unsigned depth = 0;
-         dir > ROOT_INODE && !(key && key->dir == dir) && depth < DEPTH_MAX; depth++) {
+         dir > ROOT_INODE && !(key && key_grant_names (key, dir)) && depth < DEPTH_MAX;
+         depth++) {
         Dfs__RecAcl acl;
         int rc = acl_read (op, dir, &acl, err);
         if (rc > 0)

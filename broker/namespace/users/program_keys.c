@@ -17,13 +17,16 @@
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/users/key_records.h"
 #include "broker/namespace/users/users.h"
 #include "msgs/auth/access_secret.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
 #include "msgs/auth/token.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
+#include "msgs/transport/envelope.h"
 
 enum {
     KEYS_PER_OWNER = 1024,
@@ -33,12 +36,12 @@ enum {
     PURGE_BATCH = 2, /* keys purged for each key that is removed */
 };
 
-static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
+int program_keys_remove (op_t *op, const Dfs__User *program, dfs_error_t *err)
 {
     Dfs__User user = *program;
 
     set_field (&user, removed, true);
-    user.n_keys = 0;
+    user.n_keys = user.n_grants = 0;
     user.access = NULL;
     user.has_secret = false;
     return catalog_write (op, T_USER, user.id, &user.base, err);
@@ -71,7 +74,7 @@ int program_keys_remove_all (op_t *op, uint32_t owner, dfs_error_t *err)
 
     for (size_t i = 0; rc == 0 && i < catalog->n_users; i++)
         if (catalog->users[i]->owner == owner && !catalog->users[i]->removed)
-            rc = write_removed (op, catalog->users[i], err);
+            rc = program_keys_remove (op, catalog->users[i], err);
     return rc;
 }
 
@@ -143,6 +146,11 @@ static int find_dir (op_t *op, const Dfs__OpKeyEdit *request, uint32_t owner,
 
     if (!request->has_path || !request->has_most || request->most > highest)
         return fail_reason (err, DFS_EINVAL, REASON_KEY_SCOPE_INVALID);
+    *dir = ROOT_INODE;
+    if (namespace_level (op->ns) >= FEATURE_KEY_GRANTS && !request->path_base &&
+        request->path.len == 1 && *request->path.data == '/' &&
+        !names_is_download_link (request->name))
+        return 0; /* the key follows its owner */
     int rc = access_check (op->view, op->scratch, SUBJECT (owner), WHERE (request),
                            WALK_FOLLOW, ACCESS_READ, &at, err);
     if (rc == DFS_ENOENT)
@@ -173,13 +181,15 @@ static int add_key (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 
     if (rc == 0)
         rc = check_owner (op, request, &owner, err);
-    if (rc == 0 && principal_find (catalog, request->name))
-        rc = fail_reason (err, DFS_EEXIST, REASON_KEY_NAME_TAKEN);
+    if (rc == 0)
+        rc = key_names_check (op, request->name, owner, err);
+    if (rc == 0)
+        rc = key_origin_record (op, request->created_on, &user, err);
     if (rc == 0)
         rc = check_limits (catalog, owner->id, err);
     if (rc == 0)
         rc = check_credential (catalog, request, err);
-    if (rc == 0)
+    if (rc == 0 && !request->n_grants)
         rc = find_dir (op, request, owner->id, &dir, err);
     if (rc < 0)
         return rc;
@@ -203,6 +213,10 @@ static int add_key (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     user.expires_ns = request->expires_ns;
     user.keys = &keys;
     user.n_keys = request->has_key;
+    if (request->n_grants && (rc = key_grants_record (op, request, &user, err)) < 0)
+        return rc;
+    if (namespace_level (op->ns) >= FEATURE_KEY_GRANTS)
+        return users_write (op, &user, err);
     rc = catalog_write (op, T_USER, user.id, &user.base, err);
     return rc < 0 ? rc : catalog_reload_user (op, user.id, err);
 }
@@ -216,6 +230,8 @@ static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *req
     if (request->owner) {
         const Dfs__User *owner = NULL;
         int rc = check_owner (op, request, &owner, err);
+        if (rc == 0 && owner->id != old->owner && strchr (old->name, '/'))
+            rc = key_names_check (op, old->name, owner, err);
         if (rc == 0)
             rc = check_limits (catalog, owner->id, err);
         if (rc == 0)
@@ -257,19 +273,20 @@ static int renew_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *requ
 
 int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 {
-    const catalog_t *catalog = &op->ns->catalog;
+    const Dfs__User *old = NULL;
 
     if (request->expires_ns && request->expires_ns <= op->time)
         return fail_reason (err, DFS_EINVAL, REASON_EXPIRY_PASSED);
     if (!request->remove && !request->update)
         return add_key (op, request, err);
-    const Dfs__User *old = principal_find (catalog, request->name);
-    if (!old || !old->owner || old->anonymous ||
-        (old->owner != op->user && !principal_is_admin (catalog, op->user)))
-        return fail_reason (err, DFS_ENOENT, REASON_NO_KEY);
+    int rc = key_names_find (op, request->name, &old, err);
+    if (rc < 0)
+        return rc;
     if (request->update)
         return (request->renew ? renew_key : update_key) (op, old, request, err);
-    int rc = write_removed (op, old, err);
+    if (request->has_key && namespace_level (op->ns) >= FEATURE_KEY_NAMES)
+        set_field (op->result, other_key, !key_machine_label (old, &request->key));
+    rc = program_keys_remove (op, old, err);
     if (rc == 0)
         rc = purge_removed (op, err);
     return rc < 0 ? rc : catalog_reload (op, err);
@@ -367,6 +384,9 @@ static int describe_access_key (const Dfs__User *program, int right, arena_t *ar
     dfs__user__init (user);
     user->id = program->id;
     set_field (user, owner, program->owner);
+    Dfs__KeyGrant *all =
+        message_add (arena, user, grants, message_new (arena, key_grant));
+    all->actions = key_grant_actions (program);
     user->has_most = right > 0;
     user->most = (Dfs__Right)right;
     out->users[out->n_users++] = user;
@@ -423,7 +443,9 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
         return fail (err, DFS_ENOENT, "no such access key");
     if (program->has_secret && level < FEATURE_CHOSEN_KEYS) /* it truncates IDs */
         return fail (err, DFS_ENOENT, "this access key needs dfs 0.4.0 or later");
-    uint64_t dir = program->dir;
+    if (program->n_grants && level < FEATURE_KEY_GRANTS)
+        return fail (err, DFS_ENOENT, "this access key needs dfs 0.5.0 or later");
+    uint64_t dir = program->n_grants ? ROOT_INODE : program->dir;
     int rc = state_begin (self, err);
     if (rc == 0)
         rc = dir_settings_resolve (&self->view, &dir, err);

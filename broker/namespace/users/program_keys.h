@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Manages program keys, on the storage thread. A program key is a principal that
  * belongs to a user and authenticates with exactly one public key or access key. It is
- * restricted to one directory tree, and never has more permissions than its owner. The
+ * restricted to its grants, and never has more permissions than its owner. The
  * files that it creates belong to its owner. */
 #ifndef BROKER_NAMESPACE_ACCESS_PROGRAM_KEYS_H
 #define BROKER_NAMESPACE_ACCESS_PROGRAM_KEYS_H
@@ -16,5 +16,7 @@ int program_keys_impersonate (op_t *op, uint32_t who, dfs_error_t *err);
 /* Removes all program keys of OWNER, who is being removed. The catalog in memory does
  * not change until the caller reloads it. */
 int program_keys_remove_all (op_t *op, uint32_t owner, dfs_error_t *err);
+/* Works likewise for the one key PROGRAM. */
+int program_keys_remove (op_t *op, const Dfs__User *program, dfs_error_t *err);
 
 #endif

@@ -11,6 +11,7 @@
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/usage.h"
+#include "broker/namespace/users/key_records.h"
 #include "broker/namespace/users/program_keys.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"
@@ -90,11 +91,14 @@ static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *e
 
 int users_write (op_t *op, const Dfs__User *user, dfs_error_t *err)
 {
+    const bool named = user->owner || !catalog_user (&op->ns->catalog, user->id);
     int rc = catalog_check_room (&op->ns->catalog, user, err);
 
     if (rc == 0)
         rc = catalog_write (op, T_USER, user->id, &user->base, err);
-    return rc < 0 ? rc : catalog_reload_user (op, user->id, err);
+    if (rc == 0)
+        rc = catalog_reload_user (op, user->id, err);
+    return rc < 0 || !named ? rc : key_names_separate (op, user->id, err);
 }
 
 /* --- administration of users and groups --- */
@@ -156,7 +160,7 @@ static int add_user (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     Dfs__UserKey *key = NULL;
     int rc = keys_check_user (request->name, err);
 
-    if (rc == 0 && principal_find (catalog, request->name))
+    if (rc == 0 && key_names_holder (op, request->name))
         rc = fail_reason (err, DFS_EEXIST, REASON_USER_NAME_TAKEN);
     if (rc == 0 && catalog->n_users >= USERS_MAX)
         rc = fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);
@@ -250,22 +254,24 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         set_field (&user, removed, true);
         user.has_key = user.has_secret = 0;
         user.web = NULL;
-        user.n_keys = 0;
+        user.n_keys = user.n_grants = 0;
         user.access = NULL;
         if (rc == 0)
             rc = program_keys_remove_all (op, user.id, err);
         break;
     case DFS__USER_STEP__USER_FORGET:
         rc = forget_machine (op, old, &user, request->label ? request->label : "", err);
+        if (rc == 0 && !request->keep_keys)
+            rc = key_origins_revoke (op, old, &user, err);
         break;
     default:
         rc = fail_reason (err, DFS_EINVAL, REASON_USER_STEP_INVALID);
     }
     if (rc == 0)
         rc = users_write (op, &user, err);
-    /* A removal has also changed the user's program keys, so reload the entire
-     * catalog. */
-    return rc < 0 || request->step != DFS__USER_STEP__USER_REMOVE
+    /* These two steps also change program keys, so reload the entire catalog. */
+    return rc < 0 || (request->step != DFS__USER_STEP__USER_REMOVE &&
+                      request->step != DFS__USER_STEP__USER_FORGET)
                ? rc
                : catalog_reload (op, err);
 }
@@ -287,7 +293,7 @@ static void set_member (Dfs__User *group, uint32_t member, bool remove)
 int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
-    const Dfs__User *old = principal_find (catalog, request->name);
+    const Dfs__User *old = key_names_holder (op, request->name);
     Dfs__User group = DFS__USER__INIT;
     int rc = keys_check_user (request->name, err);
 
@@ -429,6 +435,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
     int rc = state_begin (self, err);
 
     dfs__users_reply__init (out);
+    set_field (out, asker, asker);
     out->users = arena_alloc (arena, (catalog->n_users + 1) * sizeof *out->users);
     out->paths = arena_alloc (arena, (catalog->n_users + 1) * sizeof *out->paths);
     out->usages = arena_alloc (arena, (catalog->n_users + 1) * sizeof *out->usages);
@@ -449,13 +456,11 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
             user.has_key = 0;
             user.n_keys = 0;
         }
-        /* Hide the details of other users' keys. */
-        if (!admin && user.owner != asker && user.id != asker) {
-            user.has_dir = user.has_most = 0;
-            user.access = NULL;
-        }
+        const bool own = user.owner == asker || user.id == asker;
+        if (rc == 0)
+            rc = key_describe (self, &user, admin || own, arena, err);
         ProtobufCBinaryData path = {0};
-        if (user.has_dir && !user.removed)
+        if (rc == 0 && user.has_dir && !user.removed)
             rc = dir_path_get (self, arena, user.dir, &path, err);
         if (rc < 0)
             return rc;

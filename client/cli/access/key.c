@@ -19,6 +19,7 @@
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/path.h"
 
 #define OPTION_EXPIRES                                                                 \
@@ -56,11 +57,38 @@ static const char *format_expiry (uint64_t ns, char text[64])
 
 static json_t *key_json (const access_key_t *key)
 {
-    return json_pack ("{s:o, s:s, s:o, s:b, s:s, s:o, s:o}", "name",
+    return json_pack ("{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:O, s:o, s:b}", "name",
                       out_text (key->name), "id", key->id, "dir", out_text (key->dir),
                       "read_only", key->most == DFS_RIGHT_READ, "right",
                       permission_names[key->most], "owner", out_text (key->owner),
-                      "expires", out_optional_time (key->expires_ns));
+                      "expires", out_optional_time (key->expires_ns), "grants",
+                      key->grants, "created_on",
+                      key->created_on ? out_text (key->created_on) : json_null (),
+                      "created_in_web", key->created_in_web);
+}
+
+/* Adds a row for each grant of KEY. */
+static void add_rows (table_t *table, const access_key_t *key)
+{
+    const char *machine = key->created_on, *may = "", *dir = "", *prefix = "";
+    char *name = tool_shown (key->name), time[64];
+    char *origin = tool_shown (machine ? (*machine ? machine : "a key file")
+                               : key->created_in_web ? "a password login"
+                                                     : "unknown");
+
+    for (size_t i = 0; i < json_array_size (key->grants); i++) {
+        json_unpack (json_array_get (key->grants, i), "{s:s, s:s, s:s}", "permission",
+                     &may, "dir", &dir, "prefix", &prefix);
+        char *path = memory_printf ("%s%s%s", dir, *prefix ? "//" : "", prefix),
+             *shown = tool_shown (path);
+        table_row (table, name, *key->id ? key->id : "-", may, shown,
+                   *key->owner ? key->owner : "-",
+                   format_expiry (key->expires_ns, time), origin, NULL);
+        free (path);
+        free (shown);
+    }
+    free (name);
+    free (origin);
 }
 
 static int list_keys (dfs_t *dfs, dfs_error_t *err)
@@ -75,18 +103,11 @@ static int list_keys (dfs_t *dfs, dfs_error_t *err)
             json_array_append_new (array, key_json (&keys.all[i]));
         out_json (array);
     } else {
-        table_t *table = table_new ("llllll", stdout);
+        table_t *table = table_new ("lllllll", stdout);
         table_row (table, "KEY", "ACCESS KEY ID", "PERMISSION", "DIRECTORY", "OWNER",
-                   "EXPIRES", NULL);
-        for (size_t i = 0; i < keys.n; i++) {
-            const access_key_t *key = &keys.all[i];
-            char *name = tool_shown (key->name), *dir = tool_shown (key->dir), time[64];
-            table_row (table, name, *key->id ? key->id : "-",
-                       permission_names[key->most], dir, *key->owner ? key->owner : "-",
-                       format_expiry (key->expires_ns, time), NULL);
-            free (name);
-            free (dir);
-        }
+                   "EXPIRES", "CREATED ON", NULL);
+        for (size_t i = 0; i < keys.n; i++)
+            add_rows (table, &keys.all[i]);
         table_destroy (&table);
     }
     access_keys_clear (&keys);
@@ -132,11 +153,14 @@ static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *optio
     if (rc < 0)
         return rc;
     if (options->access)
-        show_access_key (name, options, access.id, access.secret, access.dir);
+        show_access_key (name, options, access.id, access.secret,
+                         options->n_grants ? options->dir : access.dir);
     else if (tool_common.json)
         out_json (json_pack ("{s:o, s:o, s:s}", "name", out_text (name), "dir",
                              out_text (options->dir), "right",
                              permission_names[options->most]));
+    else if (options->n_grants)
+        tool_say ("created key %s; to use it, pass --user %s\n", name, name);
     else
         tool_say (
             "created key %s with %s permission on %s; to use it, pass --user %s\n",
@@ -191,15 +215,32 @@ typedef struct key_args {
     dfs_program_options_t options;
     const char *id;
     bool invite;
+    uint32_t actions;                       /* of each --dir; 0: write */
+    dfs_key_grant_t grants[KEY_GRANTS_MAX]; /* those of --dir have no actions */
+    size_t n_grants;
 } key_args_t;
 
 static void set_permission (const tool_value_t *value)
 {
     key_args_t *args = value->args;
 
-    if (args->options.most != DFS_RIGHT_WRITE)
-        tool_usage ("give only one of --read, --add and --manage");
-    args->options.most = (enum dfs_right)value->constant;
+    if (args->actions)
+        tool_usage ("give only one of --read, --add, --upload and --manage; to give "
+                    "each directory its own permission, use --grant");
+    args->actions = (uint32_t)value->constant;
+}
+
+static void add_grant (const tool_value_t *value)
+{
+    key_args_t *args = value->args;
+    dfs_error_t err;
+
+    if (args->n_grants == KEY_GRANTS_MAX)
+        tool_usage ("a key has at most %d grants", KEY_GRANTS_MAX);
+    dfs_key_grant_t *grant = &args->grants[args->n_grants++];
+    grant->dir = value->text;
+    if (value->constant && access_keys_parse_grant (value->text, grant, &err) < 0)
+        tool_usage ("%s: %s", value->option, err.text);
 }
 
 const tool_option_t key_add_options[] = {
@@ -208,16 +249,24 @@ const tool_option_t key_add_options[] = {
     {0, "id", "ID",
      "with --s3: use this access key ID, and read the secret from standard input",
      TOOL_TEXT (key_args_t, id)},
-    {0, "dir", "DIR", "restrict the key to DIR, such as a bucket (default: /)",
-     TOOL_TEXT (key_args_t, options.dir)},
+    {0, "dir", "DIR", "restrict the key to DIR, such as a bucket; can be repeated",
+     TOOL_CALL (key_args_t, add_grant)},
+    {0, "grant", "GRANT",
+     "give the key a directory with its own permission, as in read:/photos; can be "
+     "repeated",
+     TOOL_CALL (key_args_t, add_grant), .constant = true},
+    {0, "upload", NULL,
+     "allow the key only to create files, and not to read, list or replace any",
+     TOOL_CALL (key_args_t, set_permission), .constant = KEY_CREATE},
     {0, "read", NULL, "allow the key only to read",
-     TOOL_CALL (key_args_t, set_permission), .constant = DFS_RIGHT_READ},
+     TOOL_CALL (key_args_t, set_permission), .constant = KEY_GET | KEY_LIST},
     {0, "add", NULL,
      "allow the key only to read, to create files, and to change its own files for one "
      "day",
-     TOOL_CALL (key_args_t, set_permission), .constant = DFS_RIGHT_ADD},
+     TOOL_CALL (key_args_t, set_permission),
+     .constant = KEY_GET | KEY_LIST | KEY_CREATE},
     {0, "manage", NULL, "also allow the key to share directories",
-     TOOL_CALL (key_args_t, set_permission), .constant = DFS_RIGHT_MANAGE},
+     TOOL_CALL (key_args_t, set_permission), .constant = KEY_ALL},
     {0, "owner", "USER", "create the key for USER (administrators only)",
      TOOL_TEXT (key_args_t, options.owner)},
     {0, "mount", NULL,
@@ -229,7 +278,7 @@ const tool_option_t key_add_options[] = {
      "print an invitation token for the machine that will use the key, instead of "
      "saving a file",
      TOOL_FLAG (key_args_t, invite)},
-    {TOOL_DEFAULTS (key_args_t, .options = {.most = DFS_RIGHT_WRITE, .dir = "/"})},
+    {0},
 };
 
 const tool_option_t key_set_options[] = {
@@ -245,17 +294,39 @@ const tool_option_t key_remove_options[] = {
     {0},
 };
 
+/* Completes the grants of ARGS in GRANTS, and returns their number. */
+static size_t read_grants (const key_args_t *args, dfs_key_grant_t *grants)
+{
+    static char dirs[KEY_GRANTS_MAX][PATH_MAX_LEN + 1];
+    const size_t n = args->n_grants ? args->n_grants : 1;
+    bool has_dir = false;
+    dfs_error_t err;
+
+    for (size_t i = 0; i < n; i++) {
+        grants[i] = args->grants[i];
+        const char *given = args->n_grants ? path_without_colon (grants[i].dir) : "/";
+        if (path_normalise (given, strlen (given), dirs[i], &err) < 0)
+            tool_usage ("%s: %s", grants[i].actions ? "--grant" : "--dir", err.text);
+        grants[i].dir = dirs[i];
+        has_dir |= !grants[i].actions;
+        if (!grants[i].actions)
+            grants[i].actions =
+                args->actions ? args->actions : key_actions_of (DFS_RIGHT_WRITE);
+    }
+    if (args->actions && !has_dir)
+        tool_usage ("--read, --add, --upload and --manage do not apply to --grant");
+    return n;
+}
+
 int verb_key_add (tool_call_t *call)
 {
     const key_args_t *args = TOOL_ARGS (call, key_args_t);
     dfs_program_options_t options = args->options;
-    const char *name = call->operands[0], *given = path_without_colon (options.dir);
-    char dir[PATH_MAX_LEN + 1];
+    const char *name = call->operands[0];
+    dfs_key_grant_t grants[KEY_GRANTS_MAX];
     dfs_error_t err = {0};
 
-    if (path_normalise (given, strlen (given), dir, &err) < 0)
-        tool_usage ("--dir: %s", err.text);
-    options.dir = dir;
+    access_keys_set_grants (&options, grants, read_grants (args, grants));
     if (args->id && !options.access)
         tool_usage ("--id needs --s3");
     if (options.access && options.mount)

@@ -11,6 +11,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
+#include "common/map.h"
 #include "common/memory.h"
 #include "msgs/auth/names.h"
 
@@ -200,15 +201,58 @@ int losses_of_group (dfs_t *dfs, const char *name, char **members, size_t n,
     return rc;
 }
 
+static int find_id (const dfs_user_t *user, void *name)
+{
+    return !user->removed && strcmp (user->name, name) == 0 ? (int)user->id : 0;
+}
+
+static int note_id (const dfs_program_key_t *key, void *ids)
+{
+    map_put (ids, key->id, ids);
+    return 0;
+}
+
+int losses_of_machine (dfs_t *dfs, const char *name, const char *machine,
+                       const access_keys_t *before, bool dry_run, dfs_error_t *err)
+{
+    map_t *left = map_new (0);
+    const int id = dfs_users (dfs, find_id, (void *)(uintptr_t)name, err);
+    const int rc = id < 0 ? id : dfs_program_keys (dfs, note_id, left, err);
+
+    for (size_t i = 0; rc == 0 && i < before->n; i++) {
+        const access_key_t *key = &before->all[i];
+
+        if ((key->created_by ? key->created_by : key->owner_id) != (uint32_t)id)
+            continue;
+        if (!key->created_on)
+            tool_error (key->name,
+                        "warning: this key stays valid, because %s; to revoke it, use "
+                        "'dfs-client key remove'",
+                        key->created_in_web
+                            ? "a password login on an unknown machine created it"
+                            : "its origin was not recorded");
+        else if (dry_run && strcmp (key->created_on, machine) == 0)
+            show (key->owner, "key", key->name, key->dir);
+        else if (!dry_run && !map_get (left, key->user_id))
+            tool_say ("revoked key %s of %s, which was created there\n", key->name,
+                      key->owner);
+    }
+    map_destroy (&left, NULL);
+    return rc;
+}
+
 int losses_of_key (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     access_keys_t keys = {0};
     const access_key_t *key = NULL;
     int rc = access_keys_list (dfs, &keys, err);
 
-    for (size_t i = 0; i < keys.n; i++)
-        if (strcmp (keys.all[i].name, name) == 0)
+    for (size_t i = 0; i < keys.n; i++) {
+        char *full = memory_printf ("%s/%s", keys.all[i].owner, keys.all[i].name);
+        if (strcmp (keys.all[i].name, name) == 0 || strcmp (full, name) == 0)
             key = &keys.all[i];
+        free (full);
+    }
     if (key)
         show (*key->owner ? key->owner : "-", "key", name, key->dir);
     else if (rc == 0)

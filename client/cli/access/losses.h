@@ -5,6 +5,7 @@
 #define CLIENT_CLI_ACCESS_LOSSES_H
 
 #include "client/lib/dfs.h"
+#include "client/tool/access_keys.h"
 
 /* Previews "admin user remove" or, if MACHINE is not NULL, dfs_user_forget. */
 int losses_of_user (dfs_t *dfs, const char *name, const char *machine,
@@ -12,6 +13,10 @@ int losses_of_user (dfs_t *dfs, const char *name, const char *machine,
 /* Previews "admin group remove" with the N MEMBERS. */
 int losses_of_group (dfs_t *dfs, const char *name, char **members, size_t n,
                      dfs_error_t *err);
+/* Names those of the keys BEFORE that the revocation of a MACHINE of the user NAME has
+ * removed, or would remove. It warns of the user's keys from unknown machines. */
+int losses_of_machine (dfs_t *dfs, const char *name, const char *machine,
+                       const access_keys_t *before, bool dry_run, dfs_error_t *err);
 /* Previews "key remove". */
 int losses_of_key (dfs_t *dfs, const char *name, dfs_error_t *err);
 /* Previews "unshare" for NAMES, which ends with NULL. INHERIT stands for --private. */

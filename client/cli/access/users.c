@@ -217,8 +217,9 @@ static int forget (dfs_t *dfs, const users_options_t *args, const char *user,
 {
     if (strchr (user, '@')) /* dfs-link would register the keys again */
         return refuse_remote_user (err);
-    return args->dry_run ? losses_of_user (dfs, user, machine, err)
-                         : dfs_user_forget (dfs, user, machine, err);
+    return args->dry_run     ? losses_of_user (dfs, user, machine, err)
+           : args->keep_keys ? dfs_user_retire (dfs, user, machine, err)
+                             : dfs_user_forget (dfs, user, machine, err);
 }
 
 static int uninvite (dfs_t *dfs, const users_options_t *args, const char *user,
@@ -262,6 +263,25 @@ static void report_revocation (dfs_t *dfs, const char *user, char *machine)
         tool_error (machine, "warning: cannot check for other keys: %s", err.text);
 }
 
+/* A failure to list the keys must not prevent the revocation. */
+static int revoke_machine (dfs_t *dfs, const users_options_t *args, const char *user,
+                           char *machine, dfs_error_t *err)
+{
+    access_keys_t keys = {0};
+    dfs_error_t why = {0};
+    const int listed = args->keep_keys ? 0 : access_keys_list (dfs, &keys, &why);
+    const int rc = forget (dfs, args, user, machine, err);
+
+    if (rc == 0 && *machine && !args->dry_run)
+        report_revocation (dfs, user, machine);
+    if (rc == 0 && (listed < 0 || losses_of_machine (dfs, user, machine, &keys,
+                                                     args->dry_run, &why) < 0))
+        tool_error (user, "warning: cannot list the keys that were created there: %s",
+                    why.text);
+    access_keys_clear (&keys);
+    return rc;
+}
+
 int admin_user_revoke (tool_call_t *call)
 {
     const users_options_t *args = TOOL_ARGS (call, users_options_t);
@@ -273,11 +293,9 @@ int admin_user_revoke (tool_call_t *call)
         tool_usage ("missing operand MACHINE…");
     dfs_t *dfs = tool_cluster (call);
     for (int i = 1; i < call->n; i++)
-        if (forget (dfs, args, user, call->operands[i], &err) < 0)
+        if (revoke_machine (dfs, args, user, call->operands[i], &err) < 0)
             tool_worst (&status, tool_fail (call->operands[i], &err));
-        else if (*call->operands[i] && !args->dry_run)
-            report_revocation (dfs, user, call->operands[i]);
-    if (args->key_files && forget (dfs, args, user, "", &err) < 0)
+    if (args->key_files && revoke_machine (dfs, args, user, (char[]){""}, &err) < 0)
         tool_worst (&status, tool_fail (user, &err));
     if (args->dry_run)
         losses_end ();

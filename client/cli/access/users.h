@@ -13,7 +13,7 @@
 typedef struct users_options {
     const char *write, *read, *key;
     uint64_t for_ns;
-    bool admin, gateway, here, web, key_files, dry_run;
+    bool admin, gateway, here, web, key_files, keep_keys, dry_run;
 } users_options_t;
 
 /* Converts the values of --read and --write to paths. Call it after the last option. */

@@ -57,6 +57,9 @@ static const tool_option_t revoke_options[] = {
     {0, "key-files", NULL,
      "revoke the keys without a machine name, which the list shows as 'a key file'",
      TOOL_FLAG (users_options_t, key_files)},
+    {0, "keep-keys", NULL,
+     "keep the program keys and links that were created on the machine",
+     TOOL_FLAG (users_options_t, keep_keys)},
     {0, "dry-run", NULL, "show the effect, and change nothing",
      TOOL_FLAG (users_options_t, dry_run)},
     {0},
@@ -122,7 +125,8 @@ const tool_verb_t admin_access_commands[] = {
      .run = admin_user_revoke,
      .description = "Permanently revoke the keys that the user NAME has on each "
                     "MACHINE, and end the web sessions that were started there or with "
-                    "a password. "
+                    "a password. The program keys, access keys and download links that "
+                    "were created there are revoked too. "
                     "The other machines of the user keep their access. "
                     "'dfs-client admin user list' shows the machine names.",
      .examples = "dfs-client admin user revoke anna laptop-7\n"},

@@ -57,7 +57,7 @@ static int move_key (dfs_t *dfs, handover_t *self, const access_key_t *key,
         dfs_program_set (dfs, key->name, self->to, UINT64_MAX, err) < 0)
         return wrap (err, "key %s", key->name);
     self->keys++;
-    if (!self->dry_run &&
+    if (!self->dry_run && json_array_size (key->grants) == 1 &&
         dfs_rights (dfs, key->dir, self->to, &rights, NULL, NULL, NULL) == 0 &&
         rights.right < key->most)
         tool_error (key->dir,

@@ -140,7 +140,8 @@ static int fetch_key (keyring_t *self, const char *id, dfs_error_t *err)
                  : err->code;
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
-    if (rc == 0 && key.access.dir_right == DFS_RIGHT_NONE) {
+    if (rc == 0 && key.access.dir_right == DFS_RIGHT_NONE &&
+        strcmp (key.access.dir, "/") != 0) {
         free (key.access.dir);
         rc = fail (
             err, DFS_EPERM,
@@ -170,7 +171,10 @@ static bool find_cached (keyring_t *self, const char *id, uint64_t began,
         strcpy (key->secret, known->credential.secret);
         strcpy (key->acl_secret, known->credential.acl_secret);
         key->dir = memory_strdup (known->access.dir);
-        key->read_only = known->access.dir_right < DFS_RIGHT_ADD;
+        key->actions = (uint32_t)known->access.actions;
+        key->right = (enum dfs_right)known->access.dir_right;
+        key->read_only =
+            key->actions ? key->actions < DFS_MAY_CREATE : key->right < DFS_RIGHT_ADD;
         key->owner = (uint32_t)known->access.owner;
         strcpy (key->identity, known->credential.identity);
     }

@@ -80,6 +80,8 @@ static const failure_t *check_permission (const s3_t *s3)
     if (!s3->bucket || (s3_is_read (s3) && !s3->key) ||
         s3->route->run == s3_delete_many)
         return NULL;
+    if (!s3_is_read (s3)) /* a request with a body cannot be repeated as a public one */
+        return s3_check_write (s3);
     return s3_key_in_scope (s3, s3->bucket, s3->key) ? NULL : &FAILURE_ACCESS_DENIED;
 }
 
@@ -108,7 +110,7 @@ static bool may_repeat (const s3_t *s3)
     if (!s3_is_read (s3) || reply_status (s3->request))
         return false;
     return s3->route->action != DFS_PUBLIC_LIST ||
-           !s3_prefix_in_scope (s3, s3->bucket, prefix ? prefix : "");
+           s3_check_prefix (s3, prefix ? prefix : "") == &FAILURE_ACCESS_DENIED;
 }
 
 static const failure_t *serve (s3_t *s3)
@@ -138,7 +140,7 @@ static const failure_t *serve (s3_t *s3)
         failure = failure ? &FAILURE_ACCESS_DENIED : auth_anonymous (s3);
     if (!failure)
         failure = route_check (s3);
-    if (!failure && check_permission (s3))
+    if (!failure && (failure = check_permission (s3)) == &FAILURE_ACCESS_DENIED)
         failure = try_public (s3);
     if (failure)
         return failure;

@@ -23,6 +23,13 @@ aws --endpoint-url ${endpoint} --region us-east-1 s3 ls`],
 restic -r s3:${endpoint}/backups init`],
 ];
 
+/** @type {Record<string, string>} */
+const PERMISSIONS = {read: "Read-only", add: "Read and add", write: "Read and write", manage: "Read, write and share", upload: "Upload only"};
+
+/** @param {Key} key */
+const describeGrants = (key) => key.grants.map(({permission, dir, prefix}) =>
+    `${PERMISSIONS[permission] ?? permission} · ${prefix ? `${dir}//${prefix}` : dir === "/" ? "All folders" : dir}`).join("; ");
+
 /** @param {string | null} time */
 function expiry(time) {
     return time ? ` · ${new Date(time) < new Date() ? "Expired" : "Expires"} ${new Date(time).toLocaleString()}` : "";
@@ -38,11 +45,14 @@ function showSecret(key, endpoint) {
 
 /** @param {string[]} values @returns {Promise<Key>} */
 async function createKey(values) {
-    const [name = "", dir = "", read = ""] = values.map(encode), {right} = await names("list", dir, "&limit=1");
-    if (!allows(right, read ? "read" : "add"))
+    const [name = "", dir = "", read = "", upload = ""] = values.map(encode), {right} = await names("list", dir, "&limit=1");
+    const more = encode((values[4] ?? "").trim().replace(/[,;]?\s+(?=[a-z,]+:\/)/g, "\n")), everywhere = values[1] === "/";
+    if (read && upload)
+        throw new Error("Select either “Read-only” or “Upload only”.");
+    if (!everywhere && !allows(right, read ? "read" : "add"))
         throw new Error(right === "read" ? "You can only read that folder. Select “Read-only”, or enter another folder."
             : "In “Limit access to folder”, enter a folder that is shared with you.");
-    return call("POST", `keys?name=${name}&dir=${dir}&may=${read ? "read" : right === "add" ? "add" : "write"}`);
+    return call("POST", `keys?name=${name}&dir=${dir}&may=${read ? "read" : upload ? "upload" : right === "add" ? "add" : "write"}&more=${more}`);
 }
 
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
@@ -66,7 +76,7 @@ export async function showAccess(main) {
         endpoint = `${location.protocol}//${location.hostname}:${port}`;
         list.replaceChildren(...keys.map((/** @type {Key} */ key) => make("li", {class: "card"}, icon("key"),
             make("div", {}, make("strong", {}, key.name),
-                make("p", {class: "note"}, `${key.read_only ? "Read-only" : key.adds ? "Read and add" : key.manages ? "Read, write and share" : "Read and write"} · ${key.dir === "/" ? "All folders" : key.dir} · ${key.id}${expiry(key.expires)}`)),
+                make("p", {class: "note"}, `${describeGrants(key)} · ${key.id}${expiry(key.expires)}`)),
             make("button", {type: "button", class: "danger", onclick: () => {
                 remove(key).catch(complain);
             }}, "Delete"))));
@@ -76,7 +86,8 @@ export async function showAccess(main) {
     };
     const add = async () => {
         const key = await askAndRun("Create access key", "Use a separate key for each application, so that you can revoke one without affecting the others.", "Create", {
-            fields: {"Name": suggestion, "Limit access to folder": shownPath(home?.ref ?? "/"), "Read-only": home?.right === "read"},
+            fields: {"Name": suggestion, "Limit access to folder": shownPath(home?.ref ?? "/"), "Read-only": home?.right === "read",
+                "Upload only": false, "More folders, such as read:/photos upload:/inbox": ""},
             check: ([name = "", dir = ""]) => name.trim() !== "" && dir.startsWith("/"),
         }, createKey);
         if (!key)

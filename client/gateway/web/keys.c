@@ -9,6 +9,7 @@
 #include "client/gateway/web/api.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
+#include "msgs/auth/key_grant.h"
 
 static json_t *key_json (const char *name, const char *id, const char *dir,
                          enum dfs_right most, uint64_t expires_ns)
@@ -31,24 +32,37 @@ void keys_list (const gateway_t *gateway, request_t *request)
         return;
     }
     json_t *array = json_array ();
-    for (size_t i = 0; i < keys.n; i++)
-        if (*keys.all[i].id)
-            json_array_append_new (array, key_json (keys.all[i].name, keys.all[i].id,
-                                                    keys.all[i].dir, keys.all[i].most,
-                                                    keys.all[i].expires_ns));
+    for (size_t i = 0; i < keys.n; i++) {
+        const access_key_t *key = &keys.all[i];
+        if (!*key->id)
+            continue;
+        json_t *o = key_json (key->name, key->id, key->dir, key->most, key->expires_ns);
+        json_object_set (o, "grants", key->grants);
+        json_array_append_new (array, o);
+    }
     access_keys_clear (&keys);
     api_reply_json (request, 200,
                     json_pack ("{s:o, s:i}", "keys", array, "port", gateway->s3_port));
 }
 
-/* Returns DFS_RIGHT_NONE and sets ERR if TEXT is not a permission of a key. */
-static enum dfs_right parse_permission (const char *text, dfs_error_t *err)
+/* Reads the first grant from MAY and DIR, and one more from each line of MORE. Returns
+ * their number, or a negative code. */
+static int parse_grants (const char *may, const char *dir, char *more,
+                         dfs_key_grant_t *grants, dfs_error_t *err)
 {
-    for (enum dfs_right right = DFS_RIGHT_READ; right <= DFS_RIGHT_WRITE; right++)
-        if (strcmp (*text ? text : "write", permission_names[right]) == 0)
-            return right;
-    fail (err, DFS_EINVAL, "'may' must be read, add or write");
-    return DFS_RIGHT_NONE;
+    int n = 1;
+
+    may = *may ? may : "write";
+    *grants = (dfs_key_grant_t){dir, NULL, key_actions_parse (may, strlen (may))};
+    for (; more && *more; n++)
+        if (n == KEY_GRANTS_MAX)
+            return fail (err, DFS_ETOOBIG, "a key has at most %d grants", n);
+        else if (access_keys_parse_grant (strsep (&more, "\n"), &grants[n], err) < 0)
+            return DFS_EINVAL;
+    for (int i = 0; i < n; i++)
+        if (!grants[i].actions || grants[i].actions & KEY_MANAGE)
+            return fail (err, DFS_EINVAL, "'may' must be read, add, write or upload");
+    return n;
 }
 
 void keys_add (const gateway_t *gateway, request_t *request)
@@ -58,14 +72,19 @@ void keys_add (const gateway_t *gateway, request_t *request)
     if (!dir)
         return;
     char *name = api_query (request, "name"), *may = api_query (request, "may");
-    const dfs_program_options_t options = {
-        .dir = dir, .most = parse_permission (may, &err), .access = true};
+    char *more = api_query (request, "more");
+    dfs_program_options_t options = {.access = true};
+    dfs_key_grant_t grants[KEY_GRANTS_MAX];
+    const int n = parse_grants (may, dir, more, grants, &err);
+    if (n > 0)
+        access_keys_set_grants (&options, grants, (size_t)n);
     dfs_access_t access = {0};
     dfs_t *dfs = options.most ? backend_dfs (gateway->backend, &err) : NULL;
     if (!dfs || dfs_program_add (dfs, name, &options, &access, &err) < 0)
         api_reply_error (request, &err);
     else {
-        json_t *o = key_json (name, access.id, dir, options.most, 0);
+        json_t *o = key_json (name, access.id, options.dir, options.most, 0);
+        json_object_set_new (o, "grants", access_keys_grants_json (grants, (size_t)n));
         json_object_set_new (o, "secret", json_string (access.secret));
         explicit_bzero (access.secret, sizeof access.secret);
         free (access.dir);
@@ -74,6 +93,7 @@ void keys_add (const gateway_t *gateway, request_t *request)
     free (dir);
     free (name);
     free (may);
+    free (more);
 }
 
 void keys_remove (const gateway_t *gateway, request_t *request)

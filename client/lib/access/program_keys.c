@@ -9,27 +9,53 @@
 
 #include "client/lib/access/users.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/auth/access_secret.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/names.h"
+#include "msgs/features.h"
+#include "msgs/path.h"
 
 enum { ID_LEN = 20 };
 
-/* Sets *UNSURE if the change failed but may still have been applied. */
-static int change (dfs_t *dfs, Dfs__OpKeyEdit *body, bool *unsure, dfs_error_t *err)
+typedef struct outcome {
+    bool unsure;    /* the change failed, but may still have been applied */
+    bool other_key; /* as in OpResult */
+} outcome_t;
+
+static void note_result (void *outcome, const Dfs__OpResult *result)
 {
+    ((outcome_t *)outcome)->other_key = result->other_key;
+}
+
+/* Adds the grants of OPTIONS, which may be NULL, to BODY, and sends it. */
+static int change (dfs_t *dfs, Dfs__OpKeyEdit body,
+                   const dfs_program_options_t *options, outcome_t *outcome,
+                   dfs_error_t *err)
+{
+    Dfs__KeyGrant grants[KEY_GRANTS_MAX], *list[KEY_GRANTS_MAX];
     Dfs__Op op = DFS__OP__INIT;
     call_t call;
-    int rc = call_begin (&call, dfs, err);
 
-    if (rc < 0)
+    body.grants = list;
+    body.n_grants = options ? options->n_grants : 0;
+    for (size_t i = 0; i < body.n_grants && i < KEY_GRANTS_MAX; i++) {
+        dfs__key_grant__init (list[i] = &grants[i]);
+        grants[i].actions = options->grants[i].actions;
+        grants[i].path = (char *)(uintptr_t)options->grants[i].dir;
+        grants[i].prefix = (char *)(uintptr_t)options->grants[i].prefix;
+    }
+    int rc = body.n_grants ? key_grant_check (&body, err) : 0;
+    if (rc < 0 || (rc = call_begin (&call, dfs, err)) < 0)
         return rc;
     op.op_case = DFS__OP__OP_KEY_EDIT;
-    op.key_edit = body;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    *unsure = call.unsure;
+    op.key_edit = &body;
+    rc = call_change (&call, &op, note_result, outcome, err);
+    outcome->unsure = call.unsure;
     call_end (&call);
     return rc;
 }
@@ -74,7 +100,7 @@ static Dfs__OpKeyEdit describe_key (const char *name,
     const char *dir = options->dir ? options->dir : "/";
 
     body.name = (char *)(uintptr_t)name;
-    body.has_path = body.has_most = true;
+    body.has_path = body.has_most = options->n_grants == 0;
     body.path = (ProtobufCBinaryData){strlen (dir), (uint8_t *)(uintptr_t)dir};
     body.most = options->most ? (Dfs__Right)options->most : DFS__RIGHT__RIGHT_WRITE;
     body.has_mount = body.mount = options->mount;
@@ -89,7 +115,7 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
 {
     char id[ID_LEN + 1];
     keypair_t pair = {0};
-    bool unsure = false;
+    outcome_t outcome = {0};
 
     options = options ? options : &none;
     int rc = client_check (dfs, err);
@@ -107,14 +133,18 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
         body.has_key = true;
         body.key = (ProtobufCBinaryData){32, pair.public_key};
     }
-    rc = change (dfs, &body, &unsure, err);
+    rc = change (dfs, body, options, &outcome, err);
     if (rc < 0 && !options->access)
-        users_discard_key (dfs, name, unsure, err);
+        users_discard_key (dfs, name, outcome.unsure, err);
     explicit_bzero (&pair, sizeof pair);
     if (rc < 0 || !options->access)
         return rc;
     rc = dfs_access_find (dfs, id, access, err);
-    if (rc < 0 && dfs_program_remove (dfs, name, &(dfs_error_t){0}) < 0)
+    char full[2 * KEY_USER]; /* the sender may have another key of this name */
+    const bool other = options->owner && client_has_level (dfs, FEATURE_KEY_NAMES);
+    snprintf (full, sizeof full, "%s%s%s", other ? options->owner : "",
+              other ? "/" : "", name);
+    if (rc < 0 && dfs_program_remove (dfs, full, &(dfs_error_t){0}) < 0)
         return wrap (err, "the key was created, but its secret is unavailable");
     return rc < 0 ? wrap (err, "cannot get the secret, so the key was removed again")
                   : 0;
@@ -125,7 +155,6 @@ int dfs_access_import (dfs_t *dfs, const char *name,
                        const char *secret, dfs_error_t *err)
 {
     Dfs__OpKeyEdit body = describe_key (name, options ? options : &none);
-    bool unsure;
     int rc = keys_validate_user (name, err);
 
     if (rc == 0)
@@ -133,7 +162,7 @@ int dfs_access_import (dfs_t *dfs, const char *name,
     body.access = (char *)(uintptr_t)id;
     body.has_secret = true;
     body.secret = (ProtobufCBinaryData){strlen (secret), (uint8_t *)(uintptr_t)secret};
-    return rc < 0 ? rc : change (dfs, &body, &unsure, err);
+    return rc < 0 ? rc : change (dfs, body, options, &(outcome_t){0}, err);
 }
 
 int dfs_program_invite (dfs_t *dfs, const char *name,
@@ -142,7 +171,6 @@ int dfs_program_invite (dfs_t *dfs, const char *name,
 {
     Dfs__OpKeyEdit body = describe_key (name, options ? options : &none);
     keypair_t pair = {0};
-    bool unsure;
     int rc = client_check (dfs, err);
 
     *invitation = NULL;
@@ -157,7 +185,7 @@ int dfs_program_invite (dfs_t *dfs, const char *name,
     body.has_key = body.has_invite_ns = true;
     body.key = (ProtobufCBinaryData){32, pair.public_key};
     body.invite_ns = INVITATION_LIFETIME;
-    if (rc == 0 && (rc = change (dfs, &body, &unsure, err)) < 0) {
+    if (rc == 0 && (rc = change (dfs, body, options, &(outcome_t){0}, err)) < 0) {
         free (*invitation);
         *invitation = NULL;
     }
@@ -169,7 +197,6 @@ int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
                      uint64_t expires_ns, dfs_error_t *err)
 {
     Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
-    bool unsure;
 
     if (!owner && expires_ns == UINT64_MAX)
         return fail (err, DFS_EINVAL, "give a new owner or a new expiry time");
@@ -178,7 +205,7 @@ int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
     body.has_update = body.update = true;
     body.has_expires_ns = expires_ns != UINT64_MAX;
     body.expires_ns = expires_ns;
-    return change (dfs, &body, &unsure, err);
+    return change (dfs, body, NULL, &(outcome_t){0}, err);
 }
 
 int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *secret,
@@ -208,15 +235,23 @@ int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
-    bool unsure;
+    outcome_t outcome = {0};
+    keypair_t local;
     int rc = client_check (dfs, err);
 
     body.name = (char *)(uintptr_t)name;
     body.has_remove = body.remove = true;
-    if (rc == 0)
-        rc = change (dfs, &body, &unsure, err);
-    if (rc == 0 && !dfs->as) /* the key files of a gateway are not its users' */
-        keys_forget (dfs->cluster->keys_dir, "user", name);
+    if (rc < 0)
+        return rc;
+    /* The key files of a gateway are not its users'. A file can also belong to another
+     * principal of this name, which the brokers report. */
+    body.key = (ProtobufCBinaryData){32, local.public_key};
+    body.has_key = !dfs->as && dfs->cluster->secure &&
+                   keys_load_public (dfs->cluster->keys_dir, "user", names_short (name),
+                                     &local, NULL) == 0;
+    rc = change (dfs, body, NULL, &outcome, err);
+    if (rc == 0 && body.has_key && !outcome.other_key)
+        keys_forget (dfs->cluster->keys_dir, "user", names_short (name));
     return rc;
 }
 
@@ -247,6 +282,7 @@ int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
             result->has_right ? (enum dfs_right)result->right : DFS_RIGHT_NONE;
         const Dfs__User *key = result->n_users == 1 ? result->users[0] : NULL;
         access->dir_right = key && key->has_most ? (uint64_t)key->most : access->right;
+        access->actions = key && key->n_grants ? key->grants[0]->actions : 0;
         access->owner = key ? key->owner : 0;
         explicit_bzero (result->secret, strlen (result->secret));
     }
@@ -269,6 +305,22 @@ int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error
                    "the ID or secret of this access key needs dfs_access_lookup");
     }
     explicit_bzero (&credential, sizeof credential);
+    return rc;
+}
+
+int dfs_object_may (dfs_t *dfs, const char *path, bool list, dfs_error_t *err)
+{
+    Dfs__Users body = DFS__USERS__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    char *name = memory_printf ("%s%s", path, list ? "/" OBJECT_PLAIN : "");
+
+    *(list ? &body.may_list : &body.may_write) = name;
+    env.body_case = DFS__ENVELOPE__BODY_USERS;
+    env.users = &body;
+    const int rc = client_query (dfs, &env, &reply, err);
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    free (name);
     return rc;
 }
 

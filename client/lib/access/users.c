@@ -15,7 +15,9 @@
 #include "common/units.h"
 #include "msgs/auth/broker_list.h"
 #include "msgs/auth/invitation.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/names.h"
 
 /* --- listing users --- */
 
@@ -51,7 +53,7 @@ static dfs_usage_t usage_of (const Dfs__UsersReply *page, uint32_t user)
     return (dfs_usage_t){0};
 }
 
-static int report_user (const Dfs__User *from, const char *dir,
+static int report_user (const Dfs__User *from, const char *dir, bool self,
                         const dfs_usage_t *usage,
                         int (*each) (const dfs_user_t *user, void *arg), void *arg)
 {
@@ -79,6 +81,7 @@ static int report_user (const Dfs__User *from, const char *dir,
         .usage = *usage,
         .password = from->web && from->web->password,
         .invited = from->web && from->web->invited_until_ns > clock_wall (),
+        .self = self,
         .gateway = from->gateway,
         .keys = keys,
         .n_keys = n};
@@ -119,6 +122,7 @@ int users_list_pages (dfs_t *dfs, bool keys, users_page_f *on_page, void *arg,
 typedef struct listener {
     int (*each) (const dfs_user_t *user, void *arg);
     void *arg;
+    const char *self; /* for older brokers, which do not identify the sender */
 } listener_t;
 
 static int report_page (const Dfs__UsersReply *page, void *arg)
@@ -130,7 +134,11 @@ static int report_page (const Dfs__UsersReply *page, void *arg)
     for (size_t i = 0; rc == 0 && i < page->n_users; i++) {
         char *dir = dir_of (page, page->users[i], &n_dirs);
         const dfs_usage_t usage = usage_of (page, page->users[i]->id);
-        rc = report_user (page->users[i], dir, &usage, to->each, to->arg);
+        const Dfs__User *user = page->users[i];
+        const bool self = page->has_asker
+                              ? user->id == page->asker
+                              : !user->removed && strcmp (user->name, to->self) == 0;
+        rc = report_user (user, dir, self, &usage, to->each, to->arg);
         free (dir);
     }
     return rc;
@@ -139,9 +147,55 @@ static int report_page (const Dfs__UsersReply *page, void *arg)
 int dfs_users (dfs_t *dfs, int (*each) (const dfs_user_t *user, void *arg), void *arg,
                dfs_error_t *err)
 {
-    listener_t to = {each, arg};
+    listener_t to = {each, arg, dfs ? dfs->user : ""};
 
     return users_list_pages (dfs, false, report_page, &to, err);
+}
+
+typedef struct key_listener {
+    int (*each) (const dfs_program_key_t *key, void *arg);
+    void *arg;
+} key_listener_t;
+
+static int report_keys (const Dfs__UsersReply *page, void *arg)
+{
+    const key_listener_t *to = arg;
+    size_t n_dirs = 0;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < page->n_users; i++) {
+        const Dfs__User *from = page->users[i];
+        const Dfs__KeyOrigin *origin = from->created_on;
+        char *dir = dir_of (page, from, &n_dirs);
+        dfs_key_grant_t grants[KEY_GRANTS_MAX];
+        Dfs__KeyGrant grant;
+        dfs_program_key_t key = {
+            .name = from->owner == page->asker ? names_short (from->name) : from->name,
+            .access = from->access,
+            .id = from->id,
+            .owner = from->owner,
+            .grants = grants,
+            .expires_ns = from->expires_ns,
+            .created_on = origin ? origin->label : NULL,
+            .created_by = origin ? origin->user : 0,
+            .created_in_web = origin && origin->has_login};
+
+        while (key.n_grants < KEY_GRANTS_MAX &&
+               key_grant_at (from, key.n_grants, &grant))
+            grants[key.n_grants++] = (dfs_key_grant_t){grant.path ? grant.path : dir,
+                                                       grant.prefix, grant.actions};
+        if (dir && key.n_grants && !from->removed)
+            rc = to->each (&key, to->arg);
+        free (dir);
+    }
+    return rc;
+}
+
+int dfs_program_keys (dfs_t *dfs, int (*each) (const dfs_program_key_t *key, void *arg),
+                      void *arg, dfs_error_t *err)
+{
+    return users_list_pages (dfs, false, report_keys, &(key_listener_t){each, arg},
+                             err);
 }
 
 /* --- changing users --- */
@@ -330,15 +384,28 @@ int dfs_user_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
     return change (dfs, name, DFS__USER_STEP__USER_REMOVE, err);
 }
 
-int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
-                     dfs_error_t *err)
+static int forget (dfs_t *dfs, const char *name, const char *machine, bool keep_keys,
+                   dfs_error_t *err)
 {
     Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
 
     body.name = (char *)(uintptr_t)name;
     body.step = DFS__USER_STEP__USER_FORGET;
+    body.has_keep_keys = body.keep_keys = keep_keys;
     body.label = *machine ? (char *)(uintptr_t)machine : NULL;
     return edit (dfs, &body, NULL, err);
+}
+
+int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
+                     dfs_error_t *err)
+{
+    return forget (dfs, name, machine, false, err);
+}
+
+int dfs_user_retire (dfs_t *dfs, const char *name, const char *machine,
+                     dfs_error_t *err)
+{
+    return forget (dfs, name, machine, true, err);
 }
 
 int users_commit_hmac (dfs_t *dfs, uint64_t id, dfs_error_t *err)

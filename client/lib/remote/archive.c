@@ -12,16 +12,11 @@
 #include "common/memory.h"
 #include "msgs/features.h"
 
-typedef struct own_user {
-    const char *name;
-    bool owners;
-} own_user_t;
-
 static int note_user (const dfs_user_t *user, void *arg)
 {
-    own_user_t *own = arg;
+    archive_support_t *own = arg;
 
-    if (!user->removed && strcmp (user->name, own->name) == 0)
+    if (user->self)
         own->owners = user->owner ? user->mount : user->admin;
     return 0;
 }
@@ -29,7 +24,6 @@ static int note_user (const dfs_user_t *user, void *arg)
 static int support_here (dfs_t *dfs, const char *path, archive_support_t *out,
                          dfs_error_t *err)
 {
-    own_user_t own = {.name = dfs->user};
     dfs_attr_t attr;
 
     *out = (archive_support_t){.level = client_facts (dfs).level};
@@ -37,8 +31,7 @@ static int support_here (dfs_t *dfs, const char *path, archive_support_t *out,
         return 0;
     int rc = dfs_at_stat (dfs, (dfs_at_t){0, path}, true, &attr, err);
     if (rc != DFS_EELSEWHERE)
-        rc = dfs_users (dfs, note_user, &own, err);
-    out->owners = own.owners;
+        rc = dfs_users (dfs, note_user, out, err);
     return rc == DFS_EPERM ? 0 : rc;
 }
 

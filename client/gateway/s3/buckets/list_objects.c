@@ -128,8 +128,9 @@ static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
     if (strlen (self->query.prefix) > OBJECT_KEY_MAX ||
         strlen (self->query.delimiter) > OBJECT_KEY_MAX)
         return &FAILURE_INVALID_ARGUMENT;
-    if (!s3_prefix_in_scope (s3, s3->bucket, self->query.prefix))
-        return &FAILURE_ACCESS_DENIED;
+    const failure_t *refusal = s3_check_prefix (s3, self->query.prefix);
+    if (refusal)
+        return refusal;
     self->commons = memory_calloc (PAGE_MAX, sizeof *self->commons);
     self->xml = xml_new ();
     xml_open (self->xml, element, XML_S3_NAMESPACE);

@@ -258,10 +258,8 @@ const failure_t *s3_list_uploads (s3_t *s3)
 
     if (max < 0)
         return &FAILURE_INVALID_ARGUMENT;
-    const failure_t *failure = s3_prefix_in_scope (s3, s3->bucket, self.prefix)
-                                   ? object_check_bucket (s3, s3->dfs)
-                                   : &FAILURE_ACCESS_DENIED;
-    if (failure)
+    const failure_t *failure = s3_check_prefix (s3, self.prefix);
+    if (failure || (failure = object_check_bucket (s3, s3->dfs)))
         return failure;
     self.page = memory_zalloc ((self.max + 1) * sizeof *self.page);
     multipart_id_prefix (s3->bucket, ids);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The scope checks only compare strings, and send no request to the cluster. */
+/* The brokers decide what an access key may do. The gateway enforces a directory only
+ * for legacy keys, which run as the gateway's own user, and for public requests. */
 #include "client/gateway/s3/request/path.h"
 #include "msgs/key_path.h"
 
@@ -37,35 +38,69 @@ static bool is_below (const char *path, const char *dir)
            (strncmp (path, dir, len) == 0 && (path[len] == '/' || path[len] == 0));
 }
 
-bool s3_path_in_scope (const s3_t *self, const char *path)
+static bool brokers_decide (const s3_t *self)
 {
-    return is_below (path, self->access.dir);
+    return self->access.actions && !self->anonymous;
 }
 
-bool s3_key_in_scope (const s3_t *self, const char *bucket, const char *key)
+static char *path_of_key (const s3_t *self, const char *bucket, const char *key)
 {
     bool folder;
     char *name = key ? key_path_encode (key, &folder) : NULL;
     char *path = s3_path_join (self, bucket, name);
-    bool in_scope = s3_path_in_scope (self, path);
     free (name);
+    return path;
+}
+
+bool s3_key_in_scope (const s3_t *self, const char *bucket, const char *key)
+{
+    if (brokers_decide (self))
+        return true;
+    char *path = path_of_key (self, bucket, key);
+    bool in_scope = is_below (path, self->access.dir);
     free (path);
     return in_scope;
 }
 
-bool s3_prefix_in_scope (const s3_t *self, const char *bucket, const char *prefix)
+/* A key that has the permission on a directory above KEY saves the request. */
+static const failure_t *check_ahead (const s3_t *self, const char *key, bool list)
+{
+    char *path = path_of_key (self, self->bucket, key);
+    const failure_t *failure =
+        is_below (path, self->access.dir) ? NULL : &FAILURE_ACCESS_DENIED;
+    dfs_error_t err = {0};
+
+    if (brokers_decide (self) &&
+        (failure || self->access.right < (list ? DFS_RIGHT_READ : DFS_RIGHT_ADD))) {
+        dfs_t *dfs = backend_dfs (self->gateway->backend, &err);
+        failure = dfs && dfs_object_may (dfs, path, list, &err) == 0 ? NULL
+                  : err.code == DFS_EVERSION
+                      ? &FAILURE_ACCESS_DENIED
+                      : failure_from_error (&err, &FAILURE_ACCESS_DENIED);
+    }
+    free (path);
+    return failure;
+}
+
+const failure_t *s3_check_write (const s3_t *self)
+{
+    return check_ahead (self, self->key, false);
+}
+
+const failure_t *s3_check_prefix (const s3_t *self, const char *prefix)
 {
     const char *slash = strrchr (prefix, '/');
-    char *dir = memory_strndup (prefix, slash ? (size_t)(slash - prefix) : 0);
-    bool in_scope = s3_key_in_scope (self, bucket, dir);
+    char *dir = memory_strndup (prefix, slash ? (size_t)(slash - prefix) + 1 : 0);
+    const failure_t *failure = check_ahead (self, dir, true);
     free (dir);
-    return in_scope;
+    return failure;
 }
 
 bool s3_bucket_is_visible (const s3_t *self, const char *bucket)
 {
     char *top = s3_path_join (self, bucket, NULL);
-    bool visible = is_below (self->access.dir, top) || s3_path_in_scope (self, top);
+    bool visible = brokers_decide (self) || is_below (self->access.dir, top) ||
+                   is_below (top, self->access.dir);
     free (top);
     return visible;
 }

@@ -11,15 +11,13 @@
 
 /* Returns "ROOT/BUCKET/NAME", which the caller frees. NAME may be NULL. */
 char *s3_path_join (const s3_t *self, const char *bucket, const char *name);
-/* These two return true if the access key's directory contains PATH, or KEY in BUCKET.
- * A NULL key stands for the whole bucket. */
-bool s3_path_in_scope (const s3_t *self, const char *path);
+/* These two check that the access key may write to the object or bucket of the request,
+ * and that it may list all keys that begin with PREFIX. */
+const failure_t *s3_check_write (const s3_t *self);
+const failure_t *s3_check_prefix (const s3_t *self, const char *prefix);
+/* These two return false if the gateway itself must refuse KEY, or must hide BUCKET.
+ * They return true for an access key whose requests the brokers decide. */
 bool s3_key_in_scope (const s3_t *self, const char *bucket, const char *key);
-/* Returns true if the access key's directory contains all keys that begin with
- * PREFIX. */
-bool s3_prefix_in_scope (const s3_t *self, const char *bucket, const char *prefix);
-/* Returns true if the access key may know that BUCKET exists, because its directory
- * contains the bucket or lies inside it. */
 bool s3_bucket_is_visible (const s3_t *self, const char *bucket);
 
 /* Returns the object path of KEY in BUCKET, for the calls that change an object

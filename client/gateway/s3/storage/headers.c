@@ -180,8 +180,11 @@ const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *obje
 
     object_clear (object);
     const int rc = object_find (s3, dfs, s3->bucket, s3->key, object, &err);
+    /* A grant can allow a key to replace an object that it cannot see. */
+    const bool unseen = rc == DFS_EPERM && s3->access.actions & DFS_MAY_CHANGE &&
+                        !s3->access.right && !head_field (s3->head, "if-match");
     const failure_t *failure =
-        rc == DFS_ENOENT || (rc == 0 && object->st.type == DFS_DIRECTORY)
+        rc == DFS_ENOENT || unseen || (rc == 0 && object->st.type == DFS_DIRECTORY)
             ? object_find_bucket (s3, dfs, &object->tracked)
         : rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET)
                  : NULL;
