@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
-#include "msgs/auth/key_grant.h"
 #include "msgs/check.h"
 #include "msgs/chunk_cipher.h"
 #include "msgs/key_path.h"
@@ -351,8 +350,8 @@ static int check_restore (const Dfs__OpRestore *r, dfs_error_t *err)
 
 static int check_key_edit (const Dfs__OpKeyEdit *edit, dfs_error_t *err)
 {
-    if (edit->n_grants > 0)
-        return key_grant_check (edit, err);
+    if (edit->n_grants > 0 && !edit->has_path) /* key_grant_check validates them */
+        return DFS_OK;
     return edit->remove || edit->update ? DFS_OK : check_one_path (edit, err);
 }
 

@@ -77,7 +77,7 @@ test_expect_success 'a key that is removed shuts its program out' '
     dfs-client key list --json >keys && test "$(json 1.name keys)" = bound && test "$(json 1.read_only keys)" = true &&
     dfs-client key remove bound && wait_until 3 shut_out &&
     test_expect_code 3 dfs-client key remove bound &&
-    test_expect_code 4 dfs-client key add all --s3
+    test_expect_code 4 dfs-client key add all --s3 --owner s3-user
 '
 
 test_expect_success 'a new key is good at once; one bound to a directory in a bucket lists that alone' '

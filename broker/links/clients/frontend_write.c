@@ -14,6 +14,7 @@
 #include "broker/links/transport/reply.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/auth/account.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/auth/names.h"
 #include "msgs/check.h"
 #include "msgs/features.h"
@@ -89,6 +90,8 @@ static int admit_key_edit (const admission_t *self, Dfs__OpKeyEdit *edit,
                                !edit->update && self->links->config.cluster->secure
                            ? origin_of (self)
                            : NULL;
+    if (edit->n_grants > 0 && key_grant_check (edit, err) < 0)
+        return err->code;
     if (edit->has_key && check_secure (self, err) < 0)
         return err->code;
     if (edit->has_secret && encrypt_secret (self, edit, err) < 0)
