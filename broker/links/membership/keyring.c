@@ -43,7 +43,7 @@ static void add (ring_t *self, const void *key, Dfs__Role role, const char *name
     memset (to, 0, sizeof *to);
     memcpy (to->key, key, sizeof to->key);
     to->role = role;
-    snprintf (to->name, sizeof to->name, "%s", names_short (name));
+    snprintf (to->name, sizeof to->name, "%s", name);
 }
 
 void keyring_destroy (keyring_t **self_p)
@@ -121,9 +121,11 @@ static void add_user_key (links_t *links, const Dfs__User *user,
         return;
     /* Disabled and invited users may connect, so that the reply to their Hello can
      * explain their status. */
-    add (&links->keyring->front, key->data, DFS__ROLE__ROLE_CLIENT, user->name);
+    add (&links->keyring->front, key->data, DFS__ROLE__ROLE_CLIENT,
+         names_short (user->name));
     if (keyring_status (links, user, key->data) == KEYRING_VALID)
-        add (&links->keyring->senders, key->data, DFS__ROLE__ROLE_CLIENT, user->name);
+        add (&links->keyring->senders, key->data, DFS__ROLE__ROLE_CLIENT,
+             names_short (user->name));
 }
 
 static void load_users (links_t *links)
