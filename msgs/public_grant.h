@@ -16,6 +16,8 @@ enum public_action {
 };
 
 #define PUBLIC_ACL_XATTR "setting.s3.acl" /* see doc/format/gateway.md */
+/* An access key ID with this prefix finds only the key of a download link. */
+#define LINK_ID_PREFIX "link/"
 
 /* Selects the download links that a reply lists, besides the public ACL of its path. */
 enum outside_scope { OUTSIDE_ACL = 1, OUTSIDE_SELF, OUTSIDE_ENTRIES, OUTSIDE_TREE };

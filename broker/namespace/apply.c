@@ -138,6 +138,8 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     if (rc == 0)
         rc = expiry_finish (op, &refusal);
     if (rc == 0)
+        rc = access_ensure_anonymous (op, what, &refusal);
+    if (rc == 0)
         rc = audit_record_op (op, what, &refusal);
     if (op->view->broken) {
         if (err)

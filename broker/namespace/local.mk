@@ -45,6 +45,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/history/snapshot_table.c broker/namespace/history/snapshot_table.h \
 	broker/namespace/history/time_index.c broker/namespace/history/time_index.h \
 	broker/namespace/records/acl.c broker/namespace/records/acl.h \
+	broker/namespace/records/file_link.c broker/namespace/records/file_link.h \
 	broker/namespace/records/dentry.c broker/namespace/records/dentry.h \
 	broker/namespace/records/dir_path.c broker/namespace/records/dir_path.h \
 	broker/namespace/records/dir_settings.c broker/namespace/records/dir_settings.h \
@@ -94,6 +95,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
 	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
 	broker/namespace/access/public.c broker/namespace/access/public.h \
+	broker/namespace/access/public_acl.c \
+	broker/namespace/users/download_links.c broker/namespace/users/download_links.h \
 	broker/namespace/users/program_keys.c broker/namespace/users/program_keys.h \
 	broker/namespace/access/restore_gate.c broker/namespace/access/restore_gate.h \
 	broker/namespace/users/users.c broker/namespace/users/users.h \

@@ -343,6 +343,9 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                       uint32_t asker, uint32_t level, arena_t *arena,
                       Dfs__UsersReply *out, dfs_error_t *err);
 
+/* Lists the public ACL and the download links of a path, as far as ASKER sees them. */
+int namespace_outside (namespace_t *self, const Dfs__Rights *request, uint32_t asker,
+                       arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);
 /* Sets the key from which the secrets of access keys derive. */
 void namespace_set_acl_key (namespace_t *self, const uint8_t key[32]);
 /* Returns to a gateway the identity under which it may run an unauthenticated REQUEST,

@@ -45,6 +45,9 @@ int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 
 int lookup_rights (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
+    if (job->env->rights->outside)
+        return namespace_outside (tables->ns, job->env->rights, job->user, job->out,
+                                  out, err);
     if (job->env->rights->explain)
         return namespace_who (tables->ns, job->env->rights, job->user, job->log_time,
                               job->out, out, err);

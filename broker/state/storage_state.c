@@ -84,6 +84,7 @@ int storage_open_namespace (storage_t *self, dfs_error_t *err)
         storage_condemn (self, err->text);
     if (!self->tables.ns)
         return err->code;
+    namespace_set_acl_key (self->tables.ns, self->config.handle_key);
     watch (self, self->tables.ns);
     if (namespace_seeded (self->tables.ns)) {
         namespace_identity (self->tables.ns, cluster_id, &incarnation);

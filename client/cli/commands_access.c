@@ -90,7 +90,7 @@ const tool_verb_t access_verbs[] = {
          "WHO is a user, a group or 'everyone'. The permissions are read (the "
          "default), add, write and manage; each includes the ones before it.\n\n"
          "Without WHO, list the permissions that apply at PATH, including inherited "
-         "ones.",
+         "ones, public access and download links.",
      .details =
          "The list shows the directory on which each permission was granted, and who "
          "granted it when. --why shows only the rows that contribute to the "
@@ -114,7 +114,7 @@ const tool_verb_t access_verbs[] = {
                     "directory PATH. The command warns if WHO still has access through "
                     "a group or a parent directory. With --private, --enforce-modes or "
                     "--anonymous, WHO "
-                    "is optional.",
+                    "is optional. WHO can also be the name of a download link.",
      .details =
          "--dry-run lists the permissions and the download links that would end. Only "
          "an administrator sees the links of other users.",

@@ -24,6 +24,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/access/audit.c \
 	client/cli/access/gateways.c client/cli/access/gateways.h \
 	client/cli/access/share_modes.c client/cli/access/share_modes.h \
+	client/cli/access/share_public.c client/cli/access/share_public.h \
 	client/cli/access/ids.c \
 	client/cli/access/encryption.c client/cli/access/encryption.h \
 	client/cli/access/join.c \

@@ -406,6 +406,58 @@ void dfs_public_clear (dfs_public_t *policy);
 int dfs_public_approve (dfs_t *dfs, const char *bucket, enum dfs_public_action action,
                         const char *key, dfs_credential_t *credential,
                         dfs_error_t *err);
+/* Works like dfs_public_approve, but also accepts a public ACL unless ACL is NULL. *ACL
+ * is then its value, which the caller frees. If INODE is not 0, the call only asks for
+ * the ACL that this inode has as the object KEY, or as BUCKET if KEY is NULL. */
+int dfs_public_approve_acl (dfs_t *dfs, const char *bucket,
+                            enum dfs_public_action action, const char *key,
+                            uint64_t inode, dfs_credential_t *credential, char **acl,
+                            dfs_error_t *err);
+/* Returns the format level that the brokers have last announced, without a request. */
+uint32_t dfs_format_level (dfs_t *dfs);
+
+/* A public ACL or a download link. */
+typedef struct dfs_anonymous {
+    const char *path;
+    const char *link;    /* the name of the link, or NULL for an ACL */
+    const char *by;      /* the user whose access it lends */
+    uint64_t expires_ns; /* 0: never */
+    enum dfs_right right;
+    bool directory; /* PATH is a bucket, or contains the file of an older link */
+    bool suspended; /* it has no effect now, but can have one again */
+    uint64_t reserved[4];
+} dfs_anonymous_t;
+
+enum dfs_scope {
+    DFS_SCOPE_PATH,    /* only the path itself */
+    DFS_SCOPE_ENTRIES, /* also the links of its entries, and the ACLs of the first 1000
+                        */
+    DFS_SCOPE_TREE,    /* everything below it, which takes a recursive listing */
+    DFS_SCOPE_LINKS,   /* the path itself, and the links below it */
+};
+
+/* Receives one grant. A negative result, with ERR set, ends the listing. */
+typedef int (dfs_anonymous_f) (const dfs_anonymous_t *grant, void *arg,
+                               dfs_error_t *err);
+/* Lists the public ACLs and download links within SCOPE of PATH. Returns 1 if the list
+ * omits further entries, or directories that the user may not read. */
+int dfs_anonymous_list (dfs_t *dfs, const char *path, enum dfs_scope scope,
+                        dfs_anonymous_f *each, void *arg, dfs_error_t *err);
+/* Revokes a listed GRANT, as its author or as a manager of its directory. */
+int dfs_anonymous_revoke (dfs_t *dfs, const dfs_anonymous_t *grant, dfs_error_t *err);
+
+/* The limits of all download links, including the existing ones. */
+typedef struct dfs_link_limits {
+    uint64_t lifetime_ns;
+    char who[160]; /* the user or group that may have links, or "everyone" */
+    bool forbidden;
+    uint64_t reserved[4];
+} dfs_link_limits_t;
+
+/* Reads *LIMITS. Unless WANTED is NULL, it first applies the members of WANTED that are
+ * not zero or empty, which needs an administrator and format level 5. */
+int dfs_link_limits (dfs_t *dfs, const dfs_link_limits_t *wanted,
+                     dfs_link_limits_t *limits, dfs_error_t *err);
 
 /* --- audit log: dfs_people(3) --- */
 

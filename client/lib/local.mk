@@ -8,6 +8,7 @@ libdfs_sources = \
 	client/lib/access/shred.c \
 	client/lib/access/invitation.h \
 	client/lib/access/account.c client/lib/access/login.c \
+	client/lib/access/anonymous.c \
 	client/lib/access/permissions.c \
 	client/lib/access/program_keys.c \
 	client/lib/access/rate_limits.c \

@@ -151,4 +151,24 @@ int access_exposes (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
 int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err);
 int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err);
 
+/* --- public ACLs --- */
+
+/* The facts for the audit record of a public ACL, or the path of a download link. */
+typedef struct acl_change {
+    uint32_t level; /* 0: removed; 1: public-read; 2: public-read-write */
+    bool of_bucket;
+    uint64_t bucket;
+    where_t path; /* empty: that of the operation */
+} acl_change_t;
+
+/* Records who has replaced the public ACL OLD of REC, if that has happened. */
+int access_record_acl (op_t *op, const Dfs__RecXattr *old, Dfs__RecInode *rec,
+                       dfs_error_t *err);
+/* Creates the anonymous keys that public ACLs need after the operation WHAT. */
+int access_ensure_anonymous (op_t *op, const Dfs__Op *what, dfs_error_t *err);
+/* Returns 1 and fills *OUT if AT, whose path is out->path, has a public ACL. AS_AUTHOR
+ * means that an older gateway would run the requests. Resets ns->scratch. */
+int access_describe_acl (namespace_t *ns, const place_t *at, bool as_author,
+                         Dfs__OutsideGrant *out, dfs_error_t *err);
+
 #endif

@@ -7,6 +7,7 @@
 #include "broker/namespace/access/public.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/file_link.h"
 #include "msgs/auth/key_grant.h"
 
 int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant)
@@ -123,16 +124,33 @@ static int limit_of_grants (const decision_t *d, uint64_t dir)
     return partial > complete ? partial : complete;
 }
 
+/* A download link reads only the current content of its file. */
+static int limit_of_link (const decision_t *d, uint64_t dir)
+{
+    Dfs__RecFileLink *link;
+
+    if (!d->at || d->view->at ||
+        (d->action != ACCESS_STAT && d->action != ACCESS_READ &&
+         d->action != ACCESS_KEY))
+        return 0;
+    const int rc = file_link_read (d->view, d->arena, d->key->id, &link, d->err);
+    return rc <= 0 ? rc : link->inode == d->at->inode && link->dir == dir ? READ : 0;
+}
+
 int credential_limit (const decision_t *d, uint64_t dir)
 {
     const Dfs__User *key = d->key;
 
     if (!key)
         return MANAGE;
+    if (key->has_linked_ns)
+        return limit_of_link (d, dir);
     if (dir == EVERYWHERE || !key->anonymous)
         return limit_of_grants (d, dir);
     if (d->action == ACCESS_READ_VERSIONS) /* public grants cover only current files */
         return 0;
-    const int rc = public_find_top (d->view, d->arena, key->id, &dir, d->err);
+    int rc = public_find_top (d->view, d->arena, key->id, &(uint64_t){dir}, d->err);
+    if (rc == 0)
+        rc = public_acl_reaches (d, dir);
     return rc > 0 ? READ : rc;
 }

@@ -7,6 +7,7 @@
 #include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/mirror.h"
 #include "broker/namespace/access/multipart.h"
+#include "broker/namespace/access/public.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
@@ -352,6 +353,9 @@ int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_
     if (principal_is_gateway (op->view->catalog, op->user) &&
         what->op_case != DFS__OP__OP_JOIN && what->op_case != DFS__OP__OP_ACCOUNT)
         return fail_reason (err, DFS_EPERM, REASON_GATEWAY_ALONE);
+    if (public_acl_is_revocation (op, what) &&
+        access_check_operand (op, op->view, &need.where, 0, ACCESS_MANAGE, err) == 0)
+        return 0;
     if (what->op_case != DFS__OP__OP_RESTORE ||
         !restore_gate_is_decided (op, what->restore))
         rc = check_need (op, what, &need, err);

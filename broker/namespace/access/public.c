@@ -19,9 +19,9 @@
 
 /* --- storing grants --- */
 
-/* Finds or creates the anonymous key of OWNER. No user can choose its name or its ID.
- * Its add permission applies only to multipart uploads. */
-static int ensure_key (op_t *op, uint32_t owner, uint32_t *id, dfs_error_t *err)
+/* No user can choose the key's name or its ID. Its add permission applies only to
+ * multipart uploads. */
+int public_ensure_key (op_t *op, uint32_t owner, uint32_t *id, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     Dfs__User user = DFS__USER__INIT;
@@ -41,6 +41,7 @@ static int ensure_key (op_t *op, uint32_t owner, uint32_t *id, dfs_error_t *err)
     set_field (&user, owner, owner);
     set_field (&user, most, DFS__RIGHT__RIGHT_ADD);
     set_field (&user, anonymous, true);
+    op->ns->directory = op->ns->directory_asked = true;
     const int rc = catalog_write (op, T_USER, user.id, &user.base, err);
     return rc < 0 ? rc : catalog_reload_user (op, user.id, err);
 }
@@ -64,7 +65,7 @@ int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
     if (!owner) /* a broker has no key */
         return refuse (err, DFS_EINVAL);
     if ((rc = acl_read (op, at.inode, &acl, err)) < 0 ||
-        (rc = ensure_key (op, owner, &acl.anonymous, err)) < 0)
+        (rc = public_ensure_key (op, owner, &acl.anonymous, err)) < 0)
         return rc;
     acl.has_anonymous = true;
     rc = acl_write (op, at.inode, &acl, err);
@@ -216,12 +217,15 @@ int public_check (view_t *view, arena_t *arena, uint32_t user, const where_t *wh
         return 0;
     const where_t top = {where->base, where->path,
                          (size_t)(split - (const char *)where->path)};
-    int rc = find_bucket (view, arena, &top, &bucket, err);
-    if (rc <= 0 || bucket.key->id != user)
-        return rc < 0 ? rc : 0;
+    const decision_t d = decision_begin (view, arena, SUBJECT (user), NULL, use, err);
     char *path = arena_dup (arena, split + 2, where->len - top.len - 2);
-    rc = path ? stays_inside (view, arena, &bucket, path, &dir, err)
-              : refuse (err, DFS_ENOMEM);
+    if (!path)
+        return refuse (err, DFS_ENOMEM);
+    int rc = public_acl_allows (&d, &top, path, action);
+    if (rc != 0 || (rc = find_bucket (view, arena, &top, &bucket, err)) <= 0)
+        return rc;
+    rc = bucket.key->id == user ? stays_inside (view, arena, &bucket, path, &dir, err)
+                                : 0;
     return rc <= 0 ? rc : decode_key (path) && is_granted (&bucket, action, path);
 }
 
@@ -252,8 +256,11 @@ int public_covers (namespace_t *ns, arena_t *arena, uint32_t user, const place_t
     char key[PATH_MAX_LEN + 2] = "";
     ProtobufCBinaryData top;
 
+    int rc = public_acl_covers (ns, user, path, directory, action, err);
+    if (rc != 0)
+        return rc;
     arena_reset (ns->scratch);
-    int rc = public_find_top (&ns->view, ns->scratch, user, &bucket.inode, err);
+    rc = public_find_top (&ns->view, ns->scratch, user, &bucket.inode, err);
     if (rc <= 0 || (rc = dir_path_get (ns, arena, bucket.inode, &top, err)) < 0 ||
         (rc = read_policy (&ns->view, ns->scratch, bucket.inode, &bucket.policy,
                            err)) <= 0)
@@ -311,9 +318,13 @@ int namespace_public (namespace_t *self, const Dfs__PublicRequest *request,
     if (rc < 0)
         return rc;
     arena_reset (self->scratch);
-    rc = find_bucket (&self->view, self->scratch, &where, &bucket, err);
+    rc = request->inode
+             ? 0
+             : find_bucket (&self->view, self->scratch, &where, &bucket, err);
     if (rc > 0)
         rc = allows (&self->view, self->scratch, &bucket, request, err);
+    if (rc == 0 && request->acl)
+        return public_acl_approve (self, request, arena, out, err);
     if (rc <= 0)
         return rc < 0 ? rc : refuse (err, DFS_EPERM);
     out->identity = arena_dup (arena, bucket.key->access, strlen (bucket.key->access));

@@ -9,7 +9,7 @@
 #ifndef BROKER_NAMESPACE_ACCESS_PUBLIC_H
 #define BROKER_NAMESPACE_ACCESS_PUBLIC_H
 
-#include "broker/namespace/access/access.h"
+#include "broker/namespace/access/decision.h"
 
 /* Replaces *DIR by the nearest directory, itself or above, whose public grants run as
  * KEY. Returns 1, 0 if a private directory or the root comes first, or a negative code.
@@ -29,5 +29,22 @@ int public_check (view_t *view, arena_t *arena, uint32_t user, const where_t *wh
  */
 int public_describe (view_t *view, uint64_t dir, const Dfs__RecAcl *acl, bool full,
                      arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);
+
+/* Finds or creates the anonymous key of OWNER. */
+int public_ensure_key (op_t *op, uint32_t owner, uint32_t *id, dfs_error_t *err);
+
+/* --- public_acl.c; an ACTION is an enum public_action --- */
+
+/* Returns 1 if an ACL lets the anonymous key of D read its object in DIR. */
+int public_acl_reaches (const decision_t *d, uint64_t dir);
+/* These three do the work of public_check, public_covers and namespace_public. */
+int public_acl_allows (const decision_t *d, const where_t *bucket, const char *name,
+                       uint32_t action);
+int public_acl_covers (namespace_t *ns, uint32_t user, const ProtobufCBinaryData *path,
+                       bool directory, uint32_t action, dfs_error_t *err);
+int public_acl_approve (namespace_t *ns, const Dfs__PublicRequest *request,
+                        arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err);
+/* Returns true if WHAT only removes a public ACL, which any manager may do. */
+bool public_acl_is_revocation (const op_t *op, const Dfs__Op *what);
 
 #endif

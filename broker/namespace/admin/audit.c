@@ -76,19 +76,19 @@ int audit_write (op_t *op, uint32_t user, Dfs__Reason *reason, dfs_error_t *err)
                                  PUT_LAST, err);
 }
 
-/* The arguments of REASON_AUDIT_ASSIGN. */
-enum { RUN_POLICY, RUN_NAME, RUN_FIRST, RUN_MORE, RUN_LAST, RUN_ARGUMENTS };
+/* The arguments of REASON_AUDIT_ASSIGN and REASON_AUDIT_PUBLIC_ACL. */
+enum { RUN_SUBJECT, RUN_DETAIL, RUN_FIRST, RUN_MORE, RUN_LAST, RUN_ARGUMENTS };
 
-static bool is_run (const Dfs__RecAudit *rec, uint32_t user, uint32_t policy)
+static bool is_run (const Dfs__RecAudit *rec, uint32_t user, const Dfs__Reason *like)
 {
-    return rec->user == user && rec->reason &&
-           rec->reason->number == REASON_AUDIT_ASSIGN &&
+    return rec->user == user && rec->reason && rec->reason->number == like->number &&
            rec->reason->n_arguments == RUN_ARGUMENTS &&
-           rec->reason->arguments[RUN_POLICY]->number == policy;
+           rec->reason->arguments[RUN_SUBJECT]->number ==
+               like->arguments[RUN_SUBJECT]->number;
 }
 
-int audit_write_assignment (op_t *op, uint32_t policy, reason_path_t path,
-                            dfs_error_t *err)
+int audit_write_run (op_t *op, Dfs__Reason *reason, reason_path_t path,
+                     dfs_error_t *err)
 {
     uint64_t index = op->index;
     uint8_t key[KEY_MAX];
@@ -109,7 +109,7 @@ int audit_write_assignment (op_t *op, uint32_t policy, reason_path_t path,
         if (rec->time_ns + RUN_NS <= op->time || rec->time_ns > op->time)
             break;
         index = get_be64 (k.mv_data);
-        if (is_run (rec, op->user, policy)) {
+        if (is_run (rec, op->user, reason)) {
             Dfs__ReasonArgument **run = rec->reason->arguments;
             reason_set_number (run[RUN_MORE], run[RUN_MORE]->number + 1);
             reason_set_path (run[RUN_LAST], path);
@@ -117,12 +117,19 @@ int audit_write_assignment (op_t *op, uint32_t policy, reason_path_t path,
                                 PUT_ANY, err);
         }
     }
+    return audit_write (op, op->user, reason, err);
+}
+
+int audit_write_assignment (op_t *op, uint32_t policy, reason_path_t path,
+                            dfs_error_t *err)
+{
     const Dfs__Policy *assigned = catalog_policy (&op->ns->catalog, policy);
-    return audit_write (op, op->user,
-                        REASON (REASON_AUDIT_ASSIGN, policy,
-                                assigned ? assigned->name : NULL, path,
-                                reason_if (false, 0), reason_path (0, NULL, 0)),
-                        err);
+
+    return audit_write_run (op,
+                            REASON (REASON_AUDIT_ASSIGN, policy,
+                                    assigned ? assigned->name : NULL, path,
+                                    reason_if (false, 0), reason_path (0, NULL, 0)),
+                            path, err);
 }
 
 int namespace_audit (namespace_t *self, const Dfs__Audit *request, uint32_t asker,

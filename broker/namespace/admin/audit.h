@@ -20,4 +20,8 @@ int audit_write (op_t *op, uint32_t user, Dfs__Reason *reason, dfs_error_t *err)
 int audit_write_assignment (op_t *op, uint32_t policy, reason_path_t path,
                             dfs_error_t *err);
 
+/* Writes REASON, or counts PATH in a recent record with the same first argument. */
+int audit_write_run (op_t *op, Dfs__Reason *reason, reason_path_t path,
+                     dfs_error_t *err);
+
 #endif

@@ -3,6 +3,7 @@
  * reason and the arguments of the audit record of one operation. */
 #include <stdio.h>
 
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
@@ -198,6 +199,11 @@ static int audit_limit_set (op_t *op, const Dfs__OpLimitSet *set, dfs_error_t *e
 {
     const Dfs__RateLimit *limit = set->limit;
 
+    if (set->links)
+        return RECORD (
+            REASON_AUDIT_LINK_LIMITS, set->links->forbidden,
+            *set->name ? set->name : NULL,
+            reason_if (set->links->lifetime_ns > 0, set->links->lifetime_ns));
     return RECORD (REASON_AUDIT_LIMIT, set->name,
                    reason_if (limit->has_read_bytes, limit->read_bytes),
                    reason_if (limit->has_write_bytes, limit->write_bytes),
@@ -345,6 +351,35 @@ static int audit_level (op_t *op, const Dfs__OpLevel *request, dfs_error_t *err)
     return RECORD (REASON_AUDIT_UPGRADE, request->level);
 }
 
+/* The ACLs of objects share records, because applications set millions of them. */
+static int audit_public (op_t *op, const Dfs__Op *what, dfs_error_t *err)
+{
+    const acl_change_t *change = op->acl_change;
+    const Dfs__OpSetattr *set =
+        what->op_case == DFS__OP__OP_SETATTR ? what->setattr : NULL;
+    const reason_path_t path =
+        change->path.len
+            ? reason_path (change->path.base, change->path.path, change->path.len)
+        : set                                 ? PATH (set)
+        : what->op_case == DFS__OP__OP_COMMIT ? PATH (what->commit)
+                                              : reason_path (op->result->inode, "", 0);
+    const uint64_t run =
+        change->of_bucket ? op->index << 2 | 3 : change->bucket << 2 | change->level;
+
+    if (what->op_case == DFS__OP__OP_KEY_EDIT)
+        return RECORD (REASON_AUDIT_DOWNLOAD_LINK, what->key_edit->name, path,
+                       reason_if (!what->key_edit->remove,
+                                  what->key_edit->expires_ns / SEC * SEC));
+    if (op->assigned || (set && set->has_policy)) /* an entry has only one record */
+        return change->level ? refuse (err, DFS_EINVAL)
+                             : audit_write_assignment (
+                                   op, set ? set->policy : op->assigned, path, err);
+    return audit_write_run (op,
+                            REASON (REASON_AUDIT_PUBLIC_ACL, run, change->level, path,
+                                    reason_if (false, 0), reason_path (0, NULL, 0)),
+                            path, err);
+}
+
 #define not_audited(op, body, err)          0
 #define audited_when_applied(op, body, err) 0 /* it calls audit_write itself */
 
@@ -354,6 +389,8 @@ int audit_record_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
               locks, catalog, apply, audit)                                            \
     case DFS__OP__OP_##NAME:                                                           \
         return audit (op, what->field, err);
+    if (op->acl_change)
+        return audit_public (op, what, err);
     switch (what->op_case) {
         OPERATION_TABLE (AUDIT)
     default: /* an unknown operation was not applied */

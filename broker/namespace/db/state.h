@@ -302,7 +302,7 @@ typedef struct op {
     bool detached; /* what goes hangs nowhere: no directory above counts it */
     bool uncounted; /* the name that went last was not counted yet (dirstat.h) */
     uint32_t assigned; /* the policy that a commit gave to an existing file, or 0 */
-    struct acl_change *acl_change; /* of a public ACL (records/public_acl.h), or NULL */
+    struct acl_change *acl_change; /* for the audit log (access/access.h), or NULL */
     uint32_t generations; /* of the key of the extents; 0: they are not encrypted */
     bool proves;    /* who asks may not read all: what is there already is no content */
     bool bypassed;  /* it has overridden a lock in governance mode */

@@ -223,6 +223,7 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
         fprintf (file, "%" PRIu64 " %" PRIu64, get_be64 (key), get_be64 (key + 8));
         return;
     case T_LOCKED:
+    case T_FILE_LINK:
     case T_EXPIRY:
         for (size_t at = 0; at + 8 <= len; at += 8)
             fprintf (file, "%s%" PRIu64, at ? " " : "", get_be64 (key + at));
@@ -269,6 +270,8 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
         else
             print_hex (file, k.mv_data, k.mv_size);
         const ProtobufCMessageDescriptor *type = types[table];
+        if (table == T_FILE_LINK && v.mv_size > 0)
+            type = &dfs__rec_file_link__descriptor;
         if (table == T_META)
             type = k.mv_size == 5   ? &dfs__rec_state__descriptor
                    : k.mv_size == 6 ? NULL

@@ -95,7 +95,9 @@ static int change_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode
         rec->mtime_ns = set->mtime_ns;
     if (set->has_atime_ns)
         set_field (rec, atime_ns, set->atime_ns);
-    return xattrs_change (op, set->xattrs, set->n_xattrs, rec, err);
+    const Dfs__RecXattr *acl = xattrs_public_acl (rec);
+    const int rc = xattrs_change (op, set->xattrs, set->n_xattrs, rec, err);
+    return rc < 0 ? rc : access_record_acl (op, acl, rec, err);
 }
 
 /* Changes the attributes of REC, which remains the same object version. */

@@ -172,6 +172,8 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         return fail_reason (err, DFS_EINVAL, REASON_NOT_REGULAR);
     if ((rc = dirkey_check_name (op, rec, 0, &to, err)) < 0)
         return rc;
+    if ((rc = xattrs_drop_public_acl (op, rec, err)) < 0)
+        return rc;
     const sums_t growth = sums_of (rec);
     Dfs__RecInode *old = NULL;
     if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR && !clone->imported &&

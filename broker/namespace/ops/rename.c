@@ -11,6 +11,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/usage.h"
+#include "broker/namespace/records/xattrs.h"
 #include "msgs/features.h"
 
 /* DFS_ELOOP when directory ID is DIR or above it. */
@@ -130,6 +131,8 @@ static int write_moved (op_t *op, const keys_t *keys, const place_t *to, uint64_
 {
     int rc = version_stamp (op, &keys->to, to, id, rec, err);
 
+    if (rc == 0)
+        rc = xattrs_drop_public_acl (op, rec, err);
     inode_stamp (op, rec, true);
     if (rc < 0 || rec->type != DFS__FILE_TYPE__FILE_REGULAR ||
         (!keys->from.versioned && !keys->to.versioned))

@@ -7,6 +7,7 @@
 #include "broker/namespace/history/policies_below.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/file_link.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "msgs/features.h"
@@ -98,6 +99,9 @@ static int write_record (op_t *op, uint64_t parent, const void *name, size_t len
     size_t n = key_dentry (key, parent, name, len);
     recent_changes_add (op, parent, name, len, inode);
     int rc = table_write (op, T_DENTRY, key, n, &rec.base, how, err);
+    const place_t at = {parent, name, len, inode, .type = type};
+    if (rc == 0)
+        rc = file_link_note_arrival (op, at, how == PUT_ANY, err);
     return rc < 0 ? rc : policies_below_add_name (op, parent, inode, type, err);
 }
 
@@ -144,7 +148,10 @@ static int retire (op_t *op, const uint8_t *key, size_t n, bool replaced,
     size_t len;
     Dfs__RecDentry *old;
     uint32_t dir = 0, inode = 0;
-    int rc = table_fetch (op->view, T_DENTRY, key, n, &value, &len, err);
+    const place_t at = {get_be64 (key), (const char *)key + 8, .name_len = n - 8};
+    int rc = file_link_note_leaving (op, at, err);
+    if (rc == 0)
+        rc = table_fetch (op->view, T_DENTRY, key, n, &value, &len, err);
     if (rc == 0)
         return broken (op->view, err, DFS_EDAMAGED, "a directory entry is missing",
                        get_be64 (key));

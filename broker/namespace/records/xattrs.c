@@ -10,6 +10,7 @@
 #include "broker/namespace/db/principal.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
+#include "msgs/public_grant.h"
 
 enum { SMALL_BYTES = 2048, FRAMING_BYTES = 64 };
 
@@ -220,6 +221,22 @@ int xattrs_settle (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
 int xattrs_drop_capability (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
 {
     return put (op, rec, XATTR_CAPABILITY, NULL, 0, err);
+}
+
+Dfs__RecXattr *xattrs_public_acl (const Dfs__RecInode *rec)
+{
+    const ProtobufCBinaryData name = name_of (PUBLIC_ACL_XATTR);
+    bool exists;
+    const size_t at = find (rec, &name, &exists);
+
+    return exists ? rec->xattrs[at] : NULL;
+}
+
+int xattrs_drop_public_acl (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    return op->view->level >= FEATURE_PUBLIC_RECORDS
+               ? put (op, rec, PUBLIC_ACL_XATTR, NULL, 0, err)
+               : 0;
 }
 
 int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)

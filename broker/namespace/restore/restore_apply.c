@@ -18,6 +18,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/key_roots.h"
 #include "broker/namespace/records/recent_changes.h"
+#include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
 #include "msgs/features.h"
@@ -120,6 +121,8 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, const pair_
     hardlinks_set_parent (op, rec, dir);
     inode_touch (op, id);
     int rc = restore_new_version (r, pair, 0, id, rec, err);
+    if (rc == 0)
+        rc = xattrs_drop_public_acl (op, rec, err);
     if (rc == 0)
         rc = inode_add (op, id, rec, err);
     return rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY

@@ -15,8 +15,10 @@
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/file_link.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/users/download_links.h"
 #include "broker/namespace/users/key_records.h"
 #include "broker/namespace/users/users.h"
 #include "msgs/auth/access_secret.h"
@@ -26,7 +28,9 @@
 #include "msgs/auth/token.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
+#include "msgs/public_grant.h"
 #include "msgs/transport/envelope.h"
+#include "msgs/xattr_set.h"
 
 enum {
     KEYS_PER_OWNER = 1024,
@@ -44,7 +48,8 @@ int program_keys_remove (op_t *op, const Dfs__User *program, dfs_error_t *err)
     user.n_keys = user.n_grants = 0;
     user.access = NULL;
     user.has_secret = false;
-    return catalog_write (op, T_USER, user.id, &user.base, err);
+    const int rc = file_link_remove (op, user.id, err);
+    return rc < 0 ? rc : catalog_write (op, T_USER, user.id, &user.base, err);
 }
 
 /* Deletes a few rows of removed keys if the catalog is large. Such a row still names
@@ -271,7 +276,7 @@ static int renew_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *requ
     return rc < 0 ? rc : users_write (op, &user, err);
 }
 
-int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
+int program_keys_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 {
     const Dfs__User *old = NULL;
 
@@ -290,34 +295,6 @@ int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     if (rc == 0)
         rc = purge_removed (op, err);
     return rc < 0 ? rc : catalog_reload (op, err);
-}
-
-/* --- download links --- */
-
-static bool is_download_link (const Dfs__User *key)
-{
-    return key->access && key->most == DFS__RIGHT__RIGHT_READ &&
-           names_is_download_link (key->name);
-}
-
-bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key)
-{
-    uint64_t dir = key->dir;
-
-    if (!is_download_link (key))
-        return false;
-    /* A disabled administrator and a deleted directory can both return. */
-    const Dfs__User *owner = catalog_user (&self->catalog, key->owner);
-    if ((owner && owner->admin) || state_begin (self, NULL) < 0)
-        return false;
-    view_t latest = self->view;
-    latest.at = INT64_MAX; /* includes deleted directories, as the history does */
-    arena_reset (self->scratch);
-    const bool ended = dir_settings_resolve (&self->view, &dir, NULL) == 0 &&
-                       access_decide (&latest, self->scratch, SUBJECT (key->owner),
-                                      INSIDE (dir), ACCESS_READ_IN, NULL, NULL) == 0;
-    self->view.broken |= latest.broken;
-    return ended;
 }
 
 /* --- requests of gateways --- */
@@ -428,12 +405,30 @@ static int describe_secret (const Dfs__User *program, const uint8_t key[32],
     return 0;
 }
 
+static int describe_link (namespace_t *self, const Dfs__User *link,
+                          const uint8_t key[32], arena_t *arena, Dfs__UsersReply *out,
+                          dfs_error_t *err)
+{
+    int rc = state_begin (self, err);
+
+    out->paths = arena_need (arena, sizeof *out->paths);
+    out->n_paths = 1;
+    set_field (out, right, link->most);
+    if (rc < 0 || (rc = download_link_path (self, arena, link, out->paths, err)) < 0 ||
+        (rc = describe_access_key (link, (int)link->most, arena, out, err)) < 0 ||
+        (rc = describe_identity (link, arena, out, err)) < 0)
+        return rc;
+    return describe_secret (link, key, arena, out, err);
+}
+
 int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                       uint32_t asker, uint32_t level, arena_t *arena,
                       Dfs__UsersReply *out, dfs_error_t *err)
 {
     const catalog_t *catalog = &self->catalog;
-    const Dfs__User *program = find_access_key (catalog, id);
+    const bool as_link = strncmp (id, LINK_ID_PREFIX, strlen (LINK_ID_PREFIX)) == 0;
+    const Dfs__User *program =
+        find_access_key (catalog, as_link ? id + strlen (LINK_ID_PREFIX) : id);
     ProtobufCBinaryData path;
     place_t at;
     access_verdict_t tree = {0}, top = {0};
@@ -441,6 +436,11 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     dfs__users_reply__init (out);
     if (!may_read_secret (catalog, program, asker) || program->anonymous)
         return fail (err, DFS_ENOENT, "no such access key");
+    if (download_link_is_key (program) ? !download_links_allowed (self, program->owner)
+                                       : as_link)
+        return fail (err, DFS_ENOENT, "no such download link");
+    if (program->has_linked_ns)
+        return describe_link (self, program, key, arena, out, err);
     if (program->has_secret && level < FEATURE_CHOSEN_KEYS) /* it truncates IDs */
         return fail (err, DFS_ENOENT, "this access key needs dfs 0.4.0 or later");
     if (program->n_grants && level < FEATURE_KEY_GRANTS)
@@ -462,7 +462,7 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     if (rc == 0) /* a download link needs no subdirectory */
         rc = access_decide (
             &self->view, self->scratch, SUBJECT (program->id), INSIDE (dir),
-            is_download_link (program) ? ACCESS_READ_IN : ACCESS_WRITE_TREE, &tree,
+            download_link_is_key (program) ? ACCESS_READ_IN : ACCESS_WRITE_TREE, &tree,
             err);
     self->view.ways = NULL;
     if (rc >= 0)
@@ -504,9 +504,15 @@ int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,
         rc = inode_must (&self->view, self->scratch, at.inode, &rec, err);
     if (rc == 0)
         rc = xattrs_describe (&self->view, arena, rec, NULL, &attr, err);
+    /* An older gateway would decide alone, so it sees only an ACL that is in force. */
+    Dfs__OutsideGrant acl = {.path = *path, .suspended = true};
+    if (rc < 0 || (rc = access_describe_acl (self, &at, true, &acl, err)) < 0)
+        return rc;
     out->settings = attr.xattrs;
-    for (size_t i = 0; rc == 0 && i < attr.n_xattrs; i++)
-        if (path_xattr_is_setting (attr.xattrs[i]->name.data, attr.xattrs[i]->name.len))
+    for (size_t i = 0; i < attr.n_xattrs; i++)
+        if (path_xattr_is_setting (attr.xattrs[i]->name.data,
+                                   attr.xattrs[i]->name.len) &&
+            !(acl.suspended && xattr_has_name (attr.xattrs[i], PUBLIC_ACL_XATTR)))
             out->settings[out->n_settings++] = attr.xattrs[i];
-    return rc;
+    return 0;
 }

@@ -9,6 +9,8 @@
 #include "broker/namespace/db/state.h"
 
 int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err);
+/* Works like op_key_edit, without the rules of download links. */
+int program_keys_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err);
 /* Makes WHO the user of OP. WHO is an access key, a user who has logged in to a
  * gateway, or 0 to keep the user of the session. Returns DFS_EPERM if the user of the
  * session may not act on behalf of WHO. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies OpLimitSet, on the storage thread. The rate limit and the priority of a user,
  * group or program key are part of its catalog entry. The reactor enforces them. */
+#include "broker/namespace/users/download_links.h"
 #include "broker/namespace/users/users.h"
 #include "broker/namespace/db/principal.h"
 #include "msgs/rate_limit.h"
@@ -28,6 +29,8 @@ int op_limit_set (op_t *op, const Dfs__OpLimitSet *request, dfs_error_t *err)
     const Dfs__User *old = principal_find (&op->ns->catalog, request->name);
     Dfs__RateLimit limit = DFS__RATE_LIMIT__INIT;
 
+    if (request->links)
+        return download_links_limit (op, request, err);
     if (!old)
         return fail_reason (err, DFS_ENOENT, REASON_NO_LIMIT_SUBJECT);
     if (old->gateway)

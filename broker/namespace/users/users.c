@@ -11,6 +11,7 @@
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/usage.h"
+#include "broker/namespace/users/download_links.h"
 #include "broker/namespace/users/key_records.h"
 #include "broker/namespace/users/program_keys.h"
 #include "common/units.h"
@@ -461,7 +462,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
             rc = key_describe (self, &user, admin || own, arena, err);
         ProtobufCBinaryData path = {0};
         if (rc == 0 && user.has_dir && !user.removed)
-            rc = dir_path_get (self, arena, user.dir, &path, err);
+            rc = download_link_path (self, arena, &user, &path, err);
         if (rc < 0)
             return rc;
         /* Copy the record, because the catalog may change before the reply is sent. */

@@ -49,9 +49,9 @@ static void show (const char *holder, const char *kind, const char *name,
     free (shown_detail);
 }
 
-void losses_of_policy (const char *path)
+void losses_of_public (const char *path, const char *what)
 {
-    show ("anonymous", "permission", path, "bucket policy");
+    show ("anonymous", "permission", path, what);
 }
 
 void losses_of_modes (const char *path)
@@ -360,7 +360,7 @@ int losses_of_unshare (dfs_t *dfs, const char *path, char **names, bool inherit,
     if (rc == 0 && !own.admin && *names)
         tool_error (path,
                     "warning: users who lose access also lose their download links, "
-                    "which only an administrator can list");
+                    "which 'dfs-client share --all' lists");
     access_keys_clear (&keys);
     return rc;
 }

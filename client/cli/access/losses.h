@@ -22,8 +22,8 @@ int losses_of_key (dfs_t *dfs, const char *name, dfs_error_t *err);
 /* Previews "unshare" for NAMES, which ends with NULL. INHERIT stands for --private. */
 int losses_of_unshare (dfs_t *dfs, const char *path, char **names, bool inherit,
                        dfs_error_t *err);
-/* Previews "unshare --anonymous" for a published directory. */
-void losses_of_policy (const char *path);
+/* Previews "unshare --anonymous" for one policy, ACL or link. */
+void losses_of_public (const char *path, const char *what);
 /* Previews "unshare --enforce-modes". */
 void losses_of_modes (const char *path);
 /* Completes the output of all previews. */

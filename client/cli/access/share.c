@@ -8,6 +8,7 @@
 
 #include "client/cli/access/losses.h"
 #include "client/cli/access/share_modes.h"
+#include "client/cli/access/share_public.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
@@ -25,6 +26,7 @@ typedef struct listing {
     table_t *table;
     json_t *rows;
     json_t *public_grants; /* NULL until one is found */
+    json_t *anonymous;     /* likewise, for ACLs and links */
 } listing_t;
 
 static void begin_table (listing_t *listing)
@@ -135,6 +137,11 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
         listing.rows = json_array ();
     do {
         rc = show_grants (dfs, &listing, &here, err);
+        if (rc == 0 && !why) {
+            begin_table (&listing);
+            rc = share_public_show (dfs, path, up ? DFS_SCOPE_PATH : DFS_SCOPE_ENTRIES,
+                                    listing.table, &listing.anonymous, err);
+        }
         if (rc == DFS_EPERM && up) { /* the user may not see this ancestor */
             rc = 0;
             break;
@@ -147,13 +154,15 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
         begin_table (&listing);
     table_destroy (&listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:o, s:s, s:b, s:b, s:b, s:O*}", "shares", listing.rows,
-                             "right", permission_names[first.right], "admin",
-                             first.admin, "private", first.is_private, "modes_enforced",
-                             first.modes_apply != 0, "public", listing.public_grants));
+        out_json (json_pack (
+            "{s:o, s:s, s:b, s:b, s:b, s:O*, s:O*}", "shares", listing.rows, "right",
+            permission_names[first.right], "admin", first.admin, "private",
+            first.is_private, "modes_enforced", first.modes_apply != 0, "public",
+            listing.public_grants, "public_grants", listing.anonymous));
     else
         json_decref (listing.rows);
     json_decref (listing.public_grants);
+    json_decref (listing.anonymous);
     if (rc == 0 && here.is_private && !tool_common.json) {
         char *shown = tool_shown (path);
         printf (
@@ -210,17 +219,21 @@ static int show_all (dfs_t *dfs, const char *top, dfs_error_t *err)
 
     if (rc == 0)
         begin_table (&self.listing);
+    if (rc == 0)
+        rc = share_public_show (dfs, top, DFS_SCOPE_TREE, self.listing.table,
+                                &self.listing.anonymous, err);
     table_destroy (&self.listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:O, s:O, s:O, s:O*}", "shares", self.listing.rows,
+        out_json (json_pack ("{s:O, s:O, s:O, s:O*, s:O*}", "shares", self.listing.rows,
                              "private_directories", self.private_dirs, "modes_enforced",
-                             self.enforcing_dirs, "public",
-                             self.listing.public_grants));
+                             self.enforcing_dirs, "public", self.listing.public_grants,
+                             "public_grants", self.listing.anonymous));
     print_paths (self.private_dirs, "is private");
     print_paths (self.enforcing_dirs, "enforces modes and ACLs");
     json_decref (self.enforcing_dirs);
     json_decref (self.listing.rows);
     json_decref (self.listing.public_grants);
+    json_decref (self.listing.anonymous);
     json_decref (self.private_dirs);
     return rc;
 }
@@ -421,22 +434,8 @@ static int revoke_all (dfs_t *dfs, const char *path, char **names, bool inherit,
     return rc;
 }
 
-static int unpublish (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *err)
-{
-    dfs_rights_t rights = {0};
-    const int rc = dfs_rights (dfs, path, NULL, &rights, NULL, NULL, err);
-
-    if (rc < 0 || !rights.is_public)
-        return rc < 0 ? rc
-                      : fail (err, DFS_ENOENT,
-                              "this directory has no bucket policy of its own");
-    if (dry_run)
-        losses_of_policy (path);
-    return dry_run ? 0 : dfs_public_set (dfs, path, NULL, err);
-}
-
 typedef struct unshare_args {
-    bool inherit, anonymous, modes, dry_run;
+    bool inherit, anonymous, recursive, modes, dry_run;
 } unshare_args_t;
 
 const tool_option_t unshare_options[] = {
@@ -444,8 +443,11 @@ const tool_option_t unshare_options[] = {
      TOOL_FLAG (unshare_args_t, inherit)},
     {0, "enforce-modes", NULL, "stop enforcing modes and ACLs below PATH",
      TOOL_FLAG (unshare_args_t, modes)},
-    {0, "anonymous", NULL, "remove the S3 bucket policy of PATH",
+    {0, "anonymous", NULL,
+     "remove the bucket policy, public ACL and download links of PATH",
      TOOL_FLAG (unshare_args_t, anonymous)},
+    {'r', "recursive", NULL, "apply --anonymous to everything below PATH too",
+     TOOL_FLAG (unshare_args_t, recursive)},
     {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (unshare_args_t, dry_run)},
     {0},
 };
@@ -457,10 +459,14 @@ int verb_unshare (tool_call_t *call)
 
     tool_operands (call, args->inherit || args->anonymous || args->modes ? 1 : 2,
                    INT32_MAX);
+    if (args->recursive && !args->anonymous)
+        tool_usage ("--recursive needs --anonymous");
     char *path = path_remote (call->operands[0]), **names = call->operands + 1;
     dfs_t *dfs = tool_open ();
-    int rc = args->anonymous ? unpublish (dfs, path, args->dry_run, &err) : 0;
-    if (rc == 0)
+    int rc = share_public_revoke_links (dfs, names, args->dry_run, &err);
+    if (rc == 0 && args->anonymous)
+        rc = share_public_revoke (dfs, path, args->recursive, args->dry_run, &err);
+    if (rc == 0 && (*names || args->inherit))
         rc = args->dry_run ? losses_of_unshare (dfs, path, names, args->inherit, &err)
                            : revoke_all (dfs, path, names, args->inherit, &err);
     if (rc == 0 && args->modes)

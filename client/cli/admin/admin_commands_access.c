@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Defines the admin subcommands for users, groups and rate limits, with their help
  * text. */
+#include "client/cli/access/share_public.h"
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_commands.h"
 #include "client/cli/verbs.h"
@@ -279,6 +280,17 @@ const tool_verb_t admin_access_commands[] = {
      .description = "Remove all rates and the priority of each user, group or program "
                     "key NAME. The limits of its groups or of its owner still apply.",
      .examples = "dfs-client admin limit remove acme\n"},
+    {.name = "links",
+     .args = "",
+     .help = "show or change the limits of download links",
+     .options = admin_links_options,
+     .run = admin_links,
+     .description =
+         "Show or change who may create download links, and how long they last. A "
+         "change also revokes or shortens the existing links, permanently.",
+     .details = "'dfs-client share --all' lists the links. The lifetime of a link from "
+                "before format level 5 counts from the change.",
+     .examples = "dfs-client admin links --max-lifetime 30d\n"},
     {.name = "audit",
      .args = "",
      .help = "show the log of administrative changes",

@@ -8,13 +8,10 @@
 
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
-#include "client/gateway/s3/storage/object.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/key_path.h"
-#include "msgs/path.h"
 
-/* The requests under all bucket policies share the request slots of one user. */
+/* All anonymous requests share the request slots of one user. */
 #define ANONYMOUS_USER UINT32_MAX
 
 static const failure_t *find_key (s3_t *s3, const char *id)
@@ -89,70 +86,22 @@ const failure_t *auth_form (s3_t *s3)
                : &FAILURE_SIGNATURE;
 }
 
-/* Adopts the access key of the grant that the file PATH has for the bucket or object
- * SUBJECT, if that grant has the permission NEEDED. *GRANT is owned, or NULL. */
-static const failure_t *use_grant (s3_t *s3, const char *path, const char *subject,
-                                   enum acl_level needed, char **grant)
-{
-    const failure_t *failure = object_get_setting (s3, path, ACL_XATTR, grant);
-
-    if (*grant &&
-        acl_verify (s3, *grant, subject, s3->key_id, &s3->access) >= (int)needed)
-        return use_key (s3);
-    free (*grant);
-    free (s3->access.dir);
-    *grant = s3->access.dir = NULL;
-    return failure ? failure : &FAILURE_ACCESS_DENIED;
-}
-
-static const failure_t *use_object_grant (s3_t *s3)
-{
-    object_t object;
-
-    object_init (s3, s3->bucket, s3->key, &object);
-    char *inside = key_path_concat (object.data_path, "/", OBJECT_PLAIN);
-    const failure_t *failure =
-        use_grant (s3, object.data_path, object.path, ACL_READ, &s3->grant);
-    if (failure == &FAILURE_ACCESS_DENIED)
-        failure = use_grant (s3, inside, object.path, ACL_READ, &s3->grant);
-    free (inside);
-    object_clear (&object);
-    return failure;
-}
-
 const failure_t *auth_by_policy (s3_t *s3, const char *key)
 {
     dfs_error_t err = {0};
     dfs_credential_t credential;
     char *bucket = s3_path_join (s3, s3->bucket, NULL);
+    char **acl = s3->route->by_acl ? &s3->grant : NULL;
     dfs_t *dfs = backend_dfs (s3->own_backend, &err);
-    const bool approved = dfs && dfs_public_approve (dfs, bucket, s3->route->action,
-                                                     key, &credential, &err) == 0;
+    const bool approved =
+        dfs && dfs_public_approve_acl (dfs, bucket, s3->route->action, key, 0,
+                                       &credential, acl, &err) == 0;
 
     free (bucket);
     if (!approved)
         return failure_from_error (&err, &FAILURE_ACCESS_DENIED);
     strcpy (s3->access.identity, credential.identity);
     return NULL;
-}
-
-/* A policy does not allow public ACLs, which would outlast it. */
-static const failure_t *use_policy (s3_t *s3)
-{
-    const char *prefix = s3_query (s3, "prefix");
-    const char *key = s3->route->action != DFS_PUBLIC_LIST ? s3->key
-                      : prefix                             ? prefix
-                                                           : "";
-    const failure_t *failure = acl_canned_level (s3) > ACL_PRIVATE
-                                   ? &FAILURE_ACCESS_DENIED
-                                   : auth_by_policy (s3, key);
-
-    if (failure)
-        return failure;
-    s3->by_policy = true;
-    s3->access.dir = s3_path_join (s3, s3->bucket, NULL);
-    s3->access.owner = ANONYMOUS_USER;
-    return use_key (s3);
 }
 
 static void drop_key (s3_t *s3)
@@ -167,23 +116,24 @@ static void drop_key (s3_t *s3)
 
 const failure_t *auth_anonymous (s3_t *s3)
 {
-    const enum route_public kind = s3->route->public;
-    char *grant;
+    const char *prefix = s3_query (s3, "prefix");
+    const char *key = s3->route->action != DFS_PUBLIC_LIST ? s3->key
+                      : prefix                             ? prefix
+                                                           : "";
+    char id[DFS_CREDENTIAL_SIZE];
+
     if (!s3->route->action || !s3->gateway->node->gateway.s3_public)
         return &FAILURE_ACCESS_DENIED;
     drop_key (s3);
-    const failure_t *failure = use_policy (s3);
-    if (failure != &FAILURE_ACCESS_DENIED || kind == BY_ACL_NEVER)
-        return failure;
-    if (kind == BY_ACL_READ &&
-        (failure = use_object_grant (s3)) != &FAILURE_ACCESS_DENIED)
-        return failure;
-    /* A public listing also reveals that a key is missing. s3_get refuses objects that
-     * exist but are private. */
-    char *path = s3_path_join (s3, s3->bucket, NULL);
-    failure =
-        use_grant (s3, path, path, kind == BY_ACL_WRITE ? ACL_WRITE : ACL_READ, &grant);
-    free (grant);
-    free (path);
-    return failure;
+    const failure_t *failure = auth_by_policy (s3, key);
+    s3->by_policy = !s3->grant;
+    /* A policy does not allow public ACLs, which would outlast it. */
+    if (failure || (s3->by_policy && acl_canned_level (s3) > ACL_PRIVATE))
+        return failure ? failure : &FAILURE_ACCESS_DENIED;
+    /* Below FEATURE_PUBLIC_RECORDS, the brokers name an access key for an ACL. */
+    if (!strchr (strcpy (id, s3->access.identity), '/'))
+        return (failure = find_key (s3, id)) ? failure : use_key (s3);
+    s3->access.dir = s3_path_join (s3, s3->bucket, NULL);
+    s3->access.owner = ANONYMOUS_USER;
+    return use_key (s3);
 }

@@ -14,7 +14,7 @@ const failure_t *auth_form (s3_t *s3);
 /* Admits the request if a bucket policy or a public ACL covers it. A signed request
  * gives up its access key for that. */
 const failure_t *auth_anonymous (s3_t *s3);
-/* Asks the brokers whether the bucket's policy allows the request's action on KEY, or
+/* Asks the brokers whether a policy or an ACL allows the request's action on KEY, or
  * on any key if KEY is NULL. */
 const failure_t *auth_by_policy (s3_t *s3, const char *key);
 

@@ -55,9 +55,9 @@ static const route_t routes[] = {
     {"GetObjectTagging", "GET", OBJECT, s3_get_tags, .query = "tagging", .parameters = "versionId"},
     {"ListParts", "GET", OBJECT, s3_list_parts, .query = "uploadId",
      .parameters = "max-parts part-number-marker encoding-type", .action = DFS_PUBLIC_LIST_PARTS},
-    {"GetObject", "GET", OBJECT, s3_get, .parameters = READING, .public = BY_ACL_READ,
+    {"GetObject", "GET", OBJECT, s3_get, .parameters = READING, .by_acl = true,
      .action = DFS_PUBLIC_GET},
-    {"HeadObject", "HEAD", OBJECT, s3_get, .parameters = READING, .public = BY_ACL_READ,
+    {"HeadObject", "HEAD", OBJECT, s3_get, .parameters = READING, .by_acl = true,
      .action = DFS_PUBLIC_GET},
 
     {"PutObjectAcl", "PUT", OBJECT, s3_put_acl, .query = "acl", .parameters = "versionId"},
@@ -71,7 +71,7 @@ static const route_t routes[] = {
      .action = DFS_PUBLIC_PUT},
     {"CopyObject", "PUT", OBJECT, s3_copy, .header = "x-amz-copy-source",
      .headers = CONDITIONS SOURCE STORING "x-amz-tagging-directive x-amz-object-annotation-directive"},
-    {"PutObject", "PUT", OBJECT, s3_put, .headers = CONDITIONS STORING, .public = BY_ACL_WRITE,
+    {"PutObject", "PUT", OBJECT, s3_put, .headers = CONDITIONS STORING, .by_acl = true,
      .action = DFS_PUBLIC_PUT},
     {"CreateMultipartUpload", "POST", OBJECT, s3_create_multipart, .query = "uploads", .headers = STORING,
      .action = DFS_PUBLIC_PUT},
@@ -82,11 +82,11 @@ static const route_t routes[] = {
      .action = DFS_PUBLIC_ABORT},
     {"DeleteObject", "DELETE", OBJECT, s3_delete, .parameters = "versionId",
      .headers = UNLOCKED "if-match x-amz-if-match-size x-amz-if-match-last-modified-time",
-     .public = BY_ACL_WRITE, .action = DFS_PUBLIC_DELETE},
+     .by_acl = true, .action = DFS_PUBLIC_DELETE},
 
     {"ListObjectsV2", "GET", BUCKET, s3_list_objects_v2, .query = "list-type",
      .parameters = LISTING "max-keys continuation-token start-after fetch-owner marker", .headers = OPTIONAL,
-     .public = BY_ACL_LIST, .action = DFS_PUBLIC_LIST},
+     .by_acl = true, .action = DFS_PUBLIC_LIST},
     {"ListObjectVersions", "GET", BUCKET, s3_list_versions, .query = "versions",
      .parameters = LISTING "max-keys key-marker version-id-marker", .headers = OPTIONAL},
     {"ListMultipartUploads", "GET", BUCKET, s3_list_uploads, .query = "uploads",
@@ -110,8 +110,8 @@ static const route_t routes[] = {
     {"GetObjectLockConfiguration", "GET", BUCKET, s3_get_object_lock, .query = "object-lock"},
     {"GetPublicAccessBlock", "GET", BUCKET, s3_get_setting, .query = "publicAccessBlock"},
     {"ListObjects", "GET", BUCKET, s3_list_objects, .parameters = LISTING "max-keys marker", .headers = OPTIONAL,
-     .public = BY_ACL_LIST, .action = DFS_PUBLIC_LIST},
-    {"HeadBucket", "HEAD", BUCKET, s3_head_bucket, .public = BY_ACL_LIST, .action = DFS_PUBLIC_LIST},
+     .by_acl = true, .action = DFS_PUBLIC_LIST},
+    {"HeadBucket", "HEAD", BUCKET, s3_head_bucket, .by_acl = true, .action = DFS_PUBLIC_LIST},
 
     {"PutBucketAcl", "PUT", BUCKET, s3_put_acl, .query = "acl"},
     {"PutBucketCors", "PUT", BUCKET, s3_put_cors, .query = "cors"},
@@ -141,7 +141,7 @@ static const route_t routes[] = {
 };
 /* A form names its key in the body, and its fields count as headers. */
 static const route_t form_route =
-    {"PostObject", "POST", OBJECT, s3_post, .headers = STORING, .public = BY_ACL_WRITE,
+    {"PostObject", "POST", OBJECT, s3_post, .headers = STORING, .by_acl = true,
      .action = DFS_PUBLIC_PUT};
 /* clang-format on */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The token of a link is made with the HMAC of its path under the key's secret. Its
- * purpose names the file's inode, so that the link does not serve another file that
- * later takes the path. Links of release 0.3.0 name no inode. */
+ * purpose names the file's first inode, except in release 0.3.0. The brokers follow the
+ * file. If the key is for a directory instead, the URL selects the file. */
 #include "client/gateway/web/download_links.h"
 
 #include <inttypes.h>
@@ -17,6 +17,8 @@
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/auth/names.h"
+#include "msgs/features.h"
+#include "msgs/public_grant.h"
 
 #define PURPOSE_MAX  48
 #define LIFETIME_MAX (365ULL * 24 * 3600 * SEC)
@@ -83,14 +85,18 @@ static int create_link (api_call_t *call, const char *path, uint64_t inode,
 {
     char *dir = path_above (path), *encoded = url_encode (path, true), name[64],
          token[TOKEN_TEXT], purpose[PURPOSE_MAX];
-    const dfs_program_options_t options = {
-        .dir = dir, .most = DFS_RIGHT_READ, .access = true, .expires_ns = expires_ns};
+    dfs_program_options_t options = {
+        .dir = path, .most = DFS_RIGHT_READ, .access = true, .expires_ns = expires_ns};
     dfs_access_t access = {0};
     uint8_t key[DIGEST_LEN];
 
     snprintf (name, sizeof name, NAMES_DOWNLOAD_LINK "%08" PRIx32,
               (uint32_t)rng_secret_u64 ());
     int rc = dfs_program_add (call->dfs, name, &options, &access, &call->err);
+    if (rc == DFS_ENOTDIR) { /* below FEATURE_PUBLIC_RECORDS */
+        options.dir = dir;
+        rc = dfs_program_add (call->dfs, name, &options, &access, &call->err);
+    }
     if (rc == 0) {
         derive_key (access.secret, path, key);
         format_purpose (inode, purpose);
@@ -130,27 +136,44 @@ int download_links_create (api_call_t *call)
     return create_link (call, path, inode, status_cache_now () + lifetime);
 }
 
+/* The caller frees link->dir. It is the current path of the file, so no cache is used.
+ */
 static int check_link (const gateway_t *gateway, const char *id, const char *token,
-                       const char *path, uint64_t inode, uint32_t *owner,
-                       char identity[DFS_CREDENTIAL_SIZE], dfs_error_t *err)
+                       const char *path, uint64_t inode, dfs_access_t *link,
+                       dfs_credential_t *credential, dfs_error_t *err)
 {
-    char purpose[PURPOSE_MAX];
-    keyring_key_t found = {0};
+    char purpose[PURPOSE_MAX], name[64];
     uint8_t key[DIGEST_LEN];
     uint64_t token_id;
-    int rc = *id ? keyring_find (gateway->keyring, id, &found, err) : DFS_ENOENT;
+    dfs_t *dfs = backend_dfs (gateway->backend, err);
 
+    if (!dfs)
+        return err->code;
+    snprintf (name, sizeof name, "%s%s",
+              dfs_format_level (dfs) >= FEATURE_PUBLIC_RECORDS ? LINK_ID_PREFIX : "",
+              id);
+    const int rc =
+        *id ? dfs_access_lookup (dfs, name, link, credential, err) : DFS_ENOENT;
     if (rc < 0)
         return rc;
-    free (found.dir);
-    *owner = found.owner;
-    strcpy (identity, found.identity);
-    derive_key (found.secret, path, key);
+    derive_key (credential->secret, path, key);
     format_purpose (inode, purpose);
-    return *found.identity && token_check (key, purpose, token,
-                                           status_cache_now () / SEC, &token_id)
+    return token_check (key, purpose, token, status_cache_now () / SEC, &token_id)
                ? 0
                : DFS_ENOENT;
+}
+
+/* A key has no permission on another file that has taken its path. */
+static dfs_file_t *open_linked (dfs_t *dfs, const dfs_access_t *link, const char *path,
+                                uint64_t inode, dfs_error_t *err)
+{
+    dfs_file_t *file = open_regular (dfs, link->dir, &(uint64_t){0}, err);
+
+    if (!file && err->code == DFS_EINVAL)
+        return open_regular (dfs, path, &inode, err);
+    if (!file && err->code == DFS_EPERM && link->dir_right)
+        fail (err, DFS_ENOENT, "the link does not reach this file");
+    return file;
 }
 
 /* The recipient reads this reply in a browser, and must learn nothing about the
@@ -173,24 +196,27 @@ void download_links_serve (const gateway_t *gateway, request_t *request,
          *number = api_query (request, "file");
     uint64_t inode = strtoull (number, NULL, 10);
     dfs_error_t err = {0};
-    uint32_t owner = 0;
-    char identity[DFS_CREDENTIAL_SIZE];
-    int rc = check_link (gateway, id, token, path, inode, &owner, identity, &err);
+    dfs_access_t link = {0};
+    dfs_credential_t credential;
+    int rc = check_link (gateway, id, token, path, inode, &link, &credential, &err);
 
     if (rc < 0)
         reply_failure (request, rc == DFS_ENOENT ? DFS_EPERM : rc);
-    else if (!request_take_slot (request, owner))
+    else if (!request_take_slot (request, (uint32_t)link.owner))
         reply_busy (request);
     else {
-        backend_t *backend = backend_pool_acquire (gateway->backend_pool, identity);
+        backend_t *backend =
+            backend_pool_acquire (gateway->backend_pool, credential.identity);
         dfs_t *dfs = backend_dfs (backend, &err);
-        dfs_file_t *file = dfs ? open_regular (dfs, path, &inode, &err) : NULL;
+        dfs_file_t *file = dfs ? open_linked (dfs, &link, path, inode, &err) : NULL;
         if (file)
             files_send (request, path, file, &err);
         else
             reply_failure (request, err.code);
         backend_pool_release (gateway->backend_pool, &backend);
     }
+    explicit_bzero (&credential, sizeof credential);
+    free (link.dir);
     free (id);
     free (token);
     free (number);

@@ -6,6 +6,7 @@
 #include "client/gateway/web/files.h"
 #include "client/gateway/web/manage.h"
 #include "client/lib/dfs_people.h"
+#include "client/tool/anonymous.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/units.h"
@@ -27,6 +28,17 @@ static int add_grant (const dfs_grant_t *grant, void *arg)
     return 0;
 }
 
+static int add_public (api_call_t *call, const char *path, enum dfs_scope scope)
+{
+    const int rc =
+        dfs_anonymous_list (call->dfs, path, scope, anonymous_to_json,
+                            json_object_get (call->reply, "public_grants"), &call->err);
+
+    if (rc > 0 || rc == DFS_EVERSION)
+        json_object_set_new (call->reply, "public_grants_partial", json_true ());
+    return rc > 0 || rc == DFS_EVERSION ? 0 : rc;
+}
+
 /* Adds the permissions of the ancestors that the user may see. Overwrites PATH. */
 static int add_inherited (api_call_t *call, char *path, json_t *list)
 {
@@ -38,6 +50,8 @@ static int add_inherited (api_call_t *call, char *path, json_t *list)
         slash[slash == path] = 0;
         rc = dfs_rights (call->dfs, path, NULL, &rights, add_grant,
                          &(grants_t){list, path}, &call->err);
+        if (rc == 0)
+            rc = add_public (call, path, DFS_SCOPE_PATH);
     }
     return rc == DFS_EPERM ? 0 : rc;
 }
@@ -65,6 +79,9 @@ int folder_settings_get (api_call_t *call)
                                        out_number (usage.quota_files)));
     json_object_set_new (call->reply, "public", json_boolean (rights.is_public));
     json_object_set_new (call->reply, "quotas", files_quotas_json (call->dfs, path));
+    json_object_set_new (call->reply, "public_grants", json_array ());
+    if (add_public (call, path, DFS_SCOPE_ENTRIES) < 0)
+        return call->err.code;
     return rights.is_private ? 0 : add_inherited (call, path, grants.list);
 }
 
@@ -81,6 +98,16 @@ int folder_settings_share (api_call_t *call)
                               &call->err);
     return fail (&call->err, DFS_EINVAL,
                  "'right' must be nothing, read, add, write or manage");
+}
+
+int folder_settings_unpublish (api_call_t *call)
+{
+    const char *path = api_param (call, "path"), *link = api_param (call, "link");
+    anonymous_removal_t removal = {.dfs = call->dfs, .link = *link ? link : NULL};
+    const int rc =
+        *link ? 0 : anonymous_remove_policy (call->dfs, path, &removal, &call->err);
+
+    return rc < 0 ? rc : anonymous_remove (&removal, path, DFS_SCOPE_PATH, &call->err);
 }
 
 int folder_settings_quota (api_call_t *call)

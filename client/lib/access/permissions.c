@@ -193,6 +193,14 @@ void dfs_public_clear (dfs_public_t *policy)
 int dfs_public_approve (dfs_t *dfs, const char *bucket, enum dfs_public_action action,
                         const char *key, dfs_credential_t *credential, dfs_error_t *err)
 {
+    return dfs_public_approve_acl (dfs, bucket, action, key, 0, credential, NULL, err);
+}
+
+int dfs_public_approve_acl (dfs_t *dfs, const char *bucket,
+                            enum dfs_public_action action, const char *key,
+                            uint64_t inode, dfs_credential_t *credential, char **acl,
+                            dfs_error_t *err)
+{
     Dfs__PublicRequest request = DFS__PUBLIC_REQUEST__INIT;
     Dfs__Users body = DFS__USERS__INIT;
     Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
@@ -202,11 +210,14 @@ int dfs_public_approve (dfs_t *dfs, const char *bucket, enum dfs_public_action a
     request.action = action;
     request.has_key = key != NULL;
     request.key = bytes_of (key);
+    request.has_acl = request.acl = acl != NULL;
+    request.has_inode = inode != 0;
+    request.inode = inode;
     body.anonymous = &request;
     env.body_case = DFS__ENVELOPE__BODY_USERS;
     env.users = &body;
     int rc = client_query (dfs, &env, &reply, err);
-    if (rc == DFS_EVERSION)
+    if (rc == DFS_EVERSION && !inode)
         rc = fail (err, DFS_EPERM, "the broker does not support public grants");
     if (rc == 0 && (reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY ||
                     !reply->users_reply->identity))
@@ -214,6 +225,10 @@ int dfs_public_approve (dfs_t *dfs, const char *bucket, enum dfs_public_action a
     if (rc == 0)
         snprintf (credential->identity, sizeof credential->identity, "%s",
                   reply->users_reply->identity);
+    if (acl)
+        *acl = rc == 0 && reply->users_reply->acl
+                   ? memory_strdup (reply->users_reply->acl)
+                   : NULL;
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
     return rc;

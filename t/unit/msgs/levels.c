@@ -32,7 +32,7 @@ static const ProtobufCMessageDescriptor *const roots[] = {
     &dfs__rec_job__descriptor,    &dfs__rec_past__descriptor,
     &dfs__rec_locks__descriptor,  &dfs__rec_acl__descriptor,
     &dfs__rec_audit__descriptor,  &dfs__rec_snapshot__descriptor,
-    &dfs__invitation__descriptor,
+    &dfs__invitation__descriptor, &dfs__rec_file_link__descriptor,
 };
 
 #define TYPES_MAX 512

@@ -11,6 +11,7 @@
 #include "client/gateway/s3/multipart/operations.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/assemble.h"
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
@@ -314,6 +315,10 @@ static int join_parts (completion_t *self, const backend_put_options_t *options,
     }
     int rc =
         metadata_read (self->s3->dfs, (dfs_at_t){0, self->dir}, &metadata, &attr, err);
+    char *acl = metadata.text[METADATA_GRANT]; /* a copy of it would have no effect */
+    metadata.text[METADATA_GRANT] =
+        acl_grant (self->s3, *acl == '2' ? ACL_WRITE : *acl == '1');
+    free (acl);
     if (rc == 0)
         rc = commit_object (self, &assembly, err);
     encryption_add_header (self->s3, assembly.key_id != 0);

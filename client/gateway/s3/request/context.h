@@ -33,8 +33,8 @@ typedef struct s3 {
     signature_chain_t chain;
     bool signs_no_body; /* the signature is that of an empty body */
     bool anonymous;     /* it runs under a bucket policy or a public ACL */
-    bool by_policy;     /* anonymous: the brokers have approved it */
-    char *grant;        /* anonymous: the public ACL of the object (acl.h), or NULL */
+    bool by_policy;     /* anonymous: it runs under a bucket policy */
+    char *grant;        /* anonymous: the public ACL that allows it, or NULL */
     failure_t refusal;  /* the result of s3_refuse */
     char refusal_text[640];
 } s3_t;
@@ -62,9 +62,6 @@ typedef const failure_t *(s3_operation_f)(s3_t *self);
 
 enum route_subject { ROUTE_SERVICE, ROUTE_BUCKET, ROUTE_OBJECT };
 
-/* The public ACL (acl.h) under which a request needs no signature. */
-enum route_public { BY_ACL_NEVER, BY_ACL_LIST, BY_ACL_READ, BY_ACL_WRITE };
-
 /* An entry of the table in routes.c. */
 struct route {
     const char *operation; /* its name in the S3 reference */
@@ -75,7 +72,7 @@ struct route {
     const char *header; /* the header that selects it, or NULL */
     /* Both are lists of words, or NULL. A word that ends in '-' is a prefix. */
     const char *parameters, *headers;
-    enum route_public public;
+    bool by_acl;                   /* a public ACL can allow ACTION too */
     enum dfs_public_action action; /* in a bucket policy; 0: never public */
 };
 

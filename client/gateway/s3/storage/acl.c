@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Parses canned ACLs, and creates and verifies their grants. */
+/* Parses canned ACLs, and creates their attributes. */
 #include "client/gateway/s3/storage/acl.h"
 
-#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "client/gateway/s3/request/path.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
+#include "msgs/features.h"
 #include "msgs/key_path.h"
 
 int acl_canned_level (const s3_t *s3)
@@ -56,7 +56,7 @@ static char *make_grant (int level, const char *id, const char *secret,
     return grant;
 }
 
-char *acl_subject (const s3_t *s3)
+static char *acl_subject (const s3_t *s3)
 {
     return s3->key ? s3_object_path (s3, s3->bucket, s3->key)
                    : s3_path_join (s3, s3->bucket, NULL);
@@ -68,6 +68,11 @@ char *acl_grant (const s3_t *s3, int level)
         return key_path_concat ("", "", "");
     char *subject = acl_subject (s3);
     char *grant = make_grant (level, s3->key_id, s3->access.acl_secret, subject);
+    if (dfs_format_level (s3->dfs) >= FEATURE_PUBLIC_RECORDS) {
+        char *with_path = key_path_concat (grant, " ", subject);
+        free (grant);
+        grant = with_path;
+    }
     free (subject);
     return grant;
 }
@@ -75,23 +80,4 @@ char *acl_grant (const s3_t *s3, int level)
 char *acl_from_request (const s3_t *s3)
 {
     return acl_grant (s3, acl_canned_level (s3));
-}
-
-int acl_verify (const s3_t *s3, const char *grant, const char *subject,
-                char id[SIGNATURE_ID_SIZE], keyring_key_t *key)
-{
-    const int level = *grant - '0';
-    dfs_error_t err = {0};
-
-    if ((level != ACL_READ && level != ACL_WRITE) ||
-        sscanf (grant + 1, " %128s", id) != 1)
-        return ACL_PRIVATE;
-    const int rc = keyring_find (s3->gateway->keyring, id, key, &err);
-    if (rc < 0)
-        return rc == DFS_ENOENT || rc == DFS_EPERM ? ACL_PRIVATE : -1;
-    char *expected = make_grant (level, id, key->acl_secret, subject);
-    const bool good = strlen (grant) == strlen (expected) &&
-                      CRYPTO_memcmp (grant, expected, strlen (grant)) == 0;
-    free (expected);
-    return good ? level : ACL_PRIVATE;
 }

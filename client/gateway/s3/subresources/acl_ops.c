@@ -8,6 +8,7 @@
 
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/storage/versions.h"
@@ -41,22 +42,24 @@ static void reply_acl (s3_t *s3, enum acl_level level)
 const failure_t *s3_get_acl (s3_t *s3)
 {
     object_t object = {0};
-    keyring_key_t key = {0};
-    char id[SIGNATURE_ID_SIZE], *subject = acl_subject (s3);
+    dfs_credential_t unused;
+    dfs_error_t err = {0};
+    char *bucket = s3_path_join (s3, s3->bucket, NULL), *acl = NULL;
     const failure_t *failure = object_read_subject (s3, &object);
-    const int level = failure ? 0
-                              : acl_verify (s3, object.metadata.text[METADATA_GRANT],
-                                            subject, id, &key);
 
-    if (level < 0)
-        failure = &FAILURE_UNAVAILABLE;
+    if (!failure && *object.metadata.text[METADATA_GRANT]) {
+        dfs_t *dfs = backend_dfs (s3->own_backend, &err);
+        if (!dfs ||
+            (dfs_public_approve_acl (dfs, bucket, DFS_PUBLIC_GET, s3->key,
+                                     object.st.inode, &unused, &acl, &err) < 0 &&
+             err.code != DFS_EPERM))
+            failure = &FAILURE_UNAVAILABLE;
+    }
     versions_add_id (s3, &object.version);
     if (!failure)
-        reply_acl (s3, (enum acl_level)level);
-    explicit_bzero (key.secret, sizeof key.secret);
-    explicit_bzero (key.acl_secret, sizeof key.acl_secret);
-    free (key.dir);
-    free (subject);
+        reply_acl (s3, !acl ? ACL_PRIVATE : *acl == '2' ? ACL_WRITE : ACL_READ);
+    free (acl);
+    free (bucket);
     object_clear (&object);
     return failure;
 }

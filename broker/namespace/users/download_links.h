@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Creates, limits, lists and revokes download links, on the storage thread. A link is a
+ * read-only access key for one file. An older link knows only the file's directory. */
+#ifndef BROKER_NAMESPACE_USERS_DOWNLOAD_LINKS_H
+#define BROKER_NAMESPACE_USERS_DOWNLOAD_LINKS_H
+
+#include "broker/namespace/db/state.h"
+
+bool download_link_is_key (const Dfs__User *key);
+/* Returns true if the administrators allow OWNER to have links. */
+bool download_links_allowed (const namespace_t *ns, uint32_t owner);
+/* Returns the path of the file or directory of any KEY. Resets ns->scratch. */
+int download_link_path (namespace_t *ns, arena_t *arena, const Dfs__User *key,
+                        ProtobufCBinaryData *out, dfs_error_t *err);
+int download_links_limit (op_t *op, const Dfs__OpLimitSet *request, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Lists, revokes and limits public ACLs and download links. Any thread may call these
+ * functions, and the callbacks run in that thread. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
+#include "client/lib/session/at.h"
+#include "client/lib/session/client.h"
+#include "common/memory.h"
+#include "msgs/public_grant.h"
+
+enum { ENTRIES_MAX = 1000 };
+
+typedef struct search {
+    dfs_t *dfs;
+    const char *top;
+    dfs_anonymous_f *each;
+    void *arg;
+    dfs_link_limits_t limits;
+    size_t entries;
+    bool recursive, partial;
+    dfs_error_t why;
+    int code;
+} search_t;
+
+static int report_page (search_t *self, const Dfs__OutsideGrants *page,
+                        Dfs__Rights *next)
+{
+    int rc = 0;
+
+    self->limits.lifetime_ns = page->limits->lifetime_ns;
+    self->limits.forbidden = page->limits->forbidden;
+    snprintf (self->limits.who, sizeof self->limits.who, "%s", page->who);
+    next->has_outside_after = page->more && page->n_grants > 0 && self->each;
+    for (size_t i = 0; rc >= 0 && self->each && i < page->n_grants; i++) {
+        const Dfs__OutsideGrant *row = page->grants[i];
+        char *path = memory_strndup ((const char *)row->path.data, row->path.len);
+        const dfs_anonymous_t grant = {.path = path,
+                                       .link = row->link,
+                                       .by = row->by,
+                                       .expires_ns = row->expires_ns,
+                                       .right = (enum dfs_right)row->right,
+                                       .directory = row->directory,
+                                       .suspended = row->suspended};
+
+        rc = self->each (&grant, self->arg, &self->why);
+        next->outside_after = row->id;
+        free (path);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+static int query (search_t *self, const char *path, uint32_t scope)
+{
+    Dfs__Rights body = DFS__RIGHTS__INIT;
+    int rc;
+
+    body.path = at_path ((dfs_at_t){0, path});
+    body.has_outside = true;
+    body.outside = scope;
+    do {
+        Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+
+        env.body_case = DFS__ENVELOPE__BODY_RIGHTS;
+        env.rights = &body;
+        if ((rc = client_query (self->dfs, &env, &reply, &self->why)) == 0)
+            rc = reply->body_case == DFS__ENVELOPE__BODY_RIGHTS_REPLY &&
+                         reply->rights_reply->outside
+                     ? report_page (self, reply->rights_reply->outside, &body)
+                     : fail (&self->why, DFS_EVERSION,
+                             "brokers before dfs 0.5.0 do not list public ACLs and "
+                             "download links");
+        if (reply)
+            dfs__envelope__free_unpacked (reply, NULL);
+    } while (rc == 0 && body.has_outside_after);
+    return rc;
+}
+
+static int visit (const char *name, const dfs_stat_t *st, const list_extra_t *extra,
+                  void *arg)
+{
+    search_t *self = arg;
+
+    if (!self->recursive && ++self->entries > ENTRIES_MAX)
+        return 1;
+    self->partial |= self->recursive && extra->denied;
+    if (!*name || st->type == DFS_SYMLINK || extra->listed_xattrs.n == 0)
+        return 0;
+    char *path =
+        memory_printf ("%s/%s", strcmp (self->top, "/") ? self->top : "", name);
+    const int rc = query (self, path, OUTSIDE_ACL);
+    free (path);
+    return self->code = rc == DFS_ENOENT ? 0 : rc;
+}
+
+int dfs_anonymous_list (dfs_t *dfs, const char *path, enum dfs_scope scope,
+                        dfs_anonymous_f *each, void *arg, dfs_error_t *err)
+{
+    search_t self = {.dfs = dfs,
+                     .top = path,
+                     .each = each,
+                     .arg = arg,
+                     .recursive = scope == DFS_SCOPE_TREE};
+    const dfs_list_options_t options = {.recursive = self.recursive};
+    dfs_stat_t st = {0};
+    int rc = self.code = query (
+        &self, path, scope == DFS_SCOPE_LINKS ? OUTSIDE_TREE : OUTSIDE_SELF + scope);
+
+    if (rc == 0 && (self.recursive || scope == DFS_SCOPE_ENTRIES) &&
+        (rc = dfs_stat (dfs, path, true, &st, err)) == 0 && st.type == DFS_DIRECTORY)
+        rc =
+            list_with_xattrs (dfs, path, &options, PUBLIC_ACL_XATTR, visit, &self, err);
+    dfs_stat_clear (&st);
+    return self.code < 0 ? fail_from (err, self.code, &self.why)
+           : rc          ? rc
+                         : self.partial;
+}
+
+static int change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
+{
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = call_change (&call, op, NULL, NULL, err);
+    call_end (&call);
+    return rc;
+}
+
+int dfs_anonymous_revoke (dfs_t *dfs, const dfs_anonymous_t *grant, dfs_error_t *err)
+{
+    Dfs__Xattr xattr = DFS__XATTR__INIT, *list = &xattr;
+    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    xattr.name = at_path ((dfs_at_t){0, PUBLIC_ACL_XATTR});
+    xattr.has_if_present = xattr.if_present = true;
+    body.path = at_path ((dfs_at_t){0, grant->path});
+    body.xattrs = &list;
+    body.n_xattrs = 1;
+    op.op_case = DFS__OP__OP_SETATTR;
+    op.setattr = &body;
+    const int rc = grant->link ? dfs_program_remove (dfs, grant->link, err)
+                               : change (dfs, &op, err);
+    return rc != DFS_EPERM ? rc
+                           : fail (err, rc,
+                                   "you may not revoke %s of %s: ask %s or a manager "
+                                   "of the directory",
+                                   grant->link ? grant->link : "the public ACL",
+                                   grant->path, grant->by);
+}
+
+int dfs_link_limits (dfs_t *dfs, const dfs_link_limits_t *wanted,
+                     dfs_link_limits_t *limits, dfs_error_t *err)
+{
+    search_t self = {.dfs = dfs, .limits = wanted ? *wanted : (dfs_link_limits_t){0}};
+    Dfs__RateLimit none = DFS__RATE_LIMIT__INIT;
+    Dfs__LinkLimits links = DFS__LINK_LIMITS__INIT;
+    Dfs__OpLimitSet body = DFS__OP_LIMIT_SET__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    links.has_lifetime_ns = links.has_forbidden = true;
+    links.lifetime_ns = self.limits.lifetime_ns;
+    links.forbidden = self.limits.forbidden;
+    body.name = self.limits.who;
+    body.limit = &none;
+    body.links = &links;
+    op.op_case = DFS__OP__OP_LIMIT_SET;
+    op.limit_set = &body;
+    int rc = wanted ? change (dfs, &op, &self.why) : 0;
+    if (rc == 0)
+        rc = query (&self, "/", OUTSIDE_ACL);
+    *limits = self.limits;
+    return rc < 0 ? fail_from (err, rc, &self.why) : 0;
+}
+
+uint32_t dfs_format_level (dfs_t *dfs)
+{
+    return client_facts (dfs).level;
+}
