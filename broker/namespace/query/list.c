@@ -134,8 +134,15 @@ bool list_may_read (lister_t *l, uint64_t dir)
     return rc > 0;
 }
 
-/* There is something for who asks in directory DIR, or below it. */
-static bool opens (lister_t *l, uint64_t dir)
+int list_check_hidden (size_t n, dfs_error_t *err)
+{
+    return n < LIST_HIDDEN ? 0
+                           : fail (err, DFS_ETOOBIG,
+                                   "a directory that you may not read is too large to "
+                                   "search: list the shared directories below it");
+}
+
+bool list_may_enter (lister_t *l, uint64_t dir)
 {
     if (l->levels[l->depth - 1].versions)
         return list_versions_may_read (l, dir);
@@ -171,8 +178,12 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     if (l->len > PATH_MAX_LEN) /* deeper than any path may be */
         return 0;
     bool directory = type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    bool open = !directory || opens (l, inode);
-    bool wanted = matches (l, name, n) && (!level->hidden || (directory && open));
+    bool open = directory && list_may_enter (l, inode);
+    if (level->hidden && !open)
+        return ++l->hidden >= LIST_VISITED && l->n_listed > 0
+                   ? 1
+                   : list_check_hidden (l->hidden, l->err);
+    bool wanted = matches (l, name, n);
     if (wanted && (l->asked->lost || l->asked->contents)) {
         bool ended = false;
         /* The first level of versions has those of the directory's own key. */
@@ -194,8 +205,8 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     memcpy (l->last, l->path, l->len);
     l->last_len = l->len;
     l->visited++;
-    if (!l->asked->recursive || !directory || !open ||
-        l->depth >= LIST_DEPTH || l->len + 1 > PATH_MAX_LEN)
+    if (!l->asked->recursive || !open || l->depth >= LIST_DEPTH ||
+        l->len + 1 > PATH_MAX_LEN)
         return 0;
     *below = inode;
     return 2;

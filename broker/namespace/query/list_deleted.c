@@ -21,7 +21,6 @@ enum {
     REPLY_ENTRIES = 1000,
     REPLY_BYTES = 800 * 1024,
     SCAN_MAX = 50000, /* names examined for one page */
-    HIDDEN_MAX = 10 * SCAN_MAX,
     SCRATCH = 1024 * 1024,
     DEPTH = PATH_MAX_LEN / 2 + 2,
 };
@@ -157,12 +156,8 @@ static int step (deleted_lister_t *r)
     if (rc < 0 || (r->out->n_entries < REPLY_ENTRIES && r->bytes < REPLY_BYTES &&
                    r->scanned < SCAN_MAX))
         return rc < 0 ? rc : 0;
-    if (current_level (r)->hidden) /* the cursor must not reveal a name */
-        return r->scanned < HIDDEN_MAX
-                   ? 0
-                   : fail (r->err, DFS_ETOOBIG,
-                           "a directory that you may not read is too large to search: "
-                           "list the shared directories below it");
+    if (current_level (r)->hidden)
+        return list_check_hidden (r->scanned, r->err);
     r->out->has_cursor = 1;
     r->out->cursor.len = current_level (r)->prefix == len + 1 ? len + 1 : len;
     r->out->cursor.data = arena_dup (r->arena, r->path, r->out->cursor.len);

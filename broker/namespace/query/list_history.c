@@ -13,6 +13,8 @@
 static int end_page (lister_t *l)
 {
     size_t prefix = l->levels[l->depth - 1].prefix, n = l->then.len - 8;
+    if (l->levels[l->depth - 1].hidden)
+        return l->n_listed > 0 ? LIST_FULL : list_check_hidden (LIST_HIDDEN, l->err);
     memcpy (l->last, l->path, prefix);
     memcpy (l->last + prefix, l->then.key + 8, n);
     l->last_len = prefix + n;
@@ -34,14 +36,17 @@ int list_history_next (lister_t *l, MDB_val *k, MDB_val *v)
 {
     const void *value = NULL;
     Dfs__RecDentry *dentry;
-    size_t len = 0, before = l->visited < LIST_VISITED ? LIST_VISITED - l->visited : 0;
+    const bool hidden = l->levels[l->depth - 1].hidden;
+    const size_t limit = hidden ? LIST_HIDDEN : LIST_VISITED;
+    size_t *count = hidden ? &l->hidden : &l->visited;
+    size_t len = 0, before = *count < limit ? limit - *count : 0;
     bool unbounded =
         l->asked->keys || l->levels[l->depth - 1].prefix + NAME_MAX_LEN > PATH_MAX_LEN;
     size_t max = unbounded ? SIZE_MAX : before;
     arena_reset (l->scratch);
     int rc = history_names_next (l->view, l->scratch, &l->then, &max, &value, &len,
                                  &dentry, l->err);
-    l->visited += unbounded ? 0 : before - max;
+    *count += unbounded ? 0 : before - max;
     return return_name (l, rc, value, len, k, v);
 }
 

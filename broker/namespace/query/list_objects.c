@@ -406,10 +406,13 @@ static int run (merge_t *self)
         if (l->n_listed == l->limit || (l->visited >= LIST_VISITED && l->n_listed > 0))
             return PAGE_FULL;
         /* Even a page without keys must move the cursor. */
-        if (l->visited >= LIST_VISITED && strcmp (self->queue->key, self->from) > 0) {
+        if (l->visited >= LIST_VISITED && self->queue->readable &&
+            strcmp (self->queue->key, self->from) > 0) {
             merge_advance (self, self->queue->key);
             return PAGE_FULL;
         }
+        if (!self->queue->readable && (rc = list_check_hidden (l->visited, l->err)) < 0)
+            return rc;
         step_t *step = pop (self);
         arena_reset (l->scratch);
         rc = step->kind == ENTER ? enter (self, step) : visit_name (self, step);

@@ -283,11 +283,14 @@ int list_begin (lister_t *l, MDB_val *k, MDB_val *v)
                       : 0;
         if (rc < 0)
             return rc;
-        if (rc == 0 || dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        const uint64_t dir = rc > 0 && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY
+                                 ? dentry->inode
+                                 : 0;
+        if (!dir || !list_may_enter (l, dir))
             return seek_after (l, p, key_len, k, v);
         memcpy (l->path + l->len, p, key_len);
         l->len += key_len;
-        push_level (l, dentry->inode);
+        push_level (l, dir);
         p += n + (slash != NULL);
     }
     return seek_first (l, k, v);

@@ -15,6 +15,7 @@ enum {
     LIST_MAX = 10000,
     LIST_BYTES = 900 * 1024,
     LIST_VISITED = 50000,
+    LIST_HIDDEN = 10 * LIST_VISITED, /* the limit while no name can be the cursor */
     LIST_EXTENTS = 512,
     LIST_ENTRY = 16 * 1024, /* exceeds the size of any entry */
     CONTENT_BYTES = 13,     /* the largest packed size of one reported content */
@@ -55,6 +56,7 @@ typedef struct lister {
     size_t n_listed, limit; /* both count entries or rows */
     size_t bytes;
     size_t visited;
+    size_t hidden; /* skipped names that the user may not see */
     uint64_t part; /* extents of the next file that earlier pages have scanned */
     uint64_t part_lost;
     dfs_error_t *err;
@@ -63,6 +65,11 @@ typedef struct lister {
 /* Returns true if the user may read directory DIR. A failure marks the view as broken
  * (list.c). */
 bool list_may_read (lister_t *l, uint64_t dir);
+/* Returns true if the user may read DIR, or a directory below it. */
+bool list_may_enter (lister_t *l, uint64_t dir);
+/* A page cannot end at a name that the user may not see, because its cursor would
+ * reveal that name. Returns 0 if the page may go on after N names, or an error. */
+int list_check_hidden (size_t n, dfs_error_t *err);
 /* Adds a row for l->path with ATTR. Returns 0, 1 if the page is full, or a negative
  * code (list.c). */
 int list_add_row (lister_t *l, const Dfs__Attr *attr);
