@@ -190,6 +190,9 @@ static void take_mail (links_t *self, mail_t *mail)
     case MAIL_CHANGE:
         pending_checked (self, (mail_change_t *)mail);
         break;
+    case MAIL_TOUCHED:
+        feed_checked (self, (mail_touched_t *)mail);
+        break;
     case MAIL_APPLIED:
         applied (self, (mail_applied_t *)mail);
         break;

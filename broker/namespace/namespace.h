@@ -285,6 +285,10 @@ typedef struct namespace_touched {
     uint64_t inodes[TOUCHED_MAX];
 } namespace_touched_t;
 const namespace_touched_t *namespace_touched (const namespace_t *self);
+/* Removes those of the N changed INODES that USER must not learn of, and returns the
+ * number that remain. */
+size_t namespace_filter_touched (namespace_t *self, uint32_t user, uint64_t *inodes,
+                                 size_t n);
 /* The last entry may have changed members, users or policies. */
 bool namespace_directory (const namespace_t *self);
 /* A client asked for that, not the leader for it. */

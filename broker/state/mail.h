@@ -28,6 +28,7 @@ enum mail_kind {
     MAIL_TOTALS,    /* reactor → storage (→ reader) → reactor */
     MAIL_CHORES,    /* reactor → storage → reactor */
     MAIL_CHANGE,    /* reactor → storage → reactor: may it be proposed? */
+    MAIL_TOUCHED,   /* reactor → storage → reactor */
     MAIL_APPLIED,   /* storage → reactor */
     MAIL_DURABLE,   /* storage → reactor */
     MAIL_CHECKED,   /* storage → reactor: what the namespace is like on the disk */
@@ -67,6 +68,16 @@ typedef struct touched_row {
     uint64_t inode;
     uint64_t session; /* by an entry of it; 0: of none */
 } touched_row_t;
+
+/* An event of the change feed, from which storage removes the inodes hidden from USER.
+ */
+typedef struct mail_touched {
+    mail_t head;
+    uint64_t conn, index;
+    uint32_t user;
+    size_t n;
+    uint64_t inodes[];
+} mail_touched_t;
 
 /* What clients are told as they come. */
 typedef struct bounds {

@@ -207,6 +207,14 @@ static void do_change (storage_t *self, mail_change_t *mail)
     mailbox_push (for_reader ? self->reader_in : self->config.out, mail);
 }
 
+static void do_touched (storage_t *self, mail_touched_t *mail)
+{
+    mail->n =
+        namespace_filter_touched (self->tables.ns, mail->user, mail->inodes, mail->n);
+    storage_check_reads (self);
+    mailbox_push (self->config.out, mail);
+}
+
 static void do_totals (storage_t *self, mail_totals_t *mail)
 {
     storage_check_cache (self);
@@ -271,6 +279,9 @@ static bool do_mail (storage_t *self, mail_t *mail)
         break;
     case MAIL_TOTALS:
         do_totals (self, (mail_totals_t *)mail);
+        break;
+    case MAIL_TOUCHED:
+        do_touched (self, (mail_touched_t *)mail);
         break;
     case MAIL_CHORES:
         lookup_chores (&self->tables, (mail_chores_t *)mail);

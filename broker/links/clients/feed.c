@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/links/membership/registry.h"
 #include "broker/links/transport/outbox.h"
 #include "common/memory.h"
 #include "msgs/listing_entry.h"
@@ -77,7 +78,6 @@ static void send_touched (links_t *links, conn_t *conn, Dfs__Touched *touched)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
 
-    touched->index = links->log_index;
     message_tell (touched, all, touched->all || conn->missed);
     if (touched->all)
         touched->n_inodes = 0;
@@ -112,6 +112,7 @@ static void add_listing (links_t *links, conn_t *conn, const job_t *job)
     size_t at = 0;
 
     late.inodes = inodes;
+    late.index = links->log_index;
     if (job->env->list->path_base)
         add_listed (links->feed, conn, job->env->list->path_base, index, &late);
     for (size_t i = 0; i < listing->n_entries; i++)
@@ -182,6 +183,40 @@ static int by_inode (const void *a, const void *b)
     return (x->inode > y->inode) - (x->inode < y->inode);
 }
 
+/* Hands TOUCHED to the storage thread, or returns false if CONN may see every change.
+ * The event stays ahead of the reply to a later Moment, on which mirrors rely. */
+static bool start_check (links_t *links, const conn_t *conn,
+                         const Dfs__Touched *touched)
+{
+    const session_t *session = conn->session;
+    const uint32_t id = session->acts_for ? session->acts_for : session->user;
+    const Dfs__User *user = registry_user_by_id (links->registry, id);
+    const size_t size = touched->n_inodes * sizeof *touched->inodes;
+
+    if (registry_can_read_all (links->registry, user && user->owner ? user->owner : id))
+        return false;
+    mail_touched_t *mail = mail_new (MAIL_TOUCHED, sizeof *mail + size);
+    mail->conn = conn->number;
+    mail->index = touched->index;
+    mail->user = id;
+    mail->n = touched->n_inodes;
+    memcpy (mail->inodes, touched->inodes, size);
+    storage_push (links->storage, &mail->head);
+    return true;
+}
+
+void feed_checked (links_t *links, mail_touched_t *mail)
+{
+    conn_t *conn = map_get (links->front.by_number, mail->conn);
+    Dfs__Touched touched = DFS__TOUCHED__INIT;
+
+    touched.index = mail->index;
+    touched.inodes = mail->inodes;
+    touched.n_inodes = mail->n;
+    if (conn && conn->session)
+        send_touched (links, conn, &touched);
+}
+
 /* Sends CONN the inodes that other sessions changed. INODES is a buffer for the
  * list. */
 static void notify_client (links_t *links, conn_t *conn, uint64_t *inodes)
@@ -190,6 +225,7 @@ static void notify_client (links_t *links, conn_t *conn, uint64_t *inodes)
     Dfs__Touched touched = DFS__TOUCHED__INIT;
 
     touched.inodes = inodes;
+    touched.index = links->log_index;
     touched.all = filter_renew (conn->filter, links->now) || self->all;
     for (size_t i = 0; i < self->n && !touched.all; i++) {
         const touched_row_t *row = &self->rows[i];
@@ -198,7 +234,8 @@ static void notify_client (links_t *links, conn_t *conn, uint64_t *inodes)
             (!conn->filter || filter_has (conn->filter, row->inode)))
             inodes[touched.n_inodes++] = row->inode;
     }
-    send_touched (links, conn, &touched);
+    if (touched.n_inodes == 0 || !start_check (links, conn, &touched))
+        send_touched (links, conn, &touched);
 }
 
 void feed_flush (links_t *links)

@@ -36,5 +36,7 @@ void feed_add_reply (links_t *links, const job_t *job);
 void feed_applied (links_t *links, const mail_applied_t *mail);
 /* Sends the recorded changes to all subscribers if the flush is due. */
 void feed_flush (links_t *links);
+/* Sends an event whose permissions the storage thread has checked. */
+void feed_checked (links_t *links, mail_touched_t *mail);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Reports who can access a path, and why, on the storage thread. Each row is made of
- * verdicts of access_decide, so the report cannot disagree with the checks. */
+ * verdicts of access_decide, so the report cannot disagree with the checks. The change
+ * feed asks here who may learn of a change. */
 #include <string.h>
 
 #include "broker/namespace/access/decision.h"
@@ -8,6 +9,7 @@
 #include "broker/namespace/access/public.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
@@ -112,6 +114,19 @@ static int add_other_name (survey_t *s, Dfs__AccessRow *row, uint32_t may,
                   : add_reason (s, row, may, verdict->grant, (ProtobufCBinaryData){0});
 }
 
+/* Deleting a private directory also needs the write permission in it. */
+static int decide_private (survey_t *s, subject_t subject, access_reason_t *limit)
+{
+    Dfs__RecAcl *acl;
+    const int rc = acl_get (&s->ns->view, s->ns->scratch, s->at.inode, &acl, s->err);
+
+    if (rc <= 0 || !acl->closed || s->ns->view.level < FEATURE_TRANSFER_RULES)
+        return rc < 0 ? rc : 1;
+    *limit = (access_reason_t){.cause = CAUSE_PRIVATE, .inode = s->at.inode};
+    return decide (s, subject, INSIDE (s->at.inode), ACCESS_WRITE_IN | ACCESS_NO_MODES,
+                   NULL);
+}
+
 /* Decides ACTION on AT for the principal of ROW, and records the result as MAY. */
 static int add_action (survey_t *s, Dfs__AccessRow *row, uint32_t may,
                        const place_t *at, enum access_action action)
@@ -130,6 +145,8 @@ static int add_action (survey_t *s, Dfs__AccessRow *row, uint32_t may,
     if (rc <= 0)
         return rc < 0 ? rc : add_cause (s, row, may, CAUSE_KEY_SCOPE);
     rc = decide (s, subject, at, action, &verdict);
+    if (rc > 0 && may == MAY_REMOVE)
+        rc = decide_private (s, subject, &verdict.limit);
     const bool by_link =
         rc == 0 && s->names > 1 && may != MAY_REMOVE && !subject.granted;
     if (by_link)
@@ -291,4 +308,50 @@ int namespace_who (namespace_t *self, const Dfs__Rights *request, uint32_t asker
                   (!s.manages && !request->who) || s.names > MODE_LINKS_MAX);
     return request->who ? report_one (&s, request->who, out)
                         : report_page (&s, request->after, out);
+}
+
+/* --- the change feed --- */
+
+/* Returns 0 if PERSON has no permission to look up INODE, which may be deleted. */
+static int may_learn (view_t *view, arena_t *arena, subject_t person, uint64_t inode)
+{
+    const unsigned list = ACCESS_READ_IN | ACCESS_NO_MODES;
+    view_t latest = *view;
+    Dfs__RecInode *rec;
+    uint64_t deleted;
+    dfs_error_t err;
+
+    if (inode == ROOT_INODE ||
+        inode_latest (view, arena, inode, &rec, &deleted, &err) <= 0)
+        return 1;
+    const place_t at = {.inode = inode, .type = rec->type};
+    if (!deleted)
+        return access_decide (view, arena, person, &at, ACCESS_STAT | ACCESS_NO_MODES,
+                              NULL, &err);
+    latest.at = INT64_MAX; /* includes deleted directories */
+    int rc = access_decide (&latest, arena, person,
+                            INSIDE (rec->hidden ? rec->bucket : rec->parent), list,
+                            NULL, &err);
+    if (rc == 0 && place_is_directory (&at))
+        rc = access_decide (&latest, arena, person, INSIDE (inode), list, NULL, &err);
+    view->broken |= latest.broken;
+    return rc;
+}
+
+/* Only the person's shares count, because only their loss makes clients drop their
+ * caches. An inode stays if the decision fails, so that no cache misses a change. */
+size_t namespace_filter_touched (namespace_t *self, uint32_t user, uint64_t *inodes,
+                                 size_t n)
+{
+    const subject_t person = SUBJECT (principal_owner (&self->catalog, user));
+    size_t kept = 0;
+
+    if (state_begin (self, NULL) < 0)
+        return n;
+    for (size_t i = 0; i < n; i++) {
+        arena_reset (self->scratch);
+        if (may_learn (&self->view, self->scratch, person, inodes[i]) != 0)
+            inodes[kept++] = inodes[i];
+    }
+    return kept;
 }

@@ -283,6 +283,67 @@ static void a_user_finds_only_readable_deleted_files (void **state)
     namespace_reader_destroy (&reader);
 }
 
+static void the_feed_hides_private_changes (void **state)
+{
+    static const char *const paths[] = {"/", "/p/s", "/p/d", "/p/d/f", "/p/s/pay"};
+    uint64_t inodes[5], kept[5];
+
+    (void)state;
+    for (size_t i = 0; i < 5; i++)
+        inodes[i] = ns_stat (fx, paths[i])->inode;
+    for (int deleted = 0; deleted < 2; deleted++) {
+        if (deleted) {
+            assert_ok (ns_rm (fx, "/p/s/pay"));
+            assert_ok (ns_rm (fx, "/p/d/f"));
+            assert_ok (ns_rmdir (fx, "/p/d"));
+        }
+        memcpy (kept, inodes, sizeof kept);
+        assert_int_equal (namespace_filter_touched (fx->ns, anna, kept, 5), 5);
+        assert_int_equal (namespace_filter_touched (fx->ns, ben, kept, 5), 4);
+        assert_memory_equal (kept, inodes, 4 * sizeof *kept);
+    }
+}
+
+/* The first page ends among the hidden names, in the present and in the history. */
+static void a_cursor_reveals_no_hidden_name (void **state)
+{
+    Dfs__Listing *page;
+    char path[32];
+
+    (void)state;
+    for (int i = 0; i < 50010; i++) {
+        snprintf (path, sizeof path, "/p/s/h%05d", i);
+        arena_reset (fx->arena);
+        assert_ok (ns_symlink (fx, "x", path));
+    }
+    for (const char *name = "az"; *name; name++) {
+        snprintf (path, sizeof path, "/p/s/%c", *name);
+        assert_ok (ns_mkdir (fx, path));
+        assert_ok (share (fx, 0, path, "ben", READ));
+        snprintf (path, sizeof path, "/p/s/%c/f", *name);
+        assert_ok (ns_put (fx, "cpi", path, "1"));
+    }
+    assert_ok (namespace_commit (fx->ns, NULL));
+    namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
+    namespace_reader_ask_as (reader, ben);
+    for (int kind = 0; kind < 3; kind++) {
+        Dfs__ObjectQuery objects = DFS__OBJECT_QUERY__INIT;
+        Dfs__List request = DFS__LIST__INIT;
+
+        ns_text (&request.path, "/p/s");
+        request.at = kind == 1 ? namespace_applied (fx->ns) : 0;
+        request.objects = kind == 2 ? &objects : NULL;
+        request.recursive = kind == 2;
+        assert_ok (namespace_list (reader, &request, fx->arena, &page, NULL));
+        assert_true (page->has_cursor && page->cursor.data[0] == 'a');
+        set (&request, cursor, page->cursor);
+        assert_ok (namespace_list (reader, &request, fx->arena, &page, NULL));
+        assert_true (page->has_cursor ? page->cursor.data[0] == 'z'
+                                      : page->n_entries == 1 || page->rows.len > 0);
+    }
+    namespace_reader_destroy (&reader);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown (name, setup, ns_teardown)
 
 int main (void)
@@ -297,6 +358,8 @@ int main (void)
         TEST (pages_list_each_user_once),
         TEST (a_walk_must_end_at_the_checked_place),
         TEST (a_user_finds_only_readable_deleted_files),
+        TEST (the_feed_hides_private_changes),
+        TEST (a_cursor_reveals_no_hidden_name),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
