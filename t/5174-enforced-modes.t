@@ -56,8 +56,8 @@ test_expect_success FUSE,ACL 'no command reveals a private file' '
 '
 
 test_expect_success FUSE,ACL 'share --why takes the modes into account' '
-    dfs-client share --why ben /office/diary >out && grep "ben has no permission" out &&
-    dfs-client share --why carl /office/plan >out && grep "carl has read permission" out && grep "enforced here" out
+    dfs-client share --why ben /office/diary >out && grep "ben cannot read.*mode or ACL of /office/diary" out &&
+    dfs-client share --why carl /office/plan >out && grep "carl can read" out && grep "enforced here" out
 '
 
 test_expect_success FUSE,ACL 'a user without a UID is one of the others, and UID 0 is exempt' '

@@ -35,7 +35,7 @@ test_expect_success 'they may do what is shared with them, and what they make is
     test_expect_code 5 on laptop dfs-client cp home:/team/hello /hello 2>err && cat err &&
     dfs-client share /team anna@away --write && on laptop dfs-client put big / && on laptop dfs-client cp /big home:/team/ && on laptop dfs-client cp home:/team/hello / &&
     dfs-client stat --json /team/big >out && test "$(json owner out)" = anna@away && dfs-client history /team/big >out && cat out && grep -q anna@away out &&
-    dfs-client share /team --why anna@away >out && cat out && grep -q "anna@away has write permission here" out && is_shut desk
+    dfs-client share /team --why anna@away >out && cat out && grep -q "anna@away can read, add, change" out && is_shut desk
 '
 
 test_expect_success 'quotas, groups and disabling are as with any user' '

@@ -93,14 +93,17 @@ const tool_verb_t access_verbs[] = {
          "ones, public access and download links.",
      .details =
          "The list shows the directory on which each permission was granted, and who "
-         "granted it when. --why shows only the rows that contribute to the "
-         "permission of WHO. --reach lists each directory at which the effective "
+         "granted it when. --who lists the users, keys, mounts, links and public "
+         "grants that can access a file or directory, with the reasons. --why also "
+         "explains what one user, group or key cannot do. "
+         "--reach lists each directory at which the effective "
          "permission of WHO changes, and --all includes the private directories.\n\n"
          "A permission ignores the modes and ACLs of files, unless an administrator "
          "has set --enforce-modes on the tree. See 'dfs-client admin id' for the UIDs "
          "that then apply.",
      .examples = "dfs-client share /docs everyone\n"
                  "dfs-client share --write /projects anna\n"
+                 "dfs-client share --who /projects/plan.txt\n"
                  "dfs-client share --why anna /projects/bridge\n"
                  "dfs-client share --reach anna\n"},
     {.name = "unshare",

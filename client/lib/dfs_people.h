@@ -336,6 +336,47 @@ int dfs_enforce_modes (dfs_t *dfs, const char *path, bool enforce, dfs_error_t *
  * warnings are merged, and the text is static. Clusters warn from format level 5 on. */
 const char *dfs_warning (void);
 
+enum dfs_can {
+    DFS_CAN_READ = 1,   /* read the file, or list the whole directory */
+    DFS_CAN_ADD = 2,    /* create a name in the directory */
+    DFS_CAN_CHANGE = 4, /* change the content or the attributes */
+    DFS_CAN_DELETE = 8, /* delete this name */
+    DFS_CAN_MANAGE = 16
+};
+
+/* Explains why actions are allowed or denied. The library allocates this struct and the
+ * next one, and may add members at their ends. */
+typedef struct dfs_reason {
+    const struct dfs_reason *next; /* or NULL */
+    const char *cause;             /* a stable word, as in dfs-client share --json */
+    const char *text;              /* for people */
+    const char *path;              /* that has the share, flag or mode; may be NULL */
+    const char *who;               /* the holder of the share, or NULL */
+    uint32_t actions;              /* a set of enum dfs_can */
+    bool allows;
+} dfs_reason_t;
+typedef struct dfs_holder {
+    const char *name;
+    const char *kind;  /* user, group, key, access-key, mount, link or public */
+    const char *owner; /* NULL for a user or a group */
+    const char *label; /* describes the three members above for people */
+    const dfs_reason_t *reasons;
+    uint32_t actions; /* a set of enum dfs_can */
+} dfs_holder_t;
+typedef struct dfs_who_info {
+    const char *notes[4]; /* static remarks for people, up to a NULL */
+    bool partial;         /* there may be holders that were not reported */
+    bool modes_apply;
+    uint64_t reserved[4];
+} dfs_who_info_t;
+/* Calls EACH for every user, key, mount, link and public grant that can access PATH, as
+ * far as the user of DFS may see them. If WHO is not NULL, reports only that holder,
+ * even if it has no access. Fills *INFO. A result of EACH other than 0 ends the call,
+ * and is returned. Fails with DFS_EVERSION if the brokers are too old. */
+int dfs_who (dfs_t *dfs, const char *path, const char *who, dfs_who_info_t *info,
+             int (*each) (const dfs_holder_t *holder, void *arg), void *arg,
+             dfs_error_t *err);
+
 /* A permission that is set on a directory. The library allocates this struct, and may
  * add members at its end. */
 typedef struct dfs_grant {

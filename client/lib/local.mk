@@ -13,6 +13,7 @@ libdfs_sources = \
 	client/lib/access/program_keys.c \
 	client/lib/access/rate_limits.c \
 	client/lib/access/users.c client/lib/access/users.h \
+	client/lib/access/who.c \
 	client/lib/admin/admin.c \
 	client/lib/admin/backup.c \
 	client/lib/admin/census.c \

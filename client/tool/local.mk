@@ -29,6 +29,7 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/progress.c client/tool/progress.h \
 	client/tool/reporter.c client/tool/reporter.h \
 	client/tool/table.c client/tool/table.h \
+	client/tool/who.c client/tool/who.h \
 	client/tool/token_input.c client/tool/token_input.h \
 	client/tool/tool.c client/tool/tool.h \
 	client/tool/tool_open.c \

@@ -63,6 +63,13 @@ await press("Create link", dialog);
 assert.equal(run(`curl -sf '${await dialog.locator("pre").innerText()}'`), "original");
 await fits("link");
 await press("Close", dialog);
+await page.getByLabel("Actions for <b>.txt").click();
+await press("Who has access");
+await dialog.getByText("(link from admin)").waitFor();
+await fits("who");
+await press("Revoke link", dialog);
+await dialog.getByText("(link from admin)").waitFor({state: "detached"});
+await press("Close", dialog);
 
 await follow("Snapshots");
 await press("Create snapshot");

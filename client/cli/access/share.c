@@ -16,6 +16,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
+#include "client/tool/who.h"
 #include "common/memory.h"
 
 /* --- listing permissions --- */
@@ -124,6 +125,25 @@ static bool ascend (char *path)
     return true;
 }
 
+/* With --why, the brokers' reasons are added if the caller can get them. */
+static int print_json (dfs_t *dfs, const char *path, const listing_t *listing,
+                       const dfs_rights_t *rights, dfs_error_t *err)
+{
+    json_t *out = json_pack (
+        "{s:O, s:s, s:b, s:b, s:b, s:O*, s:O*}", "shares", listing->rows, "right",
+        permission_names[rights->right], "admin", rights->admin, "private",
+        rights->is_private, "modes_enforced", rights->modes_apply != 0, "public",
+        listing->public_grants, "public_grants", listing->anonymous);
+    const int rc = listing->why ? who_to_json (dfs, path, listing->why, out, err) : 0;
+
+    if (rc < 0 && rc != DFS_EVERSION && rc != DFS_EPERM) {
+        json_decref (out);
+        return rc;
+    }
+    out_json (out);
+    return 0;
+}
+
 /* Lists the permissions that apply at PATH, from PATH up to the root or to the nearest
  * private directory. */
 static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
@@ -131,6 +151,7 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
     listing_t listing = {.path = path, .why = why};
     dfs_rights_t first = {0}, here = {0};
     bool up = false;
+    char *asked = memory_strdup (path);
     int rc = 0;
 
     if (tool_common.json)
@@ -154,13 +175,9 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
         begin_table (&listing);
     table_destroy (&listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack (
-            "{s:o, s:s, s:b, s:b, s:b, s:O*, s:O*}", "shares", listing.rows, "right",
-            permission_names[first.right], "admin", first.admin, "private",
-            first.is_private, "modes_enforced", first.modes_apply != 0, "public",
-            listing.public_grants, "public_grants", listing.anonymous));
-    else
-        json_decref (listing.rows);
+        rc = print_json (dfs, asked, &listing, &first, err);
+    free (asked);
+    json_decref (listing.rows);
     json_decref (listing.public_grants);
     json_decref (listing.anonymous);
     if (rc == 0 && here.is_private && !tool_common.json) {
@@ -173,13 +190,9 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
     if (rc == 0 && first.modes_apply && !tool_common.json)
         printf (
             "modes and ACLs are enforced here, and can restrict these permissions\n");
-    if (rc == 0 && why && !tool_common.json) {
-        if (first.admin)
-            tool_say ("%s is an administrator and has all permissions\n", why);
-        else
-            tool_say ("%s has %s permission here\n", why,
-                      first.right ? permission_names[first.right] : "no");
-    }
+    if (rc == 0 && why && !tool_common.json) /* older brokers give no reasons */
+        tool_say ("%s has %s permission here\n", why,
+                  first.right ? permission_names[first.right] : "no");
     return rc;
 }
 
@@ -337,7 +350,7 @@ static int share_privately (dfs_t *dfs, const char *path, char **names, int n,
 
 typedef struct share_args {
     const char *why, *reach;
-    bool add, write, manage, make_private, modes, overview;
+    bool add, write, manage, make_private, modes, overview, who;
 } share_args_t;
 
 const tool_option_t share_options[] = {
@@ -355,7 +368,9 @@ const tool_option_t share_options[] = {
     {0, "enforce-modes", NULL,
      "make modes and ACLs below PATH restrict users in every interface",
      TOOL_FLAG (share_args_t, modes)},
-    {0, "why", "WHO", "show the effective permission of WHO, and its origin",
+    {0, "who", NULL, "list everyone who can read or change PATH, and why",
+     TOOL_FLAG (share_args_t, who)},
+    {0, "why", "WHO", "explain what WHO can and cannot do with PATH",
      TOOL_TEXT (share_args_t, why)},
     {0, "all", NULL, "list all permissions that are set at or below PATH (default: /)",
      TOOL_FLAG (share_args_t, overview)},
@@ -377,26 +392,26 @@ int verb_share (tool_call_t *call)
     dfs_error_t err = {0};
     int rc = 0;
 
-    if (args->overview &&
-        (args->why || args->make_private || args->modes || right_given || call->n > 1))
-        tool_usage ("--all and --reach accept only a PATH");
+    const int queries = args->overview + args->who + (args->why != NULL);
+    if (queries + (args->make_private || args->modes || right_given || call->n > 1) > 1)
+        tool_usage ("--who, --why, --all and --reach accept only a PATH");
     if (args->overview)
         return run_overview (call->operands[0], args->reach);
     tool_operands (call, 1, INT32_MAX);
     int n = call->n - 1;
-    if ((right_given && n == 0) ||
-        (args->why && (n > 0 || args->make_private || args->modes)))
-        tool_usage (right_given && !args->why
-                        ? "missing operand WHO: name a user, a group or 'everyone'"
-                        : "--why accepts only a PATH, without other operands or "
-                          "permission options");
+    if (right_given && n == 0)
+        tool_usage ("missing operand WHO: name a user, a group or 'everyone'");
     char *path = path_remote (call->operands[0]);
     dfs_t *dfs = tool_open ();
     if (args->modes)
         rc = dfs_enforce_modes (dfs, path, true, &err);
     if (rc == 0 && args->make_private)
         rc = share_privately (dfs, path, call->operands + 1, n, right, &err);
-    else if (n == 0 && !args->modes)
+    else if (args->who || (args->why && !tool_common.json)) {
+        rc = who_print (dfs, path, args->why, &err);
+        if (rc == DFS_EVERSION && args->why)
+            rc = explain (dfs, path, args->why, &err);
+    } else if (n == 0 && !args->modes)
         rc = explain (dfs, path, args->why, &err);
     for (int i = 0; rc == 0 && !args->make_private && i < n; i++)
         rc = dfs_share (dfs, path, call->operands[1 + i], right, &err);

@@ -52,6 +52,7 @@ function menu(entry, folder) {
         button(changeable, "Rename", () => rename(entry)), button(changeable, "Move", () => moveAll([entry])),
         button(readable, "Copy", () => copyAll([entry])),
         button(file && readable, "Share a link", () => createLink(entry)),
+        button(file, "Who has access", () => showSharing(entry, false)),
         button(directory, "Sharing and quota", () => showSharing(entry, Boolean(folder.may_manage))),
         button(changeable, "Delete", () => remove(entry), "danger")));
     details.addEventListener("keydown", (event) => event.key === "Escape" && close());

@@ -9,6 +9,7 @@
 #include "client/tool/anonymous.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
+#include "client/tool/who.h"
 #include "common/units.h"
 
 typedef struct grants {
@@ -62,13 +63,14 @@ int folder_settings_get (api_call_t *call)
     char path[PATH_MAX_LEN + 1];
     grants_t grants = {.list = json_array ()};
     dfs_rights_t rights;
-    dfs_usage_t usage;
+    dfs_usage_t usage = {0}; /* a file has none */
 
     json_object_set_new (call->reply, "shares", grants.list);
     if (path_normalise (given, strlen (given), path, &call->err) < 0 ||
         dfs_rights (call->dfs, path, NULL, &rights, add_grant, &grants, &call->err) <
             0 ||
-        dfs_usage (call->dfs, (dfs_at_t){0, path}, &usage, &call->err) < 0)
+        (dfs_usage (call->dfs, (dfs_at_t){0, path}, &usage, &call->err) < 0 &&
+         call->err.code != DFS_ENOTDIR))
         return call->err.code;
     json_object_update_new (call->reply,
                             json_pack ("{s:b, s:b, s:o, s:o, s:o}", "private",
@@ -83,6 +85,12 @@ int folder_settings_get (api_call_t *call)
     if (add_public (call, path, DFS_SCOPE_ENTRIES) < 0)
         return call->err.code;
     return rights.is_private ? 0 : add_inherited (call, path, grants.list);
+}
+
+int folder_settings_who (api_call_t *call)
+{
+    return who_to_json (call->dfs, api_param (call, "path"), NULL, call->reply,
+                        &call->err);
 }
 
 int folder_settings_share (api_call_t *call)

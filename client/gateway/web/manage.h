@@ -28,6 +28,7 @@ api_action_f snapshots_list, snapshots_create, snapshots_remove, snapshots_resto
 /* users.c */
 api_action_f users_list, users_change;
 /* folder_settings.c */
+api_action_f folder_settings_who;
 api_action_f folder_settings_get, folder_settings_share, folder_settings_quota;
 api_action_f folder_settings_unpublish;
 

@@ -89,6 +89,7 @@ static const route_t routes[] = {
     {"POST", "/api/1/rollback", "rollback", LOGIN, .action = snapshots_restore},
     {"GET", "/api/1/users", "users", LOGIN, .action = users_list},
     {"POST", "/api/1/users", "user-change", CONFIRMED, .action = users_change},
+    {"GET", "/api/1/who", "who", LOGIN, .action = folder_settings_who},
     {"GET", "/api/1/folder", "folder", LOGIN, .action = folder_settings_get},
     {"POST", "/api/1/share", "share", LOGIN, .action = folder_settings_share},
     {"POST", "/api/1/quota", "quota", LOGIN, .action = folder_settings_quota},

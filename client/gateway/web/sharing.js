@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// The dialogs for the permissions and quota of a folder, and for the download link of a file.
+// The dialogs for the access to a file or folder, for quotas, and for download links.
 
 import {call, encode, query, takeWarnings} from "./api.js";
 import {actionButton, askAndRun, copyable, item, make, showDialog} from "./dom.js";
@@ -9,8 +9,10 @@ import {size} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {{who: string, right: string, inherited_from: string | null}} Share */
-/** @typedef {{shares: Share[], private: boolean, public: boolean, may_manage: boolean, bytes: number, quota_bytes: number, quotas: import("./quotas.js").Quota[]}} Settings */
-/** @typedef {(route: string, parameters: string) => Promise<void>} Change */
+/** @typedef {{shares: Share[], private: boolean, public: boolean, public_grants: PublicGrant[], may_manage: boolean, bytes: number, quota_bytes: number, quotas: import("./quotas.js").Quota[]}} Settings */
+/** @typedef {{name: string | null, path: string, by: string, expires: string | null, suspended: boolean}} PublicGrant */
+/** @typedef {{label: string, actions: string[], reasons: {allows: boolean, text: string}[]}} Holder */
+/** @typedef {(route: string, parameters: string, method?: string, path?: string) => Promise<void>} Change */
 
 /** Returns a row of inputs that the Enter key submits. @param {() => void} submit @param {...(HTMLElement | null)} controls */
 function inlineForm(submit, ...controls) {
@@ -25,7 +27,8 @@ function inlineForm(submit, ...controls) {
 /** @param {Settings} settings @param {Change} change */
 function permissions(settings, change) {
     const list = settings.shares.length === 0 && !settings.public ? make("p", {class: "note"}, "This folder is not shared.")
-        : make("ul", {class: "keys"}, settings.public ? item("Anonymous S3 clients", ["As the bucket policy allows"], null) : null, ...settings.shares.map(({who, right, inherited_from: from}) =>
+        : make("ul", {class: "keys"}, settings.public ? item("Anonymous S3 clients", ["As the bucket policy allows"],
+            settings.may_manage ? actionButton("End public access", () => change("public", "", "DELETE")) : null) : null, ...settings.shares.map(({who, right, inherited_from: from}) =>
             item(who, [PERMISSIONS[right] ?? right, from && `Inherited from ${from}`],
                 settings.may_manage && !from ? actionButton("Revoke", () => change("share", `who=${encode(who)}&right=nothing`)) : null)));
     if (!settings.may_manage)
@@ -38,6 +41,24 @@ function permissions(settings, change) {
             make("input", {type: "checkbox", checked: settings.private, onchange: () => change("share", `private=${!settings.private}`)}))];
 }
 
+/** @param {Settings} settings @param {Change} change */
+function publicGrants({public_grants: grants}, change) {
+    return grants.length === 0 ? [] : [make("section", {}, make("h3", {}, "Links and public access"),
+        make("ul", {class: "keys"}, ...grants.map(({name, path, by, expires, suspended}) =>
+            item(name ?? "Public through S3", [path, `Created by ${by}`, expires && `Expires on ${new Date(expires).toLocaleString()}`, suspended ? "Suspended" : null],
+                actionButton(name ? "Revoke link" : "End public access", () => change("public", `link=${encode(name ?? "")}`, "DELETE", encode(path)))))))];
+}
+
+/** A failure, as with older brokers, takes the place of the list. @param {string} ref */
+async function holders(ref) {
+    /** @type {{access: Holder[], notes: string[]}} */
+    const {access, notes} = await call("GET", `who?path=${query(ref)}`).catch((error) => ({access: [], notes: [`The list is unavailable: ${error.message}`]}));
+    return make("section", {}, make("h3", {}, "Who has access"),
+        make("ul", {class: "keys"}, ...access.map(({label, actions, reasons}) =>
+            item(label, [`Can ${actions.join(", ")}`, ...reasons.filter(({allows}) => allows).map(({text}) => text)]))),
+        ...notes.map((note) => make("p", {class: "note"}, note)));
+}
+
 /** @param {Settings} settings @param {Change} change @param {boolean} editable */
 function quota({bytes, quota_bytes: limit, quotas}, change, editable) {
     const input = make("input", {"aria-label": "New quota", placeholder: "Size, such as 500 GB", required: true});
@@ -47,13 +68,14 @@ function quota({bytes, quota_bytes: limit, quotas}, change, editable) {
             limit ? actionButton("Remove quota", () => change("quota", "size=none")) : null) : null);
 }
 
-/** @param {Entry} folder @param {boolean} managesParent only then may the user set the quota */
-export async function showSharing({name, ref}, managesParent) {
+/** @param {Entry} entry @param {boolean} managesParent only then may the user set the quota */
+export async function showSharing({name, ref, type}, managesParent) {
+    const isFolder = type === "directory";
     const content = make("div"), problem = make("p", {class: "problem", role: "alert"});
     /** @type {Change} */
-    const change = async (route, parameters) => {
+    const change = async (route, parameters, method = "POST", path = query(ref)) => {
         try {
-            await call("POST", `${route}?path=${query(ref)}&${parameters}`);
+            await call(method, `${route}?path=${path}&${parameters}`);
             await reload();
             problem.textContent = takeWarnings();
         } catch (error) { /* the dialog would cover a message on the page */
@@ -64,10 +86,11 @@ export async function showSharing({name, ref}, managesParent) {
     };
     const reload = async () => {
         const settings = await call("GET", `folder?path=${query(ref)}`);
-        content.replaceChildren(...permissions(settings, change), quota(settings, change, managesParent));
+        content.replaceChildren(...isFolder ? [...permissions(settings, change), quota(settings, change, managesParent)] : [],
+            ...publicGrants(settings, change), await holders(ref));
     };
     await reload();
-    showDialog(`Sharing and quota of “${name}”`, content, problem);
+    showDialog(`${isFolder ? "Sharing and quota" : "Sharing"} of “${name}”`, content, problem);
 }
 
 /** @param {Entry} file */
@@ -77,7 +100,7 @@ export async function createLink({name, ref}) {
         ([lifetime = ""]) => call("POST", `link?path=${query(ref)}&for=${encode(lifetime.trim())}`));
     if (!link)
         return;
-    const {url, key, expires} = link;
+    const {url, expires} = link;
     showDialog(`Download link for “${name}”`, copyable(new URL(url, location.href).href),
-        make("p", {}, `The link expires on ${new Date(expires).toLocaleString()}. To revoke it earlier, delete “${key}” under Access keys.`));
+        make("p", {}, `The link expires on ${new Date(expires).toLocaleString()}. To revoke it earlier, choose “Who has access” in the menu of the file.`));
 }

@@ -58,6 +58,12 @@ def _decode(name: bytes) -> str:
     return name.decode("utf-8", "surrogateescape")
 
 
+def _access(record: Union[library.Holder, library.Reason], *texts: str) -> dict[str, Any]:
+    names = ["read", "add", "change", "delete", "manage"]
+    actions = [name for bit, name in enumerate(names) if record.actions >> bit & 1]
+    return {"actions": actions, **{key: getattr(record, key) and _decode(getattr(record, key)) for key in texts}}
+
+
 def _entry(path: str, st: library.Stat) -> Entry:
     mtime = st.mtime_ns - 2**64 if st.mtime_ns >= 2**63 else st.mtime_ns
     return Entry(
@@ -320,6 +326,30 @@ class Client:
         rights = library.Rights()
         self._call("dfs_rights", path, None, byref(rights), None, None)
         return bool(rights.is_private)
+
+    def who(self, path: Path, name: Optional[str] = None) -> dict[str, Any]:
+        """Return who can access `path` now and why, with the keys of `dfs-client share --who --json`.
+
+        With `name`, report only that user, group or key, even if it has no access.
+        """
+        if not hasattr(library.load(), "dfs_who"):
+            raise OSError(errno.ENOSYS, "libdfs is too old to report who has access")
+        access: list[dict[str, Any]] = []
+
+        def each(holder: Any, _: Any) -> int:
+            reasons, address = [], holder.contents.reasons
+            while address:
+                reason = library.Reason.from_address(address)
+                reasons.append({**_access(reason, "cause", "text", "path", "who"), "allows": reason.allows})
+                address = reason.next
+            access.append({**_access(holder.contents, "name", "kind", "owner", "label"), "reasons": reasons})
+            return 0
+
+        info = library.WhoInfo()
+        arguments = _encode(path), None if name is None else _encode(name), byref(info), library.EACH_HOLDER(each), None
+        self._connections.get().transfer("dfs_who", *arguments, path=path)
+        notes = [_decode(note) for note in info.notes if note]
+        return {"access": access, "partial": info.partial, "modes_enforced": info.modes_apply, "notes": notes}
 
     def scandir(self, path: Path = "/", recursive: bool = False) -> list[Entry]:
         """Return the entries of a directory, sorted by name, from a single point in time.

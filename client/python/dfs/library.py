@@ -133,6 +133,27 @@ class Rights(ctypes.Structure):
     _fields_ = [("right", c_int), ("admin", c_bool), ("is_private", c_bool), ("reserved", c_uint64 * 8)]
 
 
+class Reason(ctypes.Structure):
+    _fields_ = [
+        ("next", c_void_p),
+        *((name, c_char_p) for name in ("cause", "text", "path", "who")),
+        ("actions", c_uint32),
+        ("allows", c_bool),
+    ]
+
+
+class Holder(ctypes.Structure):
+    _fields_ = [
+        *((name, c_char_p) for name in ("name", "kind", "owner", "label")),
+        ("reasons", c_void_p),
+        ("actions", c_uint32),
+    ]
+
+
+class WhoInfo(ctypes.Structure):
+    _fields_ = [("notes", c_char_p * 4), ("partial", c_bool), ("modes_apply", c_bool), ("reserved", c_uint64 * 4)]
+
+
 class Moment(ctypes.Structure):
     _fields_ = [("version", c_uint64), ("time_ns", c_uint64), ("reserved", c_uint64 * 8)]
 
@@ -193,6 +214,7 @@ MODE_MASKED_SHIFT = 20  # see DFS_MODE_UMASK
 DIRECTORY_MODE = 0o755 | 0o022 << MODE_MASKED_SHIFT
 PUT_CREATE, PUT_REPLACE, PUT_APPEND, PUT_PARENTS = 1, 2, 4, 8
 EACH_ENTRY = ctypes.CFUNCTYPE(c_int, c_char_p, POINTER(Stat), c_void_p)
+EACH_HOLDER = ctypes.CFUNCTYPE(c_int, POINTER(Holder), c_void_p)
 
 # Name: result, arguments between the handle and the error.
 _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
@@ -288,6 +310,8 @@ def load() -> ctypes.CDLL:
     if not hasattr(library, "dfs_interrupt"):
         raise ImportError(f"{name} is too old for this module: install libdfs0 0.2 or later")
     optional = _ENCRYPTION_FUNCTIONS if hasattr(library, "dfs_key_info") else {}
+    if hasattr(library, "dfs_who"):
+        optional = {**optional, "dfs_who": (c_int, [c_char_p, c_char_p, POINTER(WhoInfo), EACH_HOLDER, c_void_p])}
     for name, (result, arguments) in {**_FUNCTIONS, **optional}.items():
         function = getattr(library, name)
         function.restype = result

@@ -23,6 +23,12 @@ def test_the_key_is_restricted(client: dfs.Client) -> None:
         client.open("/outside", "w")
 
 
+def test_who_gives_reasons(client: dfs.Client) -> None:
+    admin = next(holder for holder in client.who("/t")["access"] if holder["name"] == "admin")
+    assert "manage" in admin["actions"] and admin["reasons"][0]["cause"] == "admin"
+    assert client.who("/t", "admin")["access"] == [admin]
+
+
 @pytest.mark.parametrize("recursive", [False, True])
 def test_an_existing_name_is_no_pattern(fs: DfsFileSystem, recursive: bool) -> None:
     fs.pipe({"/t/a[1]": b"", "/t/a1": b""})

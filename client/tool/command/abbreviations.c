@@ -35,6 +35,7 @@ static const struct {
     {"dfs-client", "remote", "user", "u"},
     {"dfs-client", "restore", "partial", "p"},
     {"dfs-client", "share", "add", "a"},
+    {"dfs-client", "share", "why", "wh"},
     {"dfs-client", "status", "config", "c"},
     {"dfs-client", "sync", "bwlimit", "b"},
     {"dfs-client", "sync", "config", "co"},
