@@ -22,7 +22,7 @@ enum {
     NAME_WORK = 64,   /* the search for another name */
 };
 
-typedef struct survey {
+typedef struct roster {
     namespace_t *ns;
     arena_t *arena; /* holds the reply */
     dfs_error_t *err;
@@ -35,9 +35,9 @@ typedef struct survey {
     uint64_t names, work;
     uint64_t other_dir; /* the directory of OTHER_NAME */
     ProtobufCBinaryData other_name;
-} survey_t;
+} roster_t;
 
-static int decide (survey_t *s, subject_t subject, const place_t *at, unsigned action,
+static int decide (roster_t *s, subject_t subject, const place_t *at, unsigned action,
                    access_verdict_t *verdict)
 {
     arena_reset (s->ns->scratch);
@@ -45,14 +45,14 @@ static int decide (survey_t *s, subject_t subject, const place_t *at, unsigned a
                           s->err);
 }
 
-static char *copy_text (survey_t *s, const char *text)
+static char *copy_text (roster_t *s, const char *text)
 {
     return memcpy (arena_need (s->arena, strlen (text) + 1), text, strlen (text) + 1);
 }
 
 /* Adds WHY as the reason for the actions MAY. PATH is empty, or stands for why.inode.
  */
-static int add_reason (survey_t *s, Dfs__AccessRow *row, uint32_t may,
+static int add_reason (roster_t *s, Dfs__AccessRow *row, uint32_t may,
                        access_reason_t why, ProtobufCBinaryData path)
 {
     int rc = 0;
@@ -84,7 +84,7 @@ static int add_reason (survey_t *s, Dfs__AccessRow *row, uint32_t may,
     return 0;
 }
 
-static int add_cause (survey_t *s, Dfs__AccessRow *row, uint32_t may,
+static int add_cause (roster_t *s, Dfs__AccessRow *row, uint32_t may,
                       enum access_cause cause)
 {
     return add_reason (s, row, may, (access_reason_t){.cause = cause},
@@ -93,7 +93,7 @@ static int add_cause (survey_t *s, Dfs__AccessRow *row, uint32_t may,
 
 /* The other name and its share are shown only to an asker who may list its directory.
  */
-static int add_other_name (survey_t *s, Dfs__AccessRow *row, uint32_t may,
+static int add_other_name (roster_t *s, Dfs__AccessRow *row, uint32_t may,
                            const access_verdict_t *verdict)
 {
     int rc =
@@ -115,7 +115,7 @@ static int add_other_name (survey_t *s, Dfs__AccessRow *row, uint32_t may,
 }
 
 /* Deleting a private directory also needs the write permission in it. */
-static int decide_private (survey_t *s, subject_t subject, access_reason_t *limit)
+static int decide_private (roster_t *s, subject_t subject, access_reason_t *limit)
 {
     Dfs__RecAcl *acl;
     const int rc = acl_get (&s->ns->view, s->ns->scratch, s->at.inode, &acl, s->err);
@@ -128,7 +128,7 @@ static int decide_private (survey_t *s, subject_t subject, access_reason_t *limi
 }
 
 /* Decides ACTION on AT for the principal of ROW, and records the result as MAY. */
-static int add_action (survey_t *s, Dfs__AccessRow *row, uint32_t may,
+static int add_action (roster_t *s, Dfs__AccessRow *row, uint32_t may,
                        const place_t *at, enum access_action action)
 {
     view_t *view = &s->ns->view;
@@ -175,7 +175,7 @@ static enum access_holder holder_of (const Dfs__User *user)
     return names_is_download_link (user->name) ? HOLDER_LINK : HOLDER_ACCESS_KEY;
 }
 
-static int fill_row (survey_t *s, const Dfs__User *user, Dfs__AccessRow *row)
+static int fill_row (roster_t *s, const Dfs__User *user, Dfs__AccessRow *row)
 {
     const place_t *at = &s->at;
     const bool directory = place_is_directory (at);
@@ -202,13 +202,13 @@ static int fill_row (survey_t *s, const Dfs__User *user, Dfs__AccessRow *row)
     return rc;
 }
 
-static bool may_see (const survey_t *s, const Dfs__User *user)
+static bool may_see (const roster_t *s, const Dfs__User *user)
 {
     return s->manages || user->id == s->asker || user->owner == s->asker ||
            (s->reads && (!user->owner || user->anonymous));
 }
 
-static int report_one (survey_t *s, char *name, Dfs__RightsReply *out)
+static int report_one (roster_t *s, char *name, Dfs__RightsReply *out)
 {
     const Dfs__User everyone = {.id = PRINCIPAL_ANYONE, .name = name, .group = true};
     const Dfs__User *user = principal_is_everyone (name)
@@ -226,7 +226,7 @@ static int report_one (survey_t *s, char *name, Dfs__RightsReply *out)
         message_add (s->arena, out, access, message_new (s->arena, access_row)));
 }
 
-static int report_page (survey_t *s, uint32_t after, Dfs__RightsReply *out)
+static int report_page (roster_t *s, uint32_t after, Dfs__RightsReply *out)
 {
     const catalog_t *catalog = &s->ns->catalog;
     size_t bytes = 0;
@@ -251,7 +251,7 @@ static int report_page (survey_t *s, uint32_t after, Dfs__RightsReply *out)
     return 0;
 }
 
-static int find_object (survey_t *s, const where_t *where)
+static int find_object (roster_t *s, const where_t *where)
 {
     namespace_t *ns = s->ns;
     place_t *at = &s->at;
@@ -288,7 +288,7 @@ int namespace_who (namespace_t *self, const Dfs__Rights *request, uint32_t asker
                    uint64_t now, arena_t *arena, Dfs__RightsReply *out,
                    dfs_error_t *err)
 {
-    survey_t s = {
+    roster_t s = {
         .ns = self, .arena = arena, .err = err, .asker = asker, .now = now, .names = 1};
     access_verdict_t own;
     int rc = state_begin (self, err);
