@@ -30,7 +30,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/lifecycle.c msgs/lifecycle.h \
 	msgs/retention.c msgs/retention.h \
 	msgs/key_path.c msgs/key_path.h \
-	msgs/access.h msgs/public_grant.h \
+	msgs/access.h msgs/caller.h msgs/public_grant.h \
 	msgs/path.c msgs/path.h \
 	msgs/posix_acl.c msgs/posix_acl.h \
 	msgs/level_values.c \

@@ -58,6 +58,7 @@ case_failed () {
 # The first mount must enable the option ganesha by itself.
 test_expect_success NFS 'an office has a server and a desktop on a private network' '
     ip link set lo up && cluster_up c --base-port 7000 --brokers 3 --workers 3 --replicas 2 && office_up &&
+    dfs-client share --enforce-modes /office &&
     office_mount srv && active=srv && office_mount desk cache=0s && install -d -g 2000 -m 2775 srv/files && mkdir -m 700 srv/.nfs-state &&
     private_system && { rpcbind -f & } &&
     wait_until 30 rpcinfo -p 127.0.0.1
@@ -73,6 +74,7 @@ for NFS_VERSION in 4 3; do
     test_expect_success $needs "$v: a save beyond a quota fails, and keeps the document" 'nfs quota'
     test_expect_success $needs "$v: quotas and the history tell people apart" 'nfs people'
     test_expect_success $needs,ACL "$v: new files inherit ACLs, and nobody gets more than an ACL grants" 'nfs acls'
+    test_expect_success $needs "$v: a private directory is closed, and a disabled user cannot write" 'nfs private'
     test $NFS_VERSION = 3 || test_expect_success NFS "$v: a lock applies to other mounts" 'nfs locks'
     test_expect_success NFS,LONG "$v: saves continue while the leader and a worker are killed" '
         test_when_finished "dfs-cluster start c && wait_until 120 health_is ok" && during faults kill_nodes

@@ -100,6 +100,7 @@ static int authorize (op_t *op, const Dfs__Entry *entry, const Dfs__Op *what,
                   : fail_reason (err, DFS_EVERSION, REASON_LEVEL_TOO_LOW);
     if (entry->has_caller_uid)
         op->caller = principal_of_uid (&op->ns->catalog, op->user, entry->caller_uid);
+    op->caller_uid = entry->author_only ? 0 : entry->caller_uid;
     return rc < 0 ? rc : access_check_op (op, what, entry->old_gateway, err);
 }
 
@@ -255,7 +256,7 @@ static int tell_attributes (namespace_t *ns, uint32_t user, arena_t *arena,
         rc = expiry_describe (&ns->view, ns->scratch, rec, arena, result->attr, err);
     return rc < 0 ? rc
                   : access_redact (&ns->view, ns->scratch, SUBJECT (user), result->attr,
-                                   NULL, false, err);
+                                   NULL, true, err);
 }
 
 int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void *data,

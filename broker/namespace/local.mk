@@ -77,6 +77,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/users/accounts.c \
 	broker/namespace/users/rate_limit.c \
 	broker/namespace/access/access.h \
+	broker/namespace/access/caller.c \
 	broker/namespace/access/check.c \
 	broker/namespace/access/credential.c \
 	broker/namespace/access/decide.c \

@@ -21,7 +21,7 @@ static size_t attr_bytes (const Dfs__Attr *attr)
 {
     return attr->n_xattrs || attr->n_quotas || attr->shares_hash || attr->quota_bytes ||
                    attr->quota_files || attr->bucket || attr->tracked || attr->object ||
-                   attr->has_born_ns
+                   attr->has_born_ns || attr->access_class
                ? dfs__attr__get_packed_size (attr)
                : ATTR_BYTES + (attr->has_target ? attr->target.len : 0) +
                      (attr->owner ? strlen (attr->owner) : 0);
@@ -70,6 +70,8 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
                                "the reply is full: request the remaining paths again");
         if (r->code == 0 && ask->below)
             r->code = namespace_check_below (tables->ns, ask->below, r->attr, err);
+        if (r->code == 0 && ask->caller && !id && i == 0)
+            r->code = namespace_stat_caller (tables->ns, ask, &where, r->attr, err);
         if (r->code == DFS_EAGAIN) /* clients repeat only a whole request */
             return DFS_EAGAIN;
         if ((r->code == 0 || r->code == DFS_ENOENT) &&

@@ -25,8 +25,40 @@ extern "C" {
 /* Sets the UID for which the calling thread acts, on every handle. The user with this
  * UID becomes the author of later changes, and the owner of new files. The brokers
  * ignore a UID that is 0 or not mapped, and the UIDs from a key that may not store
- * owners. Permissions are always those of the key. */
+ * owners. From format level 5 on, a change in a tree with enforced modes also needs the
+ * permission of that UID. Reads have the permissions of the key. */
 void dfs_set_caller (uint32_t uid);
+/* Works like dfs_set_caller, but changes need only the permission of the key. A
+ * buffered write keeps this setting until its commit. */
+void dfs_set_author (uint32_t uid);
+
+typedef struct dfs_caller {
+    uint32_t uid;         /* UINT32_MAX: any unmapped UID */
+    bool top;             /* the path is the top of the file system */
+    const uint32_t *gids; /* with any groups, modes are checked too */
+    size_t n_gids;
+    uint64_t reserved[4];
+} dfs_caller_t;
+
+enum dfs_caller_bits {
+    DFS_CALLER_STAT = 1,
+    DFS_CALLER_READ = 2,   /* read a file, or list part of a directory */
+    DFS_CALLER_CHANGE = 4, /* only of a file */
+    DFS_CALLER_NAMES = 8,  /* look up every name in a directory */
+    /* Some caller can reach the directory, but lacks DFS_CALLER_NAMES. */
+    DFS_CALLER_BOUNDARY = 16,
+};
+
+/* Returns the access of CALLER to AT through this handle, as a set of DFS_CALLER_ bits.
+ * *ACCESS_CLASS receives the current class of a directory. The function needs format
+ * level 5. */
+int dfs_caller_access (dfs_t *dfs, dfs_at_t at, const dfs_caller_t *caller,
+                       int64_t *access_class, dfs_error_t *err);
+/* Returns the access class of the directory DIR, or 0 if callers have the permissions
+ * of the key there. A result of dfs_caller_access with DFS_CALLER_NAMES holds for all
+ * directories of its class. No class equals an inode number. After
+ * dfs_xattr_cache_enable, the last attributes of DIR usually save the request. */
+int64_t dfs_access_class (dfs_t *dfs, uint64_t dir, dfs_error_t *err);
 
 /* Makes the handle report no UID and GID for the files of users with a mapped UID. This
  * suits a personal computer, on which those numbers mean nothing. */

@@ -395,7 +395,8 @@ typedef struct dfs_rights {
     uint64_t
         modes_apply;    /* 1: it or an ancestor has it, and RIGHT reflects the modes */
     uint64_t in_mirror; /* 1: the path is in a mirror, which is read-only */
-    uint64_t reserved[4];
+    uint64_t open_to_mounts; /* 1: it is private, but a mount key admits any UID */
+    uint64_t reserved[3];
 } dfs_rights_t;
 /* Fills *RIGHTS for WHO at PATH. A NULL WHO means the user of DFS. Calls EACH (may be
  * NULL) for every permission that is set on the directory itself. */

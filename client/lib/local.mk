@@ -3,6 +3,7 @@ libdfs_sources = \
 	client/lib/dfs.c \
 	client/lib/internal.h \
 	client/lib/join.c client/lib/test_chunk.c \
+	client/lib/access/caller.c \
 	client/lib/access/encryption.c client/lib/access/vault_files.c \
 	client/lib/access/id_map.c \
 	client/lib/access/shred.c \

@@ -327,6 +327,7 @@ int main (int argc, char **argv)
     mount_t mount = {.dfs_options = &dfs_options,
                      .source = options.source,
                      .shared = options.shared,
+                     .owner = getuid (),
                      .indexed = options.indexed,
                      .ganesha = options.ganesha,
                      .gmt_names = options.gmt_names,

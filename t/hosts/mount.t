@@ -41,6 +41,14 @@ test_expect_success 'one command installs a mount for ordinary users, which surv
     test_expect_code 4 on desk sudo dfs-mount --install $token /srv/again && machine_state >after && test_cmp before after
 '
 
+test_expect_success 'a private directory with enforced modes admits only its mapped user' '
+    dfs-client mkdir -m 777 /projects/hr && dfs-client admin user add clerk &&
+    dfs-client share --enforce-modes --private --write /projects/hr clerk && echo pay | dfs-client put - /projects/hr/pay &&
+    root_on desk cat /srv/projects/hr/pay && test_must_fail other_on desk cat /srv/projects/hr/pay &&
+    dfs-client admin id set clerk "$(other_on desk id -u):100" && other_on desk cat /srv/projects/hr/pay &&
+    dfs-client admin id remove clerk && dfs-client rm -r /projects/hr
+'
+
 test_expect_success 'the installation can be repeated after a kill at each step, and accepts an odd directory' '
     odd="/srv/new/a b,%n\\x\$(id)ü#" &&
     for point in rename:{1,4,5,9,11,12} rmdir:1 ioctl:2 wait4:{1,2}; do

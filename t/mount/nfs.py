@@ -129,6 +129,21 @@ def acls() -> None:
     assert b"user:1003:rw-\n" in subprocess.check_output(["getfacl", "-n", LOCAL / "report"]) and anna.read(REPORT) == b"second"
 
 
+def private() -> None:
+    anna.call("mkdir2", DIR + "/hr", 0o775)
+    anna.create(DIR + "/hr/pay", b"secret")
+    client("share", "--private", "--write", REMOTE + "/hr", "anna", "it")
+    with refused("ACCES", "STALE"):
+        Client(1002, TEAM).read(DIR + "/hr/pay")
+    assert ben.names(DIR) == ["hr", "report"]
+    client("admin", "user", "disable", "ben")
+    try:
+        with refused("ACCES"):
+            Client(1002, TEAM).create(DIR + "/late", b"x")
+    finally:
+        client("admin", "user", "enable", "ben")
+
+
 def quota() -> None:
     client("quota", REMOTE, "100KiB")
     with refused("DQUOT"):

@@ -208,6 +208,8 @@ void change_propose (links_t *links, pending_change_t *change)
                   change->old_gateway && links->level >= FEATURE_VERSIONS);
     if (links->level >= FEATURE_POSIX_ACLS)
         message_tell (&entry, caller_uid, change->caller_uid);
+    if (links->level >= FEATURE_MAPPED_CALLERS)
+        message_tell (&entry, author_only, change->author_only);
     if (change->hash_index) {
         message_set (&entry, hash_index, change->hash_index);
         entry.has_hash = true;
@@ -279,6 +281,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->done_below = done_below;
     change->attr = request->attr;
     change->caller_uid = request->caller_uid;
+    change->author_only = request->author_only;
     change->job = job;
     change->op = op;
     job->refs++;

@@ -13,10 +13,12 @@
 
 typedef struct subject {
     uint32_t user;   /* a user or a key; 0: the broker itself */
-    uint32_t caller; /* the user for whom a mount acts, or 0 */
+    uint32_t caller; /* the result of access_caller, or 0 */
     uint64_t now;    /* the log time */
     bool live;       /* a disabled user or an expired key has no access */
     bool granted;    /* USER is anonymous, and a public grant covers the action */
+    uint32_t host;   /* USER is a guest: an unmapped caller of this key */
+    const Dfs__Caller *local; /* the numbers of a mount's caller, or NULL */
 } subject_t;
 
 /* A principal regardless of time and account state. This suits queries, because the
@@ -24,8 +26,10 @@ typedef struct subject {
 #define SUBJECT(id) ((subject_t){.user = (id), .now = UINT64_MAX})
 /* The author of an operation. */
 #define SUBJECT_OF(op)                                                                 \
-    ((subject_t){(op)->user, (op)->caller, (op)->time,                                 \
-                 (op)->view->level >= FEATURE_ACCOUNT_STATE, false})
+    ((subject_t){.user = (op)->user,                                                   \
+                 .caller = access_caller ((op)->view, (op)->user, (op)->caller_uid),   \
+                 .now = (op)->time,                                                    \
+                 .live = (op)->view->level >= FEATURE_ACCOUNT_STATE})
 /* The object that stands for any name in the directory DIR. */
 #define INSIDE(dir) (&(const place_t){.parent = (dir)})
 
@@ -114,6 +118,13 @@ typedef int (access_heir_f) (void *arg, const place_t *at, const Dfs__RecInode *
  * the result of the visit that has stopped, or 1. */
 int access_heirs (view_t *view, arena_t *arena, const place_t *file,
                   access_heir_f *visit, void *arg, dfs_error_t *err);
+/* Returns the user who narrows the key USER when it acts for the local user UID. That
+ * is PRINCIPAL_ANYONE for an unmapped UID, and 0 if only the key counts. */
+uint32_t access_caller (const view_t *view, uint32_t user, uint32_t uid);
+/* Adds the access of subject.local to ATTR, which describes AT with its settings. */
+int access_describe_caller (view_t *view, arena_t *arena, subject_t subject,
+                            const place_t *at, Dfs__Attr *attr, dfs_error_t *err);
+
 /* Decides ACCESS_READ_IN for DIR, which may be deleted. This is a last_name_filter_f.
  */
 int access_history_filter (const view_t *view, arena_t *arena, uint32_t user,

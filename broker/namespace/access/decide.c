@@ -95,16 +95,6 @@ static bool has_caller (const decision_t *d)
     return d->subject.caller && d->view->level >= FEATURE_MAPPED_CALLERS;
 }
 
-/* Only the mount's kernel knows the groups of a caller, so it checks the modes. */
-static decision_t of_caller (const decision_t *d)
-{
-    const subject_t caller = {
-        .user = d->subject.caller, .now = d->subject.now, .live = true};
-
-    return decision_begin (d->view, d->arena, caller, d->at,
-                           d->action | ACCESS_NO_MODES, d->err);
-}
-
 /* --- the permission on the object --- */
 
 /* A noncurrent version has the permission of the deepest existing directory of its key.
@@ -264,14 +254,24 @@ static int is_permitted (decision_t *d)
 /* Where modes are enforced, a mount gives its caller at most that user's permission. */
 static int is_caller_permitted (decision_t *d)
 {
-    decision_t caller = of_caller (d);
+    const subject_t *mount = &d->subject;
+    const subject_t caller = {.user = mount->caller,
+                              .now = mount->now,
+                              .live = true,
+                              .host =
+                                  mount->caller == PRINCIPAL_ANYONE ? mount->user : 0,
+                              .local = mount->local};
+    /* Without the groups of the caller, only the mount's kernel can check modes. */
+    const unsigned modes = caller.local && caller.local->n_gids ? 0 : ACCESS_NO_MODES;
+    access_verdict_t verdict;
     int rc = modes_cover (d->view, d->arena, d->at, d->err);
 
     if (rc <= 0)
         return rc < 0 ? rc : 1;
-    rc = is_active (&caller) ? is_permitted (&caller) : 0;
-    if (rc == 0 || caller.verdict.right < d->verdict.right)
-        d->verdict = caller.verdict;
+    rc = access_decide (d->view, d->arena, caller, d->at, d->action | modes, &verdict,
+                        d->err);
+    if (rc == 0 || verdict.right < d->verdict.right)
+        d->verdict = verdict;
     return rc;
 }
 

@@ -57,6 +57,15 @@ decision_t decision_begin (view_t *view, arena_t *arena, subject_t subject,
 /* Returns the refusal for a denied action. */
 int decision_refuse (const access_verdict_t *verdict, dfs_error_t *err);
 
+/* --- caller.c --- */
+
+/* Raises OUT, the permission that the shares give a guest, unless a private directory
+ * excludes guests. Returns 0 or a negative code. */
+int caller_admit_guest (const decision_t *d, access_verdict_t *out);
+/* Does any mount key let an unmapped local user into DIR? */
+int caller_any_guest_enters (view_t *view, arena_t *arena, uint64_t dir,
+                             dfs_error_t *err);
+
 /* --- credential.c --- */
 
 /* Returns the highest permission that the credential of D leaves to its person in DIR,

@@ -30,19 +30,22 @@ static int in_group (const void *arg, uint32_t gid)
 {
     const decision_t *d = arg;
 
+    for (size_t i = 0; d->subject.local && i < d->subject.local->n_gids; i++)
+        if (d->subject.local->gids[i] == gid)
+            return 1;
     return principal_has_gid (d->view->catalog, d->ids, gid);
 }
 
 bool modes_grant (const decision_t *d, const Dfs__RecInode *rec, unsigned needed)
 {
     const inode_ids_t ids = inode_ids (d->view->catalog, rec);
-    const posix_user_t user = {d->ids && d->ids->has_uid ? d->ids->uid : UINT32_MAX,
+    const uint32_t guest = d->subject.local ? d->subject.local->uid : UINT32_MAX;
+    const posix_user_t user = {d->ids && d->ids->has_uid ? d->ids->uid : guest,
                                in_group, d};
 
     /* The owner has every permission, because the owner could change the mode. */
-    if (needed == 0 ||
-        (d->ids && (ids.uid == UINT32_MAX ? inode_owner (rec) == d->person
-                                          : ids.uid == user.uid)))
+    if (needed == 0 || (ids.uid == UINT32_MAX ? d->ids && inode_owner (rec) == d->person
+                                              : ids.uid == user.uid))
         return true;
     /* The directories that protected a noncurrent version may no longer exist. */
     if (rec->hidden || needed & MODE_OWNER)

@@ -63,7 +63,7 @@ static int find_share (const decision_t *d, uint64_t dir, access_verdict_t *out)
         if (rc < 0 || (rc = acl_to_parent (d->view, d->arena, &dir, d->err)) < 0)
             return rc;
     }
-    return 0;
+    return d->subject.host ? caller_admit_guest (d, out) : 0;
 }
 
 int permissions_in (const decision_t *d, uint64_t dir, access_verdict_t *out)

@@ -76,7 +76,7 @@ static uint64_t hash_shares (const Dfs__RecAcl *acl)
 
 static int add_settings (const decision_t *d, Dfs__Attr *attr, bool readable)
 {
-    uint64_t dir = attr->inode;
+    uint64_t dir = attr->inode, access_class = 0;
     Dfs__RecAcl *acl;
     dirstat_t row;
     int rc = d->view->at ? dir_settings_resolve (d->view, &dir, d->err) : 0;
@@ -84,10 +84,12 @@ static int add_settings (const decision_t *d, Dfs__Attr *attr, bool readable)
     if (rc < 0 || (rc = acl_get (d->view, d->arena, dir, &acl, d->err)) < 0)
         return rc;
     message_tell (attr, closed, rc > 0 && acl->closed);
-    const int enforced = acl_enforces (d->view, d->arena, dir, d->err);
+    const int enforced = acl_classify (d->view, d->arena, dir, &access_class, d->err);
     if (enforced < 0)
         return enforced;
     message_tell (attr, modes_apply, enforced);
+    if (enforced && access_caller (d->view, d->subject.user, UINT32_MAX))
+        message_set (attr, access_class, access_class);
     message_tell (attr, enforce_modes, rc > 0 && acl->enforce_modes);
     message_tell (attr, denied, !readable);
     if (attr->denied) {

@@ -183,6 +183,12 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t as
         return 0;
     set_field (out, closed, acl->closed);
     message_tell (out, enforce_modes, acl->enforce_modes);
+    rc = acl->closed
+             ? caller_any_guest_enters (&self->view, self->scratch, at.inode, err)
+             : 0;
+    if (rc < 0)
+        return rc;
+    message_tell (out, open_to_mounts, rc);
     rc = public_describe (&self->view, at.inode, acl, request->policy, arena, out, err);
     if (rc < 0)
         return rc;

@@ -45,6 +45,8 @@ int catalog_all (view_t *view, enum table table, const ProtobufCMessageDescripto
     return table_end_scan (view, table, cursor, rc, err);
 }
 
+#define REMOVED_KEY (1ULL << 33) /* marks the ID of a removed principal */
+
 static uint64_t posix_key (bool group, uint32_t id)
 {
     return (uint64_t)group << 32 | id;
@@ -53,9 +55,10 @@ static uint64_t posix_key (bool group, uint32_t id)
 /* Adds USER to the index of POSIX IDs, or with REMOVE takes it out. */
 static void index_user (catalog_t *self, Dfs__User *user, bool remove)
 {
-    const uint64_t key = posix_key (user->group, user->group ? user->gid : user->uid);
+    const uint64_t key = posix_key (user->group, user->group ? user->gid : user->uid) |
+                         (user->removed ? REMOVED_KEY : 0);
 
-    if (user->removed || !(user->group ? user->has_gid : user->uid != 0))
+    if (!(user->group ? user->has_gid : user->uid != 0))
         return;
     if (!self->by_posix_id)
         self->by_posix_id = map_new (0);
@@ -69,6 +72,14 @@ const Dfs__User *catalog_by_posix_id (const catalog_t *self, bool group, uint32_
 {
     return self->by_posix_id ? map_get (self->by_posix_id, posix_key (group, id))
                              : NULL;
+}
+
+const Dfs__User *catalog_last_with_uid (const catalog_t *self, uint32_t uid)
+{
+    const Dfs__User *user = catalog_by_posix_id (self, false, uid);
+
+    return user || !self->by_posix_id ? user
+                                      : map_get (self->by_posix_id, REMOVED_KEY | uid);
 }
 
 int catalog_load (catalog_t *self, view_t *view, uint64_t index, dfs_error_t *err)

@@ -37,5 +37,7 @@ uint32_t catalog_base (const catalog_t *self, uint32_t id);
 /* Returns the user whose UID is ID or, with GROUP, the group whose GID it is, or NULL.
  */
 const Dfs__User *catalog_by_posix_id (const catalog_t *self, bool group, uint32_t id);
+/* Returns the user with UID, or else any removed user who had it, or NULL. */
+const Dfs__User *catalog_last_with_uid (const catalog_t *self, uint32_t uid);
 
 #endif

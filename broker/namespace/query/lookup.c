@@ -146,6 +146,24 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
     return rc < 0 ? rc : stat_in (self, &past, where, how, arena, attr, err);
 }
 
+int namespace_stat_caller (namespace_t *self, const Dfs__Stat *ask,
+                           const where_t *where, Dfs__Attr *attr, dfs_error_t *err)
+{
+    const subject_t subject = {
+        .user = self->asker, .now = self->counters[C_TIME], .local = ask->caller};
+    view_t view = self->view;
+    place_t at;
+    int rc = ask->at ? view_then (self, ask->at, &view, err) : 0;
+
+    if (rc == 0)
+        rc = check (self, &view, where, ask->follow ? STAT_FOLLOW : 0, &at, err);
+    view.ways = self->ways;
+    if (rc == 0)
+        rc = access_describe_caller (&view, self->scratch, subject, &at, attr, err);
+    self->view.broken |= view.broken && !ask->at;
+    return rc;
+}
+
 int namespace_stat_version (namespace_t *self, const where_t *where,
                             const ProtobufCBinaryData *id, unsigned how, arena_t *arena,
                             Dfs__Attr **attr, dfs_error_t *err)

@@ -6,6 +6,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
+#include "common/map.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
@@ -128,7 +129,11 @@ int acl_note_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
 
     if (from == to || table_size (op->view, T_ACL) == 0)
         return 0;
-    int rc = find_nearest_acl (op, &from, &closed, err);
+    int rc = acl_enforces (op->view, op->scratch, to, err);
+    if (rc > 0 && (rc = acl_enforces (op->view, op->scratch, from, err)) == 0)
+        op->ns->touched.all = true; /* mounts must start to check their callers */
+    if (rc >= 0)
+        rc = find_nearest_acl (op, &from, &closed, err);
     if (rc == 0)
         rc = find_nearest_acl (op, &to, &closed, err);
     /* Further shares at the target only add permissions, and inherited ones still
@@ -203,8 +208,9 @@ bool acl_any_enforces (view_t *view, arena_t *arena)
     return rc < 0 || (rc > 0 && totals->enforcing > 0);
 }
 
-int acl_enforces_or (view_t *view, arena_t *arena, uint64_t dir, bool if_too_deep,
-                     dfs_error_t *err)
+/* Sets *NEAREST to the first directory on the way whose row affects access. */
+static int find_enforcing (view_t *view, arena_t *arena, uint64_t dir, bool if_too_deep,
+                           uint64_t *nearest, dfs_error_t *err)
 {
     if (!acl_any_enforces (view, arena))
         return 0;
@@ -214,13 +220,36 @@ int acl_enforces_or (view_t *view, arena_t *arena, uint64_t dir, bool if_too_dee
         Dfs__RecAcl *row;
         int rc = dir_settings_latest (view, arena, &dir, &rec, err);
 
-        if (rc <= 0 || (rc = acl_get (view, arena, dir, &row, err)) < 0 ||
-            (rc > 0 && row->enforce_modes))
+        if (rc <= 0 || (rc = acl_get (view, arena, dir, &row, err)) < 0)
             return rc;
+        if (rc > 0 && !*nearest && (row->n_shares || row->closed || row->enforce_modes))
+            *nearest = dir;
+        if (rc > 0 && row->enforce_modes)
+            return 1;
         dir = rec->parent;
         arena_rewind (arena, mark);
     }
     return dir > ROOT_INODE && if_too_deep;
+}
+
+int acl_enforces_or (view_t *view, arena_t *arena, uint64_t dir, bool if_too_deep,
+                     dfs_error_t *err)
+{
+    return find_enforcing (view, arena, dir, if_too_deep, &(uint64_t){0}, err);
+}
+
+int acl_classify (view_t *view, arena_t *arena, uint64_t dir, uint64_t *out,
+                  dfs_error_t *err)
+{
+    uint64_t nearest = 0;
+    Dfs__RecAcl *totals;
+    int rc = find_enforcing (view, arena, dir, true, &nearest, err);
+
+    if (rc > 0 && (rc = acl_get (view, arena, 0, &totals, err)) > 0) {
+        const uint64_t place = nearest && nearest != dir ? ~nearest : dir;
+        *out = map_hash (map_hash (place) + totals->lost) >> 2 | 1ULL << 62;
+    }
+    return rc;
 }
 
 int acl_enforces (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)

@@ -45,6 +45,9 @@ bool acl_any_enforces (view_t *view, arena_t *arena);
 int acl_enforces_or (view_t *view, arena_t *arena, uint64_t dir, bool if_too_deep,
                      dfs_error_t *err);
 int acl_enforces (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
+/* Works like acl_enforces, and with the result 1 stores Attr.access_class in *OUT. */
+int acl_classify (view_t *view, arena_t *arena, uint64_t dir, uint64_t *out,
+                  dfs_error_t *err);
 /* Does DIR, an ancestor or a descendant enforce modes? */
 int acl_tree_enforces (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
 

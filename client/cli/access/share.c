@@ -417,6 +417,8 @@ int verb_share (tool_call_t *call)
         rc = dfs_share (dfs, path, call->operands[1 + i], right, &err);
     if (rc == 0 && n > 0)
         share_warn_of_private_files (dfs, path);
+    if (rc == 0 && args->make_private)
+        share_warn_of_mounts (dfs, path);
     int status = rc < 0 ? tool_fail (path, &err) : 0;
     dfs_close (&dfs);
     free (path);

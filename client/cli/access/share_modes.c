@@ -74,6 +74,25 @@ void share_warn_of_private_files (dfs_t *dfs, const char *path)
     free (self.skipped);
 }
 
+void share_warn_of_mounts (dfs_t *dfs, const char *path)
+{
+    dfs_rights_t rights = {0};
+    dfs_error_t err = {0};
+
+    if (dfs_rights (dfs, path, NULL, &rights, NULL, NULL, &err) < 0)
+        tool_error (path, "warning: cannot check for shared mounts: %s", err.text);
+    else if (rights.open_to_mounts)
+        tool_error (
+            path,
+            "warning: a mount key reaches this directory, and only modes "
+            "restrict %s",
+            rights.modes_apply
+                ? "its unmapped local users (below format level 5, all of "
+                  "them); an administrator can map them with 'dfs-client admin id set'"
+                : "the local users of that mount; an administrator can change "
+                  "that with 'dfs-client share --enforce-modes'");
+}
+
 int share_stop_enforcing (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *err)
 {
     dfs_rights_t rights = {0};

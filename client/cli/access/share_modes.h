@@ -9,6 +9,8 @@
 /* Warns if the permissions on PATH give access to files whose modes exclude other
  * users. */
 void share_warn_of_private_files (dfs_t *dfs, const char *path);
+/* Warns if the private directory PATH is open to the users of a shared mount. */
+void share_warn_of_mounts (dfs_t *dfs, const char *path);
 /* Runs "unshare --enforce-modes". */
 int share_stop_enforcing (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *err);
 

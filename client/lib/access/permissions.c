@@ -91,6 +91,7 @@ int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rig
             .admin = result->admin,
             .is_private = result->closed,
             .in_mirror = result->in_mirror,
+            .open_to_mounts = result->open_to_mounts,
             .enforces_modes = result->enforce_modes,
             .modes_apply = result->modes_apply,
             .is_public = result->publisher != NULL};

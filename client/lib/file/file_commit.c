@@ -81,7 +81,7 @@ static int commit_entry (file_commit_t *self, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    call.caller_uid = self->file->writer_uid;
+    call.caller = self->file->writer;
     if (!entry->in_flight)
         file_entry_build (self);
     rc = pending_change_run (&call, &entry->pending, &entry->in_flight, err);

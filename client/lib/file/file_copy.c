@@ -121,7 +121,7 @@ static int64_t copy_page (const file_version_t *version, uint64_t offset,
         rc = lock_without_data (to, err);
     if (rc == 0 && extents.n > 0) {
         overlay_t holes = copy_holes (&to->dirty);
-        to->writer_uid = client_caller_uid ();
+        to->writer = client_caller ();
         to->sending = to->dirty;
         to->sending.append = false;
         memset (&to->dirty, 0, sizeof to->dirty);

@@ -178,7 +178,7 @@ static void unlock_after_write (dfs_file_t *self)
     /* The client sets the mtime, so that it is the same before and after the commit. */
     self->changed_ns = self->set.mtime_ns = (int64_t)clock_wall ();
     self->set_fields |= DFS_ATTR_MTIME;
-    self->writer_uid = client_caller_uid ();
+    self->writer = client_caller ();
     file_account_memory (self);
     bool start = needs_write_back (self);
     self->commit_queued |= start;

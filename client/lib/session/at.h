@@ -27,6 +27,7 @@ typedef struct stat_options {
     bool bucket;            /* as in Stat */
     const char *version_id; /* as in Stat; may be NULL */
     uint64_t below;         /* as in Stat */
+    Dfs__Caller *caller;    /* as in Stat */
 } stat_options_t;
 int at_lookup_with (dfs_t *dfs, dfs_at_t at, stat_options_t options, at_lookup_f *use,
                     void *arg, dfs_error_t *err);

@@ -171,7 +171,7 @@ int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
     memset (call, 0, sizeof *call);
     call->dfs = dfs;
     call->thread = pthread_self ();
-    call->caller_uid = client_caller_uid ();
+    call->caller = client_caller ();
     if (dfs->trace_done) {
         call->hops = trace_new ();
         trace_begin (call->hops);

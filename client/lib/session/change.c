@@ -77,7 +77,7 @@ void changes_destroy (changes_t **self_p)
 void changes_add (changes_t *self, op_t *op, change_t *change)
 {
     change->op = op;
-    change->caller_uid = op->call ? op->call->caller_uid : 0;
+    change->caller = op->call ? op->call->caller : (local_user_t){0};
     change->since = clock_mono ();
     change->id = ++self->next_id;
     change->message = 0;
@@ -222,7 +222,8 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
         request->request = change->id;
         request->op = op;
         request->has_attr = request->attr = change->attr;
-        message_tell (request, caller_uid, change->caller_uid);
+        message_tell (request, caller_uid, change->caller.uid);
+        message_tell (request, author_only, change->caller.author_only);
         change->build (change, self->arena, op);
         /* A broker of an older release would pass over what it does not know. */
         if (level_check_program (conn_facts (self->conn)->level_max, &request->base,

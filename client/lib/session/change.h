@@ -13,6 +13,7 @@
 #include "client/lib/session/conn.h"
 #include "client/lib/session/request.h"
 #include "common/arena.h"
+#include "msgs/caller.h"
 
 typedef struct changes changes_t;
 
@@ -26,7 +27,7 @@ typedef struct change {
     void (*done) (struct change *change, int code, const Dfs__OpResult *result,
                   const dfs_error_t *err);
     bool attr;        /* OpResult.attr is wanted */
-    uint32_t caller_uid; /* of the call that added it */
+    local_user_t caller; /* of the call that added it */
     op_t *op;         /* that it belongs to */
     uint64_t since;   /* when it was added */
     uint64_t id;      /* 0: not added */

@@ -27,6 +27,7 @@
 #include "common/error.h"
 #include "common/log.h"
 #include "common/units.h"
+#include "msgs/caller.h"
 #include "msgs/config/cluster.h"
 
 #define MESSAGE_ARENA (16 * MIB) /* the memory for one unpacked message */
@@ -36,7 +37,7 @@ struct call {
     dfs_t *dfs;
     pthread_t thread;
     uint64_t number; /* one for all that it causes, on every host */
-    uint32_t caller_uid; /* see dfs_set_caller */
+    local_user_t caller;
     trace_t *hops;   /* NULL: not wanted */
     TAILQ_ENTRY (call) link;
     /* under the lock of the handle */
@@ -199,7 +200,7 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
 
 /* fs_client.c: returns the value of the thread's last dfs_set_caller. */
-uint32_t client_caller_uid (void);
+local_user_t client_caller (void);
 /* Adds the bits of enum exposure to the result of dfs_warning on this thread. */
 void client_note_exposed (unsigned bits);
 /* These apply the handle's options from dfs_fs.h to each request and reply, in the I/O

@@ -9,17 +9,22 @@
 #include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
 
-static _Thread_local uint32_t caller_uid;
+static _Thread_local local_user_t caller;
 static _Thread_local unsigned exposed;
 
 void dfs_set_caller (uint32_t uid)
 {
-    caller_uid = uid;
+    caller = (local_user_t){uid, false};
 }
 
-uint32_t client_caller_uid (void)
+void dfs_set_author (uint32_t uid)
 {
-    return caller_uid;
+    caller = (local_user_t){uid, uid != 0};
+}
+
+local_user_t client_caller (void)
+{
+    return caller;
 }
 
 void client_note_exposed (unsigned bits)

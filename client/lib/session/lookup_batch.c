@@ -24,6 +24,7 @@ typedef struct lookup {
     bool follow, xattrs, bucket;
     const char *version_id;
     uint64_t below;
+    Dfs__Caller *caller;
     at_lookup_f *stat; /* either STAT or OPEN receives the result */
     lookup_open_f *open;
     void *arg;
@@ -188,6 +189,7 @@ static bool can_share_message (const lookup_t *lookup, const lookup_t *first)
            lookup->follow == first->follow && !lookup->open == !first->open &&
            !lookup->generation == !first->generation &&
            lookup->bucket == first->bucket && lookup->below == first->below &&
+           lookup->caller == first->caller &&
            (lookup->version_id && first->version_id
                 ? strcmp (lookup->version_id, first->version_id) == 0
                 : lookup->version_id == first->version_id);
@@ -255,6 +257,7 @@ static void send_bundle (dfs_t *dfs, uint64_t now)
     stat.version_id = at_path ((dfs_at_t){0, first->version_id});
     stat.has_below = first->below != 0;
     stat.below = first->below;
+    stat.caller = first->caller;
     if (first->prefetch) {
         open.has_prefetch = open.has_cipher = true;
         open.prefetch = first->prefetch->piece;
@@ -381,6 +384,7 @@ int lookup_batch_stat (call_t *call, dfs_at_t at, stat_options_t options,
                        .bucket = options.bucket,
                        .version_id = options.version_id,
                        .below = options.below,
+                       .caller = options.caller,
                        .stat = use,
                        .arg = arg};
 

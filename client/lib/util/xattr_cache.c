@@ -15,7 +15,7 @@
 
 typedef struct entry {
     TAILQ_ENTRY (entry) link;
-    uint64_t inode, at, ctime_ns, hash;
+    uint64_t inode, at, ctime_ns, hash, access_class;
     int64_t born_ns; /* -1: no reply has had it */
     size_t len; /* of the packed values, which follow the entry; 0: they are unknown */
 } entry_t;
@@ -100,13 +100,16 @@ void xattr_cache_note (xattr_cache_t *self, uint64_t at, const Dfs__Attr *attr,
     entry_t head = {.inode = attr->inode,
                     .at = at,
                     .ctime_ns = attr->ctime_ns,
-                    .hash = attr->xattrs_hash};
+                    .hash = attr->xattrs_hash,
+                    .access_class = attr->access_class};
 
     pthread_mutex_lock (&self->lock);
     entry_t *old = find (self, at, attr->inode);
     head.born_ns = attr->has_born_ns ? (int64_t)attr->born_ns : old ? old->born_ns : -1;
-    if (old)
+    if (old) {
         old->born_ns = head.born_ns;
+        old->access_class = head.access_class;
+    }
     if (old && old->hash == head.hash) {
         old->ctime_ns = head.ctime_ns =
             old->ctime_ns > head.ctime_ns ? old->ctime_ns : head.ctime_ns;
@@ -139,4 +142,13 @@ int64_t xattr_cache_birth_time (xattr_cache_t *self, uint64_t at, uint64_t inode
     const int64_t born_ns = entry ? entry->born_ns : -1;
     pthread_mutex_unlock (&self->lock);
     return born_ns;
+}
+
+bool xattr_cache_class (xattr_cache_t *self, uint64_t at, uint64_t inode, uint64_t *out)
+{
+    pthread_mutex_lock (&self->lock);
+    const entry_t *entry = find (self, at, inode);
+    *out = entry ? entry->access_class : 0;
+    pthread_mutex_unlock (&self->lock);
+    return entry != NULL;
 }

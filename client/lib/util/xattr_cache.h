@@ -24,5 +24,8 @@ Dfs__Attr *xattr_cache_find (xattr_cache_t *self, uint64_t at, uint64_t inode);
 /* Returns the birth time of INODE, which arrives in the same replies, or -1 on a miss.
  */
 int64_t xattr_cache_birth_time (xattr_cache_t *self, uint64_t at, uint64_t inode);
+/* Stores the last Attr.access_class of INODE in *OUT. Returns false on a miss. */
+bool xattr_cache_class (xattr_cache_t *self, uint64_t at, uint64_t inode,
+                        uint64_t *out);
 
 #endif

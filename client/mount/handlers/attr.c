@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Handles getattr, setattr and statfs in the FUSE threads. The attributes of an open
  * file always come from that file, so they include its uncommitted changes. */
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,6 +14,7 @@
 #include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
 #include "client/mount/request/statx.h"
+#include "client/mount/request/verdicts.h"
 #include "common/clock.h"
 #include "common/units.h"
 
@@ -34,6 +36,9 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
     const enum report report = entry_report_attr (request->mount, request->node, attr);
     const bool cacheable = report == REPORT_OK;
     node_xattrs_set_lifetime (request->node, age < cache_ns ? cache_ns - age : 0);
+    const uint64_t lifetime =
+        MIN (cacheable && age < cache_ns ? cache_ns - age : 0,
+             verdicts_attr_lifetime (request->mount, request->node));
     entry_fill_stat (request->mount, attr, &st);
     entry_narrow_mode (request->mount, request->node->inode, &st);
     request_end (request);
@@ -42,8 +47,7 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
     if (report == REPORT_STALE_PAGES && may_wait)
         invalidate_pages (request->node, attr->version, request->req, &st);
     else
-        fuse_reply_attr (request->req, &st,
-                         seconds (cacheable && age < cache_ns ? cache_ns - age : 0));
+        fuse_reply_attr (request->req, &st, seconds (lifetime));
 }
 
 /* The kernel sends a statx even if it has just received all attributes but the birth
@@ -76,7 +80,7 @@ static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validate
     uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, request->node->inode,
                                         attr, &changes);
 
-    if (age >= mount->cache_ns && statx_is_pending ())
+    if (age >= mount->cache_ns && (statx_is_pending () || request->node->checks_walks))
         age = recall_lookup (request, attr);
     if (age < mount->cache_ns) {
         *validated_at -= age;
@@ -89,14 +93,29 @@ static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validate
     return rc;
 }
 
+/* A getattr with FI precedes a read of cached pages. Otherwise, a caller reaches a file
+ * only by a checked lookup, or by a descriptor that another user may have passed. */
+static int check_caller (request_t *request, const struct fuse_file_info *fi)
+{
+    if (fi)
+        return verdicts_require (request, handle_of (fi->fh)->uid, DFS_CALLER_STAT);
+    return request->node->checks_walks ||
+                   (request->mount->ganesha && request->node->id != FUSE_ROOT_ID)
+               ? verdicts_require (request, request->uid, DFS_CALLER_STAT)
+               : 0;
+}
+
 static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
     request_t request;
     dfs_attr_t attr;
     int rc;
 
-    (void)fi;
     request_begin (&request, req, id);
+    if ((rc = check_caller (&request, fi)) < 0) {
+        request_reply (&request, rc);
+        return;
+    }
     mount_t *mount = request.mount;
     uint64_t validated_at = request.started_at;
     /* systemd inspects each mount point during a reload, and does nothing else
@@ -228,9 +247,10 @@ static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_
 static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t *to,
                          int set, handle_t *handle, dfs_attr_t *attr)
 {
-    int rc = apply_urgent (request, open, *to, set);
+    int rc = verdicts_require (request, handle ? handle->uid : request->uid,
+                               DFS_CALLER_CHANGE);
 
-    if (rc < 0)
+    if (rc < 0 || (rc = apply_urgent (request, open, *to, set)) < 0)
         return rc;
     open->written = true; /* the next commit includes the attributes */
     rewrite_settle (request->mount, open, false);

@@ -9,6 +9,7 @@
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/verdicts.h"
 
 static void (*next_lookup) (fuse_req_t req, fuse_ino_t parent, const char *name);
 
@@ -54,9 +55,15 @@ static void export_lookup (fuse_req_t req, fuse_ino_t id, const char *name)
                        is_path_error (rc) || rc == DFS_EVERSION ? DFS_ENOENT : rc);
         return;
     }
-    entry_fill_node (mount, node_table_get_by_id (mount->nodes, id, parent), attr,
-                     mount->cache_ns, &entry);
-    request_reply_entry (&request, &entry);
+    request.node = node_table_get_by_id (mount->nodes, id, parent);
+    entry_fill_node (mount, request.node, attr, mount->cache_ns, &entry);
+    if (id != NODE_ID_ROOT)
+        verdicts_limit_entry (mount, parent, request.node, &entry);
+    if ((rc = verdicts_require (&request, request.uid, DFS_CALLER_STAT)) < 0) {
+        request_reply (&request, rc);
+        node_table_put (mount->nodes, request.node, 1);
+    } else
+        request_reply_entry (&request, &entry);
 }
 
 void export_register (struct fuse_lowlevel_ops *ops)

@@ -18,6 +18,7 @@
 #include "client/mount/request/request.h"
 #include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
+#include "client/mount/request/verdicts.h"
 
 static open_file_t *file_of (const struct fuse_file_info *fi)
 {
@@ -39,8 +40,10 @@ static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
 
     request_begin (&request, req, id);
     mount_t *mount = request.mount;
-    ssize_t n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, reply_bytes,
-                               &request, &request.err);
+    ssize_t n = verdicts_require (&request, handle_of (fi->fh)->uid, DFS_CALLER_READ);
+    if (n == 0)
+        n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, reply_bytes,
+                           &request, &request.err);
     if (n < 0)
         request_reply (&request, (int)n);
     else
@@ -61,9 +64,22 @@ static void note_change (fuse_req_t req, const struct fuse_file_info *fi, uint64
  * reply. */
 static bool begin_change (request_t *request, const struct fuse_file_info *fi)
 {
-    const int rc =
-        rewrite_begin_change (request->mount, file_of (fi), handle_of (fi->fh));
+    handle_t *handle = handle_of (fi->fh);
+    /* nfs-ganesha opens as root, but writes as its client. The pages of a mapping may
+     * hold the accepted writes of any user. */
+    const uint32_t uid = fi->writepage             ? 0
+                         : request->mount->ganesha ? request->uid
+                                                   : handle->uid;
+    int rc = verdicts_require (request, uid, DFS_CALLER_CHANGE);
 
+    if (rc < 0) {
+        if (handle->wrote || handle_rewrites (handle)) /* the file lacks its end */
+            open_files_note_write (handle->file, dfs_file_size (handle->file->file) + 1,
+                                   rc);
+        request_reply (request, rc);
+        return false;
+    }
+    rc = rewrite_begin_change (request->mount, handle->file, handle);
     file_of (fi)->written = true;
     if (rc < 0) {
         rewrite_end_change (file_of (fi), NULL);
@@ -287,7 +303,7 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
 {
     request_t request;
 
-    (void)from;
+    (void)to;
     (void)flags;
     /* Sharing the chunks would commit the half-written source, and is impossible
      * across keys. The kernel copies the bytes instead. */
@@ -295,7 +311,14 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
         fuse_reply_err (req, EXDEV);
         return;
     }
-    request_begin (&request, req, to);
+    request_begin (&request, req, from);
+    const int rc =
+        verdicts_require (&request, handle_of (from_fi->fh)->uid, DFS_CALLER_READ);
+    if (rc < 0) {
+        request_reply (&request, rc);
+        return;
+    }
+    request.node = file_of (to_fi)->node;
     if (!begin_change (&request, to_fi))
         return;
     int64_t n = setid_clear (&request, file_of (to_fi));

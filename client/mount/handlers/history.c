@@ -18,6 +18,7 @@
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/vaults.h"
+#include "client/mount/request/verdicts.h"
 #include "common/memory.h"
 
 #define OPEN_FOR_EXEC 040 /* the kernel's flag for the open of execve(2) */
@@ -27,6 +28,7 @@ struct fuse_lowlevel_ops history_live_ops;
 typedef struct history_file {
     dfs_file_t *file;
     uint64_t version;
+    uint32_t uid; /* as in handle_t */
 } history_file_t;
 
 /* --- names --- */
@@ -43,10 +45,13 @@ static int stat_history (request_t *request, const char *name, node_origin_t *or
 {
     dfs_at_t at = at_name (request->node, name);
     dfs_t *dfs;
-    int rc = history_reader_acquire (request, *origin, &dfs);
+    const int sees_all = *name ? verdicts_enter (request) : 1;
+    int rc = sees_all < 0 ? sees_all : history_reader_acquire (request, *origin, &dfs);
 
     if (rc < 0)
         return rc;
+    if (!sees_all)
+        rc = verdicts_require_name (request, dfs, name);
     if (origin->time_id == TIME_ID_AT_DIR) {
         rc = history_reader_resolve (request, name, origin);
         at.path = "";
@@ -126,8 +131,9 @@ static void history_readlink (fuse_req_t req, fuse_ino_t node)
         return;
     }
     request_begin (&request, req, node);
-    ssize_t n =
-        history_reader_readlink (&request, request.node->origin.version, target);
+    ssize_t n = verdicts_require (&request, request.uid, DFS_CALLER_READ);
+    if (n == 0)
+        n = history_reader_readlink (&request, request.node->origin.version, target);
     if (n < 0) {
         request_reply (&request, (int)n);
         return;
@@ -155,6 +161,9 @@ static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info
                  ? DFS_EROFS
                  : history_access_check (&request,
                                          fi->flags & OPEN_FOR_EXEC ? S_IXOTH : S_IROTH);
+    self->uid = request.uid;
+    if (rc == 0)
+        rc = verdicts_require (&request, self->uid, VERDICT_FRESH | DFS_CALLER_READ);
     if (rc == 0)
         rc = history_reader_acquire (&request, request.node->origin, &dfs);
     if (rc == 0) {
@@ -195,7 +204,9 @@ static void history_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t of
     const history_file_t *self = (const history_file_t *)(uintptr_t)fi->fh;
     char *buf = memory_alloc (size);
     request_begin (&request, req, node);
-    ssize_t n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &request.err);
+    ssize_t n = verdicts_require (&request, self->uid, DFS_CALLER_READ);
+    if (n == 0)
+        n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &request.err);
     /* If the old version is no longer readable, do not return a newer version
      * instead. */
     if (n >= 0 && (dfs_file_stat (self->file, &attr, &request.err) < 0 ||

@@ -7,6 +7,7 @@
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/verdicts.h"
 
 /* Looks up AT in the cluster. A name must not count as missing because the kernel has
  * reached its directory by an outdated path, so the same request checks that path.
@@ -35,6 +36,22 @@ static int lookup_in_cluster (request_t *request, dfs_at_t at, bool second_walk,
     return cached && (outdated || parent != at.inode) ? DFS_ESTALE : DFS_ENOENT;
 }
 
+/* A refused revalidation would detach a directory for all users, with the mounts below
+ * it. The getattr that follows refuses the caller instead. Returns 1 if the caller may
+ * see any result, and 0 if only a directory. */
+static int check_caller (request_t *request, dfs_at_t at)
+{
+    const int all = verdicts_enter (request);
+    dfs_attr_t known;
+
+    if (all != 0)
+        return all;
+    return node_table_find_name (request->mount->nodes, at, &known) &&
+                   S_ISDIR (known.mode)
+               ? 0
+               : verdicts_require_name (request, request->mount->dfs, at.path);
+}
+
 static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
 {
     request_t request;
@@ -46,13 +63,18 @@ static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     mount_t *mount = request.mount;
     dfs_at_t at = at_name (request.node, name);
     bool second_walk = walk_retry_lookup (mount->walk_retry, request.caller, at);
+    const int sees_all = check_caller (&request, at);
     uint64_t age =
         second_walk ? UINT64_MAX : name_cache_find (mount->name_cache, at, &attr);
-    if (age == UINT64_MAX) {
+    if (sees_all < 0)
+        rc = sees_all;
+    else if (age == UINT64_MAX) {
         rc = lookup_in_cluster (&request, at, second_walk, &attr);
         age = 0;
     } else
         mount->counters.name_cache_hits++;
+    if (rc == 0 && !sees_all && !S_ISDIR (attr.mode))
+        rc = DFS_EPERM;
     bool renamed =
         rc == 0 && entry_fill (mount, at, attr, mount->cache_ns - age, &entry);
     node_t *node = rc == 0 ? node_of (mount, entry.ino) : NULL;
@@ -104,6 +126,8 @@ static void do_readlink (fuse_req_t req, fuse_ino_t id)
     bool second_walk = walk_retry_reached (request.mount->walk_retry, request.caller,
                                            request.node, false);
     int rc = second_walk ? 0 : request_check_path (&request);
+    if (rc == 0)
+        rc = verdicts_require (&request, request.uid, DFS_CALLER_STAT);
     if (rc == 0 && !node_table_symlink_target (nodes, request.node, NULL))
         rc = load_target (&request, second_walk);
     if (rc == DFS_ESTALE && !second_walk)

@@ -18,6 +18,7 @@
 #include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
 #include "client/mount/request/vaults.h"
+#include "client/mount/request/verdicts.h"
 #include "common/memory.h"
 
 #define CREATE_TRIES 64 /* while other machines create and remove the same name */
@@ -116,14 +117,30 @@ static int open_path (request_t *request, open_file_t **file_p)
                : rc;
 }
 
+static int check_caller (request_t *request, node_t *node, int flags)
+{
+    const bool changes = (flags & O_ACCMODE) != O_RDONLY || flags & O_TRUNC;
+    node_t *const addressed = request->node;
+
+    request->node = node;
+    const int rc = verdicts_require (request, request->uid,
+                                     VERDICT_FRESH | DFS_CALLER_READ |
+                                         (changes ? DFS_CALLER_CHANGE : 0));
+    request->node = addressed;
+    return rc;
+}
+
 /* Gives FI a handle that takes the reference to FILE. The kernel keeps its pages if
  * they are of the current version. */
 static int make_handle (request_t *request, open_file_t *file, bool created,
                         struct fuse_file_info *fi)
 {
     const bool truncate = !created && fi->flags & O_TRUNC;
+    const int refusal = created ? 0 : check_caller (request, file->node, fi->flags);
     dfs_attr_t attr, reported;
 
+    if (refusal)
+        return refusal;
     rewrite_settle (request->mount, file,
                     truncate || (fi->flags & O_ACCMODE) != O_RDONLY);
     /* The pending commit of an earlier writer would publish the truncation. */
@@ -138,6 +155,7 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
     }
     handle_t *handle = memory_zalloc (sizeof *handle);
     handle->file = file;
+    handle->uid = request->uid;
     if (truncate) {
         rewrite_begin_change (request->mount, file, NULL);
         open_files_note_truncate (request->mount->open_files, file, 0);
@@ -235,6 +253,7 @@ static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *
     }
     dfs_file_stat (opened, &attr, NULL);
     dir_attr_cache_note_create (mount->dir_attr_cache, at.inode, &attr);
+    verdicts_note_created (request, attr.inode);
     entry_fill (mount, at, attr, mount->cache_ns, &out->entry);
     out->node = node_of (mount, out->entry.ino);
     out->file =

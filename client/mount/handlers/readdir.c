@@ -17,6 +17,7 @@
 #include "client/mount/request/history_access.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/verdicts.h"
 #include "client/mount/state/readdir_index.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -46,6 +47,7 @@ typedef struct dir {
 /* A reply that is being filled. */
 typedef struct reply {
     bool plus;
+    bool sees_all; /* the result of verdicts_enter */
     char *buf;
     size_t size, len;
     node_t **nodes; /* each holds a reference for the kernel */
@@ -272,6 +274,8 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
 
     request_begin (&request, req, id);
     int rc = history_access_check (&request, S_IROTH);
+    if (rc == 0 && !request.mount->ganesha) /* which opens a directory to stat it */
+        rc = verdicts_require (&request, request.uid, DFS_CALLER_READ);
     /* The list of network file systems in updatedb.conf lacks dfs, and belongs to
      * another package. updatedb skips a directory that it cannot open. */
     if (id == FUSE_ROOT_ID && !request.mount->indexed &&
@@ -286,7 +290,7 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     }
     pthread_mutex_init (&self->lock, NULL);
     self->name_index = readdir_index_new ();
-    if (request.node->origin.time_id == TIME_ID_AT_DIR &&
+    if (rc == 0 && request.node->origin.time_id == TIME_ID_AT_DIR &&
         (rc = history_reader_acquire (&request, request.node->origin, &dfs)) == 0) {
         rc = dfs_snapshots (dfs,
                             request.mount->gmt_names ? add_snapshot_time : add_snapshot,
@@ -383,6 +387,14 @@ static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *rep
         if (rc <= 0)
             return rc;
         const dfs_entry_t *entry = self->entry;
+        if (!reply->sees_all)
+            rc = S_ISDIR (entry->attr.mode)
+                     ? verdicts_require_name (request, dfs, entry->path)
+                     : DFS_EPERM;
+        if (rc == DFS_EPERM)
+            continue;
+        if (rc < 0)
+            return rc;
         if (request->node->origin.time_id == 0)
             name_cache_add (request->mount->name_cache, &self->stamp,
                             at_name (request->node, entry->path), &entry->attr);
@@ -406,8 +418,12 @@ static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
     pthread_mutex_lock (&self->lock);
     if (offset == 0) /* rewinddir starts a new listing */
         restart (self);
-    int rc = history_reader_acquire (&request, request.node->origin, &dfs);
-    if (rc == 0) {
+    int rc = verdicts_require (&request, request.uid, DFS_CALLER_READ);
+    if (rc == 0)
+        rc = verdicts_enter (&request);
+    reply.sees_all = rc > 0;
+    if (rc >= 0 &&
+        (rc = history_reader_acquire (&request, request.node->origin, &dfs)) == 0) {
         rc = fill_reply (&request, self, dfs, &reply, (uint64_t)offset);
         history_reader_release (&request, dfs);
     }

@@ -15,6 +15,7 @@
 #include "client/mount/request/history_access.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/verdicts.h"
 #include "common/memory.h"
 #include "msgs/reason.h"
 
@@ -32,8 +33,15 @@ static ssize_t read_xattr (request_t *request, const char *name, char *buf, size
     /* An old version of a program must not run with privileges. */
     if (request->node->origin.time_id != 0 && strcmp (name, XATTR_CAPABILITY) == 0)
         return DFS_ENOATTR;
-    ssize_t n =
-        strncmp (name, "user.", 5) == 0 ? history_access_check (request, S_IROTH) : 0;
+    const bool old_content =
+        request->node->origin.time_id != 0 && strncmp (name, "user.", 5) == 0;
+    ssize_t n = old_content ? history_access_check (request, S_IROTH) : 0;
+    /* The kernel itself reads the capability before a write, and the ACL of the top
+     * directory for each walk. */
+    if (n == 0 && strcmp (name, XATTR_CAPABILITY) != 0 &&
+        (request->node->id != FUSE_ROOT_ID || strcmp (name, XATTR_ACL_ACCESS) != 0))
+        n = verdicts_require (request, request->uid,
+                              old_content ? DFS_CALLER_READ : DFS_CALLER_STAT);
     if (n == 0)
         n = node_xattrs_read (request, name, buf, size);
     if (strcmp (name, XATTR_ACL_ACCESS) == 0 &&
@@ -110,7 +118,9 @@ static void do_listxattr (fuse_req_t req, fuse_ino_t id, size_t size)
     char *buf = memory_alloc (XATTR_LIST_MAX);
 
     request_begin (&request, req, id);
-    ssize_t n = node_xattrs_read (&request, NULL, buf, XATTR_LIST_MAX);
+    ssize_t n = verdicts_require (&request, request.uid, DFS_CALLER_STAT);
+    if (n == 0)
+        n = node_xattrs_read (&request, NULL, buf, XATTR_LIST_MAX);
     if (n > 0)
         n = n > XATTR_LIST_MAX ? DFS_ETOOBIG : filter_names (&request, buf, n);
     reply_value (&request, n, buf, size);

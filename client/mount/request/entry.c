@@ -8,6 +8,7 @@
 
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/node_xattrs.h"
+#include "client/mount/request/verdicts.h"
 #include "common/units.h"
 
 node_t *node_of (const mount_t *mount, fuse_ino_t id)
@@ -129,6 +130,7 @@ bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_
     if (renamed.former.path)
         invalidate_name (mount, renamed.former);
     entry_fill_node (mount, node, attr, cache_ns, entry);
+    verdicts_limit_entry (mount, name.inode, node, entry);
     return renamed.needs_retry;
 }
 

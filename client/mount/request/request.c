@@ -15,6 +15,20 @@
 
 #define CANCEL_CHECK_INTERVAL (200 * MS)
 
+/* nfs-ganesha reads as root for all its clients, so it counts as an unmapped user. */
+static void identify (request_t *request, uid_t uid)
+{
+    const mount_t *mount = request->mount;
+
+    if (mount->shared && uid != 0 && uid != mount->owner) {
+        request->uid = uid;
+        dfs_set_caller (uid);
+    } else {
+        request->uid = mount->shared && mount->ganesha ? UINT32_MAX : 0;
+        dfs_set_author (uid);
+    }
+}
+
 void request_begin_cancelable (request_t *request, fuse_req_t req, fuse_ino_t id,
                                const atomic_bool *canceled)
 {
@@ -23,7 +37,7 @@ void request_begin_cancelable (request_t *request, fuse_req_t req, fuse_ino_t id
     request->mount = fuse_req_userdata (req);
     request->node = node_of (request->mount, id);
     request->caller = fuse_req_ctx (req)->pid;
-    dfs_set_caller (fuse_req_ctx (req)->uid);
+    identify (request, fuse_req_ctx (req)->uid);
     request->thread = pthread_self ();
     request->canceled = canceled;
     request->started_at = clock_mono ();

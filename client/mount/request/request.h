@@ -17,6 +17,7 @@ typedef struct request {
     mount_t *mount;
     node_t *node; /* the node that the request refers to */
     pid_t caller;
+    uint32_t uid; /* whose access limits the request; 0: only the key counts */
     pthread_t thread;
     uint64_t started_at;         /* monotonic; 0 after request_end */
     const atomic_bool *canceled; /* an optional flag that cancels the request */

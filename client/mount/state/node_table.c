@@ -226,6 +226,7 @@ node_t *node_table_get_history (node_table_t *self, uint64_t inode,
     pthread_mutex_lock (&self->lock);
     entry_t *entry = find_or_add (self, &(node_t){.inode = inode, .origin = origin});
     set_last_name (entry, parent, name);
+    entry->parent = parent->inode;
     pthread_mutex_unlock (&self->lock);
     return &entry->node;
 }

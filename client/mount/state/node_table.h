@@ -35,6 +35,10 @@ typedef struct node_origin {
 typedef struct node {
     /* See request/node_xattrs.h. */
     atomic_ullong xattrs_valid_until, reported_acl;
+    /* See request/verdicts.c. The times are monotonic, and belong to directories. */
+    atomic_ullong guarded_until, names_cached_until;
+    atomic_bool enforced;     /* the node is in a tree that limits callers */
+    atomic_bool checks_walks; /* the kernel must send a getattr for each path walk */
     uint64_t inode;
     node_origin_t origin;
     /* The kernel puts these two values into a file handle. */

@@ -53,6 +53,7 @@ typedef struct open_file {
 typedef struct handle {
     open_file_t *file;
     bool writable;
+    uint32_t uid;      /* request_t.uid of the open */
     atomic_bool wrote; /* written through this handle since its last commit */
     uint64_t version;  /* the kernel had no older page when the open returned */
     atomic_ullong rewrite; /* the last rewrite in which it took part, or 0 */

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Identifies the local user for whom a mount acts, and reports that user's access. The
+ * functions run on the thread that owns the view. */
+#include "broker/namespace/access/decision.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
+#include "broker/namespace/records/acl.h"
+#include "msgs/caller.h"
+#include "msgs/transport/envelope.h"
+
+enum { CALLERS_MAX = 256 }; /* with more mapped users, one is assumed to lack access */
+
+uint32_t access_caller (const view_t *view, uint32_t user, uint32_t uid)
+{
+    if (uid == 0 || view->level < FEATURE_MAPPED_CALLERS ||
+        !principal_may_chown (view->catalog, user))
+        return 0;
+    const Dfs__User *found = catalog_last_with_uid (view->catalog, uid);
+    return found ? found->id : PRINCIPAL_ANYONE;
+}
+
+/* A key for a private directory was made to serve it, so only the private directories
+ * below the key's own directory exclude a guest. */
+int caller_admit_guest (const decision_t *d, access_verdict_t *out)
+{
+    place_t above = {.parent = out->limit.inode};
+    const decision_t key = decision_begin (d->view, d->arena, SUBJECT (d->subject.host),
+                                           &above, ACCESS_READ_IN, d->err);
+    int rc =
+        above.parent ? acl_to_parent (d->view, d->arena, &above.parent, d->err) : 0;
+
+    if (rc == 0 && above.parent)
+        rc = credential_limit (&key, above.parent);
+    if (rc == 0)
+        out->right = MANAGE; /* the key has its own decision */
+    return rc < 0 ? rc : 0;
+}
+
+/* Decides whether the local user UID may look up every name in DIR through KEY. */
+static int may_enter (view_t *view, arena_t *arena, uint32_t key, uint32_t uid,
+                      uint64_t dir, dfs_error_t *err)
+{
+    const subject_t subject = {.user = key, .caller = access_caller (view, key, uid)};
+    const size_t mark = arena_mark (arena);
+    const int rc =
+        access_decide (view, arena, subject, INSIDE (dir), ACCESS_FOLLOW, NULL, err);
+
+    arena_rewind (arena, mark);
+    return rc;
+}
+
+static int all_may_enter (view_t *view, arena_t *arena, uint32_t key, uint64_t dir,
+                          dfs_error_t *err)
+{
+    int rc = may_enter (view, arena, key, UINT32_MAX, dir, err);
+
+    for (size_t i = 0, mapped = 0; rc > 0 && i < view->catalog->n_users; i++) {
+        const Dfs__User *user = view->catalog->users[i];
+
+        if (user->has_uid)
+            rc = ++mapped > CALLERS_MAX
+                     ? 0
+                     : may_enter (view, arena, key, user->uid, dir, err);
+    }
+    return rc;
+}
+
+int caller_any_guest_enters (view_t *view, arena_t *arena, uint64_t dir,
+                             dfs_error_t *err)
+{
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < view->catalog->n_users; i++) {
+        const Dfs__User *key = view->catalog->users[i];
+
+        if (key->mount && !key->removed)
+            rc = may_enter (view, arena, key->id, UINT32_MAX, dir, err);
+    }
+    return rc;
+}
+
+int access_describe_caller (view_t *view, arena_t *arena, subject_t subject,
+                            const place_t *at, Dfs__Attr *attr, dfs_error_t *err)
+{
+    const bool directory = place_is_directory (at);
+    const struct {
+        const place_t *object;
+        unsigned action, bit;
+    } questions[] = {
+        {at, ACCESS_STAT, CALLER_STAT},
+        {at, ACCESS_READ, CALLER_READ},
+        {directory || view->at ? NULL : at, ACCESS_CHANGE, CALLER_CHANGE},
+        {directory ? INSIDE (at->inode) : NULL, ACCESS_FOLLOW, CALLER_NAMES},
+    };
+    unsigned bits = 0;
+    int rc = 0;
+
+    subject.caller = access_caller (view, subject.user, subject.local->uid);
+    const bool top = subject.local->top;
+    if (!subject.caller) /* other keys cannot claim a UID or groups */
+        subject.local = NULL;
+    for (size_t i = 0; rc >= 0 && i < sizeof questions / sizeof *questions; i++)
+        if (questions[i].object &&
+            (rc = access_decide (view, arena, subject, questions[i].object,
+                                 questions[i].action, NULL, err)) > 0)
+            bits |= questions[i].bit;
+    /* Any other directory admits each caller whom its parent admits. */
+    if (rc >= 0 && attr->access_class && !view->at &&
+        (top || attr->closed || attr->enforce_modes) &&
+        (rc = all_may_enter (view, arena, subject.user, at->inode, err)) == 0)
+        bits |= CALLER_BOUNDARY;
+    message_set (attr, caller_access, bits);
+    return rc < 0 ? rc : 0;
+}

@@ -1,0 +1,109 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Under enforced modes, each user of a shared mount has at most that user's own access"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/office.sh"
+fuse_prereq
+
+as_guest () { setpriv --reuid 1009 --regid 1009 --clear-groups env "$@"; }
+# Only the kernel knows this group.
+as_auditor () { setpriv --reuid 1002 --regid 1002 --groups 3000 env "$@"; }
+# only_anna COMMAND: anna fills the caches before each attempt of another user.
+only_anna () {
+    as_anna "$@" && denied as_ben "$@" && as_anna "$@" && denied as_guest "$@"
+}
+# while_open FILE COMMAND: ben appends to FILE on the uncached mount before and after COMMAND.
+while_open () {
+    python3 -BS - "$@" <<'EOF'
+import os, sys
+start = os.pipe()
+if os.fork() == 0:  # a later fork would close a copy of the descriptor, which commits
+    os.read(start[0], 1)
+    os.execvp(sys.argv[2], sys.argv[2:])
+os.seteuid(1002)
+file = os.open(sys.argv[1], os.O_RDWR | os.O_APPEND | os.O_CREAT)
+os.write(file, b"accepted")
+os.pread(file, 8, 0)
+os.write(start[1], b"x")
+assert os.wait()[1] == 0
+for call in (lambda: os.write(file, b"late"), lambda: os.pread(file, 8, 0), lambda: os.fchmod(file, 0o777)):
+    try:
+        call()
+        sys.exit("the descriptor still works")
+    except PermissionError:
+        pass
+os.close(file)
+EOF
+}
+
+test_expect_success FUSE,ACL 'without enforced modes, only the key counts, and share --private says so' '
+    cluster_up c --workers 1 --replicas 1 && office_up && umask 0 &&
+    dfs-client key remove server && dfs-client key add server --mount --dir /office && office_mount n cache=0s && chmod 777 n &&
+    as_anna sh -c "cd n && mkdir -p hr/2026/ben docs && echo pay | tee hr/pay hr/2026/pay hr/2026/ben/slip docs/memo &&
+        ln -s pay hr/link && setfattr -n user.note -v x hr/pay" &&
+    dfs-client share --private --write /office/hr anna 2>err && grep "a mount key reaches" err && as_ben cat n/hr/pay &&
+    dfs-client share --enforce-modes /office && dfs-client share --private /office/hr 2>err && test_must_be_empty err &&
+    dfs-client snapshot create s && office_mount m cache=1h
+'
+
+test_expect_success FUSE,ACL 'no cache shows a private directory to a colleague or an unmapped user' '
+    for top in m/hr m/.at/s/hr m/hr/.at/s; do
+        only_anna cat $top/pay && only_anna stat $top/pay && only_anna ls -l $top && only_anna stat $top/2026 &&
+        only_anna stat $top/2026/pay && only_anna readlink -v $top/link && only_anna getfattr -n user.note $top/pay &&
+        cat $top/pay && denied as_ben stat $top/pay && denied as_ben stat $top/missing || return 1
+    done &&
+    only_anna touch m/hr/new && only_anna chmod 777 m/hr/2026 && denied as_guest touch m/hr && denied as_ben rm m/hr/pay &&
+    as_ben ls -l m >out && grep "^d.* hr$" out && as_guest sh -c "ls -l m && echo x >m/docs/guest && cat m/.at/s/docs/memo"
+'
+
+test_expect_success FUSE,ACL 'a refusal does not detach the working directory of another user' '
+    (cd n/hr/2026 && ! as_ben stat ../2026 && readlink /proc/self/cwd) >out && grep "2026$" out
+'
+
+test_expect_success FUSE,ACL 'a user passes through a private directory, and sees only the way' '
+    dfs-client share /office/hr/2026/ben ben &&
+    for top in m/hr m/.at/s/hr; do
+        only_anna stat $top/2026/pay && as_ben cat $top/2026/ben/slip &&
+        test "$(as_ben ls $top)" = 2026 && test "$(as_ben ls $top/2026)" = ben || return 1
+    done
+'
+
+test_expect_success FUSE,ACL 'a writer without permission is refused at the open, and add covers own files' '
+    slip=m/hr/2026/ben/slip && denied as_ben sh -c "exec 3>$slip" && denied as_ben sh -c "exec 3>>$slip" &&
+    denied as_ben touch $slip.new && dfs-client share --add /office/hr/2026/ben ben &&
+    as_ben sh -c "echo a >$slip.new && echo b >>$slip.new" && denied as_ben truncate -s 0 $slip && test "$(cat $slip)" = pay
+'
+
+test_expect_success FUSE,ACL 'local groups count, and the current directory protects an old version' '
+    install -d -g 3000 -m 770 n/audit && as_auditor sh -c "echo x >n/audit/report" && echo x >n/docs/misplaced &&
+    dfs-client snapshot create t && mv n/docs/misplaced n/audit &&
+    as_auditor cat n/.at/t/audit/report n/.at/t/docs/misplaced && denied as_carl cat n/.at/t/docs/misplaced &&
+    as_guest sh -c "umask 077 && echo x >n/docs/own" && dfs-client snapshot create u && as_guest cat n/.at/u/docs/own
+'
+
+test_expect_success FUSE,ACL 'a descriptor keeps the access of the user who opened it' '
+    as_guest sh -c "echo x" >n/hr/log && as_guest cat <n/hr/log >out && grep x out
+'
+
+test_expect_success FUSE,ACL 'a revocation stops opens at once, and lookups despite a long cache time' '
+    mkdir -p m/later/sub && echo x >m/later/sub/f && as_ben cat m/later/sub/f &&
+    dfs-client share --private /office/later anna && denied as_ben cat m/later/sub/f &&
+    wait_until 60 only_anna stat m/later/sub/f && wait_until 60 only_anna ls m/later/sub
+'
+
+test_expect_success FUSE,ACL 'a disabled or removed user has no access, but loses no accepted data' '
+    while_open n/docs/draft dfs-client admin user disable ben && test "$(dfs-client cat /office/docs/draft)" = accepted &&
+    denied as_ben cat m/docs/memo && denied as_ben mkdir m/docs/late &&
+    wait_until 60 eval "stat m/docs/memo && denied as_ben stat m/docs/memo" &&
+    dfs-client admin user enable ben && as_ben cat m/docs/memo &&
+    dfs-client admin user remove ben && denied as_ben cat m/docs/memo && denied as_ben ls n && denied as_ben mkdir m/docs/late &&
+    dfs-client admin id set it 1002:1002 && as_ben cat m/docs/memo
+'
+
+test_expect_success FUSE,ACL 'a key for the private directory itself admits unmapped users' '
+    dfs-client key add payroll --mount --dir /office/hr && mkdir p && dfs-mount -u payroll /office/hr "$PWD/p" &&
+    as_guest cat p/pay && denied as_carl stat p/pay && dfs-client share --private /office/hr 2>err && grep unmapped err
+'
+
+test_done
