@@ -92,8 +92,7 @@ struct dfs_file {
     dfs_attr_t set;          /* attributes to send with the next commit */
     int set_fields;          /* the valid fields of SET */
     int sent_fields;         /* the fields that are being committed */
-    _Atomic local_user_t
-        writer;              /* of the last write, who is the author of the commit */
+    _Atomic local_user_t writer; /* the last one is the author of the commit */
     int64_t changed_ns;      /* the time of the last local change */
 };
 
