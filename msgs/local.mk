@@ -17,7 +17,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/ciphers.c msgs/ciphers.h \
 	msgs/features.h msgs/flush.h \
 	msgs/level.c msgs/level.h \
-	msgs/level_rows.c \
+	msgs/level_rows.c msgs/level_rows_frozen.h \
 	msgs/listing_entry.c msgs/listing_entry.h \
 	msgs/local_xattrs.c msgs/local_xattrs.h \
 	msgs/mark.c msgs/mark.h \

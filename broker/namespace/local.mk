@@ -98,6 +98,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/public.c broker/namespace/access/public.h \
 	broker/namespace/access/public_acl.c \
 	broker/namespace/users/download_links.c broker/namespace/users/download_links.h \
+	broker/namespace/users/gateway_requests.c \
 	broker/namespace/users/program_keys.c broker/namespace/users/program_keys.h \
 	broker/namespace/access/restore_gate.c broker/namespace/access/restore_gate.h \
 	broker/namespace/users/users.c broker/namespace/users/users.h \

@@ -168,7 +168,6 @@ typedef struct heir_check {
     decision_t *d;
     view_t latest;
     bool shares;       /* shares count */
-    uint32_t modes_of; /* the principal for whom modes count, or 0 */
     uint64_t readable; /* a directory whose shares have passed */
     bool owner;        /* the subject owns the old file */
 } heir_check_t;
@@ -194,9 +193,8 @@ static int may_read_heir (void *arg, const place_t *at, const Dfs__RecInode *rec
 {
     heir_check_t *self = arg;
     decision_t *d = self->d;
-    const subject_t subject = self->modes_of ? SUBJECT (self->modes_of) : d->subject;
-    decision_t heir =
-        decision_begin (&self->latest, d->arena, subject, at, ACCESS_MODE_READ, d->err);
+    decision_t heir = decision_begin (&self->latest, d->arena, d->subject, at,
+                                      ACCESS_MODE_READ, d->err);
     int rc = 1;
 
     if (at->inode == d->at->inode)
@@ -207,7 +205,7 @@ static int may_read_heir (void *arg, const place_t *at, const Dfs__RecInode *rec
         (rc = shares_allow (self, at->parent)) <= 0)
         return rc;
     self->readable = at->parent;
-    if (self->modes_of && modes_restrict (&heir) && (rc = modes_decide (&heir)) == 0)
+    if (!d->exempt && modes_restrict (&heir) && (rc = modes_decide (&heir)) == 0)
         d->verdict.limit.cause = CAUSE_MODE;
     return rc;
 }
@@ -217,23 +215,13 @@ int heirs_decide (decision_t *d, bool shares)
     heir_check_t check = {.d = d,
                           .latest = *d->view,
                           .shares = shares && (!d->admin || d->subject.caller),
-                          .modes_of = d->exempt ? 0 : d->subject.user,
                           .readable = d->at->parent};
-    int rc = 0;
 
-    /* A mount's kernel does not see the heirs. The brokers check them for its caller,
-     * unless the caller's access depends on a group that only the kernel knows. */
-    if (d->subject.caller) {
-        decision_t caller =
-            decision_begin (d->view, d->arena, SUBJECT (d->subject.caller), d->at,
-                            ACCESS_MODE_READ, d->err);
-        if (modes_restrict (&caller) && (rc = modes_decide (&caller)) > 0)
-            check.modes_of = d->subject.caller;
-    }
-    if (rc < 0 || (!check.shares && !check.modes_of))
-        return rc < 0 ? rc : 1;
+    if (!check.shares && d->exempt)
+        return 1;
     check.latest.at = INT64_MAX; /* includes deleted directories */
-    rc = access_heirs (d->view, d->arena, d->at, may_read_heir, &check, d->err);
+    const int rc =
+        access_heirs (d->view, d->arena, d->at, may_read_heir, &check, d->err);
     d->view->broken |= check.latest.broken;
     return rc;
 }

@@ -18,6 +18,7 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
 #include "common/memory.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/auth/token.h"
 #include "msgs/key_path.h"
 #include "msgs/path.h"
@@ -196,7 +197,7 @@ int access_ensure_anonymous (op_t *op, const Dfs__Op *what, dfs_error_t *err)
         const Dfs__User *key = catalog->users[i];
 
         if (key->access && !key->anonymous &&
-            (key->n_grants || (int)key->most >= ADD) &&
+            key_grant_actions (key) & (KEY_CREATE | KEY_CHANGE) &&
             (!transfer ||
              !strcmp (principal_name (catalog, key->owner), what->key_edit->owner)))
             rc = public_ensure_key (op, key->owner, &id, err);

@@ -25,16 +25,17 @@ static int redact_content (const decision_t *d, Dfs__Attr *attr,
                            attr->type == DFS__FILE_TYPE__FILE_REGULAR;
     size_t kept = 0;
 
-    if (d->view->at ? d->admin && d->exempt && !by_grants && !d->subject.caller
-                    : (d->exempt && !by_grants) ||
-                          (listed && modes_grant (d, listed, MODE_R)))
+    if (d->view->at
+            ? d->admin && d->exempt && !by_grants && !d->subject.caller
+            : (d->exempt && !by_grants) || (listed && modes_grant (d, listed, MODE_R)))
         return 0;
     /* A move changes the ctime, so this parent is the directory that was listed. */
     const bool unmoved = listed && listed->nlink == 1 && !listed->hidden &&
                          listed->ctime_ns <= d->view->at_ns;
     const place_t at = {.parent = unmoved ? listed->parent : 0, .inode = attr->inode};
-    const int rc = access_decide (d->view, d->arena, d->subject, &at,
-                                  by_grants ? ACCESS_READ : ACCESS_MODE_READ, NULL, d->err);
+    const int rc =
+        access_decide (d->view, d->arena, d->subject, &at,
+                       by_grants ? ACCESS_READ : ACCESS_MODE_READ, NULL, d->err);
     if (rc != 0)
         return rc < 0 ? rc : 0;
     attr->has_sha256_tree = false;
