@@ -213,7 +213,6 @@ int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *
 {
     Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
     char generated[ID_LEN + 1];
-    bool unsure;
 
     if (!id != !secret)
         return fail (err, DFS_EINVAL, "give both an ID and a secret, or neither");
@@ -224,7 +223,7 @@ int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *
     body.has_secret = secret != NULL;
     body.secret.data = (uint8_t *)(uintptr_t)secret;
     body.secret.len = secret ? strlen (secret) : 0;
-    const int rc = change (dfs, &body, &unsure, err);
+    const int rc = change (dfs, body, NULL, &(outcome_t){0}, err);
     if (rc < 0 || id || dfs_access_find (dfs, generated, access, err) == 0)
         return rc;
     return wrap (err,
