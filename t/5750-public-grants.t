@@ -39,7 +39,7 @@ is_dead () {
 
 test_expect_success 'a cluster gets ACLs and a link, from an earlier release if it runs here' '
     if test_have_prereq OLD; then first="release ${DFS_TEST_RELEASE:-4}"; else first=new; fi &&
-    $first dfs-cluster init "$PWD/c" --base-port 0 --workers 1 --replicas 1 --gateways 1 &&
+    $first dfs-cluster init "$PWD/c" --base-port 0 --workers 1 --replicas 1 --gateways 1 --master-key &&
     sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" c/cluster.cfg &&
     export DFS_CONFIG=$PWD/c/cluster.cfg && patient && start $first && echo content >f && dfs-client mkdir /site &&
     for user in anna ben mia; do dfs-client admin user add $user --here --read /site || return 1; done &&
@@ -50,7 +50,7 @@ test_expect_success 'a cluster gets ACLs and a link, from an earlier release if 
 test_expect_success 'they keep working before and after the upgrade, but not in a private directory' '
     dfs-cluster stop "$PWD/c" && start && wait_until 60 serves content && anyone 200 hr/old && anyone 200 "" &&
     mia share --private --write /site/hr anna && anyone 403 hr/old && anyone 403 hr/old -T f && anyone 200 early -T f &&
-    ! curl -s "$s3/site" | grep hr/ && dfs-client admin upgrade &&
+    ! curl -s "$s3/site" | grep hr/ && publish between && anyone 200 between && dfs-client admin upgrade && anyone 200 between &&
     serves content && anyone 200 old && anyone 403 old-copy && anyone 403 hr/old && anyone 403 hr/old -T f &&
     anyone 200 "" && grep early out && ! grep hr/ out && anyone 204 early -X DELETE &&
     anyone 200 posted -T f -H "x-amz-acl: public-read" && anyone 200 posted
@@ -78,6 +78,11 @@ test_expect_success 'a multipart upload is public once it is complete' '
     part="<Part><PartNumber>1</PartNumber><ETag>$(md5sum <f | cut -c1-32)</ETag></Part>" &&
     s3_curl -H "Content-Type: text/xml" -d "<CompleteMultipartUpload>$part</CompleteMultipartUpload>" "$s3/site/parts?uploadId=$id" &&
     anyone 200 parts
+'
+
+test_expect_success 'ACLs and links serve encrypted files' '
+    dfs-client mkdir --encrypt managed /site/safe && publish safe/x && anyone 200 safe/x && cmp f out &&
+    login ben && new_link safe/x && serves content
 '
 
 test_expect_success 'no copy, rename or restore revives an ACL' '

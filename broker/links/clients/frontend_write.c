@@ -18,6 +18,8 @@
 #include "msgs/auth/names.h"
 #include "msgs/check.h"
 #include "msgs/features.h"
+#include "msgs/public_grant.h"
+#include "msgs/xattr_set.h"
 #include "msgs/health/condition.h"
 #include "msgs/operation.h"
 #include "msgs/retention.h"
@@ -247,6 +249,24 @@ static int admit_op (const admission_t *self, Dfs__Op *op, dfs_error_t *err)
     }
 }
 
+/* The lower format levels would store the path that follows a public ACL. */
+static void trim_public_acl (const Dfs__Op *op)
+{
+    const Dfs__OpSetattr *set = op->op_case == DFS__OP__OP_SETATTR  ? op->setattr
+                                : op->op_case == DFS__OP__OP_COMMIT ? op->commit->set
+                                                                    : NULL;
+
+    for (size_t i = 0; set && i < set->n_xattrs; i++) {
+        ProtobufCBinaryData *value = &set->xattrs[i]->value;
+        const uint8_t *path =
+            value->len && xattr_has_name (set->xattrs[i], PUBLIC_ACL_XATTR)
+                ? memmem (value->data, value->len, " /", 2)
+                : NULL;
+        if (path)
+            value->len = (size_t)(path - value->data);
+    }
+}
+
 /* --- requests --- */
 
 int frontend_change (links_t *self, conn_t *conn, job_t *job)
@@ -270,6 +290,8 @@ int frontend_change (links_t *self, conn_t *conn, job_t *job)
             links_log_dropped (self, "front", &job->from, err.text);
         else
             rc = admit_op (&(admission_t){self, conn->session, job}, request->op, &err);
+        if (rc == DFS_OK && self->level < FEATURE_PUBLIC_RECORDS)
+            trim_public_acl (request->op);
         if (request->op->op_case == DFS__OP__OP_LOCK) /* the client may wait for it */
             feed_add_inode (conn, request->op->lock->inode);
         if (rc == DFS_OK)

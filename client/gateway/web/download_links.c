@@ -156,6 +156,8 @@ static int check_link (const gateway_t *gateway, const char *id, const char *tok
         *id ? dfs_access_lookup (dfs, name, link, credential, err) : DFS_ENOENT;
     if (rc < 0)
         return rc;
+    if (strcmp (credential->identity, name) == 0) /* format level 3 reports none */
+        snprintf (credential->identity, sizeof credential->identity, "%s", id);
     derive_key (credential->secret, path, key);
     format_purpose (inode, purpose);
     return token_check (key, purpose, token, status_cache_now () / SEC, &token_id)

@@ -180,5 +180,5 @@ int dfs_link_limits (dfs_t *dfs, const dfs_link_limits_t *wanted,
 
 uint32_t dfs_format_level (dfs_t *dfs)
 {
-    return client_facts (dfs).level;
+    return client_facts (dfs).level_max;
 }
