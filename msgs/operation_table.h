@@ -85,13 +85,13 @@
        content_none, cost_request, need_share, TRANSFER_NONE, LOCKS_RETIRE, \
        CATALOG_STAYS, op_bucket, audit_bucket) \
     X (VERSION_DELETE, version_delete, 4, BY_CLIENT, check_one_path, admit_all, \
-       content_none, cost_removal, need_version_delete, TRANSFER_NONE, LOCKS_RETIRE, \
+       content_none, cost_removal, need_version_delete, TRANSFER_REMOVE, LOCKS_RETIRE, \
        CATALOG_STAYS, op_version_delete, audit_version_delete) \
     X (OBJECT_LOCK, object_lock, 4, BY_CLIENT, check_object_lock, admit_object_lock, \
        content_none, cost_request, need_object_lock, TRANSFER_NONE, LOCKS_RETIRE, \
        CATALOG_STAYS, op_object_lock, audit_object_lock) \
     X (EXPIRE, expire, 4, BY_LEADER, check_nothing, admit_all, \
-       content_none, cost_request, need_admin, TRANSFER_NONE, LOCKS_RETIRE, \
+       content_none, cost_request, need_admin, TRANSFER_REMOVE, LOCKS_RETIRE, \
        CATALOG_STAYS, op_expire, not_audited) \
     /* The history. */ \
     X (RESTORE, restore, 2, BY_CLIENT, check_restore, admit_all, \

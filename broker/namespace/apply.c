@@ -74,6 +74,8 @@ static int check_transfers (const op_t *op, const Dfs__Op *what, dfs_error_t *er
             ? 0
             : declared & (TRANSFER_MOVE | TRANSFER_LINK | TRANSFER_COPY);
 
+    if (op->view->level < FEATURE_TRANSFER_RULES)
+        return 0;
     return op->transfers & ~declared || needed & ~op->transfers
                ? refuse (err, DFS_EPERM)
                : 0;
