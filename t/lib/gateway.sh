@@ -7,9 +7,11 @@ export AWS_EC2_METADATA_DISABLED=true
 s3=http://127.0.0.1:9 AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none
 export AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY
 
-# gateway_port NAME GATEWAY web|s3: the port that it listens on.
+# gateway_port NAME GATEWAY web|s3: the port that it listens on. If there is none, it fails and
+# prints a word that makes a URL invalid, because an empty port would mean port 80.
 gateway_port () {
-    awk -v which="$3" '$1 == "ports" { print which == "s3" ? $2 : $3 }' "$PWD/$1/run/$2.ready"
+    awk -v which="$3" '$1 == "ports" { print which == "s3" ? $2 : $3 }' "$PWD/$1/run/$2.ready" | grep "^[1-9]" ||
+        { echo no-port; return 1; }
 }
 
 # login_link [USER]: prints a login link. The default is $DFS_USER, or else the ordinary user "visitor",
