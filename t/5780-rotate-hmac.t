@@ -20,7 +20,8 @@ intact () {
 }
 
 test_expect_success 'the plan names each credential, and changes nothing' '
-    cluster_up c --workers 1 --replicas 1 --gateways 1 --encrypt --chunk-size 64KiB && web=http://127.0.0.1:$(gateway_port c g1 web) &&
+    cluster_make c --workers 1 --replicas 1 --gateways 1 --encrypt --chunk-size 64KiB && patient &&
+    sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" c/cluster.cfg && dfs-cluster start "$PWD/c" && web=http://127.0.0.1:$(gateway_port c g1 web) &&
     dfs-client mkdir /team && dfs-client admin user add anna --here --write /team && dfs-client admin user add ben --here &&
     random_file file 300000 1 && dfs-client put file /team/file && s3_key app --user anna --dir /team --read --expires 9d &&
     echo old-secret | dfs-client key add --user anna --s3 --id chosen --dir /team nas &&
@@ -29,7 +30,7 @@ test_expect_success 'the plan names each credential, and changes nothing' '
     login anna && api_is 200 POST "link?path=/team/file&for=1d" && url=$web/$(json url out) && link_key=$(json key out) &&
     dfs-client admin backup create before.bak && cp -p c/keys/cluster-hmac old-hmac &&
     dfs-cluster rotate-hmac c >plan && cmp old-hmac c/keys/cluster-hmac &&
-    grep "$key_id of anna.*key renew app" plan && grep "key renew nas" plan && grep "$link_key of anna" plan &&
+    grep "$key_id of anna.*key renew app" plan && grep "key renew nas" plan && grep "$link_key of anna, for /team/file" plan &&
     signs "$key_id" "$key_secret" 200 && signs chosen old-secret 200 && unsigned 200 "$url" && api_is 200 GET me
 '
 
@@ -50,6 +51,18 @@ test_expect_success 'only its owner renews a key, which keeps its name, grants a
     echo new-secret | dfs-client --user anna key renew --id chosen nas && wait_until 60 signs chosen new-secret 200 &&
     dfs-client --user anna key renew app && wait_until 60 signs "$(json id key)" "$(json secret key)" 403 &&
     dfs-client key list | awk "{ \$2 = 0; print }" | diff before - && dfs-client admin audit | grep "anna .*key renew nas"
+'
+
+test_expect_success 'the printed commands renew keys of the same name, whose grants and ACLs stay' '
+    (
+        dfs-client key add --s3 twin && s3_key twin --user anna --grant read:/team --grant write:/team//open/ &&
+        s3_curl -H "x-amz-acl: public-read" -T file "$s3/team/open/file" && rotate &&
+        sed -n "s/.*key renew \(.*\).\$/\1/p" rotated >names && printf "%s\n" app nas twin anna/twin | diff - names &&
+        dfs-client key renew twin && dfs-client key renew --json anna/twin >key &&
+        AWS_ACCESS_KEY_ID=$(json id key) AWS_SECRET_ACCESS_KEY=$(json secret key) &&
+        wait_until 60 s3_curl -T file "$s3/team/open/more" && test "$(s3_status -T file "$s3/team/other")" = 403 &&
+        unsigned 200 "$s3/team/open/file"
+    )
 '
 
 test_expect_success FUSE 'a file that is open on a mount stays readable' '

@@ -123,7 +123,7 @@ static int describe_secret (const Dfs__User *program, const uint8_t key[32],
     if (!access_secret_decrypt (key, &program->secret, out->secret))
         return fail (err, DFS_ENOENT,
                      "the secret of this access key was stored under another "
-                     "cluster-hmac key: create the access key again");
+                     "cluster-hmac key: run 'dfs-client key renew'");
     if (!(out->acl_secret = arena_alloc (arena, TOKEN_SECRET)))
         return refuse (err, DFS_ENOMEM);
     snprintf (name, sizeof name, "acl:%u", program->id);
