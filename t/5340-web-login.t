@@ -132,7 +132,7 @@ test_expect_success 'a reset also ends a session from a login link' '
 '
 
 test_expect_success 'a new password must be hard to guess' '
-    invite add xqzvkwj && for weak in 1234567890 password123 Summer2026! xqzvkwjxqzvkwj; do
+    invite add xqzvkwj && for weak in 1234567890 password123 Summer2026! xqzvkwjxqzvkwj $(printf "12%.0s" $(seq 120))-Tq7vLx0wKe; do
         accept 400 $weak && grep "too easy to guess" out || return 1
     done && change 400 "$first" annaannaanna && grep "too easy to guess" out
 '
@@ -161,6 +161,11 @@ test_expect_success 'a session cookie is renewed by actions but not by polls, an
     api_is 204 POST login/password -c staying -d "{\"name\": \"anna\", \"password\": \"$first\", \"remember\": true}" &&
     try 204 anna "$first" && wait_until 60 api_is 401 GET status -c cookies && has_ended cookies &&
     cp staying cookies && api_is 200 GET me -D head && ! grep Set-Cookie head
+'
+
+test_expect_success 'by default, only a script gets a cookie for twelve hours' '
+    use_gateway g1 && try 204 anna "$first" -D head && grep Max-Age=43200 head && api_is 200 GET me -D head && ! grep Set-Cookie head &&
+    try 204 anna "$first" -D head -H "Origin: null" && ! grep Max-Age=43200 head
 '
 
 test_expect_success 'only a trusted proxy names the client for the logs and the delay' '

@@ -193,7 +193,8 @@ static const schema_key_t gateway_keys[] = {
      .max = 12 * 3600 * SEC, .example = "1h",
      .help =
          "The time without an action after which a web session ends, unless the user "
-         "has chosen to stay logged in. The default is one hour."},
+         "has chosen to stay logged in. The default is one hour for a browser, and no "
+         "limit for a script."},
 };
 
 const schema_section_t cluster_gateway_section = {

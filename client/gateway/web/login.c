@@ -185,15 +185,14 @@ static uint64_t idle_seconds (const gateway_t *gateway, const char *token)
 }
 
 static void set_session_cookie (const gateway_t *gateway, request_t *request,
-                                const char *token, uint64_t seconds)
+                                const char *token, uint64_t seconds, bool persistent)
 {
     char purpose[COOKIE], session[TOKEN_TEXT], cookie[COOKIE];
 
     session_purpose (token, purpose);
     token_make (gateway->key, purpose, status_cache_now () / SEC + seconds, session);
     snprintf (cookie, sizeof cookie, "%s.%s", session, token);
-    set_cookie (gateway, request, "", cookie,
-                seconds > SESSION_SECONDS ? (unsigned)seconds : 0);
+    set_cookie (gateway, request, "", cookie, persistent ? (unsigned)seconds : 0);
 }
 
 /* Only a cookie that has used a sixtieth of the idle limit is renewed. A persistent
@@ -206,7 +205,7 @@ void login_note_activity (const gateway_t *gateway, request_t *request)
 
     if (find_cookie (gateway, request_head (request), "", text, sizeof text) &&
         !read_cookie (gateway, text, due, as))
-        set_session_cookie (gateway, request, gateway->as, seconds);
+        set_session_cookie (gateway, request, gateway->as, seconds, false);
 }
 
 void login_confirm (const gateway_t *gateway, request_t *request, const char *token)
@@ -252,13 +251,18 @@ static int end_session (const gateway_t *gateway, const head_t *head, dfs_error_
 int login_set_session (const gateway_t *gateway, request_t *request, const char *token,
                        uint64_t seconds, dfs_error_t *err)
 {
-    const int rc = end_session (gateway, request_head (request), err);
+    const head_t *head = request_head (request);
+    /* Browsers send Origin with every POST. A script may never update its cookie. */
+    const bool persistent =
+        seconds > SESSION_SECONDS ||
+        (!head_field (head, "origin") && !gateway->node->gateway.session_idle_ns);
+    const int rc = end_session (gateway, head, err);
 
     if (rc < 0)
         return rc;
     set_session_cookie (gateway, request, token,
-                        seconds > SESSION_SECONDS ? seconds
-                                                  : idle_seconds (gateway, token));
+                        persistent ? seconds : idle_seconds (gateway, token),
+                        persistent);
     login_confirm (gateway, request, token);
     return 0;
 }

@@ -28,7 +28,7 @@ dfs_session_options_t login_session_options (const gateway_t *gateway,
                                              request_t *request);
 /* Ends the browser's previous session, and sends the cookie and a confirmation for
  * TOKEN. With more than SESSION_SECONDS, the cookie is persistent and has no idle
- * limit. */
+ * limit. The same holds for a script, unless session-idle is set. */
 int login_set_session (const gateway_t *gateway, request_t *request, const char *token,
                        uint64_t seconds, dfs_error_t *err);
 /* Returns the remaining lifetime of the session with TOKEN. */

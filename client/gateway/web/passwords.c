@@ -20,6 +20,7 @@
 
 #define HASHERS           2
 #define STRENGTH_BITS_MIN 26.6 /* 100 million guesses */
+#define STRENGTH_BYTES    32
 
 typedef struct form {
     json_t *body; /* owns the texts */
@@ -180,14 +181,18 @@ void passwords_invited (const gateway_t *gateway, request_t *request)
     close_form (gateway, request, &form);
 }
 
-/* Checks a new password. The length comes first, because it bounds the estimate's work.
- */
+/* Checks a new password. Only its start is estimated, because a long repetition of
+ * adjacent keys would occupy a turn for seconds. */
 static int check_strength (form_t *form)
 {
     const char *words[] = {form->account.name, "dfs", NULL};
     const int rc = account_check_length (form->password, &form->err);
+    char start[STRENGTH_BYTES + 1] = "";
 
-    if (rc < 0 || ZxcvbnMatch (form->password, words, NULL) >= STRENGTH_BITS_MIN)
+    memcpy (start, form->password, strnlen (form->password, STRENGTH_BYTES));
+    const double bits = rc < 0 ? 0 : ZxcvbnMatch (start, words, NULL);
+    explicit_bzero (start, sizeof start);
+    if (rc < 0 || bits >= STRENGTH_BITS_MIN)
         return rc;
     return fail (
         &form->err, DFS_EINVAL,
