@@ -56,7 +56,6 @@ const level_field_t level_fields[] = {
     {&dfs__rights_reply__descriptor, "outside", LEVEL_FIRST},
     {&dfs__public_request__descriptor, "acl", LEVEL_FIRST},
     {&dfs__public_request__descriptor, "inode", LEVEL_PROGRAM | 5},
-    {&dfs__users__descriptor, "as_link", LEVEL_FIRST},
     {&dfs__users_reply__descriptor, "acl", LEVEL_FIRST},
     {&dfs__rec_xattr__descriptor, "grant", 5},
     {&dfs__rec_seed__descriptor, "link_limits", 5},

@@ -76,7 +76,7 @@ test_expect_success 'a multipart upload is public once it is complete' '
     id=$(s3_curl -X POST -H "x-amz-acl: public-read" "$s3/site/parts?uploads=" | sed -n "s/.*<UploadId>\([^<]*\).*/\1/p") &&
     s3_curl -T f "$s3/site/parts?partNumber=1&uploadId=$id" && dfs-client share --all >out && ! grep uploads out &&
     part="<Part><PartNumber>1</PartNumber><ETag>$(md5sum <f | cut -c1-32)</ETag></Part>" &&
-    s3_curl -H "Content-Type: text/xml" -d "<CompleteMultipartUpload>$part</CompleteMultipartUpload>" "$s3/site/parts?uploadId=$id" &&
+    s3_curl -H "Content-Type: text/xml" -d "<CompleteMultipartUpload>$part</CompleteMultipartUpload>" "$s3/site/parts?uploadId=$id" >out &&
     anyone 200 parts
 '
 

@@ -455,8 +455,8 @@ int dfs_public_approve_acl (dfs_t *dfs, const char *bucket,
                             enum dfs_public_action action, const char *key,
                             uint64_t inode, dfs_credential_t *credential, char **acl,
                             dfs_error_t *err);
-/* Returns the format level that the brokers have last announced, without a request. */
-uint32_t dfs_format_level (dfs_t *dfs);
+/* Returns the highest format level that the program of the connected broker knows. */
+uint32_t dfs_broker_level (dfs_t *dfs);
 
 /* A public ACL or a download link. */
 typedef struct dfs_anonymous {

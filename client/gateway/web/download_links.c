@@ -150,7 +150,7 @@ static int check_link (const gateway_t *gateway, const char *id, const char *tok
     if (!dfs)
         return err->code;
     snprintf (name, sizeof name, "%s%s",
-              dfs_format_level (dfs) >= FEATURE_PUBLIC_RECORDS ? LINK_ID_PREFIX : "",
+              dfs_broker_level (dfs) >= FEATURE_PUBLIC_RECORDS ? LINK_ID_PREFIX : "",
               id);
     const int rc =
         *id ? dfs_access_lookup (dfs, name, link, credential, err) : DFS_ENOENT;

@@ -178,7 +178,7 @@ int dfs_link_limits (dfs_t *dfs, const dfs_link_limits_t *wanted,
     return rc < 0 ? fail_from (err, rc, &self.why) : 0;
 }
 
-uint32_t dfs_format_level (dfs_t *dfs)
+uint32_t dfs_broker_level (dfs_t *dfs)
 {
     return client_facts (dfs).level_max;
 }

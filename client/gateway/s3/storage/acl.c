@@ -68,7 +68,7 @@ char *acl_grant (const s3_t *s3, int level)
         return key_path_concat ("", "", "");
     char *subject = acl_subject (s3);
     char *grant = make_grant (level, s3->key_id, s3->access.acl_secret, subject);
-    if (dfs_format_level (s3->dfs) >= FEATURE_PUBLIC_RECORDS) {
+    if (dfs_broker_level (s3->dfs) >= FEATURE_PUBLIC_RECORDS) {
         char *with_path = key_path_concat (grant, " ", subject);
         free (grant);
         grant = with_path;
