@@ -126,7 +126,13 @@ test_expect_success HOSTS 'a broker that has missed the key stops, until apply b
     admin rotate-hmac --apply --skip-unreachable "$S" 2>err && grep "b3: warning" err &&
     wait_until 60 grep "cluster-hmac is not the current key" h3/logs/b3.log && : >down &&
     wait_until 60 eval "admin status \"\$S\" | grep \"b3.*stopped\"" &&
-    admin apply "$S" && has_key 1 2 3 && wait_until 60 client admin broker transfer b3 && client cat /file | cmp - file &&
+    admin apply "$S" && has_key 1 2 3 && wait_until 60 client admin broker transfer b3 && client cat /file | cmp - file
+'
+
+test_expect_success HOSTS 'the broker of a stolen host leaves before its worker is drained' '
+    admin worker add --host 10.88.0.3 "$S" && admin host remove --stolen --force "$S" 10.88.0.3 &&
+    client admin audit >audit && grep -o "broker remove\|worker drain" audit | tail -n 1 | grep "worker drain" &&
+    client cat /file | cmp - file && on 3 dfs-cluster stop --here "$S" b3 w2 &&
     admin stop "$S" && on 4 dfs-cluster stop --here "$S" b3 && site_clean 1 2 3
 '
 

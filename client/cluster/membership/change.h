@@ -19,7 +19,7 @@
 
 typedef struct change {
     const char *dir;
-    bool force, dry_run;
+    bool force, dry_run, stolen;
     bool relabel;       /* as in "mark --new" */
     cluster_t *cluster; /* the configuration before the change */
     int lock;

@@ -27,7 +27,7 @@ typedef struct request {
     char **hosts;
     int n_hosts;
     const char *this_host, *data, *location;
-    bool broker, no_broker, no_worker, stolen;
+    bool broker, no_broker, no_worker;
 } request_t;
 
 /* Returns whether HOST has a node of ROLE, or any node if ROLE is NULL. */
@@ -330,7 +330,7 @@ static int replace_host (request_t *self)
         return dfs_error_status (DFS_EEXIST);
     }
     for (size_t i = 0; (node = cluster_member (cluster, i, NULL)); i++)
-        if (!self->stolen && strcasecmp (node->host, from) == 0 &&
+        if (!self->change.stolen && strcasecmp (node->host, from) == 0 &&
             change_in_service (&self->change, node->name))
             return migrate_host (self, from, to);
     return renew_host (self, from, to);
@@ -357,7 +357,7 @@ const tool_option_t host_add_options[] = {
 };
 
 const tool_option_t host_replace_options[] = {
-    {0, "stolen", NULL, STOLEN_HELP, TOOL_FLAG (request_t, stolen)},
+    {0, "stolen", NULL, STOLEN_HELP, TOOL_FLAG (request_t, change.stolen)},
     {0, "force", NULL, "continue even if some chunks have no other replica",
      TOOL_FLAG (request_t, change.force)},
     {0, "dry-run", NULL, DRY_RUN_HELP, TOOL_FLAG (request_t, change.dry_run)},
@@ -365,7 +365,7 @@ const tool_option_t host_replace_options[] = {
 };
 
 const tool_option_t host_remove_options[] = {
-    {0, "stolen", NULL, STOLEN_HELP, TOOL_FLAG (request_t, stolen)},
+    {0, "stolen", NULL, STOLEN_HELP, TOOL_FLAG (request_t, change.stolen)},
     {0, "force", NULL,
      "accept fewer than three brokers, and give up the replicas of dead workers",
      TOOL_FLAG (request_t, change.force)},
@@ -416,21 +416,21 @@ static int run (tool_call_t *call, int (*action) (request_t *self))
     change_t *change = &self.change;
 
     read_request (&self, call);
-    if (self.stolen && node_is_local (self.hosts[0]))
+    if (change->stolen && node_is_local (self.hosts[0]))
         tool_usage ("--stolen: '%s' is this machine", self.hosts[0]);
-    if (self.stolen && action == replace_host &&
+    if (change->stolen && action == replace_host &&
         strcasecmp (self.hosts[0], self.hosts[self.n_hosts - 1]) == 0)
         tool_usage ("--stolen needs a new host with another name");
-    remote_exclude (self.stolen ? self.hosts[0] : NULL);
+    remote_exclude (change->stolen ? self.hosts[0] : NULL);
     int status = change_begin (change);
-    if (status == 0 && self.stolen)
+    if (status == 0 && change->stolen)
         status = mark_stolen (&self, true);
     /* An interrupted --this-host may have left the cluster stopped. */
     if (status == 0 && !self.this_host && (status = change_refresh (change)) == 0)
         status = brokers_check_versions (change->dfs);
     if (status == 0)
         status = action (&self);
-    if (status == 0 && self.stolen)
+    if (status == 0 && change->stolen)
         status = mark_stolen (&self, false);
     if (status == 0 && change->dry_run)
         tool_say ("nothing was changed\n");

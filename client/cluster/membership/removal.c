@@ -150,14 +150,13 @@ static void report (const change_t *self, const node_t *node)
                                 "copy of one that still uses them");
 }
 
-int change_remove (change_t *self, nodes_t *nodes, bool drain)
+/* Dismisses the brokers of NODES, stops the nodes, and revokes the keys that stay on an
+ * unreachable host. */
+static int dismiss (change_t *self, nodes_t *nodes)
 {
     const char *host = change_next (nodes, NULL)->config->host;
-    int status = unconfigure (self, nodes, false);
+    int status = 0;
 
-    if (status != 0 || self->dry_run)
-        return status;
-    status = release_workers (self, nodes, drain);
     EACH_CHOSEN (node, nodes)
         if (status == 0 && change_is (node, "broker"))
             status = brokers_dismiss (self->dfs, node->config->name);
@@ -165,6 +164,22 @@ int change_remove (change_t *self, nodes_t *nodes, bool drain)
         status = change_retire (nodes);
     if (status == 0 && !reconfigure_host_answers (host))
         status = change_renew_users (self, nodes);
+    return status;
+}
+
+int change_remove (change_t *self, nodes_t *nodes, bool drain)
+{
+    int status = unconfigure (self, nodes, false);
+
+    if (status != 0 || self->dry_run)
+        return status;
+    /* Stolen keys must not stay valid during a drain, which can take hours. */
+    if (self->stolen)
+        status = dismiss (self, nodes);
+    if (status == 0)
+        status = release_workers (self, nodes, drain);
+    if (status == 0 && !self->stolen)
+        status = dismiss (self, nodes);
     if (status == 0)
         status = unconfigure (self, nodes, true);
     if (status == 0)
