@@ -18,6 +18,8 @@ int dirkey_access (view_t *view, arena_t *arena, uint32_t user, const where_t *w
     if (rc < 0)
         return rc;
     const uint64_t inode = at.inode ? at.inode : at.parent;
+    if (!inode) /* the base of an object's path is a file */
+        return refuse (err, DFS_ENOTDIR);
     rc = inode_must (view, arena, inode, out, err);
     if (rc == 0 && (*out)->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = access_require (view, arena, SUBJECT (user),

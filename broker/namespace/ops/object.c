@@ -10,6 +10,7 @@
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
@@ -269,12 +270,28 @@ static int commit_folder (op_t *op, const where_t *key, const place_t *at,
     return rc < 0 ? rc : op_commit (op, &commit, err);
 }
 
+/* The check of a folder object's path has stopped at its last name. KEY, its data file,
+ * has other permissions if that name is a symbolic link or a private directory. Public
+ * grants reach neither. */
+static int check_inside (op_t *op, const where_t *key, enum access_action action,
+                         bool has_data, dfs_error_t *err)
+{
+    if (namespace_level (op->ns) < FEATURE_CHECKED_PLACE || !op->checked ||
+        principal_is_anonymous (op->view->catalog, op->user) ||
+        (!has_data && op->checked->place.type != DFS__FILE_TYPE__FILE_SYMLINK))
+        return 0;
+    return access_check (op->view, op->scratch, SUBJECT_OF (op), key, WALK_LIFT, action,
+                         NULL, err);
+}
+
 int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
 {
     where_t key;
     place_t at;
     int rc = split_folder_path (op, WHERE (mkdir), &key, err);
 
+    if (rc == 0)
+        rc = check_inside (op, &key, ACCESS_ADD, false, err);
     if (rc == 0)
         rc = walk_key (op, &key, &at, err);
     version_change_t change = {.hint = WHERE (mkdir)};
@@ -316,6 +333,8 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
     int rc = split_folder_path (op, WHERE (rmdir), &key, err);
 
     if (rc == 0)
+        rc = check_inside (op, &key, ACCESS_REMOVE, false, err);
+    if (rc == 0)
         rc = walk_key (op, &key, &at, err);
     if (rc == 0 && (at.rest_len > 0 || at.in_way))
         return version_mark_missing (op, &at, WHERE (rmdir), err);
@@ -338,6 +357,8 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         return data_file.inode
                    ? refuse (err, DFS_ENOENT)
                    : version_mark_missing (op, &data_file, WHERE (rmdir), err);
+    if (has_data && (rc = check_inside (op, &key, ACCESS_REMOVE, true, err)) < 0)
+        return rc;
     const int keep = must_keep (op, key, dir, rec, err);
     if (keep < 0)
         return keep;
