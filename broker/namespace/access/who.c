@@ -325,15 +325,16 @@ static int may_learn (view_t *view, arena_t *arena, subject_t person, uint64_t i
         inode_latest (view, arena, inode, &rec, &deleted, &err) <= 0)
         return 1;
     const place_t at = {.inode = inode, .type = rec->type};
+    /* A deleted directory may have led to a share. Old records have no parent. */
+    if (deleted ? place_is_directory (&at) : !rec->parent && !rec->last_parent)
+        return 1;
     if (!deleted)
         return access_decide (view, arena, person, &at, ACCESS_STAT | ACCESS_NO_MODES,
                               NULL, &err);
     latest.at = INT64_MAX; /* includes deleted directories */
-    int rc = access_decide (&latest, arena, person,
-                            INSIDE (rec->hidden ? rec->bucket : rec->parent), list,
-                            NULL, &err);
-    if (rc == 0 && place_is_directory (&at))
-        rc = access_decide (&latest, arena, person, INSIDE (inode), list, NULL, &err);
+    const int rc = access_decide (&latest, arena, person,
+                                  INSIDE (rec->hidden ? rec->bucket : rec->parent),
+                                  list, NULL, &err);
     view->broken |= latest.broken;
     return rc;
 }
@@ -348,10 +349,12 @@ size_t namespace_filter_touched (namespace_t *self, uint32_t user, uint64_t *ino
 
     if (state_begin (self, NULL) < 0)
         return n;
+    self->view.ways = self->ways; /* or each hidden directory scans all shares */
     for (size_t i = 0; i < n; i++) {
         arena_reset (self->scratch);
         if (may_learn (&self->view, self->scratch, person, inodes[i]) != 0)
             inodes[kept++] = inodes[i];
     }
+    self->view.ways = NULL;
     return kept;
 }
