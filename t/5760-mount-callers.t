@@ -82,6 +82,12 @@ test_expect_success FUSE,ACL 'local groups count, and the current directory prot
     as_guest sh -c "umask 077 && echo x >n/docs/own" && dfs-client snapshot create u && as_guest cat n/.at/u/docs/own
 '
 
+test_expect_success FUSE,ACL 'a move into enforced modes protects the old path outside them' '
+    mkdir all && dfs-mount -o cache=0s / "$PWD/all" && mkdir all/scans && echo x | tee all/scans/contract all/scans/menu &&
+    dfs-client snapshot create v && dfs-client mv /scans/contract /office/hr/contract &&
+    only_anna cat all/scans/.at/v/contract && as_ben cat all/scans/.at/v/menu
+'
+
 test_expect_success FUSE,ACL 'a descriptor keeps the access of the user who opened it' '
     as_guest sh -c "echo x" >n/hr/log && as_guest cat <n/hr/log >out && grep x out
 '

@@ -259,6 +259,17 @@ static pending_change_t *new_change (pending_t *self)
     return change;
 }
 
+/* An older mount names its caller even if it has only one user, whose UID means nothing
+ * in the cluster. Only a mount key shows that it is shared. */
+static bool is_old_personal_mount (const links_t *links, const session_t *session,
+                                   const Dfs__Request *request)
+{
+    if (!request->caller_uid || session->level >= FEATURE_MAPPED_CALLERS)
+        return false;
+    const Dfs__User *user = registry_user_by_id (links->registry, session->user);
+    return user && !user->mount;
+}
+
 void pending_request (links_t *links, session_t *session, job_t *job,
                       const Dfs__Request *request, uint64_t done_below)
 {
@@ -281,7 +292,8 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->done_below = done_below;
     change->attr = request->attr;
     change->caller_uid = request->caller_uid;
-    change->author_only = request->author_only;
+    change->author_only =
+        request->author_only || is_old_personal_mount (links, session, request);
     change->job = job;
     change->op = op;
     job->refs++;

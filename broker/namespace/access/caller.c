@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Identifies the local user for whom a mount acts, and reports that user's access. The
  * functions run on the thread that owns the view. */
+#include <string.h>
+
 #include "broker/namespace/access/decision.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/acl.h"
 #include "msgs/caller.h"
 #include "msgs/transport/envelope.h"
-
-enum { CALLERS_MAX = 256 }; /* with more mapped users, one is assumed to lack access */
 
 uint32_t access_caller (const view_t *view, uint32_t user, uint32_t uid)
 {
@@ -36,31 +36,47 @@ int caller_admit_guest (const decision_t *d, access_verdict_t *out)
     return rc < 0 ? rc : 0;
 }
 
-/* Decides whether the local user UID may look up every name in DIR through KEY. */
-static int may_enter (view_t *view, arena_t *arena, uint32_t key, uint32_t uid,
-                      uint64_t dir, dfs_error_t *err)
+/* Decides whether SUBJECT may look up every name in DIR. */
+static int may_enter (view_t *view, arena_t *arena, subject_t subject, uint64_t dir,
+                      access_verdict_t *verdict, dfs_error_t *err)
 {
-    const subject_t subject = {.user = key, .caller = access_caller (view, key, uid)};
     const size_t mark = arena_mark (arena);
-    const int rc =
-        access_decide (view, arena, subject, INSIDE (dir), ACCESS_FOLLOW, NULL, err);
+    const int rc = access_decide (view, arena, subject, INSIDE (dir),
+                                  ACCESS_FOLLOW | ACCESS_NO_MODES, verdict, err);
 
     arena_rewind (arena, mark);
     return rc;
 }
 
+static subject_t guest_of (const view_t *view, uint32_t key)
+{
+    return (subject_t){.user = key, .caller = access_caller (view, key, UINT32_MAX)};
+}
+
+/* A share that admits one user admits all its holders, so each share needs at most one
+ * decision. */
 static int all_may_enter (view_t *view, arena_t *arena, uint32_t key, uint64_t dir,
                           dfs_error_t *err)
 {
-    int rc = may_enter (view, arena, key, UINT32_MAX, dir, err);
+    const catalog_t *catalog = view->catalog;
+    const size_t n = catalog->n_users;
+    bool everyone = false, *admitted = memset (arena_need (arena, n + 1), 0, n);
+    int rc = may_enter (view, arena, guest_of (view, key), dir, NULL, err);
 
-    for (size_t i = 0, mapped = 0; rc > 0 && i < view->catalog->n_users; i++) {
-        const Dfs__User *user = view->catalog->users[i];
+    for (size_t i = 0; rc > 0 && i < n; i++) {
+        const Dfs__User *user = catalog->users[i];
+        access_verdict_t verdict;
 
-        if (user->has_uid)
-            rc = ++mapped > CALLERS_MAX
-                     ? 0
-                     : may_enter (view, arena, key, user->uid, dir, err);
+        if (access_caller (view, key, user->uid) != user->id)
+            continue;
+        if (user->disabled || user->removed || user->gateway)
+            return 0;
+        if (everyone || admitted[i])
+            continue;
+        rc = may_enter (view, arena, SUBJECT (user->id), dir, &verdict, err);
+        if (rc > 0 && verdict.grant.cause == CAUSE_SHARE)
+            everyone = permissions_mark_holders (
+                &(Dfs__Share){.who = verdict.grant.who}, catalog->users, n, admitted);
     }
     return rc;
 }
@@ -74,7 +90,7 @@ int caller_any_guest_enters (view_t *view, arena_t *arena, uint64_t dir,
         const Dfs__User *key = view->catalog->users[i];
 
         if (key->mount && !key->removed)
-            rc = may_enter (view, arena, key->id, UINT32_MAX, dir, err);
+            rc = may_enter (view, arena, guest_of (view, key->id), dir, NULL, err);
     }
     return rc;
 }

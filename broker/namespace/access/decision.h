@@ -85,6 +85,10 @@ int permissions_in (const decision_t *d, uint64_t dir, access_verdict_t *out);
 /* Works likewise for the lowest permission in DIR and below it. */
 int permissions_in_tree (const decision_t *d, uint64_t dir, access_verdict_t *out);
 bool permissions_everywhere (const decision_t *d, int right);
+/* Sets the flags in OUT of the user or the group members to whom SHARE applies. Returns
+ * true if SHARE applies to everyone. */
+bool permissions_mark_holders (const Dfs__Share *share, Dfs__User *const *users,
+                               size_t n, bool *out);
 
 /* --- modes.c --- */
 

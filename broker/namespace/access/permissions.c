@@ -294,10 +294,8 @@ static bool *flag_of (uint32_t id, Dfs__User *const *users, size_t n, bool *out)
     return at ? &out[at - users] : NULL;
 }
 
-/* Sets the flags in OUT of the user or the group members to whom SHARE applies. Returns
- * true if SHARE applies to everyone. */
-static bool mark_readers (const Dfs__Share *share, Dfs__User *const *users, size_t n,
-                          bool *out)
+bool permissions_mark_holders (const Dfs__Share *share, Dfs__User *const *users,
+                               size_t n, bool *out)
 {
     bool *at = flag_of (share->who, users, n, out);
     const Dfs__User *group = at ? users[at - out] : NULL;
@@ -323,7 +321,7 @@ void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n,
     const Dfs__RecAcl *root = open_root (&self->view, self->leaf);
     const bool modes = acl_any_enforces (&self->view, self->leaf);
     for (size_t i = 0; root && i < root->n_shares; i++)
-        everyone |= mark_readers (root->shares[i], users, n, out);
+        everyone |= permissions_mark_holders (root->shares[i], users, n, out);
     for (size_t i = 0; i < n; i++) {
         const bool *owner = flag_of (users[i]->owner, users, n, out);
         out[i] = !users[i]->gateway && (everyone || (owner ? *owner : out[i]));

@@ -131,7 +131,8 @@ static int decide_with (request_t *request, dfs_t *dfs, uint32_t uid, int needed
     int bits;
 
     node->enforced = access_class != 0;
-    if (access_class == 0)
+    /* An old file may have moved into a tree with enforced modes. */
+    if (access_class == 0 && (directory || !is_old (node)))
         return ALL;
     if (access_class < 0 && !is_path_error ((int)access_class))
         return (int)access_class;
@@ -145,8 +146,8 @@ static int decide_with (request_t *request, dfs_t *dfs, uint32_t uid, int needed
     if (directory && bits >= 0)
         guard (node, bits);
     /* The handlers deal with a deleted inode. Below level 5, only the key counts. */
-    return bits == DFS_ESTALE || (bits == DFS_EVERSION && access_class < 0) ? ALL
-                                                                            : bits;
+    return bits == DFS_ESTALE || (bits == DFS_EVERSION && access_class <= 0) ? ALL
+                                                                             : bits;
 }
 
 static int decide (request_t *request, uint32_t uid, int needed)
