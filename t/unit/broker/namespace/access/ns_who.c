@@ -6,6 +6,7 @@
 
 #include "broker/namespace/access/walk.h"
 #include "msgs/access.h"
+#include "msgs/caller.h"
 #include "msgs/posix_acl.h"
 #include "msgs/public_grant.h"
 #include "t/unit/broker/namespace/ns_users.h"
@@ -304,6 +305,86 @@ static void the_feed_hides_private_changes (void **state)
     }
 }
 
+/* Only the top of a removed tree is reported, and ben may have cached paths through it.
+ */
+static void the_feed_reports_a_removed_way_to_a_share (void **state)
+{
+    (void)state;
+    assert_ok (ns_put (fx, "cpi", "/a/b/c/f", "1"));
+    assert_ok (share (fx, 0, "/a/b/c", "ben", READ));
+    uint64_t top = ns_stat (fx, "/a/b")->inode;
+    assert_ok (ns_code (ns_rm_tree (fx, "/a/b")));
+    ns_step (fx, namespace_applied (fx->ns), 100);
+    assert_int_equal (namespace_filter_touched (fx->ns, ben, &top, 1), 1);
+}
+
+static void a_folder_object_needs_access_to_its_directory (void **state)
+{
+    Dfs__OpMkdir make = DFS__OP_MKDIR__INIT;
+    Dfs__OpRmdir remove = DFS__OP_RMDIR__INIT;
+
+    (void)state;
+    assert_ok (ns_symlink (fx, "s/new", "/p/link"));
+    assert_ok (ns_put (fx, "cpi", "/p/s/%~", "1"));
+    ns_text (&make.path, "/p//link");
+    set (&make, object, true);
+    ns_text (&remove.path, "/p//s");
+    set (&remove, object, true);
+    assert_code (apply_as (fx, ben, OP (MKDIR, mkdir, &make)), DFS_EPERM);
+    assert_code (apply_as (fx, ben, OP (RMDIR, rmdir, &remove)), DFS_EPERM);
+    assert_ok (apply_as (fx, anna, OP (MKDIR, mkdir, &make)));
+    assert_ok (apply_as (fx, anna, OP (RMDIR, rmdir, &remove)));
+}
+
+static void a_key_lookup_below_a_file_is_a_bad_path (void **state)
+{
+    const where_t where = {ns_stat (fx, "/p/d/f")->inode, "x", 1};
+    const Dfs__KeyLookup request = {.object = true, .has_policy = true};
+
+    (void)state;
+    namespace_destination (fx->ns, &where, &request, &(namespace_destination_t){0},
+                           NULL);
+    assert_false (fx->ns->view.broken);
+}
+
+static bool top_is_boundary (uint32_t mount)
+{
+    const Dfs__Stat request = {.caller = &(Dfs__Caller){.top = true}};
+
+    namespace_ask_as (fx->ns, mount);
+    Dfs__Attr *attr = ns_stat (fx, "/p");
+    assert_ok (
+        namespace_stat_caller (fx->ns, &request, &(where_t){0, "/p", 2}, attr, NULL));
+    return attr->caller_access & CALLER_BOUNDARY;
+}
+
+static void only_an_excluded_user_makes_a_boundary (void **state)
+{
+    const uint32_t mount = add_mount ();
+    char name[16];
+
+    (void)state;
+    enforce_modes ();
+    edit_ben (DFS__USER_STEP__USER_MAP);
+    assert_false (top_is_boundary (mount));
+    for (uint32_t uid = 2000; uid < 2300; uid++) {
+        Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+
+        snprintf (name, sizeof name, "u%u", uid);
+        add_user (fx, name);
+        body.name = name;
+        body.step = DFS__USER_STEP__USER_MAP;
+        set (&body, uid, uid);
+        set (&body, gid, 100);
+        assert_ok (apply_as (fx, 0, OP (USER_EDIT, user_edit, &body)));
+    }
+    assert_true (top_is_boundary (mount));
+    assert_ok (share (fx, 0, "/p", "everyone", READ));
+    assert_false (top_is_boundary (mount));
+    edit_ben (DFS__USER_STEP__USER_DISABLE);
+    assert_true (top_is_boundary (mount));
+}
+
 /* The first page ends among the hidden names, in the present and in the history. */
 static void a_cursor_reveals_no_hidden_name (void **state)
 {
@@ -359,6 +440,10 @@ int main (void)
         TEST (a_walk_must_end_at_the_checked_place),
         TEST (a_user_finds_only_readable_deleted_files),
         TEST (the_feed_hides_private_changes),
+        TEST (the_feed_reports_a_removed_way_to_a_share),
+        TEST (a_folder_object_needs_access_to_its_directory),
+        TEST (a_key_lookup_below_a_file_is_a_bad_path),
+        TEST (only_an_excluded_user_makes_a_boundary),
         TEST (a_cursor_reveals_no_hidden_name),
     };
 
