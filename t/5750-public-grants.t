@@ -117,6 +117,35 @@ test_expect_success 'it serves no unrelated file, and nothing that its creator c
     new_link doc && move doc doc~ && mia put f /site/doc && serves 3
 '
 
+test_expect_success 'a link survives uploads in a versioned bucket' '
+    dfs-client mkdir /kept && dfs-client share --write /kept anna && dfs-client bucket set --versioning enabled /kept &&
+    echo 1 | anna put - /kept/doc && login anna && api POST "link?path=/kept/doc&for=1h" >out && url=$(json url out) &&
+    echo 2 | anna put - /kept/doc && serves 2 && echo 3 | anna put - /kept/tmp && anna mv /kept/tmp /kept/doc && serves 3 &&
+    (s3_key kept --owner anna --dir /kept && s3_curl -T f "$s3/kept/doc") && serves content && login ben
+'
+
+test_expect_success 'a link survives an object below its name' '
+    save lifted 1 && new_link lifted && s3_curl -T f "$s3/site/lifted/below" && serves 1 &&
+    s3_curl -X DELETE "$s3/site/lifted/below" && serves 1
+'
+
+test_expect_success 'an ACL stays within the grants of its key' '(
+    s3_key part --owner anna --grant write:/site//in/box/ && publish in/box/x && anyone 200 in/box/x &&
+    ! publish in/x && ! bucket_acl public-read && dfs-client key renew part && anyone 200 in/box/x &&
+    dfs-client key remove part && anyone 403 in/box/x &&
+    s3_key box --owner anna --upload --dir /site && ! publish dropped && anyone 403 dropped &&
+    s3_key keeper --owner anna --grant add,change:/site && bucket_acl public-read-write && anyone 200 dropped -T f &&
+    anyone 403 dropped -X DELETE && bucket_acl private
+) >replies'
+
+test_expect_success 'a new bucket and a copy take the ACL of their request' '(
+    s3_key maker && s3_curl -X PUT -H "x-amz-acl: public-read" "$s3/made" && unsigned 200 "$s3/made" &&
+    s3_curl -X PUT -H "x-amz-acl: public-read" -H "x-amz-copy-source: /site/parts" "$s3/made/d/copy" && unsigned 200 "$s3/made/d/copy" &&
+    s3_curl -X PUT -H "x-amz-copy-source: /site/parts" "$s3/made/d/copy" && unsigned 403 "$s3/made/d/copy" &&
+    s3_curl -X PUT -H "x-amz-acl: public-read" "$s3/made/d/copy?acl=" && unsigned 200 "$s3/made/d/copy" &&
+    s3_curl -X PUT -H "x-amz-acl: public-read" "$s3/made/folder/"
+) >replies'
+
 test_expect_success 'the manager revokes both kinds in the web interface' '
     new_link parts && login mia && api GET "folder?path=/site" >out && grep "$key" out && grep "\"acl\"" out &&
     api DELETE "public?path=/site/parts&link=$key" -f && is_dead && anyone 200 parts &&
