@@ -16,7 +16,7 @@ multipart () {
     id=$(s3_curl -X POST "$2?uploads=" | sed -n "s/.*<UploadId>\(.*\)<.UploadId>.*/\1/p") &&
         etag=$(s3_curl -D - -o part -T "$1" "$2?partNumber=1&uploadId=$id" | sed -n "s/^ETag: //Ip" | tr -d "\r") &&
         s3_curl --data-binary "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>$etag</ETag></Part></CompleteMultipartUpload>" \
-            "$2?uploadId=$id"
+            -o completed "$2?uploadId=$id"
 }
 # post FILE BUCKET KEY
 post () {
@@ -67,6 +67,11 @@ test_expect_success 'an upload-only key cannot read, list or destroy, not even i
     denied box chmod 777 /drop && as box ls -R / >out && ! grep big out
 '
 
+test_expect_success 'it must send content that the cluster already has' '
+    script -qec "dfs-client put big /drop/known" /dev/null </dev/null >out && cat out && ! grep "MiB sent" out &&
+    script -qec "dfs-client --user box put big /drop/proved" /dev/null </dev/null >out && cat out && grep "1.43 MiB sent" out
+'
+
 test_expect_success 'deleting is not enough to move a tree into a readable directory' '
     as anna key add --grant delete:/drop --grant write:/two cleaner && denied cleaner mv /drop/tree /two/
 '
@@ -104,20 +109,39 @@ test_expect_success 'the name of a key blocks no user and no key of another owne
     as ben key add --s3 anna && as ben key remove anna && as anna ls /one
 '
 
+new_link () { api_is 200 POST "link?path=$1&for=1h" && url=$web/$(json url out); }
 join_laptop () { rm -rf laptop && mkdir laptop && laptop join "$(dfs-client admin user invite anna | cut -d " " -f 3)"; }
 test_expect_success 'a machine is revoked with the keys that it has created, also in the web interface' '
     mkdir copy && cp -a c/cluster.cfg c/keys copy && ln -s ../c/run copy/run &&
     join_laptop && laptop key add script && web=http://127.0.0.1:$(gateway_port c g1 web) &&
     cp -p laptop/keys/user-anna* copy/keys && open_link "$(dfs-client --config copy/cluster.cfg --user anna login)" &&
     api_is 200 POST "keys?name=browser&dir=/one&may=upload&more=read:/two" &&
-    grep "\"upload\"" out && dfs-client key list | grep "^browser .*/two .*$(uname -n)" &&
+    grep "\"upload\"" out && new_link /one/f && curl -fsS "$url" | cmp - f &&
+    dfs-client key list | grep "^browser .*/two .*$(uname -n)" &&
     dfs-client admin user revoke --dry-run anna "$(uname -n)" | grep "would remove key script" && laptop --user script ls /one &&
     dfs-client admin user revoke anna "$(uname -n)" >out && grep "revoked key script" out && grep "revoked key browser" out &&
-    test_expect_code 5 laptop --user script ls /one && as all ls /one && dfs-client admin audit | grep "revoked keys: 2) script browser"
+    grep "revoked key download-link-" out && unsigned 403 "$url" &&
+    test_expect_code 5 laptop --user script ls /one && as all ls /one && dfs-client admin audit | grep "revoked keys: 3) script browser"
 '
 
 test_expect_success '--keep-keys keeps them' '
     join_laptop && laptop key add script && dfs-client admin user revoke --keep-keys anna "$(uname -n)" && laptop --user script ls /one
+'
+
+test_expect_success 'a revocation names the keys of a password login, and those that it has kept before' '
+    link=$(dfs-client admin user invite anna --web) &&
+    api_is 204 POST login/accept -c cookies -d "{\"secret\": \"${link#*#invitation=}\", \"password\": \"quiet harbor lantern\"}" &&
+    new_link /one/f && join_laptop && dfs-client admin user revoke anna "$(uname -n)" 2>err &&
+    grep "download-link-.*password login" err && grep "script: .* stays valid" err && curl -fsS "$url" | cmp - f
+'
+
+test_expect_success 'a file server outlives the machine that has invited it' '
+    dfs-client admin user add boss --admin --here && as boss key add --mount local && as boss key add --mount --invite unused &&
+    rm -r laptop && mkdir laptop && laptop join "$(as boss key add --mount --dir /one --invite files | cut -d " " -f 3)" &&
+    for option in --dry-run --; do
+        dfs-client admin user revoke --key-files $option boss >out 2>err && grep "key local" out && grep "key unused" out &&
+        ! grep "key files" out && grep "files: .* stays valid" err || return 1
+    done && laptop --user files ls /one && denied local ls /one
 '
 
 test_expect_success OLD 'release 4 lists a key with grants, and its gateway refuses that key' '

@@ -250,6 +250,17 @@ int key_origin_record (op_t *op, const Dfs__KeyOrigin *origin, Dfs__User *key,
     return 0;
 }
 
+/* A file server must survive the loss of the machine that has invited it. Only an
+ * administrator creates mount keys, and could just as well invite a user. */
+static bool is_mounted_elsewhere (const Dfs__User *key)
+{
+    for (size_t i = 0; key->mount && i < key->n_keys; i++)
+        if (key->keys[i]->kind == DFS__KEY_KIND__KEY_MACHINE && key->keys[i]->label &&
+            strcmp (key->keys[i]->label, key->created_on->label) != 0)
+            return true;
+    return false;
+}
+
 int key_origins_revoke (op_t *op, const Dfs__User *old, const Dfs__User *user,
                         dfs_error_t *err)
 {
@@ -261,7 +272,8 @@ int key_origins_revoke (op_t *op, const Dfs__User *old, const Dfs__User *user,
 
         if (key.removed || !key.created_on ||
             !key_machine_label (old, &key.created_on->machine) ||
-            key_machine_label (user, &key.created_on->machine))
+            key_machine_label (user, &key.created_on->machine) ||
+            is_mounted_elsewhere (&key))
             continue;
         Dfs__KeyOrigin origin = *key.created_on;
         set_field (&origin, revoked, op->index);

@@ -31,7 +31,8 @@ int key_origin_record (op_t *op, const Dfs__KeyOrigin *origin, Dfs__User *key,
 /* Returns the label of the machine of USER that has the public KEY, or NULL. */
 const char *key_machine_label (const Dfs__User *user, const ProtobufCBinaryData *key);
 /* Removes the keys that were created on the machines which OLD has, and its successor
- * USER lacks. The caller reloads the catalog. */
+ * USER lacks, except the mount keys of other machines. The caller reloads the catalog.
+ */
 int key_origins_revoke (op_t *op, const Dfs__User *old, const Dfs__User *user,
                         dfs_error_t *err);
 

@@ -201,43 +201,59 @@ int losses_of_group (dfs_t *dfs, const char *name, char **members, size_t n,
     return rc;
 }
 
-static int find_id (const dfs_user_t *user, void *name)
-{
-    return !user->removed && strcmp (user->name, name) == 0 ? (int)user->id : 0;
-}
+typedef struct machine_keys {
+    const char *user, *machine;
+    bool dry_run;
+    uint32_t user_id;
+    map_t *kept; /* the IDs of the keys that outlive the machine */
+} machine_keys_t;
 
-static int note_id (const dfs_program_key_t *key, void *ids)
+static int note_kept (const dfs_user_t *user, void *arg)
 {
-    map_put (ids, key->id, ids);
+    machine_keys_t *self = arg;
+    bool kept = !self->dry_run;
+
+    if (user->removed)
+        return 0;
+    if (strcmp (user->name, self->user) == 0)
+        self->user_id = user->id;
+    for (size_t i = 0; user->mount && i < user->n_keys; i++)
+        kept |= !user->keys[i].invitation && *user->keys[i].label &&
+                strcmp (user->keys[i].label, self->machine) != 0;
+    if (kept)
+        map_put (self->kept, user->id, self);
     return 0;
 }
 
 int losses_of_machine (dfs_t *dfs, const char *name, const char *machine,
                        const access_keys_t *before, bool dry_run, dfs_error_t *err)
 {
-    map_t *left = map_new (0);
-    const int id = dfs_users (dfs, find_id, (void *)(uintptr_t)name, err);
-    const int rc = id < 0 ? id : dfs_program_keys (dfs, note_id, left, err);
+    machine_keys_t self = {name, machine, dry_run, 0, map_new (0)};
+    const int rc = dfs_users (dfs, note_kept, &self, err);
 
     for (size_t i = 0; rc == 0 && i < before->n; i++) {
         const access_key_t *key = &before->all[i];
 
-        if ((key->created_by ? key->created_by : key->owner_id) != (uint32_t)id)
+        if ((key->created_by ? key->created_by : key->owner_id) != self.user_id ||
+            (key->created_on && strcmp (key->created_on, machine) != 0))
             continue;
-        if (!key->created_on)
+        if (!key->created_on || map_get (self.kept, key->user_id))
             tool_error (key->name,
                         "warning: this key stays valid, because %s; to revoke it, use "
                         "'dfs-client key remove'",
-                        key->created_in_web
+                        key->created_on
+                            ? "another machine mounts with it, or an earlier "
+                              "revocation has kept it"
+                        : key->created_in_web
                             ? "a password login on an unknown machine created it"
                             : "its origin was not recorded");
-        else if (dry_run && strcmp (key->created_on, machine) == 0)
+        else if (dry_run)
             show (key->owner, "key", key->name, key->dir);
-        else if (!dry_run && !map_get (left, key->user_id))
+        else
             tool_say ("revoked key %s of %s, which was created there\n", key->name,
                       key->owner);
     }
-    map_destroy (&left, NULL);
+    map_destroy (&self.kept, NULL);
     return rc;
 }
 
