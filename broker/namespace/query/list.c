@@ -58,7 +58,8 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
         rc = xattrs_describe (l->view, arena, rec,
                               l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
                               l->err);
-    if (rc < 0 || (!l->modes && type != DFS__FILE_TYPE__FILE_DIRECTORY))
+    const bool hides_content = l->modes || (l->restricted && l->view->at);
+    if (rc < 0 || (!hides_content && type != DFS__FILE_TYPE__FILE_DIRECTORY))
         return rc;
     return access_redact (l->view, l->scratch, SUBJECT (l->asker), *out, rec,
                           !l->asked->basic, l->err);

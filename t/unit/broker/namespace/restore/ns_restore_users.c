@@ -140,6 +140,26 @@ static void an_inode_number_leads_to_the_last_of_many_heirs (void **state)
     namespace_ask_as (fx->ns, 0);
 }
 
+static void a_listing_hides_the_hash_of_a_closed_file (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__List asked = DFS__LIST__INIT;
+    Dfs__Listing *page;
+
+    asked.at = make_tree (fx);
+    ns_text (&asked.path, "/srv/projects");
+    for (int closed = 0; closed < 2; closed++) {
+        if (closed)
+            assert_ok (ns_mv (fx, "/srv/projects/plan", "/hr/plan"));
+        assert_ok (namespace_commit (fx->ns, NULL));
+        namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
+        namespace_reader_ask_as (reader, anna);
+        assert_ok (namespace_list (reader, &asked, fx->arena, &page, NULL));
+        namespace_reader_destroy (&reader);
+        assert_int_equal (page->entries[0]->attr->has_sha256_tree, !closed);
+    }
+}
+
 /* Draws a file whose IDs are below 3. DATA receives its ACL, if it has one. */
 static posix_file_t random_file (unsigned *seed, uint8_t data[52])
 {
@@ -203,6 +223,7 @@ int main (void)
         TEST (a_parent_that_became_private_stays_away),
         TEST (a_directory_that_only_leads_to_a_share_is_not_restored),
         TEST (an_inode_number_leads_to_the_last_of_many_heirs),
+        TEST (a_listing_hides_the_hash_of_a_closed_file),
         cmocka_unit_test (an_intersection_of_acls_has_no_new_reader),
     };
 
