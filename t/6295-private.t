@@ -44,7 +44,11 @@ test_expect_success 'a mirror counts and names the omitted directory' '
 test_expect_success 'the mirror of a directory inside a private one is private' '
     away dfs-client put -p card /board/minutes/first && away dfs-client share --private /board && away dfs-client share /board/minutes everyone &&
     dfs-client admin tree follow away:/board/minutes /minutes && wait_until 60 has /minutes/first && is_private /minutes &&
-    dfs-client mirror remove /minutes
+    dfs-client mirror remove /minutes && away dfs-client put -p card /board/minutes/old/first &&
+    mkdir -p links/docs links/board/minutes && ln -s ./../board/minutes links/docs/m && ln -s /docs/m links/docs/n &&
+    ln -s ../../docs links/board/minutes/out && away dfs-client put -r links/docs links/board / &&
+    dfs-client admin tree follow away:/docs/n/old /old && wait_until 60 has /old/first && is_private /old && dfs-client mirror remove /old &&
+    dfs-client admin tree follow away:/docs/n/out/q /open && wait_until 60 has /open/plan && ! is_private /open && dfs-client mirror remove /open
 '
 
 test_expect_success 'it follows the path when the directory is replaced, and reports when it is gone' '

@@ -14,8 +14,10 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "msgs/path.h"
 
-#define PLAN_MAX 100000 /* changes that are held in memory */
+#define LINKS_MAX 40     /* symbolic links in the path of the source */
+#define PLAN_MAX  100000 /* changes that are held in memory */
 /* A periodic full comparison finds any difference that the change feed has missed. */
 #define FULL_COMPARE_INTERVAL (7 * 24 * 3600 * SEC)
 
@@ -293,25 +295,44 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
     return rc;
 }
 
-/* Sets SOURCE_PRIVATE. The change feed does not cover the parents of the source. */
+/* Sets SOURCE_PRIVATE. The change feed does not cover the parents of the source, and a
+ * symbolic link can hide them, so this function resolves the path name by name. */
 static int check_parents (mirror_sync_t *self, dfs_error_t *err)
 {
     char *path = memory_strdup (self->record.source);
-    list_extra_t extra = {0};
-    int code, rc = 0;
+    size_t done = 0, closed = 0; /* the lengths of a resolved and a private prefix */
+    int code, rc = 0, links = 0;
 
-    for (char *end;
-         rc == 0 && !extra.is_private && (end = strrchr (path, '/')) && end > path;) {
+    for (char *end; rc == 0 && path[done] && (end = strchr (path + done + 1, '/'));) {
+        const char *name = path + done + 1;
+        list_extra_t extra = {0};
         dfs_stat_t st = {0};
 
         *end = 0;
-        rc = stat_with_extra (self->remote, &(const char *){path}, 1, true, &st, &extra,
-                              &code, err);
+        if (strcmp (name, "..") == 0 && done > 0)
+            done = (size_t)((char *)memrchr (path, '/', done) - path);
+        else if (path_check_name (name, strlen (name), NULL) == 0)
+            rc = stat_with_extra (self->remote, &(const char *){path}, 1, false, &st,
+                                  &extra, &code, err);
+        const char *target = st.target && !extra.remote_link ? st.target : NULL;
+        if (target && ++links > LINKS_MAX)
+            rc =
+                fail (err, DFS_ELOOP, "the primary's path has too many symbolic links");
+        if (target && *target == '/')
+            done = 0;
+        else if (!target && st.type != DFS_NONE)
+            done = strlen (path);
+        if (!closed || closed > done)
+            closed = extra.is_private ? done : 0;
+        char *next = memory_printf ("%.*s/%s%s%s", (int)done, path,
+                                    target ? target : "", target ? "/" : "", end + 1);
+        free (path);
+        path = next;
         dfs_stat_clear (&st);
     }
-    if (extra.is_private && !self->source_private)
+    if (closed && !self->source_private)
         change_tracker_invalidate (self->tracker);
-    self->source_private = extra.is_private;
+    self->source_private = closed > 0;
     free (path);
     return rc;
 }
