@@ -99,43 +99,6 @@ uint32_t posix_acl_narrow_mode (posix_acl_t acl, uint32_t mode)
     return (mode & ~077u) | group << 3 | other;
 }
 
-/* Returns the permissions of the entry in ACL that is like WANTED, or else MISSING. */
-static unsigned perm_of (posix_acl_t acl, entry_t wanted, unsigned missing)
-{
-    for (size_t i = 0; i < count (acl); i++) {
-        const entry_t entry = entry_at (acl, i);
-
-        if (entry.tag == wanted.tag &&
-            (entry.id == wanted.id || !(entry.tag & (ACL_USER | ACL_GROUP))))
-            return entry.perm;
-    }
-    return missing;
-}
-
-/* A user whom only one of the ACLs names can fall into any class of the other. */
-void posix_acl_limit (uint8_t *data, size_t len, posix_acl_t limit)
-{
-    enum { ALL = 7, ABSENT };
-    const posix_acl_t acl = {data, len};
-    const unsigned mask = posix_acl_mode (limit) >> 3 & ALL;
-    unsigned anyone = ALL, unnamed = ALL;
-
-    for (size_t i = 1; i < count (limit); i++) {
-        const entry_t entry = entry_at (limit, i);
-
-        anyone &= entry.perm;
-        if (perm_of (acl, entry, ABSENT) == ABSENT)
-            unnamed &= entry.perm & mask;
-    }
-    for (size_t i = 1; i < count (acl); i++) {
-        const entry_t entry = entry_at (acl, i);
-
-        data[HEADER_SIZE + i * ENTRY_SIZE + PERM_OFFSET] &=
-            (uint8_t)(perm_of (limit, entry, anyone) &
-                      (entry.tag & (ACL_USER | ACL_MASK) ? ALL : unnamed));
-    }
-}
-
 void posix_acl_set_mode (uint8_t *data, size_t len, uint32_t mode)
 {
     uint8_t *other = data + len - ENTRY_SIZE, *group = other - ENTRY_SIZE;

@@ -112,8 +112,9 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
 
 /* Gives COPY, which replaces OLD (or NULL) at TO, its owner, mode and ACL. If both the
  * source and the destination prescribe an ACL, it admits only users whom both admit. */
-static int protect_copy (op_t *op, place_t *to, const Dfs__RecInode *old, bool object,
-                         Dfs__RecInode *copy, dfs_error_t *err)
+static int protect_copy (op_t *op, const Dfs__RecInode *source, place_t *to,
+                         const Dfs__RecInode *old, bool object, Dfs__RecInode *copy,
+                         dfs_error_t *err)
 {
     const posix_acl_t own = xattrs_acl (op->view, copy, XATTR_ACL_ACCESS);
     int rc = old ? inherit_keeps_mode (op, old, err) : 0;
@@ -130,9 +131,13 @@ static int protect_copy (op_t *op, place_t *to, const Dfs__RecInode *old, bool o
     if (acl.len == 0)
         return 0;
     uint8_t *data = memcpy (arena_need (op->scratch, acl.len), acl.data, acl.len);
-    posix_acl_limit (data, acl.len, own);
+    const inode_ids_t from = inode_ids (op->view->catalog, source),
+                      ids = inode_ids (op->view->catalog, copy);
     acl.data = data;
     copy->mode &= posix_acl_mode (acl) | 07700;
+    copy->mode =
+        posix_acl_intersect ((posix_file_t){ids.uid, ids.gid, copy->mode, acl}, data,
+                             (posix_file_t){from.uid, from.gid, source->mode, own});
     return xattrs_put_acl (op, copy, XATTR_ACL_ACCESS,
                            posix_acl_is_minimal (acl) ? (posix_acl_t){0} : acl, err);
 }
@@ -200,6 +205,6 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     answer (op, id, &copy);
     rc = xattrs_keep_privileged (op, old, &copy, err);
     if (rc == 0)
-        rc = protect_copy (op, &to, old, clone->object, &copy, err);
+        rc = protect_copy (op, rec, &to, old, clone->object, &copy, err);
     return rc < 0 ? rc : version_place (op, &change, &to, id, &copy, err);
 }

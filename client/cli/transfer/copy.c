@@ -18,6 +18,7 @@
 #include "client/cli/util/preview.h"
 #include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
+#include "client/tool/folders.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/memory.h"
@@ -196,7 +197,7 @@ static bool enter_key_scope (copy_t *copy, const char *rel, uint64_t id)
 }
 
 /* Like a clone, the new directory TO gets the ACLs of its source REL, and otherwise
- * keeps the inherited ones. */
+ * keeps the inherited ones. The default ACL of an existing parent limits them. */
 static int copy_acls (const copy_t *copy, const char *rel, const char *to,
                       dfs_error_t *err)
 {
@@ -206,6 +207,10 @@ static int copy_acls (const copy_t *copy, const char *rel, const char *to,
     int rc = archive_read_xattrs (copy->source, from, true, &change.xattrs, err);
 
     xattr_set_keep_acls (&change.xattrs);
+    const bool top = strcmp (rel, copy->way.fresh) == 0;
+    for (size_t i = 0; rc == 0 && top && i < change.xattrs.n; i++)
+        rc = folder_limit_acl (copy->dfs, to, change.xattrs.list[i]->value.data,
+                               change.xattrs.list[i]->value.len, err);
     if (rc == 0 && change.xattrs.n > 0)
         rc = archive_set (copy->dfs, to, &change, err);
     xattr_set_clear (&change.xattrs);

@@ -10,6 +10,7 @@
 #include "client/gateway/web/files.h"
 #include "client/gateway/web/tree_walk.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/tool/folders.h"
 #include "client/tool/output.h"
 #include "common/memory.h"
 #include "msgs/path.h"
@@ -44,9 +45,10 @@ static uint32_t folder_mode (const dfs_attr_t *source)
 }
 
 /* Gives the ACLs of FROM to UPLOAD or, if that is NULL, to the folder TO. Without them,
- * the mask in the copied mode would become the permission of the group. */
+ * the mask in the copied mode would become the permission of the group. The
+ * default ACL of the destination limits those of the TOP folder. */
 static int copy_acls (dfs_t *dfs, const char *from, const char *to,
-                      dfs_upload_t *upload, dfs_error_t *err)
+                      dfs_upload_t *upload, bool top, dfs_error_t *err)
 {
     dfs_xattr_t acls[] = {{.name = XATTR_ACL_ACCESS}, {.name = XATTR_ACL_DEFAULT}};
     dfs_attr_t attr;
@@ -56,6 +58,8 @@ static int copy_acls (dfs_t *dfs, const char *from, const char *to,
         if (rc == 0 && acl->value && !upload && acl == acls &&
             posix_acl_is_valid ((posix_acl_t){(uint8_t *)acl->value, acl->size}))
             posix_acl_set_mode ((uint8_t *)acl->value, acl->size, folder_mode (&attr));
+        if (rc == 0 && acl->value && top)
+            rc = folder_limit_acl (dfs, to, (uint8_t *)acl->value, acl->size, err);
         if (rc == 0 && acl->value)
             rc = upload
                      ? dfs_upload_xattr (upload, acl->name, acl->value, acl->size, err)
@@ -82,8 +86,8 @@ static int copy_data (const api_call_t *call, const char *from, const char *to,
                                      .mode = attr.mode & 0777,
                                      .mtime_ns = (uint64_t)attr.mtime_ns},
             err);
-    int rc =
-        sink.upload ? copy_acls (call->dfs, from, to, sink.upload, err) : err->code;
+    int rc = sink.upload ? copy_acls (call->dfs, from, to, sink.upload, false, err)
+                         : err->code;
     if (sink.upload && rc == 0) {
         const int64_t n = dfs_file_pass (file, attr.size, 0, write_data, &sink, err);
 
@@ -115,7 +119,7 @@ static int enforce_modes (api_call_t *call, const char *to, bool folder,
 }
 
 static int copy_folder (api_call_t *call, const char *from, const char *to,
-                        const dfs_attr_t *attr, dfs_error_t *err)
+                        const dfs_attr_t *attr, bool top, dfs_error_t *err)
 {
     const dfs_encrypt_options_t options = {.kind = DFS_KEY_MANAGED,
                                            .mode = folder_mode (attr)};
@@ -133,7 +137,7 @@ static int copy_folder (api_call_t *call, const char *from, const char *to,
                  ? dfs_mkdir_encrypted (call->dfs, to, &options, NULL, err)
                  : dfs_mkdir (call->dfs, to, options.mode, false, err);
     if (rc == 0)
-        rc = copy_acls (call->dfs, from, to, NULL, err);
+        rc = copy_acls (call->dfs, from, to, NULL, top, err);
     if (rc == 0 && rights.enforces_modes)
         rc = enforce_modes (call, to, true, err);
     if (rc < 0 || !rights.is_private ||
@@ -150,8 +154,8 @@ static int copy_folder (api_call_t *call, const char *from, const char *to,
 static int copy_entry (api_call_t *call, const char *from, const char *to,
                        const dfs_entry_t *entry, dfs_error_t *err)
 {
-    if (S_ISDIR (entry->attr.mode))
-        return copy_folder (call, from, to, &entry->attr, err);
+    if (S_ISDIR (entry->attr.mode)) /* the top has no relative path */
+        return copy_folder (call, from, to, &entry->attr, !entry->path, err);
     if (S_ISLNK (entry->attr.mode))
         return dfs_symlink (call->dfs, entry->target, to, false, err);
     if (!S_ISREG (entry->attr.mode))
