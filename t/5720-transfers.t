@@ -64,6 +64,19 @@ test_expect_success 'the add permission does not carry the files of others away'
     fails_with 5 "write permission on the source" ben mv /drop/box /ben && ben put f /drop/own && ben mv /drop/own /ben
 '
 
+test_expect_success 'a key does not move a tree to the grant that gives it more' '
+    ben mkdir -p /ben/k/in/d /ben/k/work/shared /ben/k/work/plain /ben/k/own && ben share /ben/k/work/shared carl &&
+    ben key add --grant get,list,delete:/ben/k/in --grant write:/ben/k/work --grant manage:/ben/k/own mover &&
+    fails_with 5 "write permission on the source" dfs-client --user mover mv /ben/k/in/d /ben/k/work &&
+    fails_with 5 "has shares.*on the source" dfs-client --user mover mv /ben/k/work/shared /ben/k/own &&
+    ben put f /ben/k/in && silent dfs-client --user mover mv /ben/k/in/f /ben/k/work/plain /ben/k/own
+'
+
+test_expect_success 'not even the owner moves a closed entry out of enforced modes' '
+    anna mkdir -m 700 /office/mine && anna put f /office/mine && anna put f /office/note && anna chmod 600 /office/note &&
+    fails_with 5 "enforced modes" anna mv /office/mine /p && fails_with 5 "enforced modes" anna mv /office/note /p
+'
+
 test_expect_success 'only a reader of a file gives it new readers' '
     dfs-client mkdir -m 777 /office/wide && dfs-client share /office/wide everyone && anna put f /office/closed &&
     anna chmod 640 /office/closed && fails_with 5 "read permission on the source" ben mv /office/closed /office/wide &&
@@ -76,6 +89,13 @@ test_expect_success 'the command and the web warn of lost protection' '
     anna put f /office/f && warns "does not enforce modes" anna cp /office/f /p/copy &&
     login anna && api POST "copy?path=/p/secret/f&to=/p/web1" -f -D head && grep -i "^x-dfs-warning: .*private" head &&
     api POST "rename?path=/p/secret/f&to=/p/web2" -f -D head && grep -i "^x-dfs-warning: .*private" head
+'
+
+test_expect_success 'so does a restore to another path' '
+    anna put -p f /p/secret/e/f && dfs-client snapshot create s && silent anna restore --at s --to /p/secret/e2 /p/secret/e &&
+    warns "private directory" anna restore --at s --to /p/e /p/secret/e && ! grep moved err &&
+    warns "does not enforce modes" anna restore --at s --to /p/note /office/note &&
+    silent dfs-client restore --at s --to /p/mine /office/mine && denied ben cat /p/mine/f
 '
 
 test_expect_success 'so does Python' '
@@ -98,13 +118,15 @@ test_expect_success FUSE 'a mount follows the same rules for exchanges and links
 
 test_expect_success FUSE 'mv(1) does not copy a private directory within a versioned bucket' '
     ben put -p f /ben/bucket/a/x/f && ben share --private /ben/bucket/a/x && ben bucket set --versioning enabled /ben/bucket &&
-    denied mv b/ben/bucket/a b/ben/bucket/b && test ! -e b/ben/bucket/b
+    denied mv b/ben/bucket/a b/ben/bucket/b && test ! -e b/ben/bucket/b &&
+    ben share /ben/bucket/a/x carl && fails_with 5 a/x ben mv /ben/bucket/a /ben/bucket/b && carl cat /ben/bucket/a/x/f
 '
 
 test_expect_success FUSE 'a hard link out of a directory that becomes private is reported' '
     anna put -p f /p/diary/f && ln b/p/diary/f b/p/diary/g && silent dfs-client share --private /p/diary &&
     anna put -p f /p/log/f && ln b/p/log/f b/ben/log && warns "hard link" anna mv /p/log /p/secret &&
-    warns "hard link" dfs-client share --private /p/secret/log
+    warns "hard link" dfs-client share --private /p/secret/log &&
+    dfs-client share --why ben /p/secret/log/f >out && grep "/ben" out
 '
 
 test_expect_success FUSE,ACL 'a copy admits only the users whom its source and the default ACL admit' '
@@ -112,6 +134,27 @@ test_expect_success FUSE,ACL 'a copy admits only the users whom its source and t
         setfacl -m u:1002:r,u:1003:r both && setfacl -m u:1002:r one" &&
     anna cp /office/both /office/one /office/hr && denied ben cat /office/hr/both && carl cat /office/hr/both &&
     denied carl cat /office/hr/one && dfs-client cp /office/both /office/hr && denied ben cat /office/hr/both
+'
+
+test_expect_success FUSE,ACL 'so do the copy of a tree, a copy in the web interface and a restore to another path' '
+    as_anna sh -c "cd m && setfacl -m d:u:1003:rx hr && mkdir -m 700 tree && setfacl -m u:1002:rx,u:1003:rx,d:u:1002:rx,d:u:1003:rx tree && echo x >tree/f" &&
+    dfs-client snapshot create acls && anna cp -r /office/tree /office/same && ben cat /office/same/f &&
+    anna cp -r /office/tree /office/hr/cp && api POST "copy?path=/office/tree&to=/office/hr/web" -f &&
+    api POST "copy?path=/office/both&to=/office/hr/file" -f && anna restore --at acls --to /office/hr/old /office/tree &&
+    for copy in cp/f web/f old/f file; do
+        denied ben cat /office/hr/$copy && carl cat /office/hr/$copy || return 1
+    done
+'
+
+test_expect_success FUSE,ACL 'the access of a group does not pass to the group of the copy' '
+    as_anna sh -c "cd m && mkdir team && chgrp 2000 team && chmod g+s team && setfacl -m d:g::r team && setfacl -m g::r,u:1003:r mine/f && chmod o= mine/f" &&
+    anna cp /office/mine/f /office/team && denied ben cat /office/team/f
+'
+
+test_expect_success FUSE,ACL 'a restore brings back no ACL entry, neither for old files nor for later ones' '
+    as_anna setfacl -x u:1002,d:u:1002 m/tree && anna rm /office/tree/f && anna restore --at acls /office/tree &&
+    anna put f /office/tree/later && denied ben cat /office/tree/f && carl cat /office/tree/f &&
+    acl_of m/tree/later >out && grep 1003 out && ! grep 1002 out
 '
 
 test_done

@@ -49,6 +49,12 @@ test_expect_success 'a restore keeps a narrower mode and says so, and --permissi
     dfs-client admin audit | grep "anna .*restore --permissions /o/a"
 '
 
+test_expect_success 'a wider mode stays, unless it has new readers' '
+    folder /o/w && anna chmod 755 /o/w && mark && anna chmod 775 /o/w /o/w/f && ben put -q new /o/w/f &&
+    ben restore --at $at /o/w && reads_as /o/w/f old && ben put -q new /o/w/f && ben put -q new /o/w/g &&
+    anna chmod 700 /o/w && mark && anna rm /o/w/f && anna chmod 775 /o/w && anna restore --at $at /o/w && denied ben cat /o/w/f
+'
+
 test_expect_success 'only the owner rolls back a mode' '
     folder /o/b && anna chmod 666 /o/b/f && mark && anna chmod 644 /o/b/f &&
     fails_with 5 "only its owner" ben restore --permissions --at $at /o/b/f

@@ -195,7 +195,10 @@ static int report_crossing (const check_t *self, const boundary_t *boundary,
         return rc < 0 ? rc : 0;
     if (boundary->exposes)
         report (self, (boundary->leaves_private ? EXPOSED_PRIVATE : 0) |
-                          (tree ? EXPOSED_HISTORY : 0));
+                          (tree && self->kind == TRANSFER_MOVE ? EXPOSED_HISTORY : 0));
+    if (self->kind == TRANSFER_COPY && tree &&
+        access_everywhere (self->now, self->arena, self->subject, ACCESS_OWN))
+        return 0; /* this copy keeps its enforced modes */
     if (self->kind == TRANSFER_COPY)
         return (rc = leaves_modes (self)) > 0 ? report (self, EXPOSED_MODES) : rc;
     if (!boundary->enters_private || !(tree || linked))

@@ -62,6 +62,39 @@ static int narrow_by_heir (void *arg, const place_t *at, const Dfs__RecInode *re
     return rc < 0 ? rc : 1;
 }
 
+/* A new copy admits only users whom the default ACL of its destination admits too. */
+static int narrow_by_default (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    view_t *now = r->op->view;
+    const posix_file_t file = describe (now, pair->want.rec);
+    posix_file_t limit = file;
+    Dfs__RecInode *dir;
+    const int rc = inode_read (now, r->arena, restore_destination (r), &dir, err);
+
+    if (rc <= 0 || (limit.acl = xattrs_acl (now, dir, XATTR_ACL_DEFAULT)).len == 0)
+        return rc;
+    limit.mode = posix_acl_mode (limit.acl);
+    if (dir->mode & S_ISGID)
+        limit.gid = inode_ids (now->catalog, dir).gid;
+    pair->want.rec->mode =
+        posix_acl_intersect (file, (uint8_t *)(uintptr_t)file.acl.data, limit);
+    return 0;
+}
+
+/* Returns true if the source, which has the target's narrowed permissions, has lost a
+ * bit that reveals content. */
+static bool loses_reader (const view_t *view, const pair_t *pair)
+{
+    const unsigned bits = side_is_directory (&pair->want) ? S_IROTH | S_IXOTH : S_IROTH;
+    const posix_file_t a = describe (view, pair->want.rec),
+                       b = describe (view, pair->have.rec);
+    unsigned lost = (a.mode ^ b.mode) & (bits << 3 | bits);
+
+    for (size_t i = 0; i < a.acl.len; i++)
+        lost |= (a.acl.data[i] ^ b.acl.data[i]) & bits;
+    return lost != 0;
+}
+
 /* Returns 1 if the owner of the target may read the source, as far as modes decide. */
 static int owner_may_read (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
@@ -96,8 +129,8 @@ static void take_ownership (restore_t *r, const pair_t *pair, bool keep)
         want->mode &= ~(uint32_t)(S_ISUID | S_ISGID);
 }
 
-/* Gives the source of PAIR the current permissions, without the access that would be
- * new for the content of OLD. LATEST is the last record of the source. */
+/* Gives the source of PAIR the current permissions, and narrows them if the content of
+ * OLD would get a new reader. LATEST is the last record of the source. */
 static int keep_current (restore_t *r, pair_t *pair, bool keep,
                          const Dfs__RecInode *old, const Dfs__RecInode *latest,
                          dfs_error_t *err)
@@ -127,10 +160,15 @@ static int keep_current (restore_t *r, pair_t *pair, bool keep,
     narrow (r, pair, latest);
     if (keep)
         narrow (r, pair, pair->have.rec);
-    return pair->have.id == pair->want.id
-               ? 0
-               : access_heirs (&r->then, r->arena, SOURCE_OF (pair), narrow_by_heir,
-                               &(heir_visit_t){r, pair, err, 0}, err);
+    else if (!r->state->in_place)
+        rc = narrow_by_default (r, pair, err);
+    if (rc >= 0 && pair->have.id != pair->want.id)
+        rc = access_heirs (&r->then, r->arena, SOURCE_OF (pair), narrow_by_heir,
+                           &(heir_visit_t){r, pair, err, 0}, err);
+    if (rc < 0 || base != pair->have.rec || loses_reader (r->op->view, pair))
+        return rc;
+    want->mode |= base->mode & ACCESSPERMS;
+    return xattrs_keep_acls (r->arena, base, want, err);
 }
 
 /* Returns 1 if the source or the target of PAIR is under enforced modes. */
