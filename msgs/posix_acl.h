@@ -35,9 +35,6 @@ uint32_t posix_acl_mode (posix_acl_t acl);
 /* Returns MODE without the permissions that ACL denies to any user of their class. ACL
  * may be malformed. */
 uint32_t posix_acl_narrow_mode (posix_acl_t acl, uint32_t mode);
-/* Removes from the LEN bytes of an ACL the permissions that the ACL LIMIT may deny to
- * the same users. The owner's entry stays. */
-void posix_acl_limit (uint8_t *data, size_t len, posix_acl_t limit);
 /* Changes the LEN bytes of an ACL as chmod(2) does. */
 void posix_acl_set_mode (uint8_t *data, size_t len, uint32_t mode);
 

@@ -49,6 +49,7 @@ test_expect_success 'a bad grant is refused' '
     test_expect_code 3 as anna key add --dir /one --dir /two/none bad && test_expect_code 2 as anna key add --grant list:/one bad &&
     test_expect_code 2 as anna key add --grant read:/one//../ bad && test_expect_code 2 as anna key add --grant read:/one//a bad &&
     test_expect_code 2 as anna key add --read --grant write:/one bad &&
+    test_expect_code 2 as anna key add --grant manage:/one//a/ bad &&
     test_expect_code 2 as anna key add $(seq -f --grant=read:/one//%g/ 101) many && as anna key add $(seq -f --grant=read:/one//%g/ 100) many
 '
 

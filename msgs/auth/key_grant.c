@@ -130,6 +130,12 @@ int key_grant_check (const Dfs__OpKeyEdit *edit, dfs_error_t *err)
                          "grant %zu has invalid actions: list needs get, and manage "
                          "needs all others",
                          i + 1);
+        /* The key could manage any sibling by renaming it to the prefix. */
+        if (grant->prefix && may & KEY_MANAGE)
+            return fail (err, DFS_EINVAL,
+                         "grant %zu has manage, and must name a directory instead of a "
+                         "prefix",
+                         i + 1);
         if (grant->prefix && !is_prefix (grant->prefix))
             return fail (err, DFS_EINVAL,
                          "the prefix of grant %zu must be a path of at most %d bytes "
