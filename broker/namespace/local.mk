@@ -442,4 +442,5 @@ check_PROGRAMS += t/bench/namespace
 t_bench_namespace_SOURCES = t/bench/namespace.c
 t_bench_namespace_LDADD = $(namespace_libs)
 
+include t/sim/access/local.mk
 include t/sim/namespace/local.mk

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Tests that nobody gains access as a side effect. Each seed draws random operations
+ * from the table of operations, mostly as ordinary users. After each step, principles.c
+ * checks the gains in the model, and probe.c compares that model with the product.
+ *
+ * SIM_SEED is the first seed, SIM_SEEDS is the number of seeds, SIM_BUG plants a bug
+ * from enum planted_history, and SIM_EXHAUSTIVE=1 probes everything in each seed.
+ * `access_sim --script SEED` prints a sequence for a replay instead. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "broker/namespace/history/planted.h"
+#include "t/lib/skip.h"
+#include "t/sim/access/world.h"
+
+enum {
+    DRAWS = 40,
+    SEEDS = 250,
+    LONG_SEEDS = 10000,
+    HUNTED_SEEDS = 1000,
+    EXHAUSTIVE_EVERY = 2000
+};
+
+int namespace_planted;
+
+/* If an assertion ends a case, the teardown prints the trace of this world. */
+static world_t *running;
+
+/* Each seed creates a database, and none has to survive a crash. */
+int fsync (int fd)
+{
+    (void)fd;
+    return 0;
+}
+
+int fdatasync (int fd)
+{
+    return fsync (fd);
+}
+
+static uint64_t setting (const char *name, uint64_t otherwise)
+{
+    const char *text = getenv (name);
+
+    return text ? strtoull (text, NULL, 10) : otherwise;
+}
+
+static const char *run (uint64_t seed, tally_t *tally, bool script)
+{
+    running = world_new (seed, tally);
+    running->script = script;
+    running->exhaustive = setting ("SIM_EXHAUSTIVE", seed % EXHAUSTIVE_EVERY == 200);
+    setup (running);
+    draw_steps (running, DRAWS);
+    return running->failure;
+}
+
+static void assert_coverage (const tally_t *tally)
+{
+    bool covered = true;
+
+    for (size_t i = 0; i < n_operations; i++) {
+        print_message ("# %-16s %7" PRIu64 " succeeded, %7" PRIu64 " refused\n",
+                       operations[i].name, tally->succeeded[i], tally->refused[i]);
+        covered &= tally->succeeded[i] > 0;
+    }
+    print_message ("# %" PRIu64 " gains, %" PRIu64 " reports, %" PRIu64
+                   " allowed and %" PRIu64 " denied probes\n",
+                   tally->gains, tally->reports, tally->probes[true],
+                   tally->probes[false]);
+    if (!covered)
+        fail_msg ("an operation never succeeded: improve its row in draw.c");
+}
+
+/* Prints one line for each failing seed, and the trace of the first one. */
+static void each_gain_is_entitled (void **state)
+{
+    const uint64_t first = setting ("SIM_SEED", 1);
+    const uint64_t n = setting ("SIM_SEEDS", getenv ("DFS_LONG") ? LONG_SEEDS : SEEDS);
+    static tally_t tally;
+    unsigned failures = 0;
+
+    (void)state;
+    assert_true (n_operations <= ROWS_MAX);
+    namespace_planted = (int)setting ("SIM_BUG", HISTORY_BUG_NONE);
+    for (uint64_t seed = first; seed < first + n; seed++) {
+        if (*run (seed, &tally, false)) {
+            print_message ("# seed %" PRIu64 ", after %s: %s\n", seed,
+                           operation_of (running->steps[running->index].op)->name,
+                           running->failure);
+            if (failures++ == 0)
+                world_print_trace (running);
+        }
+        world_destroy (&running);
+    }
+    if (n >= SEEDS)
+        assert_coverage (&tally);
+    assert_int_equal (failures, 0);
+}
+
+static void the_sequence_passes (void **state)
+{
+    const sequence_t *sequence = *state;
+    static tally_t tally;
+
+    if (getenv ("SIM_SEED"))
+        skip_because ("SIM_SEED selects the seeds");
+    namespace_planted = HISTORY_BUG_NONE;
+    running = world_new (0, &tally);
+    running->fixed = running->exhaustive = true;
+    setup (running);
+    sequence->run (running);
+    assert_string_equal (running->failure, "");
+    world_destroy (&running);
+}
+
+typedef struct hunt {
+    int bug;
+    const char *symptom; /* a part of the failure */
+
+} hunt_t;
+
+static void the_planted_bug_is_found (void **state)
+{
+    const hunt_t *hunt = *state;
+    static tally_t tally;
+    bool found = false;
+
+    if (getenv ("SIM_SEED"))
+        skip_because ("SIM_SEED selects the seeds");
+    namespace_planted = hunt->bug;
+    for (uint64_t seed = 1; !found && seed <= HUNTED_SEEDS; seed++) {
+        found = strstr (run (seed, &tally, false), hunt->symptom) != NULL;
+        if (found)
+            print_message ("# seed %" PRIu64 ": %s\n", seed, running->failure);
+        world_destroy (&running);
+    }
+    assert_true (found);
+}
+
+static int report_failure (void **state)
+{
+    (void)state;
+    if (running) {
+        world_print_trace (running);
+        world_destroy (&running);
+    }
+    return 0;
+}
+
+static int print_script (uint64_t seed)
+{
+    static tally_t tally;
+    const bool failed = *run (seed, &tally, true);
+
+    if (failed)
+        fprintf (stderr, "access_sim: %s\n", running->failure);
+    world_destroy (&running);
+    return failed;
+}
+
+#define PLANTED(bug, ...)                                                              \
+    {                                                                                  \
+        "finds " #bug, the_planted_bug_is_found, NULL, report_failure, &(hunt_t)       \
+        {                                                                              \
+            bug, __VA_ARGS__                                                           \
+        }                                                                              \
+    }
+
+int main (int argc, char **argv)
+{
+    struct CMUnitTest tests[] = {
+        [SEQUENCES] = cmocka_unit_test_teardown (each_gain_is_entitled, report_failure),
+        PLANTED (ACCESS_BUG_RESTORES_UNREADABLE, "the actor can now read"),
+        PLANTED (ACCESS_BUG_RESTORES_MODES, "may now read"),
+        PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "displaced the private"),
+        PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "given other managers"),
+    };
+
+    if (argc == 3 && strcmp (argv[1], "--script") == 0)
+        return print_script (strtoull (argv[2], NULL, 10));
+    for (int i = 0; i < SEQUENCES; i++)
+        tests[i] =
+            (struct CMUnitTest){sequences[i].name, the_sequence_passes, NULL,
+                                report_failure, (void *)(uintptr_t)&sequences[i]};
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests_name ("access_sim", tests, NULL, NULL);
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Derives the readers of an old version: those who pass the shares and modes at its old
+ * place, on the file at its latest place, and on each file that has replaced it. */
+#include <string.h>
+
+#include "t/sim/access/model.h"
+
+typedef struct search {
+    const state_t *now;
+    const tenancy_t *tenancies;
+    heirs_t *heirs;
+} search_t;
+
+static void add_heir (const search_t *search, unsigned inode);
+
+static bool has_name (const search_t *search, const tenancy_t *t, const name_t *name)
+{
+    return (t->name->dir == name->dir ||
+            &search->now->nodes[t->name->dir] == model_dir (search->now, name->dir)) &&
+           strcmp (t->name->text, name->text) == 0;
+}
+
+static void add_tenants (const search_t *search, const name_t *name, uint64_t after)
+{
+    for (const tenancy_t *t = search->tenancies; t; t = t->next)
+        if (t->until > after && search->now->nodes[t->name->inode].kind != DIRECTORY &&
+            has_name (search, t, name))
+            add_heir (search, t->name->inode);
+}
+
+static void add_heir (const search_t *search, unsigned inode)
+{
+    const node_t *node = &search->now->nodes[inode];
+    const tenancy_t *last = NULL;
+    heirs_t *heirs = search->heirs;
+
+    for (unsigned i = 0; i < heirs->n; i++)
+        if (heirs->inodes[i] == inode)
+            return;
+    heirs->inodes[heirs->n++] = inode;
+    for (const tenancy_t *t = search->tenancies; t && !node->exists && !last;
+         t = t->next)
+        if (t->name->inode == inode && t->name->dir == node->parent &&
+            strcmp (t->name->text, node->name) == 0)
+            last = t;
+    if (!last)
+        return;
+    add_tenants (search, last->name, last->until);
+    /* An editor may rename the file, write the new one, and then delete the backup. */
+    for (const tenancy_t *t = search->tenancies; t && last->renamed_from; t = t->next)
+        if (t->from <= last->until && t->until > last->until &&
+            has_name (search, t, last->renamed_from->name))
+            add_tenants (search, t->name, last->until);
+}
+
+set_t model_old_readers (const state_t *now, const tenancy_t *tenancies,
+                         const state_t *then, const name_t *name, heirs_t *heirs)
+{
+    const search_t search = {now, tenancies, heirs};
+    const node_t *file = &now->nodes[name->inode], *dir = model_dir (now, name->dir);
+    set_t readers = model_holders (now, dir, CAN_READ) & dir->verbs[GETS] &
+                    dir->enters & file->keeps;
+
+    if (dir->enforced)
+        readers &=
+            model_mode (now, &then->nodes[name->inode], 4) & model_mode (now, file, 4);
+    heirs->n = 0;
+    add_heir (&search, name->inode);
+    for (unsigned i = 1; i < heirs->n; i++)
+        readers &= now->nodes[heirs->inodes[i]].keeps | model_owners (now, file);
+    heirs->but_for_old_path = readers;
+    heirs->moved = false;
+    for (unsigned at = name->dir; at && !heirs->moved; at = then->nodes[at].parent) {
+        if (model_dir (now, at)->enforced)
+            readers &= model_mode (now, &then->nodes[at], 1);
+        heirs->moved = now->nodes[at].moved > then->index;
+    }
+    return readers;
+}

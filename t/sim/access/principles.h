@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The review of one step, which the two files of the principles share. */
+#ifndef T_SIM_ACCESS_PRINCIPLES_H
+#define T_SIM_ACCESS_PRINCIPLES_H
+
+#include "t/sim/access/world.h"
+
+typedef struct review {
+    world_t *w;
+    const state_t *before, *after;
+    const step_t *step;
+    const Dfs__Op *op;
+    set_t actor;
+    const state_t *then;        /* the point in time of a restore */
+    const tenancy_t *tenancies; /* before the step */
+    bool in_place;
+    bool rolls_back; /* in place, and without --permissions */
+} review_t;
+
+#define IS(r, KIND) ((r)->op->op_case == DFS__OP__OP_##KIND)
+
+static inline const node_t *old_node (const review_t *r, unsigned inode)
+{
+    static const node_t none;
+
+    return inode < r->before->n_nodes ? &r->before->nodes[inode] : &none;
+}
+
+static inline const char *first_name (const review_t *r, set_t subjects)
+{
+    return world_name (r->w, (unsigned)__builtin_ctzll (
+                                 subjects & PEOPLE ? subjects & PEOPLE : subjects));
+}
+
+static inline bool owns (const review_t *r, unsigned inode)
+{
+    return r->actor & old_node (r, inode)->sets_mode;
+}
+
+/* Returns the subjects that may gain ACTION on INODE by a grant or a move. */
+set_t entitled (const review_t *r, unsigned inode, enum action action);
+void principles_check_content (const review_t *r);
+
+#endif

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Applies the principles to content, whose readers are those of all its copies,
+ * versions and old names. The manual documents each exception that this file makes. */
+#include "t/sim/access/principles.h"
+
+/* One way to read content: the file INODE in the directory DIR, now or in the past. */
+typedef struct source {
+    const state_t *state;
+    unsigned inode, dir;
+    const char *path;
+    set_t readers;
+    const heirs_t *heirs;
+} source_t;
+
+static set_t entitled_to_source (const review_t *r, const source_t *source)
+{
+    set_t allowed = entitled (r, source->inode, READ);
+
+    for (unsigned i = 0; source->heirs && i < source->heirs->n; i++)
+        allowed |= entitled (r, source->heirs->inodes[i], READ);
+    /* Unlike READ, MANAGE does not depend on the mode bit for listings. */
+    return source->heirs
+               ? allowed | entitled (r, source->dir, r->rolls_back ? READ : MANAGE)
+               : allowed;
+}
+
+/* An heir that returns to an earlier name no longer stands for the file it had
+ * replaced. */
+static bool heir_has_returned (const review_t *r, const heirs_t *heirs)
+{
+    for (unsigned i = 1; heirs && i < heirs->n; i++) {
+        const node_t *old = old_node (r, heirs->inodes[i]),
+                     *new = &r->after->nodes[heirs->inodes[i]];
+
+        if (r->in_place && old->kind && new->exists &&
+            (!old->exists || old->parent != new->parent ||
+             strcmp (old->name, new->name) != 0))
+            return true;
+    }
+    return false;
+}
+
+/* Keys and links follow a restored directory. Its shares cover its versions again, and
+ * a file that the actor can read gets the present modes of its directories. */
+static set_t resumed_content (const review_t *r, const source_t *source, set_t known)
+{
+    const node_t *node = &r->after->nodes[source->inode];
+    set_t allowed = ~PEOPLE;
+
+    if (node->kind == VERSION && known & r->actor)
+        return allowed |
+               old_node (r, model_deepest (r->after, node->parent, node->name))
+                   ->may[READ];
+    for (unsigned i = 0;
+         source->state == r->after && known & r->actor && i < r->then->n_names; i++) {
+        const name_t *name = &r->then->names[i];
+        heirs_t heirs;
+
+        if (strcmp (name->path, source->path) != 0)
+            continue;
+        model_old_readers (r->before, r->tenancies, r->then, name, &heirs);
+        allowed |= heirs.but_for_old_path;
+        if (heir_has_returned (r, &heirs))
+            allowed |= old_node (r, name->inode)->may[READ];
+    }
+    /* Like any write, the restore of one file shows at all of its hard links. */
+    for (unsigned i = 0;
+         source->state == r->after && known & r->actor && i < r->after->n_names; i++)
+        if (r->after->names[i].inode == source->inode &&
+            r->after->names[i].dir != source->dir)
+            allowed |= old_node (r, source->inode)->may[READ];
+    return allowed;
+}
+
+/* Returns the subjects whom only the owner rule kept from a version with CONTENT. */
+static set_t version_holders (const review_t *r, unsigned content)
+{
+    set_t holders = 0;
+
+    for (const node_t *node = r->before->nodes;
+         node < r->before->nodes + r->before->n_nodes; node++)
+        if (node->kind == VERSION && node->content & BIT (content))
+            holders |= node->shared[READ] & model_mode (r->before, node, 4);
+    return holders;
+}
+
+static void check_source (const review_t *r, const source_t *source,
+                          set_t readers[CONTENTS_MAX])
+{
+    /* The latest mode protects the history, but not from those who may set it. */
+    const set_t barred = !IS (r, RESTORE) && owns (r, source->inode) ? 0 : r->actor;
+    const bool copies =
+        source->state == r->after &&
+        old_node (r, source->inode)->content != r->after->nodes[source->inode].content;
+
+    EACH (content, source->state->nodes[source->inode].content) {
+        const set_t known = r->w->readers[content];
+        set_t gain =
+            known ? source->readers & ~(known | readers[content] | CALLERS) : 0;
+
+        readers[content] |= source->readers;
+        if (gain && r->in_place)
+            gain &= r->actor | ~resumed_content (r, source, known);
+        if (gain && heir_has_returned (r, source->heirs))
+            gain &= ~(old_node (r, source->inode)->keeps &
+                      old_node (r, source->dir)->shared[READ]);
+        if (copies && IS (r, VERSION_DELETE)) /* it undoes the actor's own overwrite */
+            gain &= PEOPLE & ~version_holders (r, content);
+        if (copies && known & r->actor)
+            gain &= r->rolls_back && r->in_place ? PEOPLE : 0;
+        if (gain && (gain &= barred | ~entitled_to_source (r, source)))
+            world_fail (r->w,
+                        "unentitled gain: %s can now read #%u in %s (%u) as of %u",
+                        gain & r->actor ? "the actor" : first_name (r, gain), content,
+                        source->path, source->inode, (unsigned)source->state->index);
+    }
+}
+
+void principles_check_content (const review_t *r)
+{
+    const state_t *s = r->after;
+    set_t readers[CONTENTS_MAX] = {0};
+    heirs_t heirs;
+
+    for (const name_t *name = s->names; name < s->names + s->n_names; name++)
+        check_source (
+            r,
+            &(source_t){s, name->inode, name->dir, name->path, name->may[READ], NULL},
+            readers);
+    for (unsigned i = ROOT; i < s->n_nodes; i++)
+        if (s->nodes[i].kind == VERSION)
+            check_source (
+                r, &(source_t){s, i, 0, "a version", s->nodes[i].may[READ], NULL},
+                readers);
+    for (const old_name_t *old = r->w->history; old; old = old->next)
+        check_source (r,
+                      &(source_t){old->then, old->name->inode, old->name->dir,
+                                  old->name->path,
+                                  model_old_readers (s, r->w->tenancies, old->then,
+                                                     old->name, &heirs),
+                                  &heirs},
+                      readers);
+    memcpy (r->w->readers, readers, sizeof readers);
+}

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Short sequences for rare faults that the search has found. They run in an exhaustive
+ * world, so its checks decide. Anna and ben may write /p and /o, and cleo may add. */
+#include "t/sim/access/draw.h"
+
+/* --- steps --- */
+
+#define FROM_TO(kind, actor, source, target)                                           \
+    do {                                                                               \
+        __typeof__ (((Dfs__Op *)NULL)->kind) pair = NEW (op_##kind);                   \
+        ns_text (&pair->from, source);                                                 \
+        ns_text (&pair->to, target);                                                   \
+        must (w, actor, pair);                                                         \
+    } while (0)
+
+static void make_dir (world_t *w, const char *path)
+{
+    Dfs__OpMkdir *body = NEW (op_mkdir);
+
+    ns_text (&body->path, path);
+    must (w, ADMIN, body);
+}
+
+static void make_private (world_t *w, const char *path, unsigned writer)
+{
+    Dfs__OpShare *body = new_share (w, path, writer, CAN_WRITE);
+
+    make_dir (w, path);
+    message_set (body, closed, true);
+    must (w, ADMIN, body);
+}
+
+static void set_mode (world_t *w, const char *path, uint32_t mode)
+{
+    Dfs__OpSetattr *body = NEW (op_setattr);
+
+    ns_text (&body->path, path);
+    message_set (body, mode, mode);
+    must (w, ADMIN, body);
+}
+
+static void remove_tree (world_t *w, const char *path)
+{
+    Dfs__OpUnlink *body = NEW (op_unlink);
+
+    ns_text (&body->path, path);
+    message_set (body, recursive, true);
+    must (w, ADMIN, body);
+}
+
+/* Returns a restore in place to the present state. */
+static Dfs__OpRestore *restore_point (world_t *w, const char *path)
+{
+    Dfs__OpRestore *body = NEW (op_restore);
+
+    ns_text (&body->path, path);
+    body->to = body->path;
+    body->max_records = 4096;
+    message_set (body, at, w->index);
+    return body;
+}
+
+/* --- sequences --- */
+
+static void restore_with_two_audit_reasons (world_t *w)
+{
+    make_private (w, "/o/a", ANNA);
+    Dfs__OpRestore *restore = restore_point (w, "/o/a");
+    remove_tree (w, "/o/a");
+    make_dir (w, "/o/a");
+    set_mode (w, "/o/a", 0700);
+    message_set (restore, permissions, true);
+    must (w, ADMIN, restore);
+}
+
+static void restore_relative_to_an_inode (world_t *w)
+{
+    make_private (w, "/p/a", ANNA);
+    must (w, ANNA, new_file (w, "/p/a/f"));
+    Dfs__OpRestore *restore = restore_point (w, "a/f");
+    message_set (restore, path_base, model_deepest (w->now, ROOT, "p"));
+    message_set (restore, to_base, restore->path_base);
+    remove_tree (w, "/p/a");
+    must (w, ANNA, restore);
+}
+
+static void restore_into_a_newer_directory (world_t *w)
+{
+    make_private (w, "/p/a", DAN);
+    must (w, ADMIN, new_share (w, "/p/a", BEN, CAN_WRITE));
+    Dfs__OpRestore *restore = restore_point (w, "/p/a");
+    remove_tree (w, "/p/a");
+    make_dir (w, "/p/a");
+    must (w, ANNA, new_file (w, "/p/a/f"));
+    assert_code (world_apply (w, BEN, restore), DFS_EPERM);
+    message_set (restore, permissions, true);
+    must (w, BEN, restore);
+}
+
+static void restore_below_a_moved_parent (world_t *w)
+{
+    make_dir (w, "/p/b");
+    must (w, ADMIN, new_share (w, "/p/b", BEN, CAN_MANAGE));
+    make_dir (w, "/p/b/a");
+    make_dir (w, "/p/b/a/c");
+    Dfs__OpRestore *restore = restore_point (w, "/p/b/a");
+    FROM_TO (rename, ADMIN, "/p/b/a", "/p/a");
+    must (w, ADMIN, new_share (w, "/p/a/c", DAN, CAN_READ));
+    remove_tree (w, "/p/a/c");
+    world_apply (w, BEN, restore);
+}
+
+static void restore_through_another_link (world_t *w)
+{
+    must (w, ANNA, new_file (w, "/p/f"));
+    FROM_TO (link, ANNA, "/p/f", "/o/f");
+    must (w, ADMIN, new_share (w, "/o", DAN, CAN_READ));
+    Dfs__OpRestore *restore = restore_point (w, "/p/f");
+    set_mode (w, "/o/f", 0600);
+    must (w, ANNA, restore);
+}
+
+static void clone_onto_itself (world_t *w)
+{
+    Dfs__OpClone *clone = NEW (op_clone);
+
+    must (w, ANNA, new_file (w, "/o/f"));
+    ns_text (&clone->from, "/o/f");
+    clone->to = clone->from;
+    message_set (clone, at, w->index);
+    set_mode (w, "/o/f", 0600);
+    must (w, ANNA, clone);
+}
+
+static void copy_over_an_old_file (world_t *w)
+{
+    must (w, CLEO, new_file (w, "/p/f"));
+    w->fx.time += 25 * HOUR;
+    must (w, ANNA, new_file (w, "/p/g"));
+    FROM_TO (clone, ANNA, "/p/g", "/p/f");
+    assert_code (world_apply (w, CLEO, new_file (w, "/p/f")), DFS_EPERM);
+}
+
+static void combine_two_links (world_t *w)
+{
+    make_private (w, "/o/a", CLEO);
+    set_mode (w, "/o/a", 0700);
+    must (w, ANNA, new_file (w, "/o/f"));
+    set_mode (w, "/o/f", 0666);
+    FROM_TO (link, ADMIN, "/o/f", "/o/a/f");
+}
+
+static void displace_an_object (world_t *w)
+{
+    must (w, ANNA, new_file (w, "/p/f"));
+    Dfs__OpCommit *upload = new_file (w, "/p//f/g");
+    message_set (upload, object, true);
+    message_set (upload, make_parents, true);
+    must (w, CLEO, upload);
+    assert_false (w->now->nodes[model_deepest (w->now, ROOT, "p/f")].may[REMOVE] &
+                  BIT (CLEO));
+}
+
+static void publish_an_unreadable_file (world_t *w)
+{
+    Dfs__OpPublish *body = NEW (op_publish);
+    Dfs__PublicGrant *grant = NEW (public_grant);
+
+    must (w, ANNA, new_file (w, "/o/f"));
+    set_mode (w, "/o/f", 0604);
+    must (w, ADMIN, new_share (w, "/o", BEN, CAN_MANAGE));
+    ns_text (&body->path, "/o");
+    ns_text (&grant->key, "");
+    grant->actions = ANYONE_GETS;
+    message_set (grant, prefix, true);
+    body->policy = NEW (public_policy);
+    ns_text (&body->policy->document, "{}");
+    message_add (w->arena, body->policy, grants, grant);
+    must (w, BEN, body);
+}
+
+#define SEQUENCE(run)                                                                  \
+    {                                                                                  \
+#run, run                                                                      \
+    }
+const sequence_t sequences[SEQUENCES] = {
+    SEQUENCE (restore_with_two_audit_reasons),
+    SEQUENCE (restore_relative_to_an_inode),
+    SEQUENCE (restore_into_a_newer_directory),
+    SEQUENCE (restore_below_a_moved_parent),
+    SEQUENCE (restore_through_another_link),
+    SEQUENCE (clone_onto_itself),
+    SEQUENCE (copy_over_an_old_file),
+    SEQUENCE (combine_two_links),
+    SEQUENCE (displace_an_object),
+    SEQUENCE (publish_an_unreadable_file),
+};

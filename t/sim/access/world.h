@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The state that the parts of the simulation of access share. Everything that a world
+ * refers to lives in its arena until the end of its seed. */
+#ifndef T_SIM_ACCESS_WORLD_H
+#define T_SIM_ACCESS_WORLD_H
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/rng.h"
+#include "msgs/operation.h"
+#include "msgs/transport/envelope.h"
+#include "t/sim/access/model.h"
+#include "t/unit/broker/namespace/ns_fixture.h"
+
+enum { STEPS_MAX = 2048, ROWS_MAX = 256, FIRST_UID = 1001, GUEST_UID = 1999 };
+
+typedef struct step {
+    const Dfs__Op *op;
+    unsigned actor, inode; /* INODE is that of the result */
+    int code;
+    uint64_t time, at; /* AT is the point in time of a restore */
+} step_t;
+
+typedef struct tally {
+    uint64_t refused[ROWS_MAX], succeeded[ROWS_MAX]; /* by row of `operations` */
+    uint64_t probes[2], reports, gains;              /* probes: denied and allowed */
+} tally_t;
+
+/* A name that has ended, or on whose path a record has changed. */
+typedef struct old_name {
+    const state_t *then;
+    const name_t *name;
+    const struct old_name *next;
+} old_name_t;
+
+typedef struct world {
+    ns_fixture_t fx; /* its time is the clock, and its arena lasts for one step */
+    namespace_reader_t *reader;
+    arena_t *arena;
+    rng_t rng, sampler; /* the probes do not affect the sequence */
+    uint64_t seed, index;
+    tally_t *tally;
+    bool script, exhaustive;
+    bool fixed;         /* it runs one of the sequences, on two empty trees */
+    unsigned actor;     /* of the operation that is being drawn */
+    const char *focus;  /* operations prefer this path and its surroundings */
+    unsigned contents;  /* written so far */
+    const state_t *now; /* NULL during the set-up */
+    const state_t *states[STEPS_MAX];
+    unsigned n_states;
+    step_t steps[STEPS_MAX]; /* by log index */
+    tenancy_t *tenancies;
+    const old_name_t *history;
+    set_t
+        readers[CONTENTS_MAX]; /* of each content, anywhere and at any point in time */
+    char failure[512];         /* the first one; later entries are not applied */
+} world_t;
+
+extern const char *const action_names[ACTIONS];
+
+/* --- world.c: applies and records entries --- */
+
+world_t *world_new (uint64_t seed, tally_t *tally);
+void world_destroy (world_t **self_p);
+char *world_text (world_t *w, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+const char *world_name (world_t *w, unsigned subject);
+uint32_t world_uid (unsigned caller);
+/* Applies the operation BODY, runs all checks, and returns its code. */
+int world_apply (world_t *w, unsigned actor, void *body);
+/* Applies BODY, and undoes it. */
+const Dfs__OpResult *world_try (world_t *w, unsigned actor, void *body);
+/* Ends the set-up. */
+void world_begin (world_t *w);
+void world_fail (world_t *w, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+void world_print_trace (world_t *w);
+
+/* setup.c: Creates the users, the tree, and random permissions and keys. */
+void setup (world_t *w);
+/* draw.c: Runs N random steps. */
+void draw_steps (world_t *w, int n);
+/* observe.c: Makes the stored facts the new w->now, and derives their access. */
+void observe (world_t *w);
+/* principles.c: Checks that the actor of STEP was entitled to all changes since BEFORE,
+ * which is NULL at first. Updates w->readers. */
+void principles_check (world_t *w, const state_t *before, const step_t *step);
+/* probe.c: Compares the model with real requests, and with `share --who`. */
+void probe (world_t *w, const state_t *before);
+
+/* --- sequences.c --- */
+
+typedef struct sequence {
+    const char *name;
+    void (*run) (world_t *w);
+} sequence_t;
+
+enum { SEQUENCES = 10 };
+extern const sequence_t sequences[SEQUENCES];
+
+/* --- script.c --- */
+
+/* Returns the JSON members for OP, or NULL if no command can express it. */
+const char *script_describe (world_t *w, unsigned actor, const Dfs__Op *op);
+void script_print (world_t *w, const step_t *step, const char *members);
+
+#endif
