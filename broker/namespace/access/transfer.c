@@ -19,7 +19,8 @@ typedef struct check {
     bool restricted; /* the rules of FEATURE_TRANSFER_RULES apply to the subject */
     enum transfer_effect kind;
     const place_t *from;
-    uint64_t parent, to; /* the old and the new directory */
+    uint64_t parent, to;      /* the old and the new directory */
+    access_reason_t obstacle; /* the last protected directory that was checked */
 } check_t;
 
 /* Decides ACTION in DIR, regardless of modes. */
@@ -47,6 +48,8 @@ static int check_protected (void *arg, uint64_t dir, const Dfs__RecAcl *acl)
     check_t *self = arg;
     int rc = acl->closed ? may (self, ACCESS_WRITE_IN, dir) : 1;
 
+    self->obstacle = rc == 0 ? (access_reason_t){.cause = CAUSE_PRIVATE, .inode = dir}
+                             : (access_reason_t){.cause = CAUSE_NO_SHARE};
     if (rc == 0)
         return fail_reason (self->err, DFS_EPERM, REASON_TRANSFER_PRIVATE);
     if (rc > 0 && acl->enforce_modes &&
@@ -64,6 +67,24 @@ static int check_removal (check_t *self)
         return 0;
     return tree_settings_each (self->now, self->arena, self->from->inode,
                                check_protected, self, self->err);
+}
+
+int transfer_may_remove (view_t *view, arena_t *arena, subject_t subject,
+                         const place_t *at, access_reason_t *why, dfs_error_t *err)
+{
+    check_t self = {.now = view,
+                    .latest = *view,
+                    .arena = arena,
+                    .err = err,
+                    .subject = subject,
+                    .restricted = view->level >= FEATURE_TRANSFER_RULES,
+                    .from = at,
+                    .parent = at->parent};
+    const int rc = check_removal (&self);
+
+    view->broken |= self.latest.broken;
+    *why = self.obstacle;
+    return rc == DFS_EPERM ? 0 : rc < 0 ? rc : 1;
 }
 
 /* Returns 1 if modes are enforced only at the source, else 0 or a negative code. */

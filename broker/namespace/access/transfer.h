@@ -5,6 +5,10 @@
 
 #include "broker/namespace/access/decision.h"
 
+/* Decides TRANSFER_REMOVE for a query. Returns 1, 0 with *WHY, or a negative code. */
+int transfer_may_remove (view_t *view, arena_t *arena, subject_t subject,
+                         const place_t *at, access_reason_t *why, dfs_error_t *err);
+
 /* --- exposure.c --- */
 
 /* The differences between the permissions of an old and a new directory. */

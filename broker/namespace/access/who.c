@@ -7,9 +7,10 @@
 #include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/mirror.h"
 #include "broker/namespace/access/public.h"
+#include "broker/namespace/access/transfer.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/records/acl.h"
+#include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
@@ -114,17 +115,19 @@ static int add_other_name (roster_t *s, Dfs__AccessRow *row, uint32_t may,
                   : add_reason (s, row, may, verdict->grant, (ProtobufCBinaryData){0});
 }
 
-/* Deleting a private directory also needs the write permission in it. */
-static int decide_private (roster_t *s, subject_t subject, access_reason_t *limit)
+/* A protected directory in the tree also keeps the name in place. */
+static int decide_tree (roster_t *s, subject_t subject, access_reason_t *why)
 {
-    Dfs__RecAcl *acl;
-    const int rc = acl_get (&s->ns->view, s->ns->scratch, s->at.inode, &acl, s->err);
+    int rc = transfer_may_remove (&s->ns->view, s->ns->scratch, subject, &s->at, why,
+                                  s->err);
+    const place_t obstacle = {.inode = why->inode, .type = s->at.type};
 
-    if (rc <= 0 || !acl->closed || s->ns->view.level < FEATURE_TRANSFER_RULES)
-        return rc < 0 ? rc : 1;
-    *limit = (access_reason_t){.cause = CAUSE_PRIVATE, .inode = s->at.inode};
-    return decide (s, subject, INSIDE (s->at.inode), ACCESS_WRITE_IN | ACCESS_NO_MODES,
-                   NULL);
+    s->work += table_size (&s->ns->view, T_ACL) / NAME_WORK;
+    if (rc != 0 || !why->inode)
+        return rc;
+    if ((rc = decide (s, SUBJECT (s->asker), &obstacle, ACCESS_STAT, NULL)) == 0)
+        *why = (access_reason_t){.cause = CAUSE_NO_SHARE};
+    return rc < 0 ? rc : 0;
 }
 
 /* Decides ACTION on AT for the principal of ROW, and records the result as MAY. */
@@ -145,8 +148,8 @@ static int add_action (roster_t *s, Dfs__AccessRow *row, uint32_t may,
     if (rc <= 0)
         return rc < 0 ? rc : add_cause (s, row, may, CAUSE_KEY_SCOPE);
     rc = decide (s, subject, at, action, &verdict);
-    if (rc > 0 && may == MAY_REMOVE)
-        rc = decide_private (s, subject, &verdict.limit);
+    if (rc > 0 && may == MAY_REMOVE && place_is_directory (at))
+        rc = decide_tree (s, subject, &verdict.limit);
     const bool by_link =
         rc == 0 && s->names > 1 && may != MAY_REMOVE && !subject.granted;
     if (by_link)
