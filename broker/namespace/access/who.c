@@ -12,6 +12,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dir_path.h"
+#include "broker/namespace/records/file_link.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
 #include "msgs/auth/names.h"
@@ -188,6 +189,9 @@ static int fill_row (roster_t *s, const Dfs__User *user, Dfs__AccessRow *row)
     row->holder = holder_of (user);
     if (user->owner)
         row->owner = copy_text (s, principal_name (&s->ns->catalog, user->owner));
+    if (row->holder == HOLDER_LINK && user->most == DFS__RIGHT__RIGHT_READ &&
+        !download_links_allowed (s->ns, user->owner))
+        return add_cause (s, row, MAY_READ, CAUSE_EXPIRED);
     s->work += s->names;
     int rc = directory
                  ? add_action (s, row, MAY_READ, INSIDE (at->inode), ACCESS_READ_IN)

@@ -81,13 +81,6 @@ static Dfs__LinkLimits limits_of (const namespace_t *ns)
     return ns->seed->link_limits ? *ns->seed->link_limits : limits;
 }
 
-bool download_links_allowed (const namespace_t *ns, uint32_t owner)
-{
-    const Dfs__LinkLimits limits = limits_of (ns);
-
-    return !limits.forbidden && principal_includes (&ns->catalog, limits.who, owner);
-}
-
 bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key)
 {
     Dfs__RecFileLink link;

@@ -7,8 +7,6 @@
 #include "broker/namespace/db/state.h"
 
 bool download_link_is_key (const Dfs__User *key);
-/* Returns true if the administrators allow OWNER to have links. */
-bool download_links_allowed (const namespace_t *ns, uint32_t owner);
 /* Returns the path of the file or directory of any KEY. Resets ns->scratch. */
 int download_link_path (namespace_t *ns, arena_t *arena, const Dfs__User *key,
                         ProtobufCBinaryData *out, dfs_error_t *err);

@@ -10,6 +10,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/file_link.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/users/download_links.h"
