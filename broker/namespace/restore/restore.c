@@ -176,7 +176,9 @@ static int modify (restore_t *r, const where_t *path, place_t *to, dfs_error_t *
     op->index = index;
     op->user = user;
     past_alter (op);
-    if (rc >= 0 && r->protected &&
+    /* An entry has one audit record, and that of --permissions also names the path. */
+    const bool audited = to && r->state->permissions && r->report->permissions;
+    if (rc >= 0 && !audited && r->protected &&
         audit_write (op, r->state->user, REASON (REASON_AUDIT_RESTORE_PRIVATE), err) <
             0)
         rc = err->code;
