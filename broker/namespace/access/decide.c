@@ -275,6 +275,19 @@ static int is_caller_permitted (decision_t *d)
     return rc;
 }
 
+/* The public passes the modes both as one of the others, and as its author. */
+static int passes_modes (decision_t *d)
+{
+    const int rc = modes_decide (d);
+
+    if (rc <= 0 || d->ids || d->person == d->subject.user ||
+        d->view->level < FEATURE_PUBLIC_RECORDS)
+        return rc;
+    decision_t author = decision_begin (d->view, d->arena, SUBJECT (d->person), d->at,
+                                        d->action, d->err);
+    return author.exempt ? 1 : modes_decide (&author);
+}
+
 /* --- the decision --- */
 
 int access_decide (view_t *view, arena_t *arena, subject_t subject,
@@ -290,7 +303,7 @@ int access_decide (view_t *view, arena_t *arena, subject_t subject,
         rc = is_permitted (&d);
     if (rc > 0 && needs_permission && has_caller (&d))
         rc = is_caller_permitted (&d);
-    if (rc > 0 && modes_restrict (&d) && (rc = modes_decide (&d)) == 0) {
+    if (rc > 0 && modes_restrict (&d) && (rc = passes_modes (&d)) == 0) {
         d.verdict.right = 0;
         d.verdict.limit.cause = CAUSE_MODE;
     }

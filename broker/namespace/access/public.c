@@ -282,6 +282,8 @@ static int allows (view_t *view, arena_t *arena, const bucket_t *bucket,
 {
     const Dfs__User *owner = catalog_user (view->catalog, bucket->key->owner);
     const bool changes = request->action & (PUBLIC_PUT | PUBLIC_DELETE);
+    /* The request itself must pass the modes that it needs. */
+    const unsigned modes = view->level >= FEATURE_PUBLIC_RECORDS ? ACCESS_NO_MODES : 0;
     char key[OBJECT_KEY_MAX + 1] = "";
     uint64_t dir = 0;
     bool folder;
@@ -297,10 +299,10 @@ static int allows (view_t *view, arena_t *arena, const bucket_t *bucket,
     char *path = key_path_encode (key, &folder);
     int rc = stays_inside (view, arena, bucket, path, &dir, err);
     free (path);
-    return rc <= 0
-               ? rc
-               : access_decide (view, arena, SUBJECT (owner->id), INSIDE (dir),
-                                changes ? ACCESS_ADD_IN : ACCESS_READ_IN, NULL, err);
+    return rc <= 0 ? rc
+                   : access_decide (view, arena, SUBJECT (owner->id), INSIDE (dir),
+                                    (changes ? ACCESS_ADD_IN : ACCESS_READ_IN) | modes,
+                                    NULL, err);
 }
 
 int namespace_public (namespace_t *self, const Dfs__PublicRequest *request,
