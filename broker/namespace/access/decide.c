@@ -5,6 +5,7 @@
 #include "broker/namespace/access/multipart.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
@@ -288,6 +289,24 @@ static int passes_modes (decision_t *d)
     return author.exempt ? 1 : modes_decide (&author);
 }
 
+/* A hard-linked file that is addressed by its number needs one name that passes all
+ * checks. *DIR stays 0 if the file has a single name. */
+static int decide_by_names (const decision_t *d, unsigned action, uint64_t *dir,
+                            access_verdict_t *verdict)
+{
+    place_t name = *d->at;
+    int rc = 0;
+
+    for (int i = 0; rc == 0 && i < MODE_LINKS_MAX; i++) {
+        if ((rc = hardlinks_next (d->view, name.inode, dir, d->err)) <= 0)
+            break;
+        name.parent = *dir;
+        rc = access_decide (d->view, d->arena, d->subject, &name, action, verdict,
+                            d->err);
+    }
+    return rc;
+}
+
 /* --- the decision --- */
 
 int access_decide (view_t *view, arena_t *arena, subject_t subject,
@@ -299,6 +318,16 @@ int access_decide (view_t *view, arena_t *arena, subject_t subject,
         access_rules[d.action].existing && !(action & ACCESS_ONLY_MODES);
     int rc = is_active (&d);
 
+    if (rc > 0 && needs_permission && object->inode && !object->parent &&
+        !place_is_directory (object) && !view->at &&
+        view->level >= FEATURE_TRANSFER_RULES && table_size (view, T_LINK) > 0 &&
+        (has_caller (&d) || !d.exempt) && acl_any_enforces (view, arena)) {
+        uint64_t dir = 0;
+        const int allowed = decide_by_names (&d, action, &dir, verdict);
+
+        if (allowed < 0 || dir)
+            return allowed;
+    }
     if (rc > 0 && needs_permission)
         rc = is_permitted (&d);
     if (rc > 0 && needs_permission && has_caller (&d))
