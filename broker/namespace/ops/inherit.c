@@ -127,6 +127,9 @@ int inherit_from_replaced (op_t *op, const Dfs__RecInode *old, bool keep_mode,
     rec->gid = before.gid;
     rec->has_owner_gid = before.has_owner_gid;
     rec->owner_gid = before.owner_gid;
+    /* A new age would restart the one-day rule for the owner. */
+    if (old->has_born_ns && namespace_level (op->ns) >= FEATURE_TRANSFER_RULES)
+        rec->born_ns = old->born_ns;
     if (keep_mode)
         rec->mode = before.mode & ~(uint32_t)(S_ISUID | S_ISGID);
     setid_revoke (op, rec);

@@ -157,11 +157,12 @@ static bool is_successor (const op_t *op, const name_event_t *event,
                           const Dfs__RecFileLink *link)
 {
     const place_t *at = &event->at;
+    const bool overwritten = event->replaced && !op->from; /* it keeps its age */
     const bool deleted = !event->replaced && has_name (at, link->name);
 
     return at->type == DFS__FILE_TYPE__FILE_REGULAR && event->rec->nlink == 1 &&
            at->inode >= link->next_inode &&
-           op->time - event->rec->born_ns < NEW_FILE_NS &&
+           (overwritten || op->time - event->rec->born_ns < NEW_FILE_NS) &&
            link->renamed_by == principal_author (op) &&
            (!op->from || op->from->parent == at->parent) &&
            (!deleted || (op->from && event->rec->born_ns < link->renamed_ns));
