@@ -77,6 +77,9 @@ int make_parents (op_t *op, place_t *at, dfs_error_t *err)
         inode_init (op, &rec, DFS__FILE_TYPE__FILE_DIRECTORY,
                     at->passing ? 0755 | DIR_IMPLICIT : 0755, policy, &id);
         hardlinks_set_parent (op, &rec, parent);
+        /* The one-day rule must not let its creator rename the file that moves in. */
+        if (at->in_way && namespace_level (op->ns) >= FEATURE_TRANSFER_RULES)
+            rec.has_born_ns = false;
         if (rec.has_subdirs && at->rest < end)
             rec.subdirs = 1; /* the next one */
         const place_t its = {.parent = parent, .name = name, .name_len = len};
