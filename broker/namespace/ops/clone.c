@@ -14,6 +14,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/setid.h"
@@ -89,8 +90,11 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
         rc = lock_check_reassign (op, rec->policy, then->policy, err);
         rec->policy = then->policy;
     }
-    if (rc == 0 && op->not_owner &&
-        (rc = xattrs_keep_privileged (op, rec, then, err)) == 0)
+    if (rc == 0 && op->not_owner)
+        rc = xattrs_keep_privileged (op, rec, then, err);
+    if (rc == 0 && namespace_level (op->ns) >= FEATURE_RESTORE_READERS)
+        rc = acl_enforces (op->view, op->scratch, rec->parent, err);
+    if (rc > 0 || (rc == 0 && op->not_owner))
         rc = inherit_from_replaced (op, rec, true, then, err);
     if (rc == 0)
         rc = version_prepare (op, &at, &change, err);
