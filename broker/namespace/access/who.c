@@ -13,6 +13,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/file_link.h"
+#include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
 #include "msgs/auth/names.h"
@@ -34,6 +35,7 @@ typedef struct roster {
     ProtobufCBinaryData path; /* of AT, without symbolic links */
     bool reads, manages;      /* the asker's permission there */
     bool checks_callers;      /* a mount narrows its key there */
+    bool partial;
     uint64_t names, work;
     uint64_t other_dir; /* the directory of OTHER_NAME */
     ProtobufCBinaryData other_name;
@@ -131,6 +133,36 @@ static int decide_tree (roster_t *s, subject_t subject, access_reason_t *why)
     return rc < 0 ? rc : 0;
 }
 
+/* Public grants name paths, so each other name of the file needs its own decision. */
+static int decide_public_names (roster_t *s, subject_t subject, uint32_t may,
+                                enum access_action action, access_verdict_t *verdict)
+{
+    place_t name = {.inode = s->at.inode, .type = s->at.type};
+    ProtobufCBinaryData path;
+    uint64_t n = 0;
+    int rc = 0;
+
+    for (bool near = false; rc == 0 && n < MODE_LINKS_MAX; n++) {
+        if ((rc = hardlinks_next (&s->ns->view, name.inode, &name.parent, s->err)) <=
+            0) {
+            s->partial |= near && n < s->names; /* a directory has several names */
+            break;
+        }
+        if ((rc = decide (s, SUBJECT (subject.user), &name, ACCESS_STAT, NULL)) <= 0)
+            continue;
+        const size_t mark = arena_mark (s->arena);
+        near = true;
+        s->work += NAME_WORK;
+        if ((rc = dir_path_of_link (s->ns, s->arena, name.parent, name.inode, &path,
+                                    s->err)) >= 0 &&
+            (rc = public_covers (s->ns, s->arena, subject.user, &name, &path, may,
+                                 s->err)) > 0)
+            rc = decide (s, subject, &name, action, verdict);
+        arena_rewind (s->arena, mark);
+    }
+    return rc;
+}
+
 /* Decides ACTION on AT for the principal of ROW, and records the result as MAY. */
 static int add_action (roster_t *s, Dfs__AccessRow *row, uint32_t may,
                        const place_t *at, enum access_action action)
@@ -141,19 +173,19 @@ static int add_action (roster_t *s, Dfs__AccessRow *row, uint32_t may,
                                .now = s->now,
                                .live = true,
                                .granted = row->holder == HOLDER_PUBLIC};
-    access_verdict_t verdict, other;
+    access_verdict_t verdict = {.limit.cause = CAUSE_KEY_SCOPE}, other;
     int rc = subject.granted ? public_covers (s->ns, s->arena, row->id, &s->at,
                                               &s->path, may, s->err)
                              : 1;
 
-    if (rc <= 0)
-        return rc < 0 ? rc : add_cause (s, row, may, CAUSE_KEY_SCOPE);
-    rc = decide (s, subject, at, action, &verdict);
+    if (rc > 0)
+        rc = decide (s, subject, at, action, &verdict);
     if (rc > 0 && may == MAY_REMOVE && place_is_directory (at))
         rc = decide_tree (s, subject, &verdict.limit);
-    const bool by_link =
-        rc == 0 && s->names > 1 && may != MAY_REMOVE && !subject.granted;
-    if (by_link)
+    const bool by_link = rc == 0 && s->names > 1 && may != MAY_REMOVE;
+    if (by_link && subject.granted)
+        rc = decide_public_names (s, subject, may, action, &other);
+    else if (by_link)
         rc = decide (s, subject, &(place_t){.inode = at->inode, .type = at->type},
                      action, &other);
     if (rc <= 0)
@@ -313,10 +345,11 @@ int namespace_who (namespace_t *self, const Dfs__Rights *request, uint32_t asker
     s.checks_callers = rc > 0 && self->view.level >= FEATURE_MAPPED_CALLERS;
     set_field (out, explained, true);
     message_tell (out, modes_apply, rc > 0);
-    message_tell (out, partial,
-                  (!s.manages && !request->who) || s.names > MODE_LINKS_MAX);
-    return request->who ? report_one (&s, request->who, out)
-                        : report_page (&s, request->after, out);
+    s.partial = (!s.manages && !request->who) || s.names > MODE_LINKS_MAX;
+    rc = request->who ? report_one (&s, request->who, out)
+                      : report_page (&s, request->after, out);
+    message_tell (out, partial, s.partial);
+    return rc;
 }
 
 /* --- the change feed --- */
