@@ -384,7 +384,10 @@ uint64_t restore_first_parent (restore_t *r, const where_t *path, const place_t 
 
     if (len <= (int)to->rest_len)
         return 0;
-    const where_t where = {path->base, normal, (size_t)len - to->rest_len - 1};
+    const bool relative = path->base && r->then.level >= FEATURE_RESTORE_READERS &&
+                          len > (int)to->rest_len + 1;
+    const where_t where = {path->base, normal + relative,
+                           (size_t)len - to->rest_len - 1 - relative};
     return walk_existing (&r->then, r->arena, &where, 0, &at, NULL) == 0 &&
                    at.type == DFS__FILE_TYPE__FILE_DIRECTORY
                ? at.inode
@@ -456,7 +459,7 @@ int restore_check_parents (restore_t *r, const where_t *path, const place_t *to,
                       r->report->permissions + pair.permissions);
         at.parent = source;
     }
-    return 0;
+    return at.rest_len ? restore_check_new_parents (r, at.parent, err) : 0;
 }
 
 int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err)

@@ -122,6 +122,8 @@ bool restore_preview_refuses (restore_t *r, const pair_t *pair);
 
 /* Returns DFS_EPERM if the decision for PAIR would give away access. */
 int restore_check_transfer (restore_t *r, pair_t *pair, dfs_error_t *err);
+/* Does the same if the source's parents do not return, but are created anew in DIR. */
+int restore_check_new_parents (restore_t *r, uint64_t dir, dfs_error_t *err);
 /* Makes the later passes skip PAIR, which has failed, and leave its source in place. */
 int restore_skip (restore_t *r, pair_t *pair, dfs_error_t *err);
 /* Returns the nearest directory above the current name that the restore keeps. */

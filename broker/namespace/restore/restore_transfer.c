@@ -116,6 +116,18 @@ static int exposes (restore_t *r, const pair_t *pair, uint64_t from, dfs_error_t
     return rc;
 }
 
+int restore_check_new_parents (restore_t *r, uint64_t dir, dfs_error_t *err)
+{
+    if (r->then.level < FEATURE_RESTORE_READERS || !r->state->in_place)
+        return 0;
+    const int rc =
+        exposes (r, &(pair_t){.source_dir = dir}, r->state->source_parent, err);
+    if (rc <= 0 || !r->reads_all)
+        return rc <= 0 ? rc : fail_reason (err, DFS_EPERM, REASON_RESTORE_UNREADABLE);
+    return r->state->permissions ? 0
+                                 : fail_reason (err, DFS_EPERM, REASON_RESTORE_EXPOSES);
+}
+
 static int is_open_heir (void *arg, const place_t *at, const Dfs__RecInode *rec)
 {
     heir_visit_t *v = arg;
