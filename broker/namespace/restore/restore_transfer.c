@@ -159,11 +159,13 @@ static int is_protected (restore_t *r, pair_t *pair, uint64_t *by, dfs_error_t *
     *by = pair->want.id;
     if ((rc = dir_settings_latest (now, r->arena, by, &latest, err)) > 0)
         rc = exposes (r, pair, latest->parent, err);
-    /* The directory that has taken the name keeps its own shares. */
-    if (rc == 0 && pair->private && pair->decision == DECISION_KEEP &&
-        (rc = dir_settings_has_permissions (now, r->arena, pair->have.id, err)) > 0)
-        rc = access_exposes (now, r->arena, *by, pair->have.id, err);
-    return rc;
+    if (rc != 0 || !pair->private || pair->decision != DECISION_KEEP ||
+        (rc = dir_settings_has_permissions (now, r->arena, pair->have.id, err)) < 0)
+        return rc;
+    /* The directory that has taken the name keeps its own shares. If it has none, it
+     * gets those of the source, which then cover its own history too. */
+    return rc ? access_exposes (now, r->arena, *by, pair->have.id, err)
+              : access_exposes (now, r->arena, pair->have.id, *by, err);
 }
 
 /* --- the settings of directories --- */
