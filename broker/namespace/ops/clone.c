@@ -14,7 +14,6 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
-#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/setid.h"
@@ -93,7 +92,7 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
     if (rc == 0 && op->not_owner)
         rc = xattrs_keep_privileged (op, rec, then, err);
     if (rc == 0 && namespace_level (op->ns) >= FEATURE_RESTORE_READERS)
-        rc = acl_enforces (op->view, op->scratch, rec->parent, err);
+        rc = hardlinks_enforce (op->view, op->scratch, id, rec->parent, err);
     if (rc > 0 || (rc == 0 && op->not_owner))
         rc = inherit_from_replaced (op, rec, true, then, err);
     if (rc == 0)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dirstat.h"
 #include "msgs/features.h"
 
@@ -158,4 +159,20 @@ int hardlinks_next (view_t *view, uint64_t id, uint64_t *dir, dfs_error_t *err)
         return rc < 0 ? rc : 0;
     *dir = get_be64 ((const uint8_t *)k.mv_data + 8);
     return 1;
+}
+
+/* A file in too many directories counts as enforced. */
+int hardlinks_enforce (view_t *view, arena_t *arena, uint64_t id, uint64_t dir,
+                       dfs_error_t *err)
+{
+    enum { DIRS_MAX = 100 };
+    int rc = acl_enforces (view, arena, dir, err);
+
+    dir = 0;
+    for (int i = 0; rc == 0 && (rc = hardlinks_next (view, id, &dir, err)) > 0; i++) {
+        if (i == DIRS_MAX)
+            return acl_any_enforces (view, arena);
+        rc = acl_enforces (view, arena, dir, err);
+    }
+    return rc;
 }

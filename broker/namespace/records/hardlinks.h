@@ -38,4 +38,8 @@ int hardlinks_within (view_t *view, arena_t *arena, uint64_t id,
  * hard-linked file ID. Returns 1, 0 or a negative code. */
 int hardlinks_next (view_t *view, uint64_t id, uint64_t *dir, dfs_error_t *err);
 
+/* Does DIR, or the directory of another name of the file ID, enforce modes? */
+int hardlinks_enforce (view_t *view, arena_t *arena, uint64_t id, uint64_t dir,
+                       dfs_error_t *err);
+
 #endif

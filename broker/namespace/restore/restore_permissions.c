@@ -10,6 +10,7 @@
 #include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/restore/restore_private.h"
@@ -177,7 +178,8 @@ static int is_enforced (restore_t *r, const pair_t *pair, bool keep, dfs_error_t
     const bool directory = side_is_directory (&pair->want);
     const uint64_t source = directory ? pair->want.id : pair->source_dir;
     const uint64_t target = directory && keep ? pair->have.id : restore_destination (r);
-    const int rc = acl_enforces (r->op->view, r->arena, source, err);
+    const int rc =
+        hardlinks_enforce (r->op->view, r->arena, pair->want.id, source, err);
 
     return rc != 0 || source == target
                ? rc
