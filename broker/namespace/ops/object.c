@@ -246,7 +246,11 @@ static int set_implicit (op_t *op, uint64_t id, bool passing, bool made,
     inherit_set_mode (
         rec, passing ? rec->mode | DIR_IMPLICIT : rec->mode & ~(uint32_t)DIR_IMPLICIT,
         false);
-    return made ? inode_amend (op, id, rec, err) : inode_replace (op, id, rec, err);
+    if (made || namespace_level (op->ns) < FEATURE_TRANSFER_RULES)
+        return made ? inode_amend (op, id, rec, err) : inode_replace (op, id, rec, err);
+    /* As its new author, a key could change the directory under the one-day rule. */
+    inode_stamp (op, rec, false);
+    return inode_supersede (op, id, rec, err);
 }
 
 /* In a versioned bucket, a folder object is the empty file AT, whose path is KEY. */
