@@ -145,8 +145,9 @@ static int visit_file (heir_search_t *s, const place_t *file)
     const heir_name_t last =
         copy_name (at.parent, rec->last_name.data, rec->last_name.len);
     const uint64_t after = rec->orphan ? rec->since : end;
-    rc = visit_name (s, copy_name (file->parent, file->name, file->name_len),
-                     s->view->at);
+    if (!last.len) /* it was deleted below FEATURE_HISTORY_HEIRS */
+        rc = visit_name (s, copy_name (file->parent, file->name, file->name_len),
+                         s->view->at);
     if (rc > 0)
         rc = visit_name (s, last, after);
     return rc > 0 && end && last.len ? visit_name_before (s, &last, end) : rc;
