@@ -189,13 +189,26 @@ int restore_drops_shares (restore_t *r, const pair_t *pair, dfs_error_t *err)
                     : 1;
 }
 
+/* Finds the directory whose permissions a returning directory inherits. An old parent
+ * that lives elsewhere is only copied. */
+static int find_new_parent (restore_t *r, const pair_t *pair, uint64_t *to,
+                            dfs_error_t *err)
+{
+    const pair_t parent = {.want.id = *to = new_parent (pair)};
+    const int rc = *to == pair->dir ? 1 : restore_returns (r, &parent, err);
+
+    if (rc == 0)
+        *to = restore_destination (r);
+    return rc;
+}
+
 static int check_directory (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
-    uint64_t id = pair->want.id, to = new_parent (pair);
+    uint64_t id = pair->want.id, to;
     Dfs__RecInode *latest;
     int rc = restore_returns (r, pair, err);
 
-    if (rc > 0) {
+    if (rc > 0 && (rc = find_new_parent (r, pair, &to, err)) >= 0) {
         rc = dir_settings_latest (r->op->view, r->arena, &id, &latest, err);
         return rc <= 0 || !latest->parent || latest->parent == to
                    ? rc
