@@ -9,6 +9,7 @@
 #include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
@@ -139,6 +140,23 @@ static int is_open_heir (void *arg, const place_t *at, const Dfs__RecInode *rec)
     return rc < 0 ? rc : !rc;
 }
 
+/* The directory that has taken the name of SOURCE keeps its own shares. If it has none,
+ * it gets those of a private source, which then cover its own history too. */
+static int merge_exposes (restore_t *r, const pair_t *pair, uint64_t source,
+                          dfs_error_t *err)
+{
+    view_t *now = r->op->view;
+    history_names_t names;
+    int rc = dir_settings_has_permissions (now, r->arena, pair->have.id, err);
+
+    if (rc != 0 || !pair->private)
+        return rc <= 0 ? rc
+                       : access_exposes (now, r->arena, source, pair->have.id, err);
+    history_names_init (&names, pair->have.id, "", 0);
+    rc = history_names_step (now, &names, err);
+    return rc <= 0 ? rc : access_exposes (now, r->arena, pair->have.id, source, err);
+}
+
 /* Returns 1 if a restore in place would undo the protection that the inode *BY gives
  * to the source of PAIR. */
 static int is_protected (restore_t *r, pair_t *pair, uint64_t *by, dfs_error_t *err)
@@ -159,13 +177,9 @@ static int is_protected (restore_t *r, pair_t *pair, uint64_t *by, dfs_error_t *
     *by = pair->want.id;
     if ((rc = dir_settings_latest (now, r->arena, by, &latest, err)) > 0)
         rc = exposes (r, pair, latest->parent, err);
-    if (rc != 0 || !pair->private || pair->decision != DECISION_KEEP ||
-        (rc = dir_settings_has_permissions (now, r->arena, pair->have.id, err)) < 0)
-        return rc;
-    /* The directory that has taken the name keeps its own shares. If it has none, it
-     * gets those of the source, which then cover its own history too. */
-    return rc ? access_exposes (now, r->arena, *by, pair->have.id, err)
-              : access_exposes (now, r->arena, pair->have.id, *by, err);
+    return rc == 0 && pair->decision == DECISION_KEEP
+               ? merge_exposes (r, pair, *by, err)
+               : rc;
 }
 
 /* --- the settings of directories --- */
