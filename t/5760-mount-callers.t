@@ -98,6 +98,12 @@ test_expect_success FUSE,ACL 'a revocation stops opens at once, and lookups desp
     wait_until 60 only_anna stat m/later/sub/f && wait_until 60 only_anna ls m/later/sub
 '
 
+test_expect_success FUSE,ACL 'a mode or an ACL from another machine applies despite a long cache time' '
+    dfs-client share --write /office/later anna ben && as_anna mkdir m/later/mode m/later/acl && as_ben ls m/later/mode m/later/acl &&
+    anna chmod 700 /office/later/mode && as_anna setfacl -m u:1002:- n/later/acl &&
+    wait_until 60 only_anna ls m/later/mode && wait_until 60 only_anna ls m/later/acl
+'
+
 test_expect_success FUSE,ACL 'a disabled or removed user has no access, but loses no accepted data' '
     while_open n/docs/draft dfs-client admin user disable ben && test "$(dfs-client cat /office/docs/draft)" = accepted &&
     denied as_ben cat m/docs/memo && denied as_ben mkdir m/docs/late &&

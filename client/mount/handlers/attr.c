@@ -26,7 +26,8 @@
 static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
                         uint64_t validated_at, bool may_wait)
 {
-    uint64_t age = clock_mono () - validated_at, cache_ns = request->mount->cache_ns;
+    const uint64_t age = clock_mono () - validated_at;
+    const uint64_t cache_ns = verdicts_attr_max_age (request->mount, request->node);
     struct stat st;
 
     if (code < 0) {
@@ -76,13 +77,14 @@ static uint64_t recall_lookup (const request_t *request, dfs_attr_t *attr)
 static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validated_at)
 {
     mount_t *mount = request->mount;
+    const uint64_t max_age = verdicts_attr_max_age (mount, request->node);
     uint64_t changes;
     uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, request->node->inode,
                                         attr, &changes);
 
-    if (age >= mount->cache_ns && (statx_is_pending () || request->node->checks_walks))
+    if (age >= max_age && (statx_is_pending () || request->node->checks_walks))
         age = recall_lookup (request, attr);
-    if (age < mount->cache_ns) {
+    if (age < max_age) {
         *validated_at -= age;
         return 0;
     }
@@ -125,8 +127,9 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         request.deadline = request.started_at + MOUNT_POINT_TIMEOUT;
     open_file_t *open = open_files_find (mount->open_files, request.node);
     if (open) {
-        rc =
-            open_files_refresh (mount->open_files, open, mount->cache_ns, &request.err);
+        rc = open_files_refresh (mount->open_files, open,
+                                 verdicts_attr_max_age (mount, request.node),
+                                 &request.err);
         validated_at = open->validated_at;
         dfs_file_stat (open->file, &attr, NULL);
         open_files_put (mount->open_files, open);

@@ -200,9 +200,14 @@ int verdicts_require_name (request_t *request, dfs_t *dfs, const char *name)
 
 /* --- the kernel's caches --- */
 
+uint64_t verdicts_attr_max_age (const mount_t *mount, const node_t *node)
+{
+    return node->enforced ? max_age (mount) : mount->cache_ns;
+}
+
 uint64_t verdicts_attr_lifetime (const mount_t *mount, const node_t *node)
 {
-    return node->checks_walks ? 0 : node->enforced ? max_age (mount) : mount->cache_ns;
+    return node->checks_walks ? 0 : verdicts_attr_max_age (mount, node);
 }
 
 void verdicts_limit_entry (mount_t *mount, uint64_t dir, node_t *node,

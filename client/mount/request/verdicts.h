@@ -27,6 +27,9 @@ void verdicts_note_created (const request_t *request, uint64_t inode);
 /* Shortens the times for which the kernel caches ENTRY, a name of NODE in DIR. */
 void verdicts_limit_entry (mount_t *mount, uint64_t dir, node_t *node,
                            struct fuse_entry_param *entry);
+/* Returns how old the attributes of NODE may be. Enforced modes shorten that time,
+ * because only the kernel checks them for a caller. */
+uint64_t verdicts_attr_max_age (const mount_t *mount, const node_t *node);
 /* Returns the time for which the kernel may cache the attributes of NODE. */
 uint64_t verdicts_attr_lifetime (const mount_t *mount, const node_t *node);
 
