@@ -300,8 +300,13 @@ void draw_steps (world_t *w, int n)
 {
     unsigned weights[ROWS_MAX], sum = 0;
 
-    for (size_t i = 0; i < n_operations; i++)
-        sum += weights[i] = rows[i].weight << below (w, 3);
+    for (size_t i = 0; i < n_operations; i++) {
+        /* A replay has few seeds, which must include links and public grants. */
+        const bool favored = w->script && (rows[i].draw == draw_publish ||
+                                           rows[i].draw == draw_key_edit);
+
+        sum += weights[i] = rows[i].weight << (favored ? 3 : below (w, 3));
+    }
     for (; n > 0 && !w->failure[0] && w->now->n_nodes < NODES_MAX / 4; n--) {
         size_t i = 0;
 

@@ -47,7 +47,8 @@ static bool as_object (world_t *w, ProtobufCBinaryData *path)
     const char *text = (const char *)path->data,
                *slash = *text == '/' ? strchr (text + 1, '/') : NULL;
 
-    if (!slash || BIT (w->actor) & CALLERS || !exotic (w, 15))
+    if (!slash || BIT (w->actor) & CALLERS ||
+        !(w->script ? w->actor > MOUNT : exotic (w, 15)))
         return false;
     ns_text (path, world_text (w, "%.*s/%s", (int)(slash - text), text, slash));
     return true;

@@ -69,7 +69,7 @@ static void add_public_acl (world_t *w, Dfs__OpSetattr *body, const char *path,
                             bool directory)
 {
     const char *slash = directory        ? NULL
-                        : chance (w, 50) ? strrchr (path, '/')
+                        : exotic (w, 50) ? strrchr (path, '/')
                                          : strchr (path + 1, '/');
     const char *object =
         slash ? world_text (w, "%.*s/%s", (int)(slash - path), path, slash) : path;
@@ -133,7 +133,10 @@ void *draw_publish (world_t *w)
     Dfs__OpPublish *body = NEW (op_publish);
     Dfs__PublicGrant *grant = NEW (public_grant);
 
-    SET_PATH (body, path, pick_path (w, w->now, DIRS, MANAGE));
+    const char *path = pick_path (w, w->now, DIRS, MANAGE);
+    if (w->script && *path) /* the buckets of a gateway are the top directories */
+        path = world_text (w, "/%.*s", (int)strcspn (path + 1, "/"), path + 1);
+    SET_PATH (body, path, path);
     grant->actions = below (w, 2 * ANYONE_LISTS);
     ns_text (&grant->key, chance (w, 70) ? "" : "a/");
     message_set (grant, prefix, true);

@@ -159,9 +159,46 @@ static bool is_exotic (const Dfs__Op *op)
     return false;
 }
 
+/* Returns true if PATH, which may have a double slash, names a regular file in a
+ * bucket, or else a free name in an existing directory there and MAY_BE_NEW is set. */
+static bool is_object (world_t *w, ProtobufCBinaryData path, bool may_be_new)
+{
+    const char *rest = (const char *)path.data;
+    const name_t *name = NULL;
+    unsigned dir = ROOT;
+
+    while (*(rest += strspn (rest, "/"))) {
+        dir = name ? name->inode : ROOT;
+        name = model_find (w->now, dir, rest);
+        rest += strcspn (rest, "/");
+        if (name ? w->now->nodes[name->inode].kind != (*rest ? DIRECTORY : REGULAR)
+                 : *rest || !may_be_new)
+            return false;
+    }
+    return dir != ROOT;
+}
+
+/* An access key has no other interface than S3. */
+static bool is_s3_request (world_t *w, const Dfs__Op *op)
+{
+    switch (op->op_case) {
+    case DFS__OP__OP_COMMIT:
+        return is_object (w, op->commit->path, true);
+    case DFS__OP__OP_UNLINK:
+        return op->unlink->object && is_object (w, op->unlink->path, false);
+    case DFS__OP__OP_SETATTR:
+        return op->setattr->n_xattrs && is_object (w, op->setattr->path, false) &&
+               strcmp ((const char *)op->setattr->xattrs[0]->name.data,
+                       PUBLIC_ACL_XATTR) == 0;
+    default:
+        return op->op_case == DFS__OP__OP_PUBLISH;
+    }
+}
+
 const char *script_describe (world_t *w, unsigned actor, const Dfs__Op *op)
 {
-    if (actor < ADMIN || is_exotic (op) || (w->now && w->now->principals[actor].link))
+    if (actor < ADMIN || (actor > MOUNT ? !is_s3_request (w, op) : is_exotic (op)) ||
+        (w->now && w->now->principals[actor].link))
         return NULL;
     switch (op->op_case) {
     case DFS__OP__OP_COMMIT:
@@ -211,7 +248,10 @@ const char *script_describe (world_t *w, unsigned actor, const Dfs__Op *op)
     case DFS__OP__OP_PUBLISH:
         return describe_policy (w, op->publish);
     case DFS__OP__OP_KEY_EDIT:
-        return describe_key (w, op->key_edit);
+        /* Only the lack of a session keeps a disabled user from some of these. */
+        return w->now && !(w->now->active & BIT (actor))
+                   ? NULL
+                   : describe_key (w, op->key_edit);
     case DFS__OP__OP_USER_EDIT:
         return describe_user (w, op->user_edit);
     case DFS__OP__OP_GROUP_EDIT:
