@@ -45,6 +45,7 @@ test_expect_success FLAKE8,MYPY 'Python' '
     sed -n "/[.]py$/p" "$found/new" | xargs -r flake8 --extend-ignore E501 &&
     /usr/bin/python3 -m mypy --strict --cache-dir "$found/mypy" t/bench/*.py &&
     (cd t/mount && /usr/bin/python3 -m mypy --strict --cache-dir "$found/mypy" exchange.py handles.py nfs.py) &&
+    (cd t/access && /usr/bin/python3 -m mypy --strict --cache-dir "$found/mypy" replay.py) &&
     (cd client/python && /usr/bin/python3 -m mypy --strict --cache-dir "$found/mypy" dfs tests)
 '
 

@@ -66,7 +66,8 @@ SHELL_TESTS += t/4000-strangers.t t/4100-sealed.t t/4300-people.t t/4310-rights.
 EXTENDED_TESTS += t/4200-faults.t t/4330-shut-out.t t/5330-revocation.t
 EXTENDED_TESTS += t/5780-rotate-hmac.t
 EXTENDED_TESTS += t/5720-transfers.t
-EXTENDED_TESTS += t/5750-public-grants.t
+EXTENDED_TESTS += t/5750-public-grants.t t/5800-access-replay.t
+EXTRA_DIST += t/access
 
 # Quotas and rate limits
 SHELL_TESTS += t/5130-quota.t t/5410-rate-limits.t
