@@ -161,6 +161,12 @@ test_expect_success 'the limits of an administrator also apply to existing links
     new_link doc && dfs-client admin links --forbid && is_dead && ! new_link doc && dfs-client admin audit | grep "links --forbid"
 '
 
+test_expect_success 'the add permission lets a user delete own new entries in the web interface' '
+    anna mkdir /site/inbox && save inbox/other 1 && mia share --add /site/inbox ben && ben put -p f /site/inbox/own/f &&
+    api_is 403 POST "remove?path=/site/inbox/other" && api_is 403 POST "remove?path=/site/inbox/own" &&
+    api POST "remove?path=/site/inbox/own/f" -f && api POST "remove?path=/site/inbox/own" -f && test "$(ben ls /site/inbox)" = other
+'
+
 test_expect_success OLD 'an old gateway obeys the brokers too' '
     dfs-client admin links --allow everyone && new_link doc && bucket_acl public-read-write &&
     dfs-cluster stop "$PWD/c" g1 && start release 4 && wait_until 60 serves content &&

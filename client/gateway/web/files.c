@@ -238,6 +238,28 @@ static int remove_by_name (dfs_t *dfs, const dfs_change_t *change, dfs_error_t *
     return err->code;
 }
 
+/* Repeats the denied recursive CHANGE for a file or an empty folder, because the
+ * one-day rule covers these, but no tree. ERR keeps the denial of a tree. */
+static int remove_single (dfs_t *dfs, const dfs_change_t *change, dfs_error_t *err)
+{
+    dfs_change_t single = {.kind = DFS_CHANGE_UNLINK,
+                           .path = change->path,
+                           .if_version = change->if_version};
+    dfs_error_t cause = {0};
+    dfs_attr_t attr;
+    int rc = dfs_at_stat (dfs, (dfs_at_t){0, change->path}, false, &attr, &cause);
+
+    if (rc == 0 && change->if_version && change->if_version != attr.version)
+        return DFS_ECONFLICT;
+    if (rc == 0)
+        rc = S_ISDIR (attr.mode) ? dfs_rmdir (dfs, change->path, &cause)
+                                 : dfs_change_many (dfs, &single, 1, &cause);
+    if (rc == DFS_EPERM || rc == DFS_ENOTEMPTY || rc == DFS_ENOENT)
+        return DFS_EPERM;
+    *err = cause;
+    return rc;
+}
+
 /* With the query parameter "version", only the item that the user has seen is removed.
  */
 void files_remove (const gateway_t *gateway, request_t *request, const char *path)
@@ -253,6 +275,8 @@ void files_remove (const gateway_t *gateway, request_t *request, const char *pat
     int rc = dfs ? dfs_change_many (dfs, &change, 1, &err) : err.code;
     if (rc < 0 && remover_is_needed (&err))
         rc = remove_by_name (dfs, &change, &err);
+    else if (dfs && rc == DFS_EPERM)
+        rc = remove_single (dfs, &change, &err);
     if (rc == DFS_ECONFLICT)
         fail (&err, rc,
               "nothing was deleted, because the item was changed or replaced after it "
