@@ -145,6 +145,13 @@ test_expect_success 'a file server outlives the machine that has invited it' '
     done && laptop --user files ls /one && denied local ls /one
 '
 
+test_expect_success 'an access key keeps the subdirectory that its owner keeps' '
+    dfs-client put -p f /shrunk/own/f && dfs-client put f /shrunk/f && dfs-client share --write /shrunk anna &&
+    dfs-client share --write /shrunk/own anna && s3_key shrunk --owner anna --dir /shrunk && dfs-client unshare /shrunk anna &&
+    gets 200 "$s3/shrunk/own/f" && gets 200 -T f "$s3/shrunk/own/g" &&
+    gets 403 "$s3/shrunk/f" && gets 403 -T f "$s3/shrunk/g" && gets 403 "$s3/shrunk"
+'
+
 test_expect_success OLD 'release 4 lists a key with grants, and its gateway refuses that key' '
     release 4 dfs-client key list | grep "^box3 " && dfs-cluster stop "$PWD/c" g1 && release 4 dfs-cluster start "$PWD/c" g1 &&
     s3_key plain --owner anna --dir /one && gets 200 "$s3/one/f" && s3_key pair --owner anna --dir /one --dir /two && gets 403 "$s3/one/f"

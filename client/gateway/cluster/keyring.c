@@ -140,7 +140,8 @@ static int fetch_key (keyring_t *self, const char *id, dfs_error_t *err)
                  : err->code;
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
-    if (rc == 0 && key.access.dir_right == DFS_RIGHT_NONE &&
+    /* Brokers that send the actions decide each request, also below that directory. */
+    if (rc == 0 && !key.access.actions && key.access.dir_right == DFS_RIGHT_NONE &&
         strcmp (key.access.dir, "/") != 0) {
         free (key.access.dir);
         rc = fail (
