@@ -130,7 +130,7 @@ test_expect_success HOSTS 'a broker that has missed the key stops, until apply b
 '
 
 test_expect_success HOSTS 'the broker of a stolen host leaves before its worker is drained' '
-    admin worker add --host 10.88.0.3 "$S" && admin host remove --stolen --force "$S" 10.88.0.3 &&
+    admin worker add --host 10.88.0.3 "$S" w2 && admin host remove --stolen --force "$S" 10.88.0.3 &&
     client admin audit >audit && grep "b3 removed\|w2 draining" audit | tail -n 1 | grep draining &&
     client cat /file | cmp - file && on 3 dfs-cluster stop --here "$S" b3 w2 &&
     admin stop "$S" && on 4 dfs-cluster stop --here "$S" b3 && site_clean 1 2 3
