@@ -18,6 +18,7 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "msgs/auth/handle.h"
+#include "msgs/auth/keys.h"
 #include "msgs/path.h"
 
 #define STAT_MAX    1024
@@ -196,6 +197,9 @@ static int parse_handles (links_t *self, const job_t *job, handle_t *out,
             continue;
         int rc = handle_unpack (request->handles[i].data, request->handles[i].len,
                                 self->config.handle_key, &out[i], err);
+        if (rc == DFS_EAUTH && KEYS_HMAC_GENERATION (self->config.hmac_id))
+            return fail (err, DFS_ESTALE,
+                         "cluster-hmac was replaced: open the file again");
         if (rc < 0)
             return rc;
         if (out[i].user != job->user)
