@@ -49,7 +49,7 @@ enum dfs_caller_bits {
     DFS_CALLER_BOUNDARY = 16,
 };
 
-/* Returns the access of CALLER to AT through this handle, as a set of DFS_CALLER_ bits.
+/* Returns the access of CALLER to AT through this handle, as a set of those bits.
  * *ACCESS_CLASS receives the current class of a directory. The function needs format
  * level 5. */
 int dfs_caller_access (dfs_t *dfs, dfs_at_t at, const dfs_caller_t *caller,

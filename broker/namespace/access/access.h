@@ -105,6 +105,8 @@ int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_
 /* Returns true if SUBJECT may perform ACTION on every object, and needs no checks. */
 bool access_everywhere (view_t *view, arena_t *arena, subject_t subject,
                         unsigned action);
+/* Returns true if the administrators allow OWNER to have links. */
+bool access_allows_links (const namespace_t *ns, uint32_t owner);
 /* Removes from ATTR all that SUBJECT may not see. With SETTINGS, adds the visible
  * settings of a directory. LISTED is the record of ATTR if the subject may list its
  * parent, which saves the check of the ancestors, or NULL. */

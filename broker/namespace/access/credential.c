@@ -5,6 +5,7 @@
 
 #include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/public.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/file_link.h"
@@ -122,6 +123,14 @@ static int limit_of_grants (const decision_t *d, uint64_t dir)
     const int complete = complete_permission ((uint32_t)may);
     const int partial = dir == EVERYWHERE ? 0 : partial_permission (d, (uint32_t)may);
     return partial > complete ? partial : complete;
+}
+
+bool access_allows_links (const namespace_t *ns, uint32_t owner)
+{
+    const Dfs__LinkLimits *limits = ns->seed->link_limits;
+
+    return !limits || (!limits->forbidden &&
+                       principal_includes (&ns->catalog, limits->who, owner));
 }
 
 /* A download link reads only the current content of its file. */

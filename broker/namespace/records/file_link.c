@@ -17,14 +17,6 @@
 #define WAIT_NS     (60ULL * SEC)   /* between the two steps of a save */
 #define NEW_FILE_NS (3600ULL * SEC) /* for writing a temporary file */
 
-bool download_links_allowed (const namespace_t *ns, uint32_t owner)
-{
-    const Dfs__LinkLimits *limits = ns->seed->link_limits;
-
-    return !limits || (!limits->forbidden &&
-                       principal_includes (&ns->catalog, limits->who, owner));
-}
-
 int file_link_read (view_t *view, arena_t *arena, uint32_t id, Dfs__RecFileLink **out,
                     dfs_error_t *err)
 {

@@ -6,8 +6,6 @@
 
 #include "broker/namespace/records/dentry.h"
 
-/* Returns true if the administrators allow OWNER to have links. */
-bool download_links_allowed (const namespace_t *ns, uint32_t owner);
 /* Reads the record of the link whose key is ID. Returns 1, 0 or a negative code. */
 int file_link_read (view_t *view, arena_t *arena, uint32_t id, Dfs__RecFileLink **out,
                     dfs_error_t *err);

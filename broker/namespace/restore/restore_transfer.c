@@ -62,7 +62,7 @@ static int transfer (restore_t *r, enum transfer_effect kind, uint64_t dir,
 
 /* Returns 1 if a user can enter the directory TO, but a mode keeps that user out of
  * FROM. The last round stands for the UIDs that only a mount knows. */
-static int modes_expose (restore_t *r, uint64_t from, uint64_t to, dfs_error_t *err)
+static int opens_by_mode (restore_t *r, uint64_t from, uint64_t to, dfs_error_t *err)
 {
     const catalog_t *catalog = r->then.catalog;
     const size_t mark = arena_mark (r->arena);
@@ -108,7 +108,7 @@ static int exposes (restore_t *r, const pair_t *pair, uint64_t from, dfs_error_t
     if (rc == 0 && (rc = acl_enforces (now, r->arena, from, err)) > 0) {
         /* Only a directory takes the setting along. */
         rc = file ? acl_enforces (now, r->arena, to, err) : 1;
-        rc = rc < 0 ? rc : rc == 0 ? 1 : modes_expose (r, from, to, err);
+        rc = rc < 0 ? rc : rc == 0 ? 1 : opens_by_mode (r, from, to, err);
     }
     if (rc == 0 && file) {
         r->safe_from = from;

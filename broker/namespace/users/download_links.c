@@ -89,7 +89,7 @@ bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key)
         return false;
     const Dfs__User *owner = catalog_user (&self->catalog, key->owner);
     arena_reset (self->scratch);
-    return !download_links_allowed (self, key->owner) ||
+    return !access_allows_links (self, key->owner) ||
            (!(owner && owner->admin) && /* a disabled administrator can return */
             find_file (self, self->scratch, key, &link, NULL) == 0 &&
             decide_in (self, SUBJECT (key->owner), link.dir, ACCESS_READ_IN, NULL) ==
@@ -162,7 +162,7 @@ static int add_link (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    if (!download_links_allowed (op->ns, op->user))
+    if (!access_allows_links (op->ns, op->user))
         return fail_reason (err, DFS_EPERM, REASON_DOWNLOAD_LINK_DENIED,
                             limits.forbidden ? NULL
                                              : principal_name (catalog, limits.who));

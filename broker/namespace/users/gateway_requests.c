@@ -163,7 +163,7 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     dfs__users_reply__init (out);
     if (!may_read_secret (catalog, program, asker) || program->anonymous)
         return fail (err, DFS_ENOENT, "no such access key");
-    if (download_link_is_key (program) ? !download_links_allowed (self, program->owner)
+    if (download_link_is_key (program) ? !access_allows_links (self, program->owner)
                                        : as_link)
         return fail (err, DFS_ENOENT, "no such download link");
     if (program->has_linked_ns)
