@@ -34,7 +34,8 @@ test_expect_success 'a colleague does on the page what they may, as themselves' 
 is_out () { test "$(api GET "list?path=/" -o out -w "%{http_code}")" = 401; }
 is_in () { test "$(api GET "list?path=/" -o out -w "%{http_code}")" = 200; }
 test_expect_success 'who is disabled is out on the page, too, and a link works once' '
-    dfs-client admin user disable anna && wait_until 2 is_out && dfs-client admin user enable anna && wait_until 2 is_in &&
+    dfs-client admin user disable anna && wait_until 2 is_out && dfs-client admin user enable anna &&
+    wait_until 10 login_link anna && is_out &&
     login && is_in && test_must_fail curl -sf -H "X-Dfs: 1" --data-binary "${link#*#login=}" "$web/api/1/login" &&
     api GET "list?path=/" >out && grep /others out && dfs-client rm -r /hers /others
 '
