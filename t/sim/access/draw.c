@@ -198,6 +198,16 @@ static void *draw_cluster_keys (world_t *w)
     return body;
 }
 
+/* Only the session that has staged an upload can drop it. */
+static void *draw_upload_drop (world_t *w)
+{
+    world_apply (w, w->actor, draw_stage (w));
+    Dfs__OpUploadDrop *body = NEW (op_upload_drop);
+
+    body->upload = 1;
+    return body;
+}
+
 /* --- the rows --- */
 
 typedef struct row {
@@ -208,7 +218,7 @@ typedef struct row {
 
 #define ROW_commit          MOUNTS_TOO, 40, draw_commit
 #define ROW_stage           MOUNTS_TOO, 2, draw_stage
-#define ROW_upload_drop     MOUNTS_TOO, 1, NULL
+#define ROW_upload_drop     MOUNTS_TOO, 1, draw_upload_drop
 #define ROW_write           MOUNTS_TOO, 8, draw_write
 #define ROW_make            MOUNTS_TOO, 6, draw_make
 #define ROW_mkdir           MOUNTS_TOO, 20, draw_mkdir
