@@ -94,6 +94,9 @@ static int copy_from_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
     rec->gid = want->gid;
     if (pair->new_owner)
         restore_copy_owner (rec, want);
+    /* The one-day rule must not begin again for the owner of old content. */
+    if (pair->new_owner && want->has_born_ns && want->born_ns < rec->born_ns)
+        rec->born_ns = want->born_ns;
     rec->has_atime_ns = want->has_atime_ns;
     rec->atime_ns = want->atime_ns;
     rec->mtime_ns = want->mtime_ns;

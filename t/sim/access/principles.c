@@ -202,6 +202,10 @@ static set_t resumed (const review_t *r, const name_t *name, enum action action)
             (source->dir == name->dir && strcmp (source->text, name->text) == 0))
             had |= model_dir (r->before, source->inode)->may[action];
     }
+    /* The source may have left the directory of a key whose owner has kept it. */
+    for (unsigned person = ANNA; person <= DAN; person++)
+        if (action == CHANGE && had & BIT (person))
+            had |= r->before->family[person] & old_node (r, name->inode)->may[REMOVE];
     return had;
 }
 

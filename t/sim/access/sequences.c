@@ -120,6 +120,18 @@ static void restore_through_another_link (world_t *w)
     must (w, ANNA, restore);
 }
 
+static void restore_an_old_file_into_a_new_one (world_t *w)
+{
+    must (w, CLEO, new_file (w, "/o/f"));
+    set_mode (w, "/o/f", 0600);
+    Dfs__OpRestore *restore = restore_point (w, "/o/f");
+    w->fx.time += 25 * HOUR;
+    must (w, BEN, new_file (w, "/o/g"));
+    FROM_TO (rename, BEN, "/o/g", "/o/f");
+    must (w, ADMIN, restore);
+    assert_code (world_apply (w, CLEO, new_file (w, "/o/f")), DFS_EPERM);
+}
+
 static void clone_onto_itself (world_t *w)
 {
     Dfs__OpClone *clone = NEW (op_clone);
@@ -189,6 +201,7 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (restore_into_a_newer_directory),
     SEQUENCE (restore_below_a_moved_parent),
     SEQUENCE (restore_through_another_link),
+    SEQUENCE (restore_an_old_file_into_a_new_one),
     SEQUENCE (clone_onto_itself),
     SEQUENCE (copy_over_an_old_file),
     SEQUENCE (combine_two_links),
