@@ -450,8 +450,12 @@ static void test_parts_missing (void **state)
     journal_t *journal = start (*state, 0, SEGMENT, 0, NULL);
     WAIT (heard.leader);
     assert_int_equal (propose (journal, 1, 8, NULL), DFS_OK);
-    journal_close (&journal);
     char vote[4096], moved[4096], segment[4096];
+    /* Another thread prepares the spare segment. */
+    snprintf (segment, sizeof segment, "%s/journal/%016x.wal", (char *)*state, 2);
+    for (int i = 0; i < 60000 && access (segment, F_OK) < 0; i++)
+        usleep (10000);
+    journal_close (&journal);
     snprintf (vote, sizeof vote, "%s/journal/vote", (char *)*state);
     snprintf (moved, sizeof moved, "%s/vote", (char *)*state);
     assert_int_equal (rename (vote, moved), 0);
