@@ -65,6 +65,9 @@ export function refusal(status, text) {
 const CONFIRMATION = "X-Dfs-Confirmation";
 /** The latest request that replaces the session. @type {Promise<unknown>} */
 let replacement = Promise.resolve();
+/** The latest request for the status. @type {Promise<unknown>} */
+let poll = Promise.resolve();
+const POLL_WAIT_MS = 5000;
 
 /** The tabs of a browser share the session, so they also share its confirmation. */
 const confirmation = () => localStorage.getItem(CONFIRMATION) ?? "";
@@ -82,6 +85,25 @@ async function exchange(method, path, body) {
     }
 }
 
+/**
+ * A poll would fail if it overlapped the replacement of its session, so each waits for the other.
+ * @param {string} method @param {string} path @param {string} [body]
+ */
+function exchangeInTurn(method, path, body) {
+    const replaces = /^(login|password)/.test(path);
+    if (!replaces && path !== "status")
+        return exchange(method, path, body);
+    const turn = replaces ? Promise.race([poll, new Promise((resolve) => {
+        setTimeout(resolve, POLL_WAIT_MS);
+    })]) : replacement;
+    const reply = turn.then(() => exchange(method, path, body));
+    if (replaces)
+        replacement = reply.catch(() => null);
+    else
+        poll = reply.catch(() => null);
+    return reply;
+}
+
 /** Resolves to null if the user cancels. @param {string} means "password" or "link" */
 function askToConfirm(means) {
     if (means !== "password" || !isSecureContext)
@@ -96,9 +118,7 @@ function askToConfirm(means) {
  * @param {string} [body] @returns {Promise<any>} its JSON, or null
  */
 export async function call(method, path, body) {
-    const before = confirmation(), reply = exchange(method, path, body);
-    if (/^(login|password)/.test(path))
-        replacement = reply.catch(() => null);
+    const before = confirmation(), reply = exchangeInTurn(method, path, body);
     const {response, text} = await reply, means = response.headers.get("X-Dfs-Confirm-With");
     if (means && !await askToConfirm(means))
         throw new Error("The action was not confirmed, so nothing was changed.");
