@@ -21,7 +21,7 @@ static int find_self (const dfs_user_t *user, void *arg)
 {
     identity_t *self = arg;
 
-    if (!user->self)
+    if (!dfs_user_is_self (user))
         return 0;
     self->user = user->owner ? user->owner : user->id;
     if (user->owner || user->gateway)
@@ -35,7 +35,7 @@ static int find_relations (const dfs_user_t *user, void *arg)
 {
     identity_t *self = arg;
 
-    if (user->id == self->user && !user->self)
+    if (user->id == self->user && !dfs_user_is_self (user))
         snprintf (self->owner, sizeof self->owner, "%s", user->name);
     for (size_t i = 0; !user->removed && i < user->n_members; i++)
         if (user->members[i] == self->user)

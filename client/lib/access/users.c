@@ -53,6 +53,16 @@ static dfs_usage_t usage_of (const Dfs__UsersReply *page, uint32_t user)
     return (dfs_usage_t){0};
 }
 
+typedef struct listed_user {
+    dfs_user_t user;
+    bool self;
+} listed_user_t;
+
+bool dfs_user_is_self (const dfs_user_t *user)
+{
+    return ((const listed_user_t *)user)->self;
+}
+
 static int report_user (const Dfs__User *from, const char *dir, bool self,
                         const dfs_usage_t *usage,
                         int (*each) (const dfs_user_t *user, void *arg), void *arg)
@@ -81,11 +91,11 @@ static int report_user (const Dfs__User *from, const char *dir, bool self,
         .usage = *usage,
         .password = from->web && from->web->password,
         .invited = from->web && from->web->invited_until_ns > clock_wall (),
-        .self = self,
         .gateway = from->gateway,
         .keys = keys,
         .n_keys = n};
-    int rc = each (&user, arg);
+    const listed_user_t listed = {user, self};
+    int rc = each (&listed.user, arg);
     free (keys);
     return rc;
 }

@@ -16,7 +16,7 @@ static int note_user (const dfs_user_t *user, void *arg)
 {
     archive_support_t *own = arg;
 
-    if (user->self)
+    if (dfs_user_is_self (user))
         own->owners = user->owner ? user->mount : user->admin;
     return 0;
 }

@@ -198,7 +198,7 @@ static int note_key (const dfs_user_t *user, void *arg)
 {
     install_t *self = arg;
 
-    if (!user->self)
+    if (!dfs_user_is_self (user))
         return 0;
     self->stores_owners = user->mount || user->admin;
     if (!*self->source && user->dir)
