@@ -61,7 +61,8 @@ class Connection:
         first = self._handle if file is None else file
         result = getattr(self._library, name)(first, *arguments, byref(error))
         if name in library.CHANGES and hasattr(self._library, "dfs_warning"):
-            for warning in list(iter(self._library.dfs_warning, None)):
+            pending: list[bytes] = list(iter(self._library.dfs_warning, None))
+            for warning in pending:
                 warnings.warn(warning.decode(), stacklevel=4)
         if result is None or result < 0:
             raise library.failure(error, path)
