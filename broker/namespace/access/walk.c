@@ -83,7 +83,8 @@ static int expand (view_t *view, arena_t *arena, uint64_t inode, const char **p,
     char *pending = arena_alloc (arena, len + 1 + left);
     if (!pending)
         return refuse (err, DFS_ENOMEM);
-    memcpy (pending, rec->target.data, len);
+    if (len > 0)
+        memcpy (pending, rec->target.data, len);
     pending[len] = '/';
     memcpy (pending + len + 1, *p, left);
     *p = pending;
