@@ -899,22 +899,40 @@
        NOT_FROZEN) \
     X (372, MOVE_NEEDS_CLIENT, (NUMBER, TEXT), \
        "this move needs a copy, which would lose the {1:private flag|enforced modes|" \
-       "owner|group} of {2?'{2}'|an entry}: use 'dfs-client mv' of dfs 0.5 or later, " \
-       "which keeps this setting", NOT_FROZEN) \
+       "owner|group|shares|public grants|quota} of {2?'{2}'|an entry}: use " \
+       "'dfs-client mv' of dfs 0.5 or later, which keeps this setting", NOT_FROZEN) \
     X (373, MOVE_DROPS_POLICY, (TEXT), \
        "this move needs a copy, which would lose the policy of {1?'{1}'|an entry}: " \
-       "to accept that, use 'dfs-client mv --inherit-policy' of dfs 0.5 or later", \
-       NOT_FROZEN) \
+       "use 'dfs-client mv' of dfs 0.5 or later, which keeps it", NOT_FROZEN) \
     X (374, MOVE_DROPS_KEY, (), \
        "this move needs a copy, which would lose the directory's encryption key: " \
        "to accept that, use 'dfs-client mv --allow-plaintext' of dfs 0.5 or later", \
        NOT_FROZEN) \
     X (375, MOVE_DROPS_KEY_AND_POLICY, (TEXT), \
        "this move needs a copy, which would lose the encryption key of the directory " \
-       "and the policy of {1?'{1}'|an entry}: to accept that, use 'dfs-client mv " \
-       "--allow-plaintext --inherit-policy' of dfs 0.5 or later", NOT_FROZEN) \
+       "and the policy of {1?'{1}'|an entry}: to give up the key, use " \
+       "'dfs-client mv --allow-plaintext' of dfs 0.5 or later", NOT_FROZEN) \
     X (376, MOVE_CHECK_CONTINUES, (), \
        "the settings of the tree are still being checked", NOT_FROZEN) \
+    X (3500, MOVE_BY_NAMES, (), "the tree must be moved name by name", NOT_FROZEN) \
+    X (3501, MOVE_LEAVES_GUARD, (TEXT), \
+       "{1?'{1}'|a directory} protects old versions, so an empty directory would " \
+       "stay in its place: use 'dfs-client mv'", NOT_FROZEN) \
+    X (3502, MOVE_UNFINISHED, (), \
+       "an earlier move to this destination is unfinished: repeat it with " \
+       "'dfs-client mv' of dfs 0.5 or later", NOT_FROZEN) \
+    X (3503, MOVE_UNFINISHED_ABOVE, (), \
+       "an earlier move to the directory of this destination is unfinished: repeat " \
+       "it with 'dfs-client mv' of dfs 0.5 or later", NOT_FROZEN) \
+    X (3504, MOVE_NOT_TWIN, (), \
+       "the source or the destination was replaced, or got other permissions, during " \
+       "the move: move the remaining files by name", NOT_FROZEN) \
+    X (3505, MOVE_OBSTACLE, (NUMBER, TEXT), \
+       "the tree must be moved name by name, but {2?'{2}'|a directory in it} " \
+       "{1:may not be listed by you|exceeds its quota}", NOT_FROZEN) \
+    X (3506, MOVE_WEAKENS_KEY, (NUMBER), \
+       "the source is {1:|end-to-end }encrypted, but the destination is not", \
+       NOT_FROZEN) \
     X (380, BUCKET_EXCHANGE, (), \
        "only regular files without hard links can be exchanged in a bucket with " \
        "versioning or lifecycle rules", NOT_FROZEN)
