@@ -62,6 +62,8 @@ const level_field_t level_fields[] = {
     {&dfs__public_request__descriptor, "inode", LEVEL_PROGRAM | 5},
     {&dfs__users_reply__descriptor, "acl", LEVEL_FIRST},
     {&dfs__rec_xattr__descriptor, "grant", 5},
+    {&dfs__op_publish__descriptor, "author", 5},
+    {&dfs__audit_row__descriptor, "reason", LEVEL_FIRST},
     {&dfs__rec_seed__descriptor, "link_limits", 5},
     {&dfs__user__descriptor, "linked_ns", 5},
     {&dfs__op_limit_set__descriptor, "links", 5},

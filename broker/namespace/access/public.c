@@ -48,7 +48,10 @@ int public_ensure_key (op_t *op, uint32_t owner, uint32_t *id, dfs_error_t *err)
 
 int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
 {
-    const uint32_t owner = principal_owner (&op->ns->catalog, op->user);
+    const catalog_t *catalog = &op->ns->catalog;
+    const Dfs__User *author =
+        request->author ? principal_find (catalog, request->author) : NULL;
+    const uint32_t owner = author ? author->id : principal_owner (catalog, op->user);
     uint8_t key[KEY_MAX];
     Dfs__RecAcl acl;
     place_t at;
@@ -62,6 +65,11 @@ int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
         return acl_unpublish (op, at.inode, err);
     if (at.inode == ROOT_INODE)
         return fail_reason (err, DFS_EINVAL, REASON_PUBLIC_ROOT);
+    if (request->author && !principal_is_admin (catalog, op->user))
+        return fail_reason (err, DFS_EPERM, REASON_ADMIN_ONLY);
+    if (request->author &&
+        (!author || author->group || author->owner || author->gateway))
+        return fail_reason (err, DFS_ENOENT, REASON_NO_USER_NAMED, request->author);
     if (!owner) /* a broker has no key */
         return refuse (err, DFS_EINVAL);
     if ((rc = acl_read (op, at.inode, &acl, err)) < 0 ||

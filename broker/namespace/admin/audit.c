@@ -164,6 +164,8 @@ int namespace_audit (namespace_t *self, const Dfs__Audit *request, uint32_t aske
         dfs__audit_row__init (row);
         row->index = index;
         row->time_ns = rec->time_ns;
+        if (rec->reason)
+            set_field (row, reason, rec->reason->number);
         stored_reason_show (REASONS_AUDIT, rec->what, rec->reason, what);
         row->what = arena_dup (arena, what, strlen (what));
         if (!row->what)
