@@ -162,6 +162,12 @@
        "since they started.", "dfs_tier_moved_bytes", "to", "ssd") \
     X (bytes_moved_down, ELSEWHERE, STORAGE (bytes_moved_down), \
        "storage.bytes_moved_down", BYTES, "", "dfs_tier_moved_bytes", "to", "hdd") \
+    X (backups_scheduled, backups_scheduled, BY_NAME, \
+       "backups.scheduled", COUNT, "The number of scheduled backups of the files.", \
+       "dfs_backups_scheduled") \
+    X (file_backup_age_ns, file_backup_age_ns, BY_NAME, "backups.age_seconds", \
+       SECONDS, "The time since any of the scheduled backups last succeeded.", \
+       "dfs_backup_age_seconds") \
     X (workers_uncounted, ELSEWHERE, STORAGE (workers_uncounted), \
        "storage.workers_uncounted", COUNT, \
        "The workers that the totals omit, because they are starting or too old.")

@@ -20,6 +20,8 @@ const level_field_t level_fields[] = {
     /* Fields that no release has yet. */
     {&dfs__heartbeat__descriptor, "counters", LEVEL_FIRST},
     {&dfs__place_item__descriptor, "unsendable", LEVEL_FIRST},
+    {&dfs__hello__descriptor, "holds_backup", LEVEL_FIRST},
+    {&dfs__rec_seed__descriptor, "backups", 5},
     {&dfs__op_restore__descriptor, "permissions", 5},
     {&dfs__rec_restore__descriptor, "permissions", 5},
     {&dfs__restore_report__descriptor, "permissions", 5},

@@ -703,6 +703,13 @@
     X (266, TOO_MANY_MUTES, (NUMBER), \
        "the cluster already has {1} mutes: remove some with 'dfs-client admin " \
        "health unmute'", NOT_FROZEN) \
+    /* Scheduled backups. */ \
+    X (3600, BACKUP_REPORT_INVALID, (NUMBER), \
+       "a backup report needs a known event, and printable texts of 1 to {1} bytes", \
+       NOT_FROZEN) \
+    X (3601, NO_SCHEDULED_BACKUP, (), "no such backup is scheduled", NOT_FROZEN) \
+    X (3602, TOO_MANY_BACKUPS, (NUMBER), \
+       "the cluster already has {1} scheduled backups", NOT_FROZEN) \
     /* Public grants. */ \
     X (267, PUBLIC_SYMLINK, (), "public access does not follow symbolic links", \
        NOT_FROZEN) \
@@ -1030,6 +1037,8 @@
        "scheduled snapshots: {5?{5}|none}", NOT_FROZEN) \
     X (10033, AUDIT_MUTE, (TEXT, TEXT, DURATION), \
        "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN) \
+    X (13600, AUDIT_BACKUP_SCHEDULE, (NUMBER, TEXT), \
+       "backup {1:unschedule|schedule} {2.300}", NOT_FROZEN) \
     X (10034, AUDIT_MAINTENANCE, (TEXT, DURATION), \
        "admin maintenance {2?start|end} {1}{2? --for {2}}", NOT_FROZEN) \
     X (13250, AUDIT_PUBLIC_ACL, (NUMBER, NUMBER, PATH, NUMBER, PATH), \

@@ -9,6 +9,7 @@
 #include "broker/namespace/admin/cluster_keys.h"
 #include "broker/namespace/admin/leap.h"
 #include "broker/namespace/admin/mutes.h"
+#include "broker/namespace/admin/scheduled_backups.h"
 #include "broker/namespace/admin/policy.h"
 #include "broker/namespace/admin/upgrade.h"
 #include "broker/namespace/content/reclaim.h"

@@ -21,6 +21,7 @@ static int fill_directory (namespace_t *ns, mail_directory_t *mail, dfs_error_t 
 {
     namespace_identity (ns, mail->cluster_id, &mail->incarnation);
     mail->n_mutes = namespace_mutes (ns, mail->arena, &mail->mutes);
+    mail->n_backups = namespace_scheduled_backups (ns, mail->arena, &mail->backups);
     int rc = namespace_members (ns, mail->arena, &mail->members, &mail->n_members, err);
     if (rc >= 0)
         rc = namespace_users (ns, mail->arena, &mail->users, &mail->n_users, err);

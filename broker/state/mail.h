@@ -204,6 +204,8 @@ typedef struct mail_directory {
     size_t n_policies;
     Dfs__Mute *mutes;
     size_t n_mutes;
+    Dfs__ScheduledBackup *backups;
+    size_t n_backups;
 } mail_directory_t;
 
 enum { TOTALS_QUOTAS = 8 };

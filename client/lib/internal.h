@@ -155,6 +155,12 @@ dfs_t *client_open_broker (const dfs_options_t *options, const char *broker,
 const struct sock_identity *client_identity (const dfs_t *dfs);
 /* Requests the status. The caller frees *REPLY, whose body is a ClusterStatusReply. */
 int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err);
+/* Records EVENT for the scheduled backup NAME, which is overdue after MAX_AGE_NS
+ * without a success. If that is 0, the backup must be scheduled already, or the result
+ * is DFS_ENOENT. ERROR explains a failure. The texts may have any bytes, and are cut to
+ * 512. Requires an administrator and format level 5. */
+int client_report_backup (dfs_t *dfs, const char *name, Dfs__BackupEvent event,
+                          uint64_t max_age_ns, const char *error, dfs_error_t *err);
 
 typedef struct test_chunk_times {
     uint64_t write_ns, read_ns; /* 0: the step has not succeeded */

@@ -122,6 +122,11 @@ X (NO_SPACE_FOR_REPAIR, WARNING, NONE, 0,
 X (METADATA_BACKUP_OLD, WARNING, NONE, 5,
    "The metadata backup on one worker, or on all of them, is out of date.",
    "Check the logs and the free space of the workers.")
+X (BACKUP_FAILED, WARNING, NONE, 0, "The last run of a scheduled backup has failed.",
+   "Resolve the error, and run 'dfs-client backup run' on the backup machine.")
+X (BACKUP_OVERDUE, WARNING, NONE, 0, "A scheduled backup has not succeeded in time.",
+   "Check the machine that runs the backup, and the log of its service. If the backup "
+   "is no longer needed, run 'dfs-client backup unschedule NAME'.")
 X (JOB_STUCK, WARNING, DEGRADES, 10,
    "A background job, such as a restore or the removal of a tree, makes no progress.",
    "Continue or end any suspended restore command, and resolve the conditions about "

@@ -30,6 +30,32 @@ static void check_backup (const links_t *links, condition_list_t *list)
                        "if all brokers are lost now, the later changes are lost");
 }
 
+/* The name and the error may contain paths, so the conditions are restricted. */
+static void check_scheduled_backup (const Dfs__ScheduledBackup *backup, uint64_t now,
+                                    condition_list_t *list)
+{
+    const uint64_t since =
+        backup->succeeded_ns ? backup->succeeded_ns : backup->scheduled_ns;
+    Dfs__Condition *c;
+    char age[32];
+
+    if (backup->error) {
+        c = condition_add (list, COND_BACKUP_FAILED, backup->name,
+                           "the backup %s has failed: %s", backup->name, backup->error);
+        c->restricted = true;
+    }
+    if (now <= since || now - since <= backup->max_age_ns)
+        return;
+    c = condition_add (
+        list, COND_BACKUP_OVERDUE, backup->name, "the backup %s %s %s ago",
+        backup->name,
+        backup->succeeded_ns ? "last succeeded"
+                             : "has not succeeded since it was scheduled",
+        units_format_duration (age, sizeof age, (now - since) / SEC * SEC));
+    c->restricted = true;
+    c->since_ns = since + backup->max_age_ns;
+}
+
 static void check_lock (const Dfs__Policy *policy, uint64_t running,
                         condition_list_t *list)
 {
@@ -63,6 +89,8 @@ void conditions_maintenance (links_t *links, const mail_totals_t *mail,
     if (mail->hold.held)
         condition_add (list, COND_RECLAIM_PAUSED, NULL, "reclaim is paused: %s",
                        mail->hold.why);
+    for (size_t i = 0; i < directory->n_backups; i++)
+        check_scheduled_backup (&directory->backups[i], links_log_time (links), list);
     for (size_t i = 0; i < directory->n_policies; i++)
         check_lock (directory->policies[i], directory->running_ns, list);
 }

@@ -166,11 +166,25 @@ static uint64_t follower_reads (const links_t *self)
     return journal.role == JOURNAL_LEADER ? journal.follower_reads : 0;
 }
 
-static void fill_counters (const links_t *self, const mail_totals_t *mail,
+static uint64_t newest_backup_age (links_t *self)
+{
+    const mail_directory_t *directory = self->registry->directory;
+    const uint64_t now = links_log_time (self);
+    uint64_t newest = 0;
+
+    for (size_t i = 0; i < directory->n_backups; i++)
+        if (directory->backups[i].succeeded_ns > newest)
+            newest = directory->backups[i].succeeded_ns;
+    return !newest ? COUNTER_UNSET : now > newest ? now - newest : 0;
+}
+
+static void fill_counters (links_t *self, const mail_totals_t *mail,
                            Dfs__ClusterStatusReply *out)
 {
     const core_status_t *core = &mail->core;
     const namespace_totals_t *totals = &mail->totals;
+    const uint64_t backups_scheduled = self->registry->directory->n_backups;
+    const uint64_t file_backup_age_ns = newest_backup_age (self);
 
     CORE_COUNTERS (SET_FROM_CORE)
     CLUSTER_COUNTERS (STATUS_SET)

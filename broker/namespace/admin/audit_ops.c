@@ -329,6 +329,16 @@ static int audit_mute (op_t *op, const Dfs__OpMute *mute, dfs_error_t *err)
                    reason_if (mute->duration_ns > 0, mute->duration_ns));
 }
 
+static int audit_backup_report (op_t *op, const Dfs__OpBackupReport *report,
+                                dfs_error_t *err)
+{
+    const bool begins = report->event == DFS__BACKUP_EVENT__BACKUP_SCHEDULED;
+
+    if (!begins && report->event != DFS__BACKUP_EVENT__BACKUP_UNSCHEDULED)
+        return 0;
+    return RECORD (REASON_AUDIT_BACKUP_SCHEDULE, begins, report->name);
+}
+
 static int audit_member_set (op_t *op, const Dfs__OpMemberSet *set, dfs_error_t *err)
 {
     const Dfs__Member *m = set->member;

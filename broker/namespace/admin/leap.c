@@ -29,6 +29,13 @@ static bool move (const correction_t *c, uint64_t *deadline)
     return true;
 }
 
+/* An event in the future would keep a backup from becoming overdue. */
+static void move_event (const correction_t *c, uint64_t now, uint64_t *time)
+{
+    move (c, time);
+    *time = MIN (*time, now);
+}
+
 static bool correct_user (const correction_t *c, Dfs__User *user)
 {
     bool changed = user->expired && user->expires_ns > c->valid_after;
@@ -60,6 +67,10 @@ static int correct_deadlines (op_t *op, const correction_t *c, dfs_error_t *err)
     }
     for (size_t i = 0; i < ns->seed->n_mutes; i++)
         move (c, &ns->seed->mutes[i]->until_ns);
+    for (size_t i = 0; i < ns->seed->n_backups; i++) {
+        move_event (c, op->time, &ns->seed->backups[i]->scheduled_ns);
+        move_event (c, op->time, &ns->seed->backups[i]->succeeded_ns);
+    }
     ns->seed->raised_ns = MIN (ns->seed->raised_ns, op->time);
     if (rc == 0)
         rc = table_write (op, T_META, "seed", 4, &ns->seed->base, PUT_ANY, err);

@@ -64,6 +64,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_GROUP_EDIT:
     case DFS__OP__OP_LIMIT_SET:
     case DFS__OP__OP_MUTE:
+    case DFS__OP__OP_BACKUP_REPORT:
         return ADMINS;
     case DFS__OP__OP_JOIN:
         return INVITED;
