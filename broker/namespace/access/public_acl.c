@@ -31,6 +31,7 @@ typedef struct public_acl {
     const Dfs__RecXattr *xattr;
     const Dfs__User *author;
     bool writes;
+    uint32_t bucket_length; /* from find_by_path */
 } public_acl_t;
 
 /* --- the record --- */
@@ -366,6 +367,7 @@ static int find_by_path (namespace_t *ns, uint32_t owner,
                        &(where_t){0, text, (size_t)(slash - text)}, slash + 1, action,
                        acl);
         rc = rc > 0 ? acl->author->owner == owner : rc;
+        acl->bucket_length = (uint32_t)(slash - text);
     }
     return rc;
 }
@@ -412,6 +414,7 @@ int access_describe_acl (namespace_t *ns, const place_t *at, bool as_author,
     if (rc > 0 && as_author && out->directory)
         rc = is_unprotected (&QUERY (ns, err), at->inode);
     set_field (out, suspended, rc <= 0 || acl.inode != at->inode);
+    set_field (out, bucket_length, acl.bucket_length);
     return rc < 0 ? rc : 1;
 }
 
