@@ -78,6 +78,7 @@ enum {
     FEATURE_KEY_NAMES = 5,       /* the name of a key is unique only for its owner */
     FEATURE_KEY_ORIGINS = 5,     /* a key is revoked with the machine that created it */
     FEATURE_HMAC_ROTATION = 5,   /* the metadata names the valid cluster-hmac */
+    FEATURE_CREDENTIALS = 5,     /* imported credentials, and remote groups */
     FEATURE_CLOCK_LEAPS = 5,     /* log time follows a corrected clock back */
     FEATURE_LOCKED_DRAFTS = 5,   /* object lock protects the synced data of a draft */
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */

@@ -57,6 +57,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/auth/handle.c msgs/auth/handle.h \
 	msgs/auth/invitation.c msgs/auth/invitation.h \
 	msgs/auth/keys.c msgs/auth/keys.h msgs/auth/names.h \
+	msgs/auth/credentials.c msgs/auth/credentials.h \
 	msgs/auth/key_grant.c msgs/auth/key_grant.h \
 	msgs/auth/text_token.c msgs/auth/text_token.h \
 	msgs/auth/account.c msgs/auth/account.h \

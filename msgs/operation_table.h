@@ -129,6 +129,9 @@
     X (KEY_EDIT, key_edit, 2, BY_CLIENT, check_key_edit, admit_key_edit, \
        content_none, cost_request, need_nothing, TRANSFER_NONE, LOCKS_UNAFFECTED, \
        CATALOG_CHANGES, op_key_edit, audit_key_edit) \
+    X (CREDENTIALS, credentials, 5, BY_CLIENT, check_nothing, admit_credentials, \
+       content_none, cost_removal, need_admin, TRANSFER_NONE, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_credentials, audit_credentials) \
     X (LOGOUT, logout, 3, BY_CLIENT, check_nothing, admit_all, \
        content_none, cost_request, need_nothing, TRANSFER_NONE, LOCKS_UNAFFECTED, \
        CATALOG_CHANGES, op_logout, not_audited) \

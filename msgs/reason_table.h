@@ -328,6 +328,8 @@
        "an id has {1} letters and digits") \
     X (135, ACCESS_ID_TAKEN, (), "an access key with this ID already exists", \
        "there is a key with this id") \
+    X (3410, IMPORT_SUPERSEDED, (), \
+       "this cluster has revoked it, or has another one in its place", NOT_FROZEN) \
     X (3400, RENEW_NOT_ACCESS_KEY, (), \
        "only an S3 access key can be renewed: remove this key, and create it again", \
        NOT_FROZEN) \
@@ -977,6 +979,11 @@
     X (13201, AUDIT_MACHINE_KEYS, (TEXT, TEXT, NUMBER, TEXT), \
        "admin user revoke {1}{2? {2}} (revoked keys: {3}){4}", NOT_FROZEN) \
     X (13400, AUDIT_KEY_RENEW, (TEXT), "key renew {1}", NOT_FROZEN) \
+    X (13410, AUDIT_CREDENTIALS_EXPORT, (NUMBER, TEXT), \
+       "exported {1:all password hashes and keys|the secret of key {2}}", NOT_FROZEN) \
+    X (13411, AUDIT_CREDENTIALS_IMPORT, (NUMBER, TEXT, TEXT), \
+       "imported {1:public keys of|the password of|the group|the key} {2}{3? of {3}}", \
+       NOT_FROZEN) \
     X (13401, AUDIT_HMAC, (NUMBER), "rotate-hmac to generation {1}", NOT_FROZEN) \
     X (10010, AUDIT_KEY_EXPIRED, (TEXT), "key {1} reached its expiry time", FROZEN) \
     X (10011, AUDIT_MIRROR_START, (NUMBER, PATH, TEXT, NUMBER, NUMBER, TEXT), \

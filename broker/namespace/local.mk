@@ -70,6 +70,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/versions/version_save.c broker/namespace/versions/version_save.h \
 	broker/namespace/versions/version_tree.c broker/namespace/versions/version_tree.h \
 	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
+	broker/namespace/users/credentials_export.c \
+	broker/namespace/users/credentials_import.c \
 	broker/namespace/users/users_hmac.c \
 	broker/namespace/users/users_map.c \
 	broker/namespace/users/key_records.c broker/namespace/users/key_records.h \

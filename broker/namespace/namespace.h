@@ -335,6 +335,10 @@ int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker, 
 /* Clients of release 2 assume that a key never has a lower ID than its owner. They see
  * a key that was transferred to a newer user as its own owner. */
 void namespace_people_for_old_client (Dfs__UsersReply *reply);
+/* Serves Users.credentials. KEY protects the secrets of access keys. */
+int namespace_credentials (namespace_t *ns, const Dfs__Users *request,
+                           const uint8_t key[32], uint32_t asker, uint64_t now,
+                           arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err);
 /* Serves Users.may_write and Users.may_list. Returns 0, DFS_EPERM or another code. */
 int namespace_may (namespace_t *self, const Dfs__Users *request, uint32_t asker,
                    dfs_error_t *err);

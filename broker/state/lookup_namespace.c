@@ -28,6 +28,9 @@ int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     dfs__users_reply__init (out);
     if (ask->may_write || ask->may_list)
         return namespace_may (tables->ns, ask, job->user, err);
+    if (ask->credentials)
+        return namespace_credentials (tables->ns, ask, tables->handle_key, job->user,
+                                      job->log_time, job->out, out, err);
     if (ask->access)
         return namespace_access (tables->ns, ask->access, tables->handle_key, job->user,
                                  job->client_level, job->out, out, err);

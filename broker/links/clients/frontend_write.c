@@ -14,6 +14,7 @@
 #include "broker/links/transport/reply.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/auth/account.h"
+#include "msgs/auth/credentials.h"
 #include "msgs/auth/key_grant.h"
 #include "msgs/auth/names.h"
 #include "msgs/check.h"
@@ -50,16 +51,30 @@ static int check_secure (const admission_t *self, dfs_error_t *err)
 }
 
 /* Keeps a chosen secret out of the log and the backups. */
-static int encrypt_secret (const admission_t *self, Dfs__OpKeyEdit *edit,
-                           dfs_error_t *err)
+static int encrypt_secret (const admission_t *self, const char *id,
+                           ProtobufCBinaryData *secret, dfs_error_t *err)
 {
-    if (access_secret_check (edit->access ? edit->access : "", edit->secret.data,
-                             edit->secret.len, err) < 0)
+    if (access_secret_check (id ? id : "", secret->data, secret->len, err) < 0)
         return err->code;
     uint8_t *stored = arena_need (self->job->out, ACCESS_ENCRYPTED_LEN);
-    access_secret_encrypt (self->links->config.handle_key, &edit->secret, stored);
-    edit->secret = (ProtobufCBinaryData){ACCESS_ENCRYPTED_LEN, stored};
+    access_secret_encrypt (self->links->config.handle_key, secret, stored);
+    *secret = (ProtobufCBinaryData){ACCESS_ENCRYPTED_LEN, stored};
     return DFS_OK;
+}
+
+/* A gateway must not obtain credentials through the web session of an administrator. */
+static int admit_credentials (const admission_t *self, Dfs__OpCredentials *request,
+                              dfs_error_t *err)
+{
+    Dfs__User *given = request->principal;
+
+    if (self->session->acts_for)
+        return fail (err, DFS_EPERM, "a gateway cannot export or import credentials");
+    if (credentials_check_import (request, err) < 0)
+        return err->code;
+    return given && given->has_secret
+               ? encrypt_secret (self, given->access, &given->secret, err)
+               : DFS_OK;
 }
 
 /* Returns the machine or the web session from which the request comes. */
@@ -96,7 +111,7 @@ static int admit_key_edit (const admission_t *self, Dfs__OpKeyEdit *edit,
         return err->code;
     if (edit->has_key && check_secure (self, err) < 0)
         return err->code;
-    if (edit->has_secret && encrypt_secret (self, edit, err) < 0)
+    if (edit->has_secret && encrypt_secret (self, edit->access, &edit->secret, err) < 0)
         return err->code;
     if (edit->most == DFS__RIGHT__RIGHT_MANAGE &&
         self->links->level < FEATURE_MANAGE_KEYS)

@@ -205,6 +205,7 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t as
         dfs__rights_row__init (row);
         row->who = arena_dup (arena, name, strlen (name));
         row->right = share->right;
+        set_field (row, id, share->who);
         row->by = by ? arena_dup (arena, by, strlen (by)) : NULL;
         row->has_time_ns = share->has_time_ns;
         row->time_ns = share->time_ns;

@@ -127,6 +127,18 @@ static int audit_key_edit (op_t *op, const Dfs__OpKeyEdit *key, dfs_error_t *err
                    key->owner, key->mount, key->invite_ns != 0, expires);
 }
 
+static int audit_credentials (op_t *op, const Dfs__OpCredentials *request,
+                              dfs_error_t *err)
+{
+    const Dfs__User *given = request->principal;
+
+    if (!given)
+        return RECORD (REASON_AUDIT_CREDENTIALS_EXPORT, request->exported,
+                       principal_name (&op->ns->catalog, request->exported));
+    const uint32_t kind = request->owner ? 3 : given->group ? 2 : given->web != NULL;
+    return RECORD (REASON_AUDIT_CREDENTIALS_IMPORT, kind, given->name, request->owner);
+}
+
 static int audit_share (op_t *op, const Dfs__OpShare *share, dfs_error_t *err)
 {
     const uint32_t right = share->has_right ? share->right : 0;

@@ -130,6 +130,15 @@ static int check_credential (const catalog_t *catalog, const Dfs__OpKeyEdit *req
     return 0;
 }
 
+int program_keys_check_new (const op_t *op, const Dfs__User *key, dfs_error_t *err)
+{
+    const Dfs__OpKeyEdit like = {.access = key->access, .has_secret = true};
+    const int rc = check_limits (&op->ns->catalog, key->owner, err);
+
+    return rc < 0 || !key->access ? rc
+                                  : check_credential (&op->ns->catalog, &like, err);
+}
+
 /* Resolves the directory to which the key is restricted, and checks that OWNER has at
  * least the key's permission there. */
 static int find_dir (op_t *op, const Dfs__OpKeyEdit *request, uint32_t owner,
@@ -265,6 +274,7 @@ static int renew_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *requ
     user.access = request->access;
     user.has_secret = request->has_secret;
     user.secret = request->secret;
+    user.has_origin = false; /* it no longer follows the key of another cluster */
     return rc < 0 ? rc : users_write (op, &user, err);
 }
 

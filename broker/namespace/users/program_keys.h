@@ -11,6 +11,9 @@
 int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err);
 /* Works like op_key_edit, without the rules of download links. */
 int program_keys_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err);
+/* Checks that the owner of KEY can get another key, and that its access key ID is free.
+ */
+int program_keys_check_new (const op_t *op, const Dfs__User *key, dfs_error_t *err);
 /* Makes WHO the user of OP. WHO is an access key, a user who has logged in to a
  * gateway, or 0 to keep the user of the session. Returns DFS_EPERM if the user of the
  * session may not act on behalf of WHO. */

@@ -15,12 +15,12 @@
 #include "broker/namespace/users/key_records.h"
 #include "broker/namespace/users/program_keys.h"
 #include "common/units.h"
+#include "msgs/auth/credentials.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
 #include "msgs/features.h"
 
 enum {
-    LABEL_MAX = 63,
     PAGE_BYTES = 900 * 1024, /* the size limit of one reply */
     USAGE_BYTES = 80,        /* a bound for a packed usage row and a user's framing */
 };
@@ -57,9 +57,10 @@ int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
 
 static int check_label (const char *label, dfs_error_t *err)
 {
-    return !label || strlen (label) <= LABEL_MAX
+    return !label || strlen (label) <= MACHINE_LABEL_MAX
                ? 0
-               : fail_reason (err, DFS_EINVAL, REASON_LABEL_TOO_LONG, LABEL_MAX);
+               : fail_reason (err, DFS_EINVAL, REASON_LABEL_TOO_LONG,
+                              MACHINE_LABEL_MAX);
 }
 
 static bool is_obsolete (const Dfs__UserKey *key, uint64_t now)
@@ -70,8 +71,7 @@ static bool is_obsolete (const Dfs__UserKey *key, uint64_t now)
            end + INVITATION_RETENTION_NS < now;
 }
 
-/* Adds KEY, if it is not NULL, to USER in memory, and drops obsolete invitations. */
-static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *err)
+int users_add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *err)
 {
     Dfs__UserKey **keys = arena_alloc (op->scratch, (user->n_keys + 1) * sizeof *keys);
     size_t n = 0;
@@ -237,7 +237,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
                  ? key_from_request (op, request, &key, err)
                  : fail_reason (err, DFS_EINVAL, REASON_INVITATION_WITHOUT_KEY);
         if (rc == 0)
-            rc = add_key (op, &user, key, err);
+            rc = users_add_key (op, &user, key, err);
         break;
     case DFS__USER_STEP__USER_DISABLE:
         rc = check_last_admin (catalog, old, err);
@@ -296,7 +296,7 @@ int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
     const catalog_t *catalog = &op->ns->catalog;
     const Dfs__User *old = key_names_holder (op, request->name);
     Dfs__User group = DFS__USER__INIT;
-    int rc = keys_check_user (request->name, err);
+    int rc = old && old->group ? 0 : keys_check_user (request->name, err);
 
     if (old && !old->group)
         return fail_reason (err, DFS_EEXIST, REASON_NOT_A_GROUP, request->name);
@@ -368,7 +368,7 @@ int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err)
     key.label = used.label = request->label;
     set_field (&key, made_ns, op->time);
     set_field (&used, used_ns, op->time);
-    rc = add_key (op, &user, known ? NULL : &key, err);
+    rc = users_add_key (op, &user, known ? NULL : &key, err);
     for (size_t i = 0; rc == 0 && i < user.n_keys; i++)
         if (user.keys[i] == invitation)
             user.keys[i] = &used;

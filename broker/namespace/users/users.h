@@ -24,6 +24,9 @@ int users_set_remote (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err
 /* Writes USER, which is a new record or a modified copy, and updates the catalog. */
 int users_write (op_t *op, const Dfs__User *user, dfs_error_t *err);
 enum { USER_KEYS_MAX = 64 }; /* keys of one user */
+/* Adds KEY, if it is not NULL, to USER in memory, and drops obsolete invitations. */
+int users_add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *err);
+int op_credentials (op_t *op, const Dfs__OpCredentials *request, dfs_error_t *err);
 int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err);
 /* Checks that KEY is a valid public key. Returns DFS_EEXIST if a user already has
  * it. */

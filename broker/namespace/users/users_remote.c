@@ -6,7 +6,7 @@
 
 #include "broker/namespace/users/users.h"
 #include "broker/namespace/db/catalog.h"
-#include "broker/namespace/db/principal.h"
+#include "broker/namespace/users/key_records.h"
 #include "msgs/auth/keys.h"
 
 static bool is_key (const Dfs__UserKey *key, const ProtobufCBinaryData *bytes)
@@ -71,11 +71,11 @@ static int set_keys (op_t *op, const Dfs__OpUserEdit *request, const Dfs__User *
 int users_set_remote (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
-    const Dfs__User *old = principal_find (catalog, request->name);
+    const Dfs__User *old = key_names_holder (op, request->name);
     Dfs__User user = DFS__USER__INIT;
     int rc = keys_check_guest (request->name, err);
 
-    if (rc == 0 && old && old->origin != request->origin)
+    if (rc == 0 && old && (old->group || old->origin != request->origin))
         rc = fail_reason (err, DFS_EEXIST, REASON_REMOTE_NAME_TAKEN);
     if (rc == 0 && !old && catalog->n_users >= USERS_MAX)
         rc = fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);

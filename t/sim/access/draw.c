@@ -248,6 +248,7 @@ typedef struct row {
 #define ROW_group_edit      ADMINS, 4, draw_group_edit
 #define ROW_join            USERS, 1, draw_join
 #define ROW_key_edit        USERS, 20, draw_key_edit
+#define ROW_credentials     ADMINS, 3, draw_credentials
 #define ROW_logout          USERS, 1, NULL
 #define ROW_account         ADMINS, 1, draw_account
 #define ROW_share           USERS, 36, draw_share

@@ -225,6 +225,28 @@ void *draw_key_edit (world_t *w)
     return body;
 }
 
+/* An imported key may have grants that its owner lacks. A script has no command for it.
+ */
+void *draw_credentials (world_t *w)
+{
+    Dfs__OpCredentials *body = NEW (op_credentials);
+    const char *dirs[GRANTS_MAX];
+
+    for (int i = 0; i < GRANTS_MAX; i++)
+        dirs[i] = pick_path (w, w->now, DIRS, ADD);
+    const Dfs__OpKeyEdit *key = new_key (w, dirs);
+    if (key->n_grants == 0 || w->script)
+        return body;
+    body->owner = pick_user (w);
+    body->principal = NEW (user);
+    body->principal->name = key->name;
+    body->principal->access = key->access;
+    body->principal->grants = key->grants;
+    body->principal->n_grants = key->n_grants;
+    message_set (body->principal, secret, pick_bytes (w, 32));
+    return body;
+}
+
 void *draw_limit_set (world_t *w)
 {
     Dfs__OpLimitSet *body = NEW (op_limit_set);

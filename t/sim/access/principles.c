@@ -87,6 +87,8 @@ static set_t granted (const review_t *r, unsigned inode, enum action action)
         return admin ? named (r, r->op->user_edit->name) : 0;
     case DFS__OP__OP_GROUP_EDIT:
         return admin ? named (r, r->op->group_edit->members[0]) : 0;
+    case DFS__OP__OP_CREDENTIALS:
+        return admin ? r->after->subjects & ~r->before->subjects : 0;
     case DFS__OP__OP_LIMIT_SET:
     case DFS__OP__OP_KEY_EDIT:
         return admin ? ~PEOPLE

@@ -63,6 +63,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_USER_EDIT:
     case DFS__OP__OP_GROUP_EDIT:
     case DFS__OP__OP_LIMIT_SET:
+    case DFS__OP__OP_CREDENTIALS:
     case DFS__OP__OP_MUTE:
     case DFS__OP__OP_BACKUP_REPORT:
         return ADMINS;
