@@ -173,7 +173,9 @@ int namespace_credentials (namespace_t *ns, const Dfs__Users *request,
             (user->owner && names_is_download_link (user->name)))
             continue;
         rc = add_principal (&self, user, request->receipt ? key : NULL, out);
-        message_tell (out, more, rc > 0 && (bytes += (size_t)rc) > PAGE_BYTES);
+        message_tell (
+            out, more,
+            rc > 0 && ((bytes += (size_t)rc) > PAGE_BYTES || arena_size (arena) > MIB));
     }
     return rc < 0 ? rc : 0;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
+#include "client/lib/access/credentials.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/memory.h"
@@ -69,6 +70,16 @@ int dfs_enforce_modes (dfs_t *dfs, const char *path, bool enforce, dfs_error_t *
     return change (dfs, &op, err);
 }
 
+typedef struct listed_grant {
+    dfs_grant_t grant;
+    uint32_t holder;
+} listed_grant_t;
+
+uint32_t grant_holder_id (const dfs_grant_t *grant)
+{
+    return ((const listed_grant_t *)grant)->holder;
+}
+
 int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
                 int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
                 dfs_error_t *err)
@@ -102,7 +113,7 @@ int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rig
                                    .by = row->by ? row->by : "",
                                    .time_ns = row->time_ns,
                                    .counts = row->counts};
-        rc = each (&grant, arg);
+        rc = each (&(listed_grant_t){grant, row->id}.grant, arg);
     }
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);

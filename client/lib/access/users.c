@@ -104,10 +104,17 @@ int users_list_pages (dfs_t *dfs, bool keys, users_page_f *on_page, void *arg,
                       dfs_error_t *err)
 {
     Dfs__Users body = DFS__USERS__INIT;
+
+    body.has_keys = body.keys = keys;
+    return users_request_pages (dfs, body, on_page, arg, err);
+}
+
+int users_request_pages (dfs_t *dfs, Dfs__Users body, users_page_f *on_page, void *arg,
+                         dfs_error_t *err)
+{
     bool more = true;
     int rc = 0;
 
-    body.has_keys = body.keys = keys;
     while (rc == 0 && more) {
         Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
         env.body_case = DFS__ENVELOPE__BODY_USERS;

@@ -14,6 +14,9 @@
 typedef int (users_page_f) (const Dfs__UsersReply *page, void *arg);
 int users_list_pages (dfs_t *dfs, bool keys, users_page_f *on_page, void *arg,
                       dfs_error_t *err);
+/* Works likewise for any listing that BODY requests. */
+int users_request_pages (dfs_t *dfs, Dfs__Users body, users_page_f *on_page, void *arg,
+                         dfs_error_t *err);
 
 /* Deletes the new key file of NAME after the change that should register it has failed
  * with ERR. If UNSURE is true, the change may have been applied, so the function keeps
