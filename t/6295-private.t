@@ -65,9 +65,9 @@ test_expect_success 'a restore leaves a mirror to its link, and says so' '
 test_expect_success 'after the loss of the primary, a takeover sets its quotas and lists what is missing' '
     dfs-client admin cluster add --users away && dfs-client admin cluster card --admin >card 2>err && grep "an administrator" err &&
     away dfs-client admin cluster add card && cluster_down away && dfs-client admin tree take /docs --lost 2>err && cat err &&
-    grep "/docs/hr: content is missing" err && grep "/docs/q: permission not copied: staff had write permission" err && ! grep anna err &&
+    grep "/docs/hr: content is missing" err && ! grep -e anna -e staff err &&
     dfs-client quota --json /docs/q >quota.json && test "$(json 0.quota_bytes quota.json)" = 1048576 &&
-    dfs-client share /docs/q >out && grep "anna@away *write" out && is_private /docs/hr
+    dfs-client share /docs/q >out && grep "anna@away *write" out && grep "staff@away *write" out && is_private /docs/hr
 '
 
 test_expect_success 'the old primary returns without losing the omitted directory' '

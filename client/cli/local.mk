@@ -46,6 +46,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/remote/mirror_check.c client/cli/remote/mirror_check.h \
 	client/cli/remote/mirror_fallback.c client/cli/remote/mirror_fallback.h \
 	client/cli/remote/mirror_routing.c client/cli/remote/mirror_routing.h \
+	client/cli/remote/adoption.c client/cli/remote/adoption.h \
 	client/cli/remote/mirror_settings.c client/cli/remote/mirror_settings.h \
 	client/cli/remote/mirror_status.c client/cli/remote/mirror_status.h \
 	client/cli/remote/spread.c client/cli/remote/spread.h \

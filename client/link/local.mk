@@ -25,6 +25,7 @@ client_link_liblink_a_SOURCES = \
 	client/link/planner/planner.c client/link/planner/planner.h \
 	client/link/precondition.c client/link/precondition.h \
 	client/link/remote_clusters.c client/link/remote_clusters.h \
+	client/link/principals.c client/link/principals.h \
 	client/link/remote_users.c client/link/remote_users.h \
 	client/link/settings.c client/link/settings.h \
 	client/link/throttle.c client/link/throttle.h \

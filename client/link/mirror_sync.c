@@ -13,6 +13,7 @@
 #include "client/link/fence.h"
 #include "client/link/planner/list_stream.h"
 #include "client/link/mirror_sync_private.h"
+#include "client/link/principals.h"
 #include "client/link/remote_clusters.h"
 #include "client/link/remote_users.h"
 #include "common/clock.h"
@@ -125,6 +126,7 @@ static int activate (mirror_sync_t *self, dfs_error_t *err)
         rc = mirror_sync_lock (self, err);
     if (rc == 0 && self->tracker) /* another daemon may have changed the mirror */
         change_tracker_invalidate (self->tracker);
+    self->principals_version = 0;
     link_settings_destroy (&self->settings);
     if (rc == 0 &&
         !(self->settings = link_settings_load (self->local, self->path, err))) {
@@ -178,6 +180,21 @@ static uint64_t sync_users (mirror_sync_t *self)
     if (self->obsolete) /* an administrator has ended the import meanwhile */
         remote_users_remove_all (self->local, self->record.cluster, &err);
     return REPORT_INTERVAL + n * PAUSE_PER_USER;
+}
+
+int mirror_sync_principals (mirror_sync_t *self, uint64_t version, dfs_error_t *err)
+{
+    if ((version && version == self->principals_version) ||
+        clock_mono () < self->principals_due)
+        return 0;
+    const int n = link_principals_refresh (self->local, self->remote, self->config,
+                                           &self->record, version != 0, err);
+    if (n < 0)
+        return n;
+    self->principals_version = version;
+    if (version) /* a short list causes no pause */
+        self->principals_due = clock_mono () + (uint64_t)n * PAUSE_PER_USER / SEC * SEC;
+    return 0;
 }
 
 uint64_t mirror_sync_step (mirror_sync_t *self)

@@ -30,6 +30,7 @@ struct mirror_sync {
     char *cluster;             /* the name of the cluster that REMOTE is connected to */
     change_tracker_t *tracker; /* the changes at the primary */
     link_settings_t *settings;
+    uint64_t principals_version, principals_due; /* of their last and next update */
     link_bucket_set_t buckets;
     bool copies_versions; /* both clusters have the format level for them */
     uint64_t level_checked_at;
@@ -40,11 +41,11 @@ struct mirror_sync {
     bool source_private;      /* the source lies in a private directory */
     uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */
     uint64_t served_check;    /* check_ns when the last full comparison began */
-    bool partial;                  /* the last plan was incomplete */
-    bool active;                   /* this daemon holds the lock of the mirror */
-    uint64_t inode;                /* the mirror's directory, which carries that lock */
-    uint64_t locked_at;            /* when the lock was last renewed */
-    mirror_record_t record;        /* as last loaded */
+    bool partial;             /* the last plan was incomplete */
+    bool active;              /* this daemon holds the lock of the mirror */
+    uint64_t inode;           /* the mirror's directory, which carries that lock */
+    uint64_t locked_at;       /* when the lock was last renewed */
+    mirror_record_t record;   /* as last loaded */
     uint64_t reported_at, fetched; /* the last report, and the bytes fetched by then */
     uint64_t as_of; /* wall-clock time at which the mirror last matched its primary */
     uint64_t local_version; /* the local version at which it matched */
@@ -67,6 +68,9 @@ void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err);
 /* Takes or renews the lock of the mirror. Returns DFS_EINUSE if another dfs-link has
  * it. */
 int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err);
+/* Records the primary's principals if that is due. VERSION is the one that the mirror
+ * has just reached, or 0 while it lags. */
+int mirror_sync_principals (mirror_sync_t *self, uint64_t version, dfs_error_t *err);
 /* Runs one step of the thread. Returns the delay until the next step. */
 uint64_t mirror_sync_step (mirror_sync_t *self);
 /* Copies one version of the primary. Returns 1 if the primary had changed. */

@@ -121,6 +121,8 @@ static int on_progress (const link_progress_t *done, void *arg)
         self->fetched = done->fetched;
         if (mirror_sync_lock (self, NULL) != DFS_EINUSE)
             mirror_sync_report (self, &report);
+        if (self->active && !self->obsolete) /* revocations must not wait for a round */
+            mirror_sync_principals (self, 0, &(dfs_error_t){0});
     }
     return atomic_load (&self->stop) || self->obsolete || !self->active;
 }
@@ -435,6 +437,9 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
         change_tracker_has_late_events (self->tracker);
     if (changed) {
         rc = synchronize (self, &moment.version, err);
+        if ((rc < 0 || self->partial) && rc != DFS_ECANCELED && rc != DFS_EUNAVAIL &&
+            rc != DFS_ETIMEOUT)
+            mirror_sync_principals (self, 0, &(dfs_error_t){0});
         if (rc < 0)
             return rc;
         if (self->partial) { /* continue without a long pause */
@@ -442,6 +447,8 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
             return 1;
         }
     }
+    if ((rc = mirror_sync_principals (self, moment.version, err)) < 0)
+        return rc;
     const bool is_due = changed || clock_mono () - self->reported_at >= REPORT_INTERVAL;
     if (is_due && (rc = dfs_moment (self->local, "0s", &local, err)) < 0)
         return rc;

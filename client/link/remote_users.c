@@ -9,6 +9,7 @@
 
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
+#include "client/link/principals.h"
 #include "client/link/remote_clusters.h"
 #include "common/error.h"
 #include "common/memory.h"
@@ -224,6 +225,8 @@ int remote_users_remove_all (dfs_t *local, const char *cluster, dfs_error_t *err
 
     if (rc == 0)
         rc = remove_stale (local, &local_users, NULL, cluster, err);
+    if (rc == 0)
+        rc = link_principals_revoke (local, cluster, NULL, err);
     user_list_clear (&local_users);
     return rc;
 }

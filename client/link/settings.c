@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/access/credentials.h"
 #include "client/link/planner/list_stream.h"
 #include "client/link/mirror_record.h"
 #include "common/error.h"
@@ -20,16 +21,16 @@
 
 /* The keys are the paths in hexadecimal, because a JSON key must be UTF-8. */
 struct link_settings {
-    char *file;
+    char *path;
     json_t *directories;
     json_t *visited; /* the keys that the running full comparison has visited */
     bool changed;
 };
 
-static char *file_of (const char *path)
+static char *file_of (const char *path, const char *kind)
 {
     char *record = mirror_record_file (path),
-         *file = link_path_join (SETTINGS_DIR, strrchr (record, '/') + 1);
+         *file = memory_printf (SETTINGS_DIR "%s%s", strrchr (record, '/'), kind);
 
     free (record);
     return file;
@@ -50,21 +51,31 @@ static uint64_t number (const json_t *entry, const char *key)
 
 /* --- the file --- */
 
-link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *err)
+int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,
+                      dfs_error_t *err)
 {
-    link_settings_t *self = memory_zalloc (sizeof *self);
-    dfs_get_item_t item = {.source = self->file = file_of (path), .length = UINT64_MAX};
+    char *file = file_of (path, kind);
+    dfs_get_item_t item = {.source = file, .length = UINT64_MAX};
     void *text = NULL;
     int rc = dfs_get_memory (dfs, &item, RECORD_MAX, &text, err);
 
-    self->directories = rc == 0 ? json_loadb (text, item.size, 0, NULL) : NULL;
-    if (!json_is_object (self->directories)) { /* the next comparison writes it again */
-        json_decref (self->directories);
-        self->directories = json_object ();
+    *out = rc == 0 ? json_loadb (text, item.size, 0, NULL) : NULL;
+    if (!json_is_object (*out)) { /* the next comparison writes it again */
+        json_decref (*out);
+        *out = json_object ();
     }
-    self->visited = json_object ();
     free (text);
-    if (rc < 0 && rc != DFS_ENOENT)
+    free (file);
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
+link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    link_settings_t *self = memory_zalloc (sizeof *self);
+
+    self->path = memory_strdup (path);
+    self->visited = json_object ();
+    if (link_record_load (dfs, path, LINK_DIRECTORIES, &self->directories, err) < 0)
         link_settings_destroy (&self);
     return self;
 }
@@ -77,7 +88,7 @@ void link_settings_destroy (link_settings_t **self_p)
         return;
     json_decref (self->directories);
     json_decref (self->visited);
-    free (self->file);
+    free (self->path);
     free (self);
     *self_p = NULL;
 }
@@ -96,30 +107,39 @@ static int make_directory (dfs_t *dfs, dfs_error_t *err)
                : dfs_share_private (dfs, SETTINGS_DIR, true, err);
 }
 
-int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
+int link_record_save (dfs_t *dfs, const char *path, const char *kind,
+                      const json_t *value, dfs_error_t *err)
 {
     const dfs_put_options_t options = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE};
-    dfs_put_item_t item = {.dest = self->file, .mode = 0600, .mtime_ns = UINT64_MAX};
-    int rc = self->changed ? make_directory (dfs, err) : 0;
+    char *file = file_of (path, kind),
+         *text = json_dumps (value, JSON_COMPACT | JSON_SORT_KEYS);
+    dfs_put_item_t item = {.dest = file, .mode = 0600, .mtime_ns = UINT64_MAX};
+    int rc = value ? make_directory (dfs, err) : dfs_unlink (dfs, file, false, err);
 
-    if (rc < 0 || !self->changed)
-        return rc;
-    char *text = json_dumps (self->directories, JSON_COMPACT | JSON_SORT_KEYS);
-    rc = text ? dfs_put_memory (dfs, &item, text, strlen (text), &options, err)
-              : fail (err, DFS_ENOMEM,
-                      "not enough memory to save the settings of the primary");
-    self->changed = rc < 0;
+    if (rc == 0 && value)
+        rc = text ? dfs_put_memory (dfs, &item, text, strlen (text), &options, err)
+                  : fail (err, DFS_ENOMEM,
+                          "not enough memory to save the settings of the primary");
     free (text);
+    free (file);
+    return !value && rc == DFS_ENOENT ? 0 : rc;
+}
+
+int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
+{
+    if (!self->changed)
+        return 0;
+    const int rc =
+        link_record_save (dfs, self->path, LINK_DIRECTORIES, self->directories, err);
+    self->changed = rc < 0;
     return rc;
 }
 
 int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    char *file = file_of (path);
-    int rc = dfs_unlink (dfs, file, false, err);
+    const int rc = link_record_save (dfs, path, LINK_PRINCIPALS, NULL, err);
 
-    free (file);
-    return rc == DFS_ENOENT ? 0 : rc;
+    return rc < 0 ? rc : link_record_save (dfs, path, LINK_DIRECTORIES, NULL, err);
 }
 
 /* --- comparisons --- */
@@ -129,9 +149,13 @@ void link_settings_begin (link_settings_t *self)
     json_object_clear (self->visited);
 }
 
-static int add_share (const dfs_grant_t *grant, void *shares)
+static int add_share (const dfs_grant_t *grant, void *entry)
 {
-    json_object_set_new (shares, grant->who, json_integer (grant->right));
+    json_object_set_new (json_object_get (entry, "shares"), grant->who,
+                         json_integer (grant->right));
+    if (grant_holder_id (grant))
+        json_object_set_new (json_object_get (entry, "ids"), grant->who,
+                             json_integer (grant_holder_id (grant)));
     return 0;
 }
 
@@ -168,11 +192,10 @@ static int fetch_shares (const link_tree_t *from, const char *path, json_t *entr
                          dfs_error_t *err)
 {
     char *source = link_path_join (from->path, path);
-    json_t *shares = json_object ();
     dfs_rights_t rights;
-    int rc = dfs_rights (from->dfs, source, NULL, &rights, add_share, shares, err);
 
-    json_object_set_new (entry, "shares", shares);
+    json_object_update_new (entry, json_pack ("{s:{}, s:{}}", "shares", "ids"));
+    int rc = dfs_rights (from->dfs, source, NULL, &rights, add_share, entry, err);
     if (rc == 0 && rights.is_public)
         rc = fetch_public (from->dfs, source, entry, err);
     if (rc < 0)
@@ -201,8 +224,9 @@ int link_settings_note (link_settings_t *self, const link_tree_t *from,
                                    "hash", (json_int_t)extra->shares);
         /* The hash covers the author of public grants, but not their content. */
         if (extra->shares && number (old, "hash") == extra->shares &&
-            !json_object_get (old, "public"))
-            json_object_set (entry, "shares", json_object_get (old, "shares"));
+            !json_object_get (old, "public") &&
+            json_object_size (json_object_get (old, "ids")) > 0)
+            json_object_update_missing (entry, old);
         else if (extra->shares)
             rc = fetch_shares (from, path, entry, err);
         self->changed |= !json_equal (old, entry);
@@ -303,7 +327,9 @@ void link_settings_each (const link_settings_t *self,
         {
             const json_int_t value = json_integer_value (right);
             if (value >= DFS_RIGHT_READ && value <= DFS_RIGHT_MANAGE)
-                shares[setting.n_shares++] = (link_share_t){who, (enum dfs_right)value};
+                shares[setting.n_shares++] = (link_share_t){
+                    who, (enum dfs_right)value,
+                    (uint32_t)number (json_object_get (entry, "ids"), who)};
         }
         if (digest_unhex (key, (uint8_t *)path, strlen (key) / 2) == 0)
             each (&setting, arg);

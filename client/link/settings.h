@@ -7,7 +7,18 @@
 #ifndef CLIENT_LINK_SETTINGS_H
 #define CLIENT_LINK_SETTINGS_H
 
+#include <jansson.h>
+
 #include "client/link/compare.h"
+
+/* The functions below access one KIND of JSON record of the mirror at PATH. A missing
+ * record is an empty object, which the caller owns. Saving NULL removes the record. */
+#define LINK_DIRECTORIES ""
+#define LINK_PRINCIPALS  ".principals"
+int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,
+                      dfs_error_t *err);
+int link_record_save (dfs_t *dfs, const char *path, const char *kind,
+                      const json_t *value, dfs_error_t *err);
 
 typedef struct link_settings link_settings_t;
 
@@ -31,6 +42,7 @@ void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool ful
 typedef struct link_share {
     const char *who;
     enum dfs_right right;
+    uint32_t id; /* of WHO in the primary; 0: unknown */
 } link_share_t;
 
 typedef struct link_setting {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "client/cli/remote/clusters.h"
+#include "client/cli/remote/mirror_settings.h"
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
 #include "client/link/mirror_record.h"
@@ -126,6 +127,11 @@ int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
                        checked.differences, checked.names + checked.versions,
                        tree.cluster, tree.source);
     }
+    dfs_error_t why; /* only administrators see the settings */
+    if (!tree.is_primary && tree.local_version &&
+        mirror_settings_adopt (dfs, &tree, false, &why) < 0 && why.code != DFS_EPERM &&
+        rc == 0)
+        rc = fail (err, why.code, "cannot check the settings: %.400s", why.text);
     link_paths_clear (&checked.omitted);
     mirror_record_clear (&tree);
     return rc;

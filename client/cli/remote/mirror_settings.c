@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/remote/adoption.h"
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/link/apply.h"
@@ -17,28 +18,7 @@
 
 /* --- a takeover --- */
 
-typedef struct adoption {
-    dfs_t *dfs;
-    const mirror_record_t *tree;
-    char *own_name;
-    uint64_t quotas, shares; /* the numbers that were applied */
-} adoption_t;
-
 static const char *const right_names[] = {"", "read", "add", "write", "manage"};
-
-/* Returns the local name of the old primary's user WHO. The caller frees the result. */
-static char *local_name (const adoption_t *self, const char *who)
-{
-    const char *at = strchr (who, '@');
-    char *name = NULL;
-
-    if (at && strcmp (at + 1, self->own_name) == 0)
-        name = memory_strndup (who, (size_t)(at - who));
-    else
-        name =
-            memory_printf ("%s%s%s", who, at ? "" : "@", at ? "" : self->tree->cluster);
-    return name;
-}
 
 static int find_share (const dfs_grant_t *grant, void *arg)
 {
@@ -51,16 +31,20 @@ static int find_share (const dfs_grant_t *grant, void *arg)
  * administrator can decide to share with it. */
 static void adopt_share (adoption_t *self, const char *path, link_share_t share)
 {
-    char *name = local_name (self, share.who);
+    char *name = adoption_name (self, share.who);
     dfs_rights_t rights;
+    dfs_error_t err;
 
-    if (dfs_share (self->dfs, path, name, share.right, NULL) == 0)
-        self->shares++;
+    if (adoption_provide (self, share.who, share.id))
+        self->shares +=
+            self->applies &&
+            adoption_check (self, dfs_share (self->dfs, path, name, share.right, &err),
+                            path, "permission", &err);
     else if (dfs_rights (self->dfs, path, NULL, &rights, find_share, &share, NULL) != 1)
-        tool_error (path,
-                    "permission not copied: %s had %s permission in cluster %s, but "
-                    "has no account in this cluster",
-                    share.who, right_names[share.right], self->tree->cluster);
+        adoption_warn (self, path,
+                       "permission not copied: %s had %s permission in cluster %s, but "
+                       "has no account in this cluster",
+                       share.who, right_names[share.right], self->tree->cluster);
     free (name);
 }
 
@@ -71,9 +55,8 @@ static void adopt_public (adoption_t *self, const char *path,
     dfs_error_t err = {0};
     char *shown = tool_shown (path);
 
-    if (dfs_public_set (self->dfs, path, policy, &err) < 0)
-        tool_error (path, "bucket policy not copied: %s", err.text);
-    else
+    if (adoption_check (self, dfs_public_set (self->dfs, path, policy, &err), path,
+                        "bucket policy", &err))
         tool_say ("copied the bucket policy of %s; anonymous requests now run as %s\n",
                   shown, client_user (self->dfs));
     free (shown);
@@ -85,41 +68,63 @@ static void adopt (const link_setting_t *setting, void *arg)
     char *path = link_path_join (self->tree->path, setting->path);
     dfs_error_t err = {0};
 
-    if (setting->omitted)
+    if (setting->omitted && self->applies)
         tool_error (path,
                     "content is missing: the mirror had no permission to read this "
                     "directory in cluster %s",
                     self->tree->cluster);
-    if (setting->quota_bytes || setting->quota_files) {
-        if (dfs_quota_set (self->dfs, (dfs_at_t){0, path}, setting->quota_bytes,
-                           setting->quota_files, &err) < 0)
-            tool_error (path, "quota not copied: %s", err.text);
-        else
-            self->quotas++;
-    }
-    for (size_t i = 0; i < setting->n_shares; i++)
+    if (self->applies && !self->failure.code &&
+        (setting->quota_bytes || setting->quota_files))
+        self->quotas += adoption_check (self,
+                                        dfs_quota_set (self->dfs, (dfs_at_t){0, path},
+                                                       setting->quota_bytes,
+                                                       setting->quota_files, &err),
+                                        path, "quota", &err);
+    for (size_t i = 0; i < setting->n_shares && !self->failure.code; i++)
         adopt_share (self, path, setting->shares[i]);
-    if (setting->public_grants.document)
+    if (self->applies && !self->failure.code && setting->public_grants.document)
         adopt_public (self, path, &setting->public_grants);
     free (path);
 }
 
-int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
+int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies,
+                           dfs_error_t *err)
 {
+    adoption_t self = {
+        .dfs = dfs, .tree = tree, .applies = applies, .own_name = clusters_own_name ()};
     link_settings_t *settings = link_settings_load (dfs, tree->path, err);
+    int rc = settings ? link_record_load (dfs, tree->path, LINK_PRINCIPALS,
+                                          &self.theirs, err)
+                      : err->code;
+    /* A takeover ends by removing that record, so that a repetition undoes no
+     * revocation. */
+    const bool pending = !tree->is_primary || json_object_size (self.theirs) > 0;
 
-    if (!settings)
-        return err->code;
-    adoption_t self = {dfs, tree, clusters_own_name (), 0, 0};
-    link_settings_each (settings, adopt, &self);
-    tool_say ("copied %" PRIu64 " quota%s and %" PRIu64
-              " permission%s from %s; policies, access keys and "
-              "the settings of directories above the tree are not copied\n",
-              self.quotas, self.quotas == 1 ? "" : "s", self.shares,
-              self.shares == 1 ? "" : "s", tree->cluster);
+    if (rc == 0 && pending &&
+        (rc = link_principals_list (dfs, "/", &self.ours, err)) >= 0) {
+        self.imports = rc == 0;
+        adoption_provide_owners (&self);
+        link_settings_each (settings, adopt, &self);
+        adoption_import_keys (&self);
+        *err = self.failure;
+        rc = err->code;
+    }
+    if (rc == 0 && pending && applies) {
+        tool_say ("copied %" PRIu64 " quota%s, %" PRIu64 " permission%s and %" PRIu64
+                  " access key%s from %s\n",
+                  self.quotas, self.quotas == 1 ? "" : "s", self.shares,
+                  self.shares == 1 ? "" : "s", self.keys, self.keys == 1 ? "" : "s",
+                  tree->cluster);
+        rc = link_record_save (dfs, tree->path, LINK_PRINCIPALS, NULL, err);
+    }
+    if (rc == 0 && pending)
+        tool_say ("a takeover copies no storage policies, passwords, UIDs, rate "
+                  "limits, download links or settings of directories above the tree\n");
     link_settings_destroy (&settings);
+    json_decref (self.theirs);
+    json_decref (self.ours);
     free (self.own_name);
-    return 0;
+    return rc;
 }
 
 /* --- omitted directories --- */

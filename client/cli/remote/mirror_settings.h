@@ -8,9 +8,10 @@
 #include "client/link/compare.h"
 #include "client/link/mirror_record.h"
 
-/* Sets the quotas and permissions of the old primary after a takeover of TREE. Lists
- * the settings that cannot be applied, and the directories that the mirror lacks. */
-int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err);
+/* Lists the settings that a takeover of TREE cannot keep. If APPLIES is true, it also
+ * sets the quotas, permissions, groups and access keys of the old primary. */
+int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies,
+                           dfs_error_t *err);
 /* Prints the directories that the mirror TREE omits. */
 void mirror_settings_print_omitted (dfs_t *dfs, const mirror_record_t *tree);
 /* Copies the directories that the new primary THEIRS could never read from the old

@@ -18,6 +18,7 @@
 #include "client/link/planner/list_stream.h"
 #include "client/link/merge.h"
 #include "client/link/mirror_record.h"
+#include "client/link/principals.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
@@ -82,7 +83,7 @@ static int promote (dfs_t *dfs, const mirror_record_t *tree, bool lost,
     if (rc == 0)
         rc = await_unlock (dfs, tree->path, err);
     if (rc == 0) /* before users can write */
-        rc = mirror_settings_adopt (dfs, tree, err);
+        rc = mirror_settings_adopt (dfs, tree, true, err);
     return rc < 0 ? rc : remote_path_set_primary (dfs, tree->path, "", err);
 }
 
@@ -229,7 +230,11 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
                   tree->cluster);
     else if (rc == 0) {
         rc = catch_up (dfs, remote, tree, err);
+        char *config = clusters_config (NULL);
         if (rc == 0)
+            rc = link_principals_refresh (dfs, remote, config, tree, true, err);
+        free (config);
+        if (rc >= 0)
             rc = demote_old_primary (dfs, remote, tree, name, err);
         if (rc < 0) /* the remote directory remains the primary */
             remote_path_set_primary (remote, tree->source, "", NULL);
@@ -269,7 +274,10 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
     if (rc < 0)
         return rc;
     if (tree.is_primary) { /* an earlier takeover may have been interrupted */
-        rc = dry_run ? 0 : remote_path_set_primary (dfs, path, "", err);
+        dfs_rights_t rights = {0};
+        rc = dry_run ? 0 : dfs_rights (dfs, path, NULL, &rights, NULL, NULL, err);
+        if (rights.in_mirror)
+            rc = promote (dfs, &tree, tree.must_fence, err);
         if (rc == 0)
             rc = fail (err, DFS_EEXIST, "%s is already the primary", path);
     } else if (tree.fenced)
@@ -287,8 +295,9 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
         tool_say ("%s would replace %s:%s as the primary, %s the changes since %s\n",
                   path, tree.cluster, tree.source, lost ? "without" : "after copying",
                   out_time (tree.time_ns, when, sizeof when));
+        rc = mirror_settings_adopt (dfs, &tree, false, err);
         mirror_record_clear (&tree);
-        return 0;
+        return rc == DFS_EPERM ? 0 : rc; /* only administrators see the settings */
     }
     if (rc == 0 && !lost)
         rc = hand_over (dfs, &tree, err);

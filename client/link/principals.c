@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A secret is encrypted with the key file of the cluster invitation. That file is not
+ * in the metadata, and its holder could request the secret from the primary anyway. */
+#include "client/link/principals.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
+#include "client/link/settings.h"
+#include "common/hash/digest.h"
+#include "common/memory.h"
+#include "msgs/auth/access_secret.h"
+#include "msgs/config/cluster.h"
+
+bool link_principal_is_from (const json_t *entry, const char *cluster)
+{
+    const char *at = strchr (credentials_text (entry, "name"), '@');
+
+    return at && strcmp (at + 1, cluster) == 0 && json_object_get (entry, "origin");
+}
+
+bool link_group_includes (const json_t *group, json_int_t id)
+{
+    const json_t *members = json_object_get (group, "members");
+
+    for (size_t i = 0; i < json_array_size (members); i++)
+        if (json_integer_value (json_array_get (members, i)) == id)
+            return true;
+    return false;
+}
+
+static bool agree (const json_t *a, const json_t *b, const char *key)
+{
+    return json_equal (json_object_get (a, key), json_object_get (b, key));
+}
+
+int link_principals_list (dfs_t *dfs, const char *dir, json_t **out, dfs_error_t *err)
+{
+    const int refusal = credentials_list (dfs, dir, NULL, out, err);
+    const char *id;
+    json_t *entry;
+
+    if (refusal != DFS_EPERM && refusal != DFS_EVERSION)
+        return refusal;
+    json_decref (*out);
+    const int rc = credentials_list (dfs, NULL, NULL, out, err);
+    json_object_foreach (*out, id, entry)
+    {
+        json_object_del (entry, "grants");
+        if (refusal == DFS_EPERM && json_object_get (entry, "admin") &&
+            strcmp (credentials_text (entry, "name"), client_user (dfs)) == 0)
+            return fail (err, refusal, "the list of credentials was denied");
+    }
+    return rc < 0 && rc != DFS_EVERSION ? rc : 1;
+}
+
+/* --- secrets --- */
+
+static bool load_invitation_key (const char *config, const char *name, keypair_t *pair)
+{
+    char *path = cluster_known (config, name);
+    cluster_t *cluster = cluster_load_client (path, NULL);
+    const bool found =
+        cluster && cluster->secure &&
+        keys_load_secret (cluster->keys_dir, "user", cluster->user, pair, NULL) == 0;
+
+    cluster_destroy (&cluster);
+    free (path);
+    return found;
+}
+
+static json_t *decrypt_secret (const keypair_t *pair, const json_t *key)
+{
+    uint8_t stored[ACCESS_ENCRYPTED_LEN];
+    char text[ACCESS_TEXT_MAX + 1];
+
+    return digest_unhex (credentials_text (key, "encrypted"), stored, sizeof stored) ==
+                       0 &&
+                   access_secret_decrypt (pair->secret_key,
+                                          &(ProtobufCBinaryData){sizeof stored, stored},
+                                          text)
+               ? json_string (text)
+               : NULL;
+}
+
+json_t *link_principals_secret (const char *config, const char *cluster,
+                                const json_t *key)
+{
+    keypair_t pair;
+    json_t *secret = load_invitation_key (config, cluster, &pair)
+                         ? decrypt_secret (&pair, key)
+                         : NULL;
+
+    explicit_bzero (&pair, sizeof pair);
+    return secret;
+}
+
+/* The primary audits each request, so an unchanged secret comes from the OLD record. An
+ * empty text records that the key has no valid secret. */
+static int record_secret (dfs_t *remote, const keypair_t *pair, const json_t *old,
+                          json_t *key, dfs_error_t *err)
+{
+    const uint32_t id = (uint32_t)credentials_number (key, "number");
+    json_t *list, *kept = json_object_get (old, "encrypted");
+    json_t *known = decrypt_secret (pair, old);
+    const bool usable = known || (kept && json_string_length (kept) == 0);
+    uint8_t stored[ACCESS_ENCRYPTED_LEN];
+    char text[2 * ACCESS_ENCRYPTED_LEN + 1] = "";
+
+    json_decref (known);
+    if (usable && agree (old, key, "id") && agree (old, key, "tag"))
+        return json_object_set (key, "encrypted", kept);
+    const int rc = credentials_list (remote, "/", &id, &list, err);
+    const char *secret = credentials_text (credentials_find (list, id), "secret");
+    if (*secret && strlen (secret) <= ACCESS_TEXT_MAX) {
+        access_secret_encrypt (
+            pair->secret_key,
+            &(ProtobufCBinaryData){strlen (secret), (uint8_t *)(uintptr_t)secret},
+            stored);
+        digest_hex (stored, sizeof stored, text);
+    }
+    json_object_set_new (key, "encrypted", json_string (text));
+    json_decref (list);
+    return rc;
+}
+
+/* --- following the primary --- */
+
+int link_principals_remove_key (dfs_t *local, const json_t *list, const json_t *key,
+                                dfs_error_t *err)
+{
+    const json_t *owner = credentials_find (list, credentials_number (key, "owner"));
+    char *name = memory_printf ("%s/%s", credentials_text (owner, "name"),
+                                credentials_text (key, "name"));
+    const int rc = dfs_program_remove (local, name, err);
+
+    free (name);
+    return rc;
+}
+
+static int revoke_entry (dfs_t *local, const char *cluster, const json_t *list,
+                         const json_t *entry, const json_t *principals,
+                         dfs_error_t *err)
+{
+    const json_t *original =
+        credentials_find (principals, credentials_number (entry, "origin"));
+    const json_t *owner =
+        credentials_find (principals, credentials_number (original, "owner"));
+    const json_t *members = json_object_get (entry, "members");
+    const char *name = credentials_text (entry, "name");
+    int rc = 0;
+
+    if (json_object_get (entry, "owner") &&
+        (!owner || json_object_get (owner, "disabled") ||
+         json_object_get (original, "disabled") ||
+         (json_object_get (original, "id") && !agree (original, entry, "id"))))
+        rc = link_principals_remove_key (local, list, entry, err);
+    if (members && !original)
+        rc = dfs_group_edit (local, name, NULL, 0, true, err);
+    for (size_t i = 0; rc == 0 && original && i < json_array_size (members); i++) {
+        const json_t *user =
+            credentials_find (list, json_integer_value (json_array_get (members, i)));
+
+        if (link_principal_is_from (user, cluster) &&
+            !link_group_includes (original, credentials_number (user, "origin")))
+            rc = dfs_group_edit (local, name,
+                                 &(const char *){credentials_text (user, "name")}, 1,
+                                 true, err);
+    }
+    return rc;
+}
+
+int link_principals_revoke (dfs_t *local, const char *cluster, const json_t *principals,
+                            dfs_error_t *err)
+{
+    json_t *list, *entry;
+    const char *id;
+    int rc = credentials_list (local, NULL, NULL, &list, err);
+
+    json_object_foreach (list, id, entry)
+    {
+        if (rc == 0 && link_principal_is_from (entry, cluster))
+            rc = revoke_entry (local, cluster, list, entry, principals, err);
+    }
+    json_decref (list);
+    return rc;
+}
+
+int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
+                             const mirror_record_t *tree, bool current,
+                             dfs_error_t *err)
+{
+    json_t *old = NULL, *now, *entry;
+    keypair_t pair;
+    const bool encrypts = load_invitation_key (config, tree->cluster, &pair);
+    const char *id;
+    int rc = link_principals_list (remote, tree->source, &now, err);
+
+    if (rc >= 0)
+        rc = link_record_load (local, tree->path, LINK_PRINCIPALS, &old, err);
+    json_object_foreach (now, id, entry)
+    {
+        const json_t *before = json_object_get (old, id);
+        json_t *grants = json_object_get (entry, "grants");
+
+        json_object_del (entry, "machines");
+        if (!current) {
+            json_array_clear (grants);
+            json_array_extend (grants, json_object_get (before, "grants"));
+        }
+        if (rc == 0 && encrypts && json_array_size (grants) > 0 &&
+            json_object_get (entry, "id") && !json_object_get (entry, "origin"))
+            rc = record_secret (remote, &pair, before, entry, err);
+    }
+    if (rc == 0 && !json_equal (old, now) &&
+        (rc = link_principals_revoke (local, tree->cluster, now, err)) == 0)
+        rc = link_record_save (local, tree->path, LINK_PRINCIPALS, now, err);
+    rc = rc < 0 ? rc : (int)json_object_size (now);
+    explicit_bzero (&pair, sizeof pair);
+    json_decref (old);
+    json_decref (now);
+    return rc;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A mirror's record of the users, groups and access keys of its primary, for a
+ * takeover. It is a result of credentials_list, in which "encrypted" replaces each
+ * secret. The functions keep no state. CONFIG is the path of the local cluster.cfg. */
+#ifndef CLIENT_LINK_PRINCIPALS_H
+#define CLIENT_LINK_PRINCIPALS_H
+
+#include "client/link/mirror_record.h"
+#include "client/tool/credentials.h"
+
+/* Works like credentials_list without secrets, but returns 1 and omits the grants if
+ * the user or the format level does not allow them. */
+int link_principals_list (dfs_t *dfs, const char *dir, json_t **out, dfs_error_t *err);
+/* Updates the record of TREE, and returns the number of principals. Unless the mirror
+ * is CURRENT, the grants stay as they are, because they must match the mirror's paths.
+ */
+int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
+                             const mirror_record_t *tree, bool current,
+                             dfs_error_t *err);
+/* Returns the secret of the recorded KEY as a JSON string, or NULL. */
+json_t *link_principals_secret (const char *config, const char *cluster,
+                                const json_t *key);
+/* Removes the keys, groups and members that an earlier takeover has brought from
+ * CLUSTER, and that its PRINCIPALS no longer include. PRINCIPALS may be NULL. */
+int link_principals_revoke (dfs_t *local, const char *cluster, const json_t *principals,
+                            dfs_error_t *err);
+/* Revokes the KEY in the LIST of the local principals. */
+int link_principals_remove_key (dfs_t *local, const json_t *list, const json_t *key,
+                                dfs_error_t *err);
+/* Returns true if ENTRY is a remote user, group or key from CLUSTER. */
+bool link_principal_is_from (const json_t *entry, const char *cluster);
+bool link_group_includes (const json_t *group, json_int_t id);
+
+#endif
