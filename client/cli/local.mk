@@ -127,6 +127,17 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/doctor/nodes.c \
 	client/cli/doctor/output.c \
 	client/cli/doctor/transfers.c \
+	client/cli/settings/codec.c \
+	client/cli/settings/commands.c \
+	client/cli/settings/describe.c \
+	client/cli/settings/export.c \
+	client/cli/settings/import.c \
+	client/cli/settings/import_cluster.c \
+	client/cli/settings/import_directories.c \
+	client/cli/settings/import_entries.c \
+	client/cli/settings/job.c \
+	client/cli/settings/job.h \
+	client/cli/settings/settings.h \
 	client/cli/admin/admin_assign.c \
 	client/cli/admin/admin_backup.c \
 	client/cli/admin/admin_brokers.c \
@@ -153,6 +164,12 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/commands_mirrors.c \
 	client/cli/commands_status.c \
 	client/cli/verbs.c client/cli/verbs.h
+
+settings_generated = msgs/settings.pb-c.c msgs/settings.pb-c.h
+nodist_client_cli_libverbs_a_SOURCES = $(settings_generated)
+BUILT_SOURCES += $(settings_generated)
+CLEANFILES += $(settings_generated)
+EXTRA_DIST += msgs/settings.proto t/data/settings-1.json
 
 cli_run = t/unit/client/cli_run.c t/unit/client/cli_run.h
 cli_client = t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h $(cli_run)

@@ -15,6 +15,7 @@
 #include "client/lib/dfs_bucket.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_past.h"
+#include "common/arena.h"
 #include "msgs/auth/keys.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/xattr_set.h"
@@ -43,6 +44,7 @@ typedef struct list_extra {
     uint64_t quota_bytes, quota_files;
     /* In a listing of lost files: the borrowed ID of a noncurrent version, or NULL. */
     const char *noncurrent_id;
+    const Dfs__Attr *listed; /* the message; valid only in the callback of a listing */
 } list_extra_t;
 
 /* A flag for the mode in dfs_mkdir, dfs_setattr and dfs_at_setattr, with which a copy
@@ -176,6 +178,16 @@ int locate_version (dfs_t *dfs, const char *path, const char *id, bool verify,
 
 /* Sends the REPORT of a gateway or a dfs-link, unless the leader is too old for it. */
 int node_report_send (dfs_t *dfs, Dfs__NodeReport *report, dfs_error_t *err);
+
+/* --- messages that the caller builds --- */
+
+/* Returns a copy of MESSAGE in ARENA, which must have no budget. */
+void *client_raw_copy (arena_t *arena, const ProtobufCMessage *message);
+/* Sends REQUEST, and sets *OUT to such a copy of the reply, which must be of TYPE. */
+int client_raw_query (dfs_t *dfs, const ProtobufCMessage *request,
+                      const ProtobufCMessageDescriptor *type, arena_t *arena,
+                      void **out, dfs_error_t *err);
+int client_raw_change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err);
 
 /* --- shutting down --- */
 

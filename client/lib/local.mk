@@ -28,6 +28,7 @@ libdfs_sources = \
 	client/lib/admin/mutes.c \
 	client/lib/admin/scheduled_backups.c \
 	client/lib/admin/policy_variant.c \
+	client/lib/admin/raw.c \
 	client/lib/admin/reclaim.c \
 	client/lib/admin/statfs.c \
 	client/lib/admin/storage.c client/lib/admin/storage.h \

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 """The rows of the failure sweep for the commands of dfs-client."""
+import json
 import random
 
 from engine import Task, main
@@ -85,7 +86,25 @@ def rewritten(place):
     return place.state() | {("rewritten", name): not query("stat", f"{place.top}/{name}").get("sha256_tree") for name in TREE}
 
 
+def settings_file(place):
+    """The permission on src would open src/hr if the private flag of that directory were missing."""
+    place.store(TREE)
+    place.shell("dfs-client share --private $TOP", "admin")
+    directories = [{"path": place.top + "/src", "permissions": [{"name": "ben", "permission": "read"}]},
+                   {"path": place.top + "/src/hr", "private": True}, {"path": place.top + "/src/new", "encryption": "managed"}]
+    place.store_local({"../settings": json.dumps({"dfs_settings": 1, "directories": directories, "entries": 1}).encode(),
+                       "../entries": json.dumps({"path": place.top + "/src/a", "owner": "ben"}).encode()})
+
+
+def exported(place):
+    settings = json.loads(place.shell("dfs-client admin settings export", "admin"))
+    return settings["users"], settings["policies"], [row for row in settings["directories"] if "TOP" in row["path"]]
+
+
 main([
+    Task("settings-export", tree, exported, cleanup=lambda place: connect().rmtree(place.top)),
+    command("settings-import", settings_file, "admin settings import -q --entries ../entries ../settings", "admin",
+            observe=listed("owner")),
     command("put", upload, "put -q -r src/. $TOP/dst"),
     command("put-new", upload, "put -q -r src/. $TOP/new"),
     command("put-into", upload, "put -q -r src $TOP/dst"),

@@ -3,6 +3,7 @@
  * help text. */
 #include "client/cli/admin/admin_commands.h"
 
+#include "client/cli/settings/settings.h"
 #include "client/cli/verbs.h"
 
 /* --- workers and brokers --- */
@@ -383,6 +384,7 @@ const tool_topic_t admin_topics[] = {
     {"Disk space", "dfs-client-admin(1)", space_commands},
     {"Encryption", "dfs-client-admin(1)", encryption_commands},
     {"Metadata backups", "dfs-client-admin(1)", backup_commands},
+    {"Settings", "dfs-client-admin(1)", settings_commands},
     {"Users and groups", "dfs-client-access(1)", admin_access_commands},
     {0},
 };

@@ -111,20 +111,27 @@ uint64_t df_room (const dfs_status_t *s)
     return available;
 }
 
-void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy)
+int status_count_workers (dfs_t *dfs, size_t *count, dfs_error_t *err)
 {
     dfs_status_t status;
-    dfs_error_t err;
     size_t n = 0;
 
-    if (dfs_status (dfs, &status, &err) < 0)
-        return;
+    if (dfs_status (dfs, &status, err) < 0)
+        return err->code;
     for (size_t i = 0; i < status.n_workers; i++)
         n += strcmp (status.workers[i].state, "removed") != 0 &&
              strcmp (status.workers[i].state, "draining") != 0 &&
              !dfs_worker_storage (&status, &status.workers[i])->bucket;
     dfs_status_clear (&status);
-    if (policy->replicas > n)
+    *count = n;
+    return 0;
+}
+
+void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy)
+{
+    size_t n = 0;
+
+    if (status_count_workers (dfs, &n, &(dfs_error_t){0}) == 0 && policy->replicas > n)
         tool_error (
             policy->name,
             "warning: the policy requires %u replicas, but the cluster has only %zu "

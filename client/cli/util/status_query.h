@@ -20,6 +20,8 @@ dfs_t *status_of (const dfs_options_t *where, dfs_status_t *status, dfs_error_t 
 /* Returns how many bytes of file data still fit, with the default number of replicas on
  * different workers that accept new chunks. */
 uint64_t df_room (const dfs_status_t *status);
+/* Counts the workers that can hold replicas, whether or not they are running. */
+int status_count_workers (dfs_t *dfs, size_t *count, dfs_error_t *err);
 /* Warns if POLICY requires more replicas than the cluster has workers. Such a policy is
  * valid, because workers can be added later. */
 void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy);

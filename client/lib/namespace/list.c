@@ -181,6 +181,7 @@ static int show (listing_t *self, list_with_extra_f *each, void *arg, dfs_error_
             st.target = target;
         }
         list_extra_t extra = attr_to_extra (entry->attr);
+        extra.listed = entry->attr;
         extra.listed_xattrs = (xattr_set_t){entry->attr->xattrs, entry->attr->n_xattrs};
         if (entry->attr->object && entry->attr->object->noncurrent)
             extra.noncurrent_id = version_id_format (entry->attr->object, id);

@@ -49,6 +49,7 @@ static const struct sample {
     {"lower-tolerance", "accept", "yes"},
     {"mode", "750", "9"},
     {"port", "9000", "a#b"},
+    {"stage", "before", "during"},
     {"priority", "high", "urgent"},
     {"region", "eu-west-1", "a b"},
     {"request", "1f", "xyz"},

@@ -531,6 +531,11 @@ static void public_grants_bind_each_change (void **state)
     body.policy = &policy;
     op.op_case = DFS__OP__OP_PUBLISH;
     op.publish = &body;
+    body.author = (char[]){"anna"}; /* only an administrator names the author */
+    assert_code (apply_as (fx, anna, &op), DFS_EPERM);
+    body.author = (char[]){"gate"};
+    assert_code (apply_as (fx, 0, &op), DFS_ENOENT);
+    body.author = NULL;
     assert_ok (apply_as (fx, anna, &op));
     assert_code (apply_for (fx, gate, anonymous, &op), DFS_EPERM);
 

@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Exports the settings in one walk of the tree. Only the directories with settings stay
+ * in memory, and the entries are written as they arrive. The brokers keep no history of
+ * permissions, so the audit log must confirm that none has changed since the version
+ * of the paths. */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/cli/settings/job.h"
+#include "client/tool/access_keys.h"
+#include "client/tool/credentials.h"
+#include "client/tool/paths.h"
+#include "common/io.h"
+#include "common/memory.h"
+#include "msgs/auth/names.h"
+#include "msgs/health/mirror_summary.h"
+#include "msgs/public_grant.h"
+#include "msgs/reason.h"
+
+typedef struct output {
+    FILE *stream;
+    char *path, *partial; /* NULL unless a regular file is replaced */
+} output_t;
+
+typedef struct exporter {
+    settings_job_t job;
+    output_t entries;
+    json_t *omitted;    /* the count and the first example of each kind */
+    Dfs__Attr *parents; /* the policy and the key of the directory at each depth */
+} exporter_t;
+
+/* --- the files --- */
+
+static void open_output (settings_job_t *job, const char *path, bool secret,
+                         output_t *out)
+{
+    struct stat st;
+    int fd;
+
+    settings_enter (job, "", path);
+    if (strcmp (path, "-") == 0)
+        fd = fcntl (STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+    else if (stat (path, &st) == 0 && !S_ISREG (st.st_mode))
+        fd = open (path, O_WRONLY | O_CLOEXEC);
+    else {
+        out->path = path_real (path, true);
+        out->partial = settings_text (job, "%s.dfs-partial", out->path);
+        unlink (out->partial);
+        fd = open (out->partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    }
+    if (fd < 0 || !(out->stream = fdopen (fd, "w")) || fstat (fd, &st) < 0)
+        SETTINGS_TRY (job, fail_errno (&why, "cannot create the file"));
+    else if (secret && (isatty (fd) || (S_ISREG (st.st_mode) && st.st_mode & 077)))
+        settings_fail (
+            job, DFS_EUSAGE,
+            "--secrets needs a pipe, or a file that only its owner can read");
+}
+
+static void write_line (settings_job_t *job, output_t *out, json_t *json, size_t flags)
+{
+    if (!job->err.code &&
+        (json_dumpf (json, out->stream, flags) < 0 || fputc ('\n', out->stream) == EOF))
+        SETTINGS_TRY (job, fail_errno (&why, "cannot write the export"));
+    json_decref (json);
+}
+
+static void flush_output (settings_job_t *job, output_t *out)
+{
+    if (out->stream &&
+        (fflush (out->stream) != 0 || (out->path && fsync (fileno (out->stream)) < 0)))
+        SETTINGS_TRY (job, fail_errno (&why, "cannot write the export"));
+}
+
+static void close_output (settings_job_t *job, output_t *out)
+{
+    if (out->stream)
+        fclose (out->stream);
+    if (!out->path)
+        return;
+    char *parent = path_above (out->path);
+    SETTINGS_TRY (job, io_rename (out->partial, out->path, &why));
+    SETTINGS_TRY (job, io_sync_dir (parent, &why));
+    unlink (out->partial);
+    free (parent);
+    free (out->path);
+}
+
+/* --- omissions --- */
+
+static void omit (exporter_t *self, const char *kind, const char *example)
+{
+    json_t *count = json_array_get (json_object_get (self->omitted, kind), 0);
+
+    if (count)
+        json_integer_set (count, json_integer_value (count) + 1);
+    else
+        json_object_set_new (self->omitted, kind,
+                             json_pack ("[i, o]", 1, json_string_nocheck (example)));
+}
+
+static void add_omission (const char *text, void *arg)
+{
+    settings_job_t *job = arg;
+
+    message_add (job->arena, job->now, omitted, settings_text (job, "%s", text));
+}
+
+static void list_omissions (exporter_t *self)
+{
+    settings_job_t *job = &self->job;
+    const char *kind;
+    json_t *row;
+
+    add_omission ("history, snapshots, the audit log, mutes, sessions and invitations",
+                  job);
+    if (!job->options->secrets)
+        add_omission ("passwords and keys, which need --secrets", job);
+    if (!job->options->entries)
+        add_omission ("owners, policies of files, object locks and public ACLs, which "
+                      "need --entries",
+                      job);
+    json_object_foreach (self->omitted, kind, row)
+    {
+        add_omission (settings_text (job, "%s (%lld, such as %s)", kind,
+                                     json_integer_value (json_array_get (row, 0)),
+                                     json_string_value (json_array_get (row, 1))),
+                      job);
+    }
+}
+
+/* A mount denies the UID of a removed user, but would admit an unknown UID. */
+static void keep_removed_uid (settings_job_t *job, uint32_t uid)
+{
+    for (size_t i = 0; i < job->now->n_users; i++)
+        if (job->now->users[i]->uid == uid)
+            return;
+    Dfs__Doc__Account *user = message_new (job->arena, doc__account);
+    user->name = settings_text (job, "removed-uid-%u", uid);
+    message_set (user, disabled, true);
+    message_set (user, uid, uid);
+    message_add (job->arena, job->now, users, user);
+}
+
+static void review_principals (exporter_t *self)
+{
+    settings_job_t *job = &self->job;
+    const Dfs__User *user;
+
+    for (size_t cursor = 0; (user = map_next (job->principals, &cursor));)
+        if (user->removed && user->uid)
+            keep_removed_uid (job, user->uid);
+        else if (user->removed || user->disabled)
+            continue;
+        else if (names_is_download_link (user->name))
+            omit (self, "download links", user->name);
+        else if (user->group && !SETTINGS_FIND (job->now, groups, user->name))
+            omit (self, "groups without members", user->name);
+    if (!job->options->secrets)
+        job->now->n_key_limits = 0;
+    settings_sort (job, job->now);
+}
+
+/* --- the tree --- */
+
+static Dfs__Doc__PublicAcl *read_acl (exporter_t *self, const char *path)
+{
+    settings_job_t *job = &self->job;
+    const Dfs__RightsReply *reply = settings_ask (
+        job,
+        MESSAGE (Rights, rights, .path = BYTES (path), WITH (outside, OUTSIDE_ACL)),
+        &dfs__rights_reply__descriptor);
+
+    if (job->err.code == DFS_ENOENT || job->err.code == DFS_ENOTDIR)
+        job->err.code = 0; /* a deletion or a rename has ended the ACL */
+    if (!reply->outside || reply->outside->n_grants == 0)
+        return NULL;
+    const Dfs__OutsideGrant *grant = reply->outside->grants[0];
+    const Dfs__User *key = map_get (job->principals, grant->id);
+    if (grant->suspended || !key || !key->access) {
+        omit (self, "suspended public ACLs", path);
+        return NULL;
+    }
+    Dfs__Doc__PublicAcl *acl = message_new (job->arena, doc__public_acl);
+    acl->permission = grant->right;
+    acl->bucket = settings_text (job, "%.*s", (int)grant->bucket_length, path);
+    acl->access_key = key->access;
+    return acl;
+}
+
+static void write_entry (exporter_t *self, char *path, const Dfs__Attr *attr)
+{
+    settings_job_t *job = &self->job;
+    const Dfs__Doc__Account *owner =
+        attr->owner ? SETTINGS_FIND (job->now, users, attr->owner) : NULL;
+    Dfs__Doc__Entry *entry = MESSAGE (Doc__Entry, doc__entry, .path = path);
+
+    /* Setting an owner with a UID would replace a different UID of the file. */
+    if (owner && (!owner->uid || !attr->has_uid || attr->mapped))
+        entry->owner = owner->name;
+    else if (attr->owner)
+        omit (self, "owners who were removed, or have another UID than their file",
+              path);
+    if (attr->type <= DFS__FILE_TYPE__FILE_DIRECTORY)
+        entry->policy = settings_policy_name (job, attr->policy);
+    if (attr->object && (entry->lock = attr->object->lock))
+        entry->lock->has_deadline = entry->lock->has_awaits_date = false;
+    for (size_t i = 0; !job->err.code && i < attr->n_xattrs; i++)
+        if (attr->xattrs[i]->name.len == strlen (PUBLIC_ACL_XATTR) &&
+            !memcmp (attr->xattrs[i]->name.data, PUBLIC_ACL_XATTR,
+                     strlen (PUBLIC_ACL_XATTR)) &&
+            attr->type != DFS__FILE_TYPE__FILE_SYMLINK)
+            entry->public_acl = read_acl (self, path);
+    write_line (job, &self->entries, settings_encode (entry), 0);
+    message_set (job->now, entries, job->now->entries + 1);
+}
+
+/* Returns true if the directory has settings, which then stay in the arena. */
+static bool add_directory (exporter_t *self, char *path, const Dfs__Attr *attr,
+                           const Dfs__Attr *parent)
+{
+    settings_job_t *job = &self->job;
+    Dfs__Doc__Directory *dir = settings_read_directory (job, path, attr, parent);
+
+    if (!settings_differs (dir, MESSAGE (Doc__Directory, doc__directory, .path = path)))
+        return false;
+    if (dir->bucket && dir->bucket->versioning)
+        omit (self, "the old versions and version IDs of buckets", path);
+    message_add (job->arena, job->now, directories, dir);
+    return true;
+}
+
+static int visit_entry (const char *name, const dfs_stat_t *st,
+                        const list_extra_t *extra, void *arg)
+{
+    exporter_t *self = arg;
+    settings_job_t *job = &self->job;
+    const size_t mark = arena_mark (job->arena);
+    const Dfs__Attr *attr = extra->listed;
+    char *path = settings_text (job, "/%s", name);
+    size_t depth = 0;
+
+    for (const char *at = path; *name && *at; at++)
+        depth += *at == '/';
+    const Dfs__Attr *parent = depth ? &self->parents[depth - 1] : NULL;
+    const bool internal = path_is_within (path, "/" PATH_SYSTEM_NAME);
+    self->parents[depth] = (Dfs__Attr){.policy = attr->policy, .key_id = attr->key_id};
+    settings_enter (job, "", path);
+    if (attr->elsewhere)
+        omit (self, "remote links", path);
+    else if (st->type == DFS_FILE && path_is_within (path, MIRROR_RECORD_DIR))
+        omit (self, "mirrors, which become ordinary directories", path);
+    else if (strcmp (path, ACCESS_KEYS_FILE) == 0)
+        omit (self, "files with older access keys", path);
+    else if (!internal && self->entries.stream)
+        write_entry (self, path, attr);
+    if (internal || st->type != DFS_DIRECTORY ||
+        !add_directory (self, path, attr, parent))
+        arena_rewind (job->arena, mark);
+    return job->err.code;
+}
+
+static void walk_tree (exporter_t *self)
+{
+    const dfs_list_options_t options = {.recursive = true};
+    settings_job_t *job = &self->job;
+
+    self->parents = memory_calloc (PATH_MAX_LEN + 2, sizeof *self->parents);
+    dfs_read_at (job->dfs, job->options->at);
+    const list_extra_t root = {.listed = settings_stat (job, "/")};
+    if (root.listed)
+        visit_entry ("", &(dfs_stat_t){.type = DFS_DIRECTORY}, &root, self);
+    SETTINGS_TRY (
+        job, list_with_xattrs (job->dfs, "/", &options, "", visit_entry, self, &why));
+    dfs_read_at (job->dfs, 0);
+    settings_enter (job, "", "");
+    free (self->parents);
+}
+
+static void check_unchanged (settings_job_t *job, uint64_t since)
+{
+    const Dfs__AuditReply *page;
+
+    do {
+        page = settings_ask (job, MESSAGE (Audit, audit, WITH (from, since)),
+                             &dfs__audit_reply__descriptor);
+        for (size_t i = 0; i < page->n_rows; since = page->rows[i++]->index)
+            switch (page->rows[i]->reason) {
+            case 0: /* below format level 4, it could be any change */
+            case REASON_AUDIT_SHARE:
+            case REASON_AUDIT_ENFORCE_MODES:
+            case REASON_AUDIT_PUBLISH:
+            case REASON_AUDIT_USER:
+            case REASON_AUDIT_GROUP:
+            case REASON_AUDIT_ID_MAP:
+                settings_fail (
+                    job, DFS_ECONFLICT,
+                    "access has changed since the exported version (%.300s): "
+                    "export a newer one",
+                    page->rows[i]->what);
+                break;
+            default:
+                break;
+            }
+    } while (page->more);
+}
+
+int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t *err)
+{
+    exporter_t self = {
+        .job = {.dfs = dfs, .options = options, .arena = arena_new (SIZE_MAX)},
+        .omitted = json_object ()};
+    settings_job_t *job = &self.job;
+    json_t *credentials = NULL;
+    output_t out = {0};
+
+    dfs_read_at (dfs, 0);
+    const Dfs__MomentReply *start = settings_ask (job, &(Dfs__Moment)DFS__MOMENT__INIT,
+                                                  &dfs__moment_reply__descriptor);
+    open_output (job, options->file, options->secrets, &out);
+    if (options->entries)
+        open_output (job, options->entries, false, &self.entries);
+    if (out.path && self.entries.path && strcmp (out.path, self.entries.path) == 0)
+        settings_fail (job, DFS_EUSAGE, "--entries needs a file of its own");
+    settings_read_cluster (job);
+    if (options->secrets)
+        SETTINGS_TRY (job,
+                      credentials_export (dfs, &credentials, add_omission, job, &why));
+    review_principals (&self);
+    walk_tree (&self);
+    check_unchanged (job, options->at ? options->at : start->index);
+    list_omissions (&self);
+    settings_sort (job, job->now);
+
+    json_t *json = settings_encode (job->now);
+    if (credentials)
+        json_object_set_new (json, "credentials", credentials);
+    if (json_dumpb (json, NULL, 0, JSON_INDENT (2)) >= SETTINGS_SIZE_MAX)
+        settings_fail (job, DFS_ETOOBIG, "the settings exceed the limit of 64 MiB");
+    flush_output (job, &self.entries);
+    write_line (job, &out, json, JSON_INDENT (2));
+    flush_output (job, &out);
+    close_output (job, &self.entries);
+    close_output (job, &out);
+    for (size_t i = 0; !job->err.code && i < job->now->n_omitted; i++) {
+        char *shown = tool_shown (job->now->omitted[i]);
+        tool_error (NULL, "not exported: %s", shown);
+        free (shown);
+    }
+    json_decref (self.omitted);
+    return settings_finish (job, err);
+}

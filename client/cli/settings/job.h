@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The state of one export or import, on the main thread. A job keeps its first failure.
+ * After that, it sends no request, so a failed read cannot shorten an export, and no
+ * grant follows a failed restriction. Results are allocated in the job's arena. */
+#ifndef CLIENT_CLI_SETTINGS_JOB_H
+#define CLIENT_CLI_SETTINGS_JOB_H
+
+#include <jansson.h>
+
+#include "client/cli/settings/settings.h"
+#include "client/lib/internal.h"
+#include "common/map.h"
+#include "common/units.h"
+#include "msgs/path.h"
+#include "msgs/settings.pb-c.h"
+#include "msgs/transport/envelope.h"
+
+enum { SETTINGS_FORMAT = 1, SETTINGS_SIZE_MAX = 64 * MIB };
+
+/* An import runs its steps twice: to validate them, and then to show or apply them. */
+enum settings_pass { PASS_CHECK, PASS_SHOW, PASS_APPLY };
+
+typedef struct settings_job {
+    dfs_t *dfs;
+    const settings_options_t *options;
+    arena_t *arena;
+    dfs_error_t err;
+    char place[256]; /* the prefix of messages */
+    /* settings_read_cluster sets these members. */
+    Dfs__Doc__Settings *now; /* without directories */
+    Dfs__AdminReply *policies;
+    map_t *principals; /* the Dfs__User of each ID */
+    const char *user;  /* the administrator who runs the job */
+    /* Only an import uses the remaining members. */
+    Dfs__Doc__Settings *wanted;
+    json_t *credentials;
+    struct settings_directory *directories;
+    enum settings_pass pass;
+    uint64_t changes, public_acls;
+} settings_job_t;
+
+/* A temporary message, and the initializer of one of its optional fields. */
+#define MESSAGE(Type, kind, ...)                                                       \
+    (&(Dfs__##Type){.base = {.descriptor = &dfs__##kind##__descriptor}, __VA_ARGS__})
+#define WITH(field, value) .has_##field = true, .field = (value)
+#define BYTES(text)        ((ProtobufCBinaryData){strlen (text), (uint8_t *)(uintptr_t)(text)})
+
+/* --- job.c --- */
+
+#define SETTINGS_PRINTF(n) __attribute__ ((format (printf, n, (n) + 1)))
+char *settings_text (settings_job_t *self, const char *format, ...) SETTINGS_PRINTF (2);
+void settings_enter (settings_job_t *self, const char *kind, const char *name);
+void settings_fail (settings_job_t *self, int code, const char *format, ...)
+    SETTINGS_PRINTF (3);
+/* Makes CALL, which reports to `&why`, unless the job has failed. */
+#define SETTINGS_TRY(self, call)                                                       \
+    do {                                                                               \
+        dfs_error_t why = {0};                                                         \
+        if (!(self)->err.code && (call) < 0)                                           \
+            settings_fail (self, why.code, "%s", why.text);                            \
+    } while (0)
+/* Returns the reply to REQUEST, which is empty after a failure. */
+void *settings_ask (settings_job_t *self, const void *request,
+                    const ProtobufCMessageDescriptor *type);
+/* Returns the attributes in RESULT, or NULL if its path is missing. */
+const Dfs__Attr *settings_found (settings_job_t *self, const Dfs__StatResult *result);
+const Dfs__Attr *settings_stat (settings_job_t *self, const char *path);
+/* Checks, shows or applies BODY, which is an operation or an Admin request. */
+void settings_change (settings_job_t *self, const char *what, const void *body);
+Dfs__Op settings_op (const void *body);
+/* Frees the job, and returns its result. */
+int settings_finish (settings_job_t *self, dfs_error_t *err);
+
+/* --- codec.c --- */
+
+json_t *settings_encode (const void *message);
+/* Validates and sorts JSON. The result is incomplete after a failure. */
+void *settings_decode (settings_job_t *self, json_t *json,
+                       const ProtobufCMessageDescriptor *type);
+/* Returns the owned JSON in TEXT, which starts at LINE of its file, or NULL. */
+json_t *settings_parse (settings_job_t *self, const char *text, uint64_t line);
+/* Returns true if the message WANTED is not NULL, and NOW differs or is NULL. */
+bool settings_differs (const void *wanted, const void *now);
+/* Sorts the lists of MESSAGE for SETTINGS_FIND, and refuses duplicates. */
+void settings_sort (settings_job_t *self, void *message);
+void *settings_find (const void *list, size_t n, const char *name);
+#define SETTINGS_FIND(message, list, name)                                             \
+    settings_find ((message)->list, (message)->n_##list, name)
+
+/* --- describe.c --- */
+
+void settings_read_cluster (settings_job_t *self);
+/* PARENT is NULL for the root. */
+Dfs__Doc__Directory *settings_read_directory (settings_job_t *self, const char *path,
+                                              const Dfs__Attr *attr,
+                                              const Dfs__Attr *parent);
+char *settings_policy_name (settings_job_t *self, uint32_t id);
+/* Returns 0 if the cluster has no such policy. */
+uint32_t settings_policy_id (settings_job_t *self, const char *name);
+/* Returns true if the file carries this extended attribute of a directory. */
+bool settings_is_attribute (const char *name);
+/* Returns OWNER/NAME for a program key. */
+char *settings_key_name (settings_job_t *self, const Dfs__User *key);
+/* Returns true for a user or a group of ALL, and for "everyone". */
+bool settings_has_holder (const Dfs__Doc__Settings *all, const char *name);
+
+/* --- the steps of an import --- */
+
+/* Requires that the file or the cluster has NAME (may be NULL) in LIST. */
+#define SETTINGS_NEED(self, list, name)                                                \
+    do {                                                                               \
+        if ((name) && !SETTINGS_FIND ((self)->wanted, list, name) &&                   \
+            !SETTINGS_FIND ((self)->now, list, name))                                  \
+            settings_fail (self, DFS_EINVAL, "'%s' is not among the " #list, name);    \
+    } while (0)
+void settings_need_holder (settings_job_t *self, const char *name);
+void settings_check_path (settings_job_t *self, const char *path);
+
+typedef void (settings_step_f) (settings_job_t *self);
+settings_step_f settings_import_policies, settings_import_retention,
+    settings_import_accounts, settings_import_limits, settings_import_key_limits,
+    settings_import_protection, settings_import_buckets, settings_import_dir_limits,
+    settings_import_grants, settings_import_entries, settings_import_acls;
+
+#endif

@@ -1,0 +1,132 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Settings reach another cluster, and a file that cannot be applied changes nothing"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/gateway.sh"
+
+golden=$srcdir/t/data/settings-1.json
+settings () {
+    dfs-client admin settings "$@"
+}
+# holds FILE EXPRESSION: evaluates Python with the JSON of FILE as s, its directories as d, and the golden file as g.
+holds () {
+    python3 -c 'import json, sys
+s, g = (json.load(open(name)) for name in sys.argv[1:3])
+d = {row["path"]: row for row in s["directories"]}
+assert eval("(" + sys.argv[3] + ")"), s' "$1" "$golden" "$2"
+}
+# refused SED MESSAGE: the import rejects this edit of the golden file.
+refused () {
+    sed "$1" "$golden" >bad.json && test_must_fail dfs-client admin settings import bad.json 2>err
+    refused_status=$?
+    cat err && test $refused_status = 0 && grep -qF -e "$2" err
+}
+public_cluster () {
+    cluster_make "$@" --workers 1 --replicas 1 --gateways 1 && sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" "$DFS_CONFIG" &&
+        patient && dfs-cluster start "$PWD/$1"
+}
+anonymous () {
+    test "$(curl -s -o /dev/null -w '%{http_code}' "http://127.0.0.1:$(gateway_port "$cluster_name" g1 s3)$2")" = "$1"
+}
+
+test_expect_success 'encryption needs a master key' '
+    public_cluster a && echo text >file && dfs-client mkdir /plain && dfs-client put file /plain/ &&
+    mkdir links && ln -s plain links/soft && dfs-client put -r links/. / && settings export start.json &&
+    refused "" "/office/hr: it must be encrypted, but the cluster has no master key" && dfs-client admin encryption init
+'
+while IFS='|' read -r edit message <&8; do
+    export edit message
+    test_expect_success "refused: $message" 'refused "$edit" "$message"'
+done 8<<'EOF'
+s/"private"/"privat"/|.directories[2]: unknown key 'privat'
+s/"private": true/"private": "yes"/|.directories[2].private: expected true or false
+s/"private": true/&, "private": false/|duplicate object key
+s/"write"/"all"/|.permissions[0].permission: expected one of: read, add, write, manage
+s/1001/4294967296/|.users[0].uid: expected an integer
+s/{"name": "ben"}/{}/|.users[1].name: this key is missing
+s/"boss"/"ben"/|'ben' appears twice
+s/"boss"/"b s"/|user b s:
+s/"boss"/"staff"/|another kind of account
+s/"boss", "admin": true/"admin"/|user admin: it exists with another role
+s/"name": "ben"/&, "uid": 1001/|ben has the same UID
+s/"author": "anna"/"author": "zoe"/|/site: 'zoe' is not among the users
+s/"policy": "cold"/"policy": "warm"/|'warm' is not among the policies
+s/2, "min_replicas": 1/2, "min_replicas": 2/|it needs 2 workers
+s/"abort_days": 1/"abort_days": 0/|/site: lifecycle rule 2
+s,/site,/soft/site,|/soft: it is a symlink
+s,/site,/locked/site,|cannot be nested
+s,/site,/.dfs/site,|reserved
+s,/site,/site/,|write the path as '/site'
+s,/site,/si\\\\te,|a backslash must
+s,/office/hr,/plain,|/plain: it must be encrypted, but has plaintext
+s/"managed"/"vault", "vault_record": "00"/|vault_record is damaged
+s/"dfs_settings": 1/"dfs_settings": 2/|newer version
+10,$d|invalid JSON in line 10
+EOF
+test_expect_success 'neither the refusals nor a dry run have changed anything' '
+    truncate -s 65M large && test_must_fail dfs-client admin settings import large 2>err && grep "larger than" err &&
+    settings import --dry-run "$golden" >out && grep "^/office/hr: would make it private" out &&
+    settings export >now.json && test_cmp start.json now.json && test_must_fail dfs-client stat /office
+'
+test_expect_success 'each key of format 1 returns in the export, from input with a BOM and CRLF' '
+    { printf "\357\273\277" && sed "s/\$/\r/" "$golden"; } | settings import - && settings export now.json &&
+    holds now.json "s[\"links\"] == g[\"links\"] and all(row in s[k] for k in g if type(g[k]) is list for row in g[k])" &&
+    settings import "$golden" >out && grep "changed 0 settings" out
+'
+test_expect_success 'an ordinary user can neither export nor import, and a failure keeps the old file' '
+    dfs-client admin user add --here cleo && cp now.json kept.json &&
+    test_expect_code 5 dfs-client --user cleo admin settings export kept.json && test_cmp now.json kept.json &&
+    test_expect_code 5 dfs-client --user cleo admin settings import now.json &&
+    test_must_fail dfs-client admin settings export >/dev/full
+'
+test_expect_success 'listed directories and groups lose other access, and the administrator stays enabled' '
+    dfs-client share /office/hr cleo && dfs-client admin group add staff cleo &&
+    sed s/boss/admin/ "$golden" | settings import - 2>err && grep "stays enabled" err &&
+    test_expect_code 5 dfs-client --user cleo ls /office && settings export now.json &&
+    holds now.json "d[\"/office/hr\"] in g[\"directories\"]"
+'
+test_expect_success 'the export of a snapshot has its paths, and fails once a directory was opened' '
+    dfs-client mkdir /pay && dfs-client share --private /pay ben && dfs-client snapshot create night &&
+    dfs-client mv /pay /moved && dfs-client mkdir /pay && settings export --at night now.json &&
+    holds now.json "d[\"/pay\"][\"private\"] and d[\"/pay\"][\"permissions\"] and \"/moved\" not in d" &&
+    dfs-client unshare --private /moved && test_expect_code 4 dfs-client admin settings export --at night &&
+    dfs-client snapshot create later && dfs-client rm -r /moved /pay &&
+    test_expect_code 4 dfs-client admin settings export --at later
+'
+test_expect_success 'secrets need their option and a protected destination' '
+    s3_key app --owner anna --manage && dfs-client admin limit set app --ops 5000 &&
+    settings export now.json && holds now.json "\"credentials\" not in s" &&
+    chmod 644 now.json && test_expect_code 2 dfs-client admin settings export --secrets >now.json && test ! -s now.json &&
+    settings export --secrets now.json && test "$(stat -c %a now.json)" = 600 && holds now.json "s[\"credentials\"][\"keys\"]"
+'
+test_expect_success 'the cluster gets a vault, a lock, public ACLs and a removed user' '
+    dfs-client mkdir --encrypt end-to-end /vault && dfs-client vault export /vault >token &&
+    dfs-client put file /locked/ && dfs-client version lock --legal-hold on /locked/file &&
+    dfs-client mkdir /site/d && dfs-client put file /site/d/ && dfs-client put file /site/ && dfs-client chown ben /site/file &&
+    s3=http://127.0.0.1:$(gateway_port a g1 s3) && s3_curl -X PUT -H "x-amz-acl: public-read" "$s3/site?acl=" &&
+    s3_curl -X PUT -H "x-amz-acl: public-read" "$s3/site/d/file?acl=" && anonymous 200 /site/d/file &&
+    dfs-client admin id set cleo 1003 && dfs-client admin user remove cleo &&
+    settings export --secrets --entries a.entries a.json && cluster_down a
+'
+test_expect_success 'the first stage protects directories, but grants and limits nothing' '
+    public_cluster b --master-key && sed \$d a.entries >cut.entries &&
+    test_must_fail dfs-client admin settings import --entries cut.entries a.json 2>err && grep "but the export wrote" err &&
+    settings import --stage before a.json && settings export now.json && grep removed-uid-1003 now.json &&
+    holds now.json "d[\"/office/hr\"][\"private\"]" && test_expect_code 1 grep -E "\"(permissions|quota|bucket|lock_ns)\"" now.json
+'
+test_expect_success 'the vault accepts no plaintext, and its old token works' '
+    test_must_fail dfs-client put file /vault/ && dfs-client vault import - <token && dfs-client put file /vault/ &&
+    dfs-client rm /vault/file
+'
+test_expect_success 'the second stage completes the settings' '
+    dfs-client mkdir /plain /site/d && dfs-client put -r links/. / &&
+    for dir in plain locked site site/d; do dfs-client put file /$dir/ || return 1; done &&
+    settings import --stage after --entries a.entries a.json && settings export --secrets --entries b.entries b.json &&
+    test_cmp a.entries b.entries && sed "/\"credentials\"/,\$d" a.json >expected && sed "/\"credentials\"/,\$d" b.json >found &&
+    test_cmp expected found && anonymous 200 /site/d/file && anonymous 200 /site && anonymous 403 /site/file &&
+    test_must_fail dfs-client version remove /locked/file null && dfs-client cat /locked/file &&
+    settings import --entries a.entries a.json
+'
+test_expect_success 'the cluster stops cleanly' 'cluster_down b'
+
+test_done
