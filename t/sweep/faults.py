@@ -9,7 +9,8 @@ DFS_EPERM, DFS_EQUOTA, DFS_ETIMEOUT = -10, -11, -15
 
 class Plan(ctypes.Structure):
     _fields_ = [("count", ctypes.c_uint32), ("first", ctypes.c_uint32), ("last", ctypes.c_uint32),
-                ("code", ctypes.c_int32), ("executed", ctypes.c_uint32), ("kind", ctypes.c_char * 32)]
+                ("code", ctypes.c_int32), ("executed", ctypes.c_uint32), ("kind", ctypes.c_char * 32),
+                ("originals", ctypes.c_uint32), ("listings", ctypes.c_uint32)]
 
 
 class BrokerFaults:
@@ -23,23 +24,23 @@ class BrokerFaults:
         "no-space": (DFS_EQUOTA, False),
     }
 
-    def __init__(self):
+    def __init__(self) -> None:
         with open(os.environ["DFS_SWEEP_PLAN"], "r+b") as file:
             self.plan = Plan.from_buffer(mmap.mmap(file.fileno(), 0))
 
-    def start(self, failure=None, first=0, last=0):
+    def start(self, failure: str = "", first: int = 0, last: int = 0) -> None:
         """Restarts the count, and fails the requests `first` to `last`, which are counted from 1."""
         self.plan.code, self.plan.executed = self.failures.get(failure, (0, False))
         self.plan.count, self.plan.kind, self.plan.first, self.plan.last = 0, b"", first, last
 
-    def stop(self):
+    def stop(self) -> None:
         """Lets all further requests pass."""
         self.plan.last = 0
 
-    def count(self):
+    def count(self) -> int:
         """Returns the number of requests since the start."""
-        return self.plan.count
+        return int(self.plan.count)
 
-    def failed_request(self):
+    def failed_request(self) -> str:
         """Describes the first request that has failed since the start, or returns an empty string."""
-        return self.plan.kind.decode()
+        return str(self.plan.kind.decode())

@@ -35,6 +35,8 @@ typedef struct plan {
     int32_t code;                 /* their error */
     uint32_t executed;            /* the broker executes them nevertheless */
     char kind[32];                /* the type of the first failed request */
+    /* These two omit the requests that libdfs repeats on a busy machine. */
+    _Atomic uint32_t originals, listings;
 } plan_t;
 
 /* A request whose reply has to be replaced. */
@@ -53,6 +55,8 @@ static const char *status_pattern;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pending_t pending[PENDING_MAX];
 static size_t n_pending;
+static pending_t newest[PENDING_MAX]; /* the highest ID of each socket and kind */
+static size_t n_newest;
 static char error_text[] = "injected failure";
 
 __attribute__ ((constructor)) static void open_plan (void)
@@ -107,6 +111,24 @@ static bool is_background (const Dfs__Envelope *env)
     }
 }
 
+/* Returns true unless REQUEST has been sent before. */
+static bool is_original (pending_t request)
+{
+    size_t i = 0;
+
+    pthread_mutex_lock (&lock);
+    while (i < n_newest &&
+           (newest[i].socket != request.socket || newest[i].change != request.change))
+        i++;
+    assert (i < PENDING_MAX);
+    const bool original = i == n_newest || request.id > newest[i].id;
+    if (original)
+        newest[i] = request;
+    n_newest += i == n_newest;
+    pthread_mutex_unlock (&lock);
+    return original;
+}
+
 /* Counts one request, which is the field FIELD of MESSAGE. Returns true if the request
  * must not reach the broker. */
 static bool count_request (pending_t request, const ProtobufCMessage *message,
@@ -114,6 +136,10 @@ static bool count_request (pending_t request, const ProtobufCMessage *message,
 {
     const uint32_t number = ++plan->count;
 
+    if (is_original (request)) {
+        plan->originals++;
+        plan->listings += !request.change && field == DFS__ENVELOPE__BODY_LIST;
+    }
     if (number > plan->last || number < plan->first)
         return false;
     if (number == plan->first)
@@ -298,6 +324,9 @@ EXPORTED int zmq_close (void *socket)
     for (size_t i = n_pending; i-- > 0;)
         if (pending[i].socket == socket)
             pending[i] = pending[--n_pending];
+    for (size_t i = n_newest; i-- > 0;)
+        if (newest[i].socket == socket)
+            newest[i] = newest[--n_newest];
     pthread_mutex_unlock (&lock);
     *(void **)&real_close = dlsym (RTLD_NEXT, "zmq_close");
     return real_close (socket);
