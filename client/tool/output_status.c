@@ -130,6 +130,22 @@ const char *out_chunk_counts (const dfs_status_t *s, char *buf, size_t cap)
     return buf;
 }
 
+static void backup_text (const dfs_status_t *s)
+{
+    uint64_t n, age;
+    char text[32];
+
+    if (!dfs_counter (s, "backups_scheduled", 0, &n))
+        return;
+    if (n == 0)
+        puts ("backup: none scheduled");
+    else if (!dfs_counter (s, "file_backup_age_ns", 0, &age))
+        printf ("backup: %" PRIu64 " scheduled, no success yet\n", n);
+    else
+        printf ("backup: %" PRIu64 " scheduled, last success %s ago\n", n,
+                units_format_duration (text, sizeof text, age / SEC * SEC));
+}
+
 void out_status (const dfs_status_t *s)
 {
     char a[32], b[32], c[32], d[32], counts[160];
@@ -175,6 +191,7 @@ void out_status (const dfs_status_t *s)
         printf ("reclaim: %" PRIu64 " unused chunks, %" PRIu64
                 " marked for deletion, %" PRIu64 " replicas being deleted\n",
                 s->chunks_free, s->chunks_condemned, s->copies_dropping);
+    backup_text (s);
     reads_text (s);
     for (size_t i = dfs_status_health (s)->first_note; i < s->n_notes; i++)
         printf ("note: %s\n", s->notes[i]);

@@ -59,3 +59,7 @@ suspend_restore () {
         { dfs-client restore --timeout 600 --at "$before" /tree & } && restorer=$! &&
         wait_until 20 log_is_past "$index" && kill -STOP $restorer && rm says
 }
+
+report_backup () { # EVENT MAX_AGE_SECONDS [ERROR]
+    "$builddir/t/lib/report_backup" "BACKUP_$1" nas:/secret "${@:2}"
+}

@@ -12,6 +12,7 @@ export async function failure({page, width, dialog, press, see, follow, type, ch
     await follow("Overview");
     await see("Healthy: no problems.");
     await tile("Capacity", /used on 3 workers/);
+    await tile("File backup", /Not scheduled/);
     await tile("Metadata backup", /\d old|seconds? old/);
     await see(/^(HDD|SSD): .* of /);
     await see(/^Brokers [\d.]+ ms/);

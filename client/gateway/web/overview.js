@@ -49,6 +49,13 @@ function conversionTile({storage}) {
         ...(lines.length ? lines : ["Erasure coding and moves to a bucket"]).map(note));
 }
 
+/** @param {Status} status */
+function backupTile({backups: {scheduled, age_seconds: age}, conditions}) {
+    const has = (/** @type {string} */ code) => conditions.some((condition) => condition.code === code);
+    return tile("File backup", age !== null ? `${duration(age)} old` : scheduled ? "None yet" : scheduled === 0 ? "Not scheduled" : "Unknown",
+        note(has("BACKUP_FAILED") ? "A backup has failed" : has("BACKUP_OVERDUE") ? "A backup is overdue" : "The newest backup outside the cluster"));
+}
+
 /** @param {Worker} worker @param {Disk[]} disks */
 function workerLine(worker, disks) {
     const {name, state, condition, trouble} = worker, reachable = isReachable(worker);
@@ -93,7 +100,7 @@ export function showOverview(main) {
         update(tiles, [capacityTile(status),
             tile("Files", size(status.bytes_logical), note(`${count(status.files, "file")}, ${size(status.bytes_unique)} of unique data with their history`)),
             tile("Savings", saved(status.storage), note(`Compared with ${count(status.replicas, "plain replica")}`)),
-            repairTile(status, peak), conversionTile(status),
+            repairTile(status, peak), conversionTile(status), backupTile(status),
             tile("Metadata backup", age === null ? "Not confirmed" : `${duration(age)} old`, note("The newest backup on a worker"))]);
         update(hosts, hostCards(status, details?.disks ?? []));
         update(mirrors, details?.mirrors.length ? details.mirrors.map(mirrorItem)

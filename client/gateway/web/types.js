@@ -43,6 +43,7 @@
  * @typedef {Health & {cluster: string, brokers: Broker[], workers: Worker[], files: number,
  *   bytes_logical: number, lost_files: string[], replicas: number, storage: Storage, bytes_unique: number,
  *   chunks_under_replicated: number, chunks_lost: number, chunks_moving: number,
+ *   backups: {scheduled: number | null, age_seconds: number | null},
  *   repair: {active: number, waiting: number, no_room: number, bytes_per_second: number, eta_seconds: number | null, held: boolean}}} Status
  *
  * The predicted effect of a failure.
