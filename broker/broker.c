@@ -52,6 +52,7 @@ struct broker {
     pthread_mutex_t reading; /* ...or read for a backup */
     links_t *links;
     uint64_t disk; /* id of the data directory's disk */
+    bool is_new_cluster;
     peerlist_t *peers;
     fence_t fence;
     heal_t heal;
@@ -221,6 +222,7 @@ static int start_node (void *ctx, dfs_error_t *err)
         return self->lock_fd;
     memcpy (&self->disk, mark.disk_id, sizeof self->disk);
     self->disk = le64toh (self->disk) & INT64_MAX;
+    self->is_new_cluster = mark_is_new_cluster (self->node->data[0], &mark);
     uint8_t master[32];
     int rc = broker_load_keys (cluster, self->node->name, master, &self->hmac_id,
                                &self->id.keys, err);
@@ -319,6 +321,7 @@ static int start_links (void *ctx, dfs_error_t *err)
                              .directory = storage_directory (self->storage),
                              .fence_key = self->fence.id.keys.public_key,
                              .hmac_id = self->hmac_id,
+                             .is_new_cluster = self->is_new_cluster,
                              .mail = self->mail,
                              .master_keys = self->master_keys,
                              .fatal_fd = fatal_fd (self->fatal)};

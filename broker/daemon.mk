@@ -37,6 +37,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/membership/keyring.c broker/links/membership/keyring.h \
 	broker/links/membership/maintenance.c broker/links/membership/maintenance.h \
 	broker/links/membership/maintenance_keys.c \
+	broker/links/membership/founding.c broker/links/membership/founding.h \
 	broker/links/membership/maintenance_rescue.c \
 	broker/links/membership/registry.c broker/links/membership/registry.h \
 	broker/links/membership/seed.c broker/links/membership/seed.h \

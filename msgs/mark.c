@@ -14,6 +14,7 @@
 #include "msgs/mark.h"
 
 #define MARK_FILE "dfs-mark"
+#define INIT_FILE "labeled-by-init"
 /* To who starts a node; only a person knows whether a disk is new. */
 #define HINT                                                                           \
     "is the disk mounted? Label a new, empty disk with 'dfs-cluster label --new'"
@@ -139,4 +140,20 @@ int mark_expect (const char *dir, const uint8_t cluster_id[16], const char *role
         return fail (err, DFS_ECLUSTER, "%s belongs to %s %s, not to %s %s", dir,
                      mark->role, mark->node, role, node);
     return DFS_OK;
+}
+
+int mark_set_new_cluster (const char *dir, dfs_error_t *err)
+{
+    char path[PATH_MAX + sizeof INIT_FILE];
+
+    snprintf (path, sizeof path, "%s/" INIT_FILE, dir);
+    return io_replace (path, "", 0, 0600, err);
+}
+
+bool mark_is_new_cluster (const char *dir, const mark_t *mark)
+{
+    char path[PATH_MAX + sizeof INIT_FILE];
+
+    snprintf (path, sizeof path, "%s/" INIT_FILE, dir);
+    return mark->level == LEVEL_FIRST && access (path, F_OK) == 0;
 }

@@ -6,6 +6,7 @@
 #ifndef MSGS_MARK_H
 #define MSGS_MARK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/error.h"
@@ -29,5 +30,9 @@ int mark_expect (const char *dir, const uint8_t cluster_id[16], const char *role
 /* DIR is used at LEVEL from now on: older programs leave it alone. That it could not be
  * marked is logged. */
 int mark_raise (const char *dir, uint32_t level);
+/* Records that the cluster was created together with the label in DIR. The second
+ * function returns true from then on, until the level of that MARK is raised. */
+int mark_set_new_cluster (const char *dir, dfs_error_t *err);
+bool mark_is_new_cluster (const char *dir, const mark_t *mark);
 
 #endif

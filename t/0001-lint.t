@@ -201,6 +201,7 @@ relay
 dispatch
 reads
 registry
+founding
 pending results
 rates shares
 items

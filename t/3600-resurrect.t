@@ -66,10 +66,11 @@ test_expect_success 'with everything stopped, and on a machine that has the conf
     dfs-client get -q /tree/a back && cmp tree/a back && cluster_down c
 '
 
-test_expect_success 'brokers that start on empty disks do not damage the backup on the workers' '
-    cluster_up e --workers 2 && for i in $(seq 20); do dfs-client mkdir /$i || return 1; done &&
+test_expect_success 'brokers that were rolled back do not damage the backup on the workers' '
+    cluster_up e --workers 2 && dfs-cluster stop e && cp -a e/data/b1 early && dfs-cluster start e &&
+    for i in $(seq 20); do dfs-client mkdir /$i || return 1; done &&
     dfs-client put -q tree/a /a && v=$(version /a) && dfs-cluster restart e w1 w2 && wait_until 60 keep_up_to "$v" e &&
-    dfs-cluster stop e && rm -r e/data/b1 && dfs-cluster mark --new e b1 && dfs-cluster start e &&
+    dfs-cluster stop e && rm -r e/data/b1 && mv early e/data/b1 && dfs-cluster start e &&
     wait_until 60 set_aside && for i in $(seq 40); do dfs-client mkdir /new$i || return 1; done &&
     dfs-cluster stop e && rm -r e/data/b1 && dfs-cluster mark --new e b1 &&
     dfs-broker --config e/cluster.cfg --node b1 --restore "$(set_aside)" && dfs-cluster start e &&

@@ -32,6 +32,7 @@ typedef struct links_config {
     const uint8_t *fence_key;     /* public; borrowed; may be NULL */
     master_keys_t *master_keys;   /* borrowed; may be NULL */
     mail_directory_t *directory;  /* as storage found it (taken); NULL: not known */
+    bool is_new_cluster;          /* see membership/founding.h */
     mailbox_t *mail; /* the reactor's own (borrowed): storage and journal push here */
     int fatal_fd;    /* eventfd: a thread gave up, links_start must not wait; or -1 */
 } links_config_t;
@@ -46,7 +47,8 @@ uint32_t links_incarnation (const links_t *self);
 
 /* Runs the thread; returns when this broker serves (it leads, the namespace has its
  * seed and is caught up), or with DFS_ETIMEOUT, or DFS_EINTERNAL when fatal_fd says so.
- * One of several returns at once: it may have to find the others first.
+ * One of several returns at once: it may have to find the others first. So does a
+ * broker that needs the reports of the workers for its seed.
  * JOURNAL and STORAGE are borrowed until links_stop returns. */
 int links_start (links_t *self, journal_t *journal, storage_t *storage,
                  dfs_error_t *err);

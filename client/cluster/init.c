@@ -20,6 +20,7 @@
 #include "common/rng.h"
 #include "msgs/auth/grant.h"
 #include "msgs/auth/keys.h"
+#include "msgs/mark.h"
 
 #define BROKERS_MAX     5
 #define BROKERS_DEFAULT (BROKERS_MAX + 1)
@@ -311,8 +312,11 @@ static int make_all (const cluster_t *cluster, const char *text, dfs_error_t *er
     int rc = make_keys (cluster, err);
     /* Other hosts mark theirs when they are deployed to. */
     for (size_t i = 0; rc == 0 && i < cluster->n_brokers; i++)
-        if (node_runs_here (cluster, cluster->brokers[i].host))
+        if (node_runs_here (cluster, cluster->brokers[i].host)) {
             rc = seed_marks (cluster, "broker", &cluster->brokers[i], false, err);
+            if (rc == 0)
+                rc = mark_set_new_cluster (cluster->brokers[i].data[0], err);
+        }
     for (size_t i = 0; rc == 0 && i < cluster->n_workers; i++)
         if (node_runs_here (cluster, cluster->workers[i].host))
             rc = seed_marks (cluster, "worker", &cluster->workers[i], false, err);

@@ -125,6 +125,7 @@ int send_hello (broker_link_t *self, peer_t *peer)
     hello.cipher = aead_best ();
     hello.location = config->node->location;
     hello.has_bucket = hello.bucket = config->node->bucket.url != NULL;
+    hello.has_holds_backup = hello.holds_backup = metadata_backup_exists (self->names);
     hello.has_incarnation = true;
     hello.incarnation = self->incarnation;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;

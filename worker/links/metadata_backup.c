@@ -36,6 +36,7 @@ struct metadata_backup {
     size_t n;
     thread_pool_t *jobs;
     atomic_bool stopping;
+    atomic_bool exists;
     pthread_mutex_t lock; /* guards the members that the link thread reads */
     Dfs__Backup next;
     uint64_t next_at;
@@ -109,7 +110,7 @@ static int open_file (metadata_backup_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* The brokers were started on empty disks, or restored from a backup that may be older.
+/* The brokers were rolled back, or restored from a backup that may be older.
  * The previous file may be the only copy of the lost metadata, so it gets a permanent
  * name. */
 static int set_aside (metadata_backup_t *self, dfs_error_t *err)
@@ -209,6 +210,7 @@ static int commit_file (metadata_backup_t *self, dfs_error_t *err)
     if (rc == DFS_OK)
         rc = io_rename (self->part, self->path, err);
     if (rc == DFS_OK) {
+        atomic_store (&self->exists, true);
         self->complete = true;
         self->unreadable = false;
         self->initial_size = backup_written (self->backup);
@@ -382,6 +384,20 @@ bool metadata_backup_fails (metadata_backup_t *self, dfs_error_t *err)
     return err->code < 0;
 }
 
+bool metadata_backup_exists (metadata_backup_t *self)
+{
+    return atomic_load (&self->exists);
+}
+
+static bool may_have_file (const char *dir, const char *name)
+{
+    char *path = memory_printf ("%s/%s", dir, name);
+    const bool found = access (path, F_OK) == 0 || errno == EIO;
+
+    free (path);
+    return found;
+}
+
 metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n,
                                         dfs_error_t *err)
 {
@@ -393,6 +409,10 @@ metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n,
     self->n = n;
     self->fd = -1;
     self->next_at = UINT64_MAX;
+    for (size_t i = 0; i < n; i++)
+        if (may_have_file (dirs[i], "names") ||
+            may_have_file (dirs[i], "names.previous"))
+            atomic_store (&self->exists, true);
     pthread_mutex_init (&self->lock, NULL);
     self->jobs = thread_pool_new_serial (run_job, free_reply, self, err);
     if (!self->jobs) {

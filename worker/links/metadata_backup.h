@@ -38,5 +38,7 @@ void metadata_backup_reply (metadata_backup_t *self, const Dfs__BackupReply *rep
 bool metadata_backup_busy (metadata_backup_t *self);
 /* Returns true and fills ERR if the last attempt to update the backup has failed. */
 bool metadata_backup_fails (metadata_backup_t *self, dfs_error_t *err);
+/* Returns true if a disk has a backup, even a damaged one. */
+bool metadata_backup_exists (metadata_backup_t *self);
 
 #endif

@@ -10,6 +10,7 @@
 #include "broker/links/clients/reads.h"
 #include "broker/links/conditions/node_services.h"
 #include "broker/links/limits/throttle.h"
+#include "broker/links/membership/founding.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/upgrade.h"
@@ -358,6 +359,9 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     const Dfs__User *user =
         node ? &no_user : keyring_user (self, hello->name, job->from.key);
     job->answer.broker_list = self->broker_list;
+    /* A client that has a session, such as a mount, waits for the recovery. */
+    if (!hello->resume && founding_obstacle (self, &job->err) < 0)
+        return job->err.code;
     const bool seeded = self->registry->directory->seeded;
     /* On the leader, a second connection would take the session from the first. */
     if (hello->follower_reads ? !seeded || self->role == JOURNAL_LEADER

@@ -8,6 +8,7 @@
 
 #include "broker/links/health/state_check.h"
 #include "broker/links/limits/throttle.h"
+#include "broker/links/membership/founding.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/seed.h"
@@ -83,6 +84,10 @@ static bool was_removed (const registry_t *self, const Dfs__Member *member)
 
 static void propose_seed (links_t *links)
 {
+    if (!founding_is_allowed (links)) {
+        links->pending->members_dropped = true; /* the list of workers may change */
+        return;
+    }
     arena_t *arena = arena_new (SEED_ARENA);
     dfs_error_t err;
 

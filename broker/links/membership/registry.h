@@ -36,6 +36,8 @@ typedef struct registry {
     namespace_place_t lock_from; /* cursor of the scan for sessions with locks */
     history_space_t history_space; /* state of the space limit for extended history */
     uint64_t snapshots_at;         /* time of the next scan for expired snapshots */
+    map_t *worker_reports;         /* this and the next member belong to founding.c */
+    dfs_error_t founding_obstacle;
     list_t waiters; /* requests that wait for a directory with their `index` */
 } registry_t;
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/links/health/network.h"
+#include "broker/links/membership/founding.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/upgrade.h"
 #include "broker/links/transport/dispatch.h"
@@ -218,6 +219,7 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
                    hello->sealed_port);
     if (rc < 0)
         return rc;
+    founding_note_worker (self, hello);
     *member = registry_worker (self->registry, hello->name);
     if (hello->bucket && self->registry->directory->seeded &&
         self->level < FEATURE_BUCKETS)

@@ -214,10 +214,12 @@ static int restore_backup (recovery_t *self)
 /* Creates the new log if necessary, and starts the brokers that have it. */
 static int start_quorum (recovery_t *self)
 {
-    int status = 0;
+    nodes_t *nodes = choose (self, "broker", NULL);
 
-    if (self->source)
-        status = lifecycle_stop (choose (self, "broker", NULL), LIFECYCLE_STOP_MS);
+    /* Outdated brokers may have their own leader, which would refuse this command. */
+    for (size_t i = 0; !self->source && i < nodes->n; i++)
+        nodes->all[i].chosen = is_outdated (self, &self->sources.all[i]);
+    int status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
     if (self->source && status == 0)
         status =
             self->source == self->first
@@ -238,8 +240,6 @@ static int readmit (recovery_t *self, dfs_t *dfs, const finding_t *broker)
     nodes_t *nodes = choose (self, NULL, broker);
     int status = broker->has_files ? 0 : deploy_mark (nodes, true);
 
-    if (is_outdated (self, broker) && !self->source)
-        status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
     if (is_outdated (self, broker) && status == 0)
         status = run_step (self, broker, "--set-aside", 0, NULL);
     if (status == 0)

@@ -75,6 +75,7 @@ static void make_mark (rig_t *self, const char *role, const cluster_node_t *node
     snprintf (mark.role, sizeof mark.role, "%s", role);
     snprintf (mark.node, sizeof mark.node, "%s", node->name);
     assert_int_equal (mark_create (node->data[0], &mark, &err), 0);
+    assert_int_equal (mark_set_new_cluster (node->data[0], &err), 0);
 }
 
 static void worker_section (rig_t *self, const char *name)
