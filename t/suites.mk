@@ -60,7 +60,7 @@ EXTENDED_TESTS += t/4020-chaos.t t/4030-replace.t t/4040-partition.t t/4047-hand
 EXTRA_DIST += t/lib/clocks.sh
 
 # Metadata backups and recovery
-SHELL_TESTS += t/3600-resurrect.t t/3605-empty-brokers.t t/5408-backup-health.t t/6530-backup.t
+SHELL_TESTS += t/3600-resurrect.t t/3605-empty-brokers.t t/5409-backup-health.t t/6530-backup.t
 EXTENDED_TESTS += t/3610-survivor.t t/3620-damaged-sources.t t/6531-slow-copies.t
 
 # Transport security, users, permissions and keys
