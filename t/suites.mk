@@ -67,7 +67,7 @@ EXTENDED_TESTS += t/3610-survivor.t t/3620-damaged-sources.t t/6531-slow-copies.
 EXTENDED_TESTS += t/5740-key-grants.t
 SHELL_TESTS += t/4000-strangers.t t/4100-sealed.t t/4300-people.t t/4310-rights.t t/4320-keys.t \
 	t/4340-owners.t t/4350-overviews.t
-EXTENDED_TESTS += t/4200-faults.t t/4330-shut-out.t t/5330-revocation.t
+EXTENDED_TESTS += t/4200-faults.t t/4330-shut-out.t t/5330-revocation.t t/5335-rejoin.t
 EXTENDED_TESTS += t/5780-rotate-hmac.t
 EXTENDED_TESTS += t/5720-transfers.t
 EXTENDED_TESTS += t/5750-public-grants.t t/5800-access-replay.t

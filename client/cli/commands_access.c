@@ -191,7 +191,9 @@ const tool_verb_t access_verbs[] = {
      .details =
          "The token of 'key add --invite' works too. If an email program has split "
          "the token, pass its parts as separate operands. Text around the token is "
-         "ignored. A key that was revoked is replaced by a new one.",
+         "ignored. A key that was revoked is replaced by a new one. If the cluster was "
+         "rebuilt with the same name and addresses, the configuration is replaced, "
+         "and the old one is kept with the suffix .previous.",
      .examples = "dfs-client join dfs1_…\n"},
     {.name = "key",
      .args = TOOL_SUBCOMMAND,

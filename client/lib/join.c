@@ -28,6 +28,9 @@
 #define ROLE_JOINING "joining"
 #define ROLE_REVOKED "revoked"
 
+#define HEADING "#   Client configuration for a dfs cluster, written by dfs-client join."
+#define CONFIG_MAX (1 << 20)
+
 static char *join_path (const char *dir, const char *name)
 {
     return memory_printf ("%s/%s", dir, name);
@@ -64,8 +67,7 @@ static char *format_config (const Dfs__Invitation *invitation, const char *keys_
 
     assert (file);
     digest_hex (invitation->cluster_id.data, 16, id);
-    fprintf (file, "#   Client configuration for a dfs cluster, written by dfs-client "
-                   "join.\n\ncluster\n    name = ");
+    fprintf (file, HEADING "\n\ncluster\n    name = ");
     zpl_print (file, invitation->cluster);
     fprintf (file, "\n    id = %s\n    keys = %s\n    user = %s\n\nbrokers\n", id,
              strrchr (keys_dir, '/') + 1, invitation->user);
@@ -296,10 +298,30 @@ static char *choose_keys_dir (const char *dir, const Dfs__Invitation *invitation
     return join_path (dir, name);
 }
 
+/* Returns the text of CLUSTER's file if "join" has written it and can write it again,
+ * or else NULL. The caller frees the text. */
+static char *read_own_config (const cluster_t *cluster)
+{
+    char *beside = join_path (cluster->dir, basename (cluster->keys_dir));
+    void *text = NULL;
+    size_t len;
+    const bool own = strcmp (beside, cluster->keys_dir) == 0 &&
+                     io_slurp (cluster->path, CONFIG_MAX, &text, &len, NULL) == 0 &&
+                     strstr (text, HEADING);
+
+    free (beside);
+    if (!own)
+        free (text);
+    return own ? text : NULL;
+}
+
 /* Checks that the cluster.cfg at PATH, if it exists, belongs to the cluster of
- * INVITATION. Such a file is kept. Sets *KEYS_DIR, which the caller frees. */
+ * INVITATION, or to the one that it has replaced. In that case, *OUTDATED gets its
+ * text. The keys directory stays, because it may have keys of vaults. The caller frees
+ * *KEYS_DIR and *OUTDATED. */
 static int check_existing_config (const char *path, const Dfs__Invitation *invitation,
-                                  char **keys_dir, bool *exists, dfs_error_t *err)
+                                  char **keys_dir, bool *exists, char **outdated,
+                                  dfs_error_t *err)
 {
     char *dir = memory_strdup (path);
 
@@ -307,11 +329,14 @@ static int check_existing_config (const char *path, const Dfs__Invitation *invit
     *exists = access (path, F_OK) == 0;
     cluster_t *cluster = *exists ? cluster_load_client (path, err) : NULL;
     int rc = *exists && !cluster ? err->code : 0;
-    if (cluster && memcmp (cluster->id, invitation->cluster_id.data, 16) != 0)
+    if (cluster && invitation_compare (invitation, cluster) == ISSUER_REBUILT)
+        *outdated = read_own_config (cluster);
+    if (cluster && invitation_compare (invitation, cluster) != ISSUER_SAME && !*outdated)
         rc = fail (err, DFS_EEXIST,
-                   "%s already configures cluster '%s', but the invitation is for "
-                   "cluster '%s': use --config FILE to write a separate configuration",
-                   path, cluster->name, invitation->cluster);
+                   "%s configures a different cluster, %snamed '%s': rename the file "
+                   "if that cluster is gone, or give 'dfs-client join' another --config FILE",
+                   path, strcmp (cluster->name, invitation->cluster) ? "" : "also ",
+                   cluster->name);
     *keys_dir =
         cluster ? strdup (cluster->keys_dir) : choose_keys_dir (dir, invitation);
     cluster_destroy (&cluster);
@@ -321,9 +346,9 @@ static int check_existing_config (const char *path, const Dfs__Invitation *invit
 
 static int join (const Dfs__Invitation *invitation, const char *path, dfs_error_t *err)
 {
-    char *keys_dir = NULL, *temp_dir = NULL;
+    char *keys_dir = NULL, *temp_dir = NULL, *outdated = NULL;
     bool exists;
-    int rc = check_existing_config (path, invitation, &keys_dir, &exists, err);
+    int rc = check_existing_config (path, invitation, &keys_dir, &exists, &outdated, err);
 
     if (rc == 0)
         rc = exists ? make_path (keys_dir, err)
@@ -340,12 +365,18 @@ static int join (const Dfs__Invitation *invitation, const char *path, dfs_error_
     /* An outdated invitation must not replace the current keys of the brokers. */
     if (rc == 0 && exists)
         rc = save_broker_keys (invitation, keys_dir, err);
-    if (rc == 0 && !exists) {
+    if (rc == 0 && outdated) {
+        char *copy = memory_printf ("%s.previous", path);
+        rc = io_replace (copy, outdated, strlen (outdated), 0644, err);
+        free (copy);
+    }
+    if (rc == 0 && (!exists || outdated)) {
         char *text = format_config (invitation, keys_dir);
         rc = io_replace (path, text, strlen (text), 0644, err);
         free (text);
     }
     free (keys_dir);
+    free (outdated);
     free (temp_dir);
     return rc;
 }

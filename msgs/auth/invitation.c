@@ -107,3 +107,24 @@ void invitation_free (Dfs__Invitation *invitation)
     OPENSSL_cleanse (invitation->secret.data, invitation->secret.len);
     dfs__invitation__free_unpacked (invitation, NULL);
 }
+
+static bool has_address (const cluster_t *cluster, const Dfs__InvitedBroker *broker)
+{
+    for (size_t i = 0; i < cluster->n_brokers; i++)
+        if (cluster->brokers[i].port == broker->port &&
+            strcmp (cluster->brokers[i].host, broker->host) == 0)
+            return true;
+    return false;
+}
+
+enum invitation_issuer invitation_compare (const Dfs__Invitation *invitation,
+                                           const cluster_t *cluster)
+{
+    bool rebuilt = strcmp (cluster->name, invitation->cluster) == 0;
+
+    if (memcmp (cluster->id, invitation->cluster_id.data, sizeof cluster->id) == 0)
+        return ISSUER_SAME;
+    for (size_t i = 0; i < invitation->n_brokers; i++)
+        rebuilt &= has_address (cluster, invitation->brokers[i]);
+    return rebuilt ? ISSUER_REBUILT : ISSUER_OTHER;
+}

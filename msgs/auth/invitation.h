@@ -5,6 +5,7 @@
 #define MSGS_AUTH_INVITATION_H
 
 #include "common/error.h"
+#include "msgs/config/cluster.h"
 #include "msgs/control.pb-c.h"
 
 /* Returns the token, which the caller frees. */
@@ -15,5 +16,11 @@ char *invitation_encode (const Dfs__Invitation *invitation);
 Dfs__Invitation *invitation_decode (const char *text, dfs_error_t *err);
 /* Erases the secret and frees INVITATION, which may be NULL. */
 void invitation_free (Dfs__Invitation *invitation);
+
+enum invitation_issuer { ISSUER_SAME, ISSUER_REBUILT, ISSUER_OTHER };
+/* Compares the issuer of INVITATION with CLUSTER. A rebuilt cluster has another ID, but
+ * the same name, and brokers only at the addresses of CLUSTER. */
+enum invitation_issuer invitation_compare (const Dfs__Invitation *invitation,
+                                           const cluster_t *cluster);
 
 #endif

@@ -40,6 +40,7 @@ typedef struct install {
     const char *user;
     char source[PATH_MAX + 1]; /* empty while it is unknown */
     bool stores_owners;
+    enum invitation_issuer issuer; /* compared with the installed configuration */
 } install_t;
 
 /* Prints the next step. Returns false in a dry run. */
@@ -190,6 +191,21 @@ static int check_cluster (const Dfs__Invitation *invitation, dfs_error_t *err)
     return reachable ? 0
                      : fail (err, DFS_EUNAVAIL, "cannot reach any broker of cluster %s",
                              invitation->cluster);
+}
+
+static int check_issuer (install_t *self, const Dfs__Invitation *invitation,
+                         dfs_error_t *err)
+{
+    cluster_t *installed = cluster_load_client (self->config, NULL);
+
+    self->issuer = installed ? invitation_compare (invitation, installed) : ISSUER_SAME;
+    cluster_destroy (&installed);
+    if (self->issuer != ISSUER_OTHER)
+        return 0;
+    return fail (err, DFS_EEXIST,
+                 "the mount on %s belongs to a different cluster, with another name or "
+                 "other addresses: remove it with --uninstall, and repeat this command",
+                 self->dir);
 }
 
 /* --- installing --- */
@@ -344,9 +360,13 @@ int install_add (const options_t *options, dfs_error_t *err)
     snprintf (self.source, sizeof self.source, "%s",
               options->has_source ? options->source : "");
     int rc = check_cluster (invitation, err);
+    if (rc == 0)
+        rc = check_issuer (&self, invitation, err);
     if (rc == 0 && step (&self, "join cluster %s as %s, with the key in %s\n",
                          invitation->cluster, self.user, self.config_dir))
         rc = join (&self, token, err);
+    if (rc == 0 && self.issuer == ISSUER_REBUILT)
+        rc = unmount (&self, err);
     if (rc == 0)
         rc = write_entry (&self, err);
     if (rc == 0 && !self.mounted && step (&self, "mount %s\n", self.dir))
