@@ -28,7 +28,8 @@
 #define ROLE_JOINING "joining"
 #define ROLE_REVOKED "revoked"
 
-#define HEADING "#   Client configuration for a dfs cluster, written by dfs-client join."
+#define HEADING                                                                        \
+    "#   Client configuration for a dfs cluster, written by dfs-client join."
 #define CONFIG_MAX (1 << 20)
 
 static char *join_path (const char *dir, const char *name)
@@ -331,12 +332,14 @@ static int check_existing_config (const char *path, const Dfs__Invitation *invit
     int rc = *exists && !cluster ? err->code : 0;
     if (cluster && invitation_compare (invitation, cluster) == ISSUER_REBUILT)
         *outdated = read_own_config (cluster);
-    if (cluster && invitation_compare (invitation, cluster) != ISSUER_SAME && !*outdated)
-        rc = fail (err, DFS_EEXIST,
-                   "%s configures a different cluster, %snamed '%s': rename the file "
-                   "if that cluster is gone, or give 'dfs-client join' another --config FILE",
-                   path, strcmp (cluster->name, invitation->cluster) ? "" : "also ",
-                   cluster->name);
+    if (cluster && invitation_compare (invitation, cluster) != ISSUER_SAME &&
+        !*outdated)
+        rc = fail (
+            err, DFS_EEXIST,
+            "%s configures a different cluster, %snamed '%s': rename the file "
+            "if that cluster is gone, or give 'dfs-client join' another --config FILE",
+            path, strcmp (cluster->name, invitation->cluster) ? "" : "also ",
+            cluster->name);
     *keys_dir =
         cluster ? strdup (cluster->keys_dir) : choose_keys_dir (dir, invitation);
     cluster_destroy (&cluster);
@@ -348,7 +351,8 @@ static int join (const Dfs__Invitation *invitation, const char *path, dfs_error_
 {
     char *keys_dir = NULL, *temp_dir = NULL, *outdated = NULL;
     bool exists;
-    int rc = check_existing_config (path, invitation, &keys_dir, &exists, &outdated, err);
+    int rc =
+        check_existing_config (path, invitation, &keys_dir, &exists, &outdated, err);
 
     if (rc == 0)
         rc = exists ? make_path (keys_dir, err)

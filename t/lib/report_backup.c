@@ -16,11 +16,10 @@ int main (int argc, char **argv)
     const ProtobufCEnumValue *event = protobuf_c_enum_descriptor_get_value_by_name (
         &dfs__backup_event__descriptor, argv[1]);
     dfs_t *dfs = dfs_open (&(dfs_options_t){0}, &err);
-    const int rc =
-        dfs ? client_report_backup (dfs, argv[2],
-                                    (Dfs__BackupEvent)(event ? event->value : 0),
-                                    strtoull (argv[3], NULL, 10) * SEC, argv[4], &err)
-            : err.code;
+    const int rc = dfs ? client_report_backup (
+                             dfs, argv[2], (Dfs__BackupEvent)(event ? event->value : 0),
+                             strtoull (argv[3], NULL, 10) * SEC, argv[4], &err)
+                       : err.code;
     if (rc < 0)
         fprintf (stderr, "report_backup: %s\n", err.text);
     dfs_close (&dfs);

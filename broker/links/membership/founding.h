@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Decides whether a leader without metadata may seed a new cluster. Only "dfs-cluster
- * init" knows that a cluster is new. On a disk that it has not labeled, the leader waits
- * until every worker has reported that it has neither chunks nor a metadata backup.
- * No worker is admitted before the seed, so their disks stay as they are.
+ * init" knows that a cluster is new. On a disk that it has not labeled, the leader
+ * waits until every worker has reported that it has neither chunks nor a metadata
+ * backup. No worker is admitted before the seed, so their disks stay as they are.
  *
  * Only the reactor thread uses this module. */
 #ifndef BROKER_LINKS_MEMBERSHIP_FOUNDING_H
