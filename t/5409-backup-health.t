@@ -10,6 +10,9 @@ faults_are () {
     dfs-client status --json >status.json
     test -s status.json && test "$(json conditions status.json code objects | sed -n 's/^BACKUP_//p' | tr -d '[]"' | sort | xargs)" = "$1"
 }
+has_metric () {
+    curl -s -H "Authorization: Bearer $(dfs-client login --metrics)" "http://127.0.0.1:$(gateway_port c g1 web)/metrics" | grep "^$1 "
+}
 shows () { dfs-client status >status.txt; grep "^backup: $1" status.txt; }
 
 test_expect_success 'a backup has no age before its first success' '
@@ -21,7 +24,7 @@ test_expect_success 'a backup has no age before its first success' '
 test_expect_success 'the text, the JSON and the metrics show the age' '
     report SUCCEEDED disk 0 && wait_until 30 shows "2 scheduled, last success .* ago" &&
     faults_are "" && test "$(json backups.age_seconds status.json)" -ge 0 &&
-    wait_until 30 eval "curl -s http://127.0.0.1:$(gateway_port c g1 web)/metrics | grep ^dfs_backup_age_seconds"
+    wait_until 30 has_metric dfs_backup_age_seconds
 '
 
 test_expect_success 'neither the success of another backup nor a new schedule hides a fault' '
