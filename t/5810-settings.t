@@ -4,6 +4,7 @@ test_description="Settings reach another cluster, and a file that cannot be appl
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
+unset DFS_TEST_ENCRYPT # some cases need plaintext, and a cluster without a master key
 golden=$srcdir/t/data/settings-1.json
 settings () {
     dfs-client admin settings "$@"
@@ -99,13 +100,18 @@ test_expect_success 'secrets need their option and a protected destination' '
     chmod 644 now.json && test_expect_code 2 dfs-client admin settings export --secrets >now.json && test ! -s now.json &&
     settings export --secrets now.json && test "$(stat -c %a now.json)" = 600 && holds now.json "s[\"credentials\"][\"keys\"]"
 '
+test_expect_success 'a key does not pass to the directory that had its path in the snapshot' '
+    dfs-client mkdir /one /two && dfs-client key add --dir /one reader && dfs-client snapshot create keys &&
+    settings export --secrets --at keys now.json && dfs-client rmdir /two && dfs-client mv /one /two &&
+    test_expect_code 4 dfs-client admin settings export --secrets --at keys now.json
+'
 test_expect_success 'the cluster gets a vault, a lock, public ACLs and a removed user' '
     dfs-client mkdir --encrypt end-to-end /vault && dfs-client vault export /vault >token &&
     dfs-client put file /locked/ && dfs-client version lock --legal-hold on /locked/file &&
     dfs-client mkdir /site/d && dfs-client put file /site/d/ && dfs-client put file /site/ && dfs-client chown ben /site/file &&
     s3=http://127.0.0.1:$(gateway_port a g1 s3) && s3_curl -X PUT -H "x-amz-acl: public-read" "$s3/site?acl=" &&
     s3_curl -X PUT -H "x-amz-acl: public-read" "$s3/site/d/file?acl=" && anonymous 200 /site/d/file &&
-    dfs-client admin id set cleo 1003 && dfs-client admin user remove cleo &&
+    dfs-client admin id set cleo 1003:100 && dfs-client admin user remove cleo &&
     settings export --secrets --entries a.entries a.json && cluster_down a
 '
 test_expect_success 'the first stage protects directories, but grants and limits nothing' '
@@ -119,7 +125,7 @@ test_expect_success 'the vault accepts no plaintext, and its old token works' '
     dfs-client rm /vault/file
 '
 test_expect_success 'the second stage completes the settings' '
-    dfs-client mkdir /plain /site/d && dfs-client put -r links/. / &&
+    dfs-client mkdir /plain /site/d /two && dfs-client put -r links/. / &&
     for dir in plain locked site site/d; do dfs-client put file /$dir/ || return 1; done &&
     settings import --stage after --entries a.entries a.json && settings export --secrets --entries b.entries b.json &&
     test_cmp a.entries b.entries && sed "/\"credentials\"/,\$d" a.json >expected && sed "/\"credentials\"/,\$d" b.json >found &&

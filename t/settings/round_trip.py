@@ -34,7 +34,8 @@ def sometimes(words: str, *operands: object) -> None:
 
 
 def draw_accounts() -> None:
-    run("a", "admin user add -q --here", *USERS)
+    for name in USERS:
+        run("a", "admin user add -q --here", name)
     for group in GROUPS:
         run("a", "admin group add", group, *rng.sample(USERS, 2))
     for number, name in enumerate(USERS + GROUPS, 1000 + 10 * int(SEED)):

@@ -181,7 +181,8 @@ static void read_grants (settings_job_t *self, uint64_t inode, Dfs__Doc__Directo
         &dfs__rights_reply__descriptor);
 
     if (self->err.code == DFS_ESTALE)
-        self->err.code = DFS_ECONFLICT;
+        fail (&self->err, DFS_ECONFLICT, "%s: it was deleted meanwhile: try again",
+              self->place);
     for (size_t i = 0; i < reply->n_rows; i++)
         if (settings_has_holder (self->now, reply->rows[i]->who)) {
             Dfs__Doc__Permission *row = ADD (to, permissions, permission);

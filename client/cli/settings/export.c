@@ -279,6 +279,27 @@ static void walk_tree (exporter_t *self)
     free (self->parents);
 }
 
+/* The grants of keys have current paths, which must mean the same in the snapshot. */
+static void check_key_paths (settings_job_t *job, const json_t *keys)
+{
+    for (size_t i = 0; job->options->at && i < json_array_size (keys); i++) {
+        const json_t *grants = json_object_get (json_array_get (keys, i), "grants");
+        for (size_t k = 0; k < json_array_size (grants); k++) {
+            const char *path = credentials_unescape (settings_text (
+                job, "%s", credentials_text (json_array_get (grants, k), "dir")));
+            dfs_read_at (job->dfs, job->options->at);
+            const Dfs__Attr *then = settings_stat (job, path);
+            dfs_read_at (job->dfs, 0);
+            const Dfs__Attr *now = settings_stat (job, path);
+            if (!then || !now || then->inode != now->inode)
+                settings_fail (job, DFS_ECONFLICT,
+                               "%s, the directory of a key, has changed since the "
+                               "exported version: export a newer one",
+                               path);
+        }
+    }
+}
+
 static void check_unchanged (settings_job_t *job, uint64_t since)
 {
     const Dfs__AuditReply *page;
@@ -328,6 +349,7 @@ int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
     if (options->secrets)
         SETTINGS_TRY (job,
                       credentials_export (dfs, &credentials, add_omission, job, &why));
+    check_key_paths (job, json_object_get (credentials, "keys"));
     review_principals (&self);
     walk_tree (&self);
     check_unchanged (job, options->at ? options->at : start->index);

@@ -75,9 +75,11 @@ static void encrypt_directory (settings_job_t *self, const directory_t *dir,
                        dir->attr->key_id ? "content under another key" : "plaintext",
                        dir->parent ? "move the directory away"
                                    : "use a cluster from 'dfs-cluster init --encrypt'");
-    if (dir->parent && dir->parent->in_vault)
+    const Dfs__Attr *above = dir->parent ? dir->parent->attr : NULL;
+    if ((dir->parent && dir->parent->in_vault) ||
+        (above && (above->bucket || above->tracked)))
         settings_fail (self, DFS_EINVAL,
-                       "a directory in a vault cannot have its own key");
+                       "a directory in a vault or a bucket cannot get its own key");
     if (!vault && self->pass == PASS_CHECK)
         check_master_key (self);
     settings_change (self, "encrypt it",

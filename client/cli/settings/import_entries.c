@@ -133,6 +133,8 @@ static void apply_acl (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
         tool_error (entry->path, "public ACL not imported: its access key is missing");
         return;
     }
+    if (self->job->err.code)
+        return;
     const char *name = entry->path + strlen (acl->bucket);
     char *value =
         settings_text (self->job, "%d %s %064d %s%s%s",
@@ -143,10 +145,14 @@ static void apply_acl (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
         last[0] = 0;
     else if (strcmp (last + 1, OBJECT_SLASH) == 0)
         last[1] = 0;
-    self->job->changes++;
-    SETTINGS_TRY (self->job,
-                  dfs_xattr_set (self->author, (dfs_at_t){attr->inode, ""},
-                                 PUBLIC_ACL_XATTR, value, strlen (value), 0, &why));
+    dfs_error_t err = {0};
+    const int rc = dfs_xattr_set (self->author, (dfs_at_t){attr->inode, ""},
+                                  PUBLIC_ACL_XATTR, value, strlen (value), 0, &err);
+    self->job->changes += rc == 0;
+    if (rc == DFS_EPERM) /* an ACL outlives the write permission of its author */
+        tool_error (entry->path, "public ACL not imported: %s", err.text);
+    else if (rc < 0)
+        settings_fail (self->job, rc, "%s", err.text);
 }
 
 /* --- the file --- */
