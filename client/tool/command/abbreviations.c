@@ -19,6 +19,7 @@ static const struct {
     {"dfs-client", "admin", "min-replicas", "m"},
     {"dfs-client", "admin", "older", "o"},
     {"dfs-client", "admin", "recursive", "rec"},
+    {"dfs-client", "admin", "since", "s"},
     {"dfs-client", "admin", "write", "w"},
     {"dfs-client", "analyze", "files", "f"},
     {"dfs-client", "df", "help", "h"},
