@@ -69,6 +69,7 @@ SHELL_TESTS += t/4000-strangers.t t/4100-sealed.t t/4300-people.t t/4310-rights.
 	t/4340-owners.t t/4350-overviews.t
 EXTENDED_TESTS += t/4200-faults.t t/4330-shut-out.t t/5330-revocation.t t/5335-rejoin.t
 EXTENDED_TESTS += t/5780-rotate-hmac.t
+EXTENDED_TESTS += t/5785-credentials.t t/6299-takeover-access.t
 EXTENDED_TESTS += t/5720-transfers.t
 EXTENDED_TESTS += t/5750-public-grants.t t/5800-access-replay.t
 EXTRA_DIST += t/access

@@ -26,5 +26,6 @@ int main (int argc, char **argv)
         puts ("done");
         fflush (stdout);
     }
-    _exit (0); /* the threads of the connections still run */
+    dfs_close (&mirror.local); /* a takeover waits for the lock */
+    _exit (0);                 /* the threads of the connections still run */
 }

@@ -173,6 +173,33 @@ def create_mirror(place):
         return "refused"
 
 
+# Takeovers.
+
+def shared_tree(top):
+    private_tree(top)
+    command(f"admin group add {top[1:]} admin")
+    command(f"share {top}/hr {top[1:]} --write")
+    command(f"key add --s3 key-{top[1:]} --dir {top}/hr")
+
+
+def prepare_takeover(place):
+    mirror("", shared_tree, lambda top: None).prepare(place)
+    place.daemon.communicate()
+
+
+def take_over(place):
+    try:
+        place.shell("dfs-client mirror promote --lost $TOP/copy", user="admin")
+    except Failed as failure:
+        if "is already the primary" not in str(failure):
+            raise
+
+
+def adopted_access(place):
+    keys, shares = (place.shell(f"dfs-client {words}", user="admin") for words in ("key list", "share $TOP/copy/hr"))
+    return {("adopted", "key"): "key-TOP@away" in keys, ("adopted", "group"): "TOP@away" in shares}
+
+
 # Copies.
 
 class WithoutDenial(BrokerFaults):
@@ -195,6 +222,7 @@ main([
     mirror("encrypted-round", encrypted_tree, add_file),
     mirror("first-versions", locked_bucket, observe=with_versions),
     mirror("later-versions", held_bucket, change_versions, with_versions),
+    Task("takeover", prepare_takeover, take_over, adopted_access),
     Task("create-refused", own_versions, create_mirror),
     copy("cp", private_tree),
     copy("cp-set-id", set_id_program, user="admin", injector=WithoutDenial),
