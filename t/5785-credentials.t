@@ -33,7 +33,7 @@ test_expect_success 'an export is audited, and names a key whose directory was r
     chosen_key narrow --grant get:/team//in/ --grant "write:$odd" && chosen_key gone --dir /team/gone &&
     dfs-client key add script && dfs-client key add --mount server && dfs-client admin user disable ben &&
     dfs-client rmdir /team/gone && dfs-client mkdir /team/gone && wait_until 60 signs brief "secret of brief" 403 &&
-    "$credentials" export >all.json 2>err && grep "key gone of admin: its directory" err && test_line_count = 1 err &&
+    "$credentials" export >all.json 2>err && grep "key gone of admin: its directory" err && test "$(wc -l <err)" = 1 &&
     receipt=$(audited "exported all") && test "$("$credentials" "$receipt")" = 6
 '
 

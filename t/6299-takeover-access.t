@@ -21,6 +21,9 @@ gets () ( # KEY STATUS PATH [CURL-OPTION…]
 readers () { # PATH: prints the users other than administrators
     dfs-client share --who "$1" >who && awk '$1 ~ /^(anna|ben|carl)(@away)?$/ { print $1 }' who | sort | xargs
 }
+forgot () { # KEY
+    rm -rf records && dfs-client get -q -r /.dfs/settings records && ! grep -rq "$1" records
+}
 exports () {
     away dfs-client admin audit >audit && awk '/exported the secret/ { print $NF }' audit | sort | xargs
 }
@@ -30,7 +33,7 @@ test_expect_success 'both clusters have a user anna and a group staff' '
     mkdir -p tree/docs/hr tree/docs/old tree/docs/open tree/docs2 && tee tree/docs/hr/f tree/docs/open/f tree/docs/f tree/docs2/f <file &&
     dfs-client put -r tree/docs tree/docs2 / && dfs-client share --private /docs/hr &&
     dfs-client admin user add anna --here && dfs-client admin user add ben --here && dfs-client admin user add carl --here --write / &&
-    dfs-client admin group add staff anna ben && dfs-client share /docs/hr staff --write &&
+    dfs-client admin group add staff anna ben && dfs-client share /docs/hr staff --write && dfs-client share /docs/open staff &&
     dfs-client admin group add temps anna && dfs-client share /docs/old temps --write &&
     dfs-client key add --s3 --json app --owner anna --dir /docs/hr >key && chosen_key wide && chosen_key other --dir /docs2 &&
     chosen_key carls --owner carl && chosen_key revoked --dir /docs && chosen_key prefix --grant get:/docs//open/ && dfs-client key add script &&
@@ -56,8 +59,10 @@ test_expect_success 'the mirror requests only the secrets for its tree, once, an
 '
 
 test_expect_success 'after the loss of the primary, only the current members of its group have access' '
-    dfs-client remote add --users away && away dfs-client admin group remove staff ben && away dfs-client key remove revoked &&
-    away dfs-client admin group remove temps anna && away dfs-client admin group add temps ben && settle && cluster_down away &&
+    dfs-client remote add --users away && away dfs-client admin group remove staff ben &&
+    away dfs-client admin group remove temps anna && away dfs-client admin group add temps ben && settle &&
+    away dfs-client mv /docs /stuck && away dfs-client key remove revoked && wait_until 60 forgot revoked &&
+    end_job $link && away dfs-client mv /stuck /docs && cluster_down away &&
     dfs-client mirror promote --lost /docs >out 2>err && cat out err && grep "4 access keys" out && grep "key script not copied" err &&
     test "$(readers /docs/hr)" = anna@away && test "$(readers /docs/old)" = carl@away && test_expect_code 5 dfs-client --user anna cat /docs/hr/f
 '
@@ -76,7 +81,7 @@ test_expect_success 'each key reaches only its part of the mirrored tree' '
 
 test_expect_success 'a repeated takeover undoes no revocation, and a failback names it' '
     dfs-client key remove prefix@away && test_expect_code 4 dfs-client mirror promote --lost /docs && wait_until 60 gets prefix 403 /docs/open/f &&
-    dfs-cluster start away && dfs-client remote invite --admin away >card && away dfs-client remote add card &&
+    dfs-cluster start away && link_up && dfs-client remote invite --admin away >card && away dfs-client remote add card &&
     away dfs-client mirror create home:/docs /docs && back_up && wait_until 60 away dfs-client mirror check /docs &&
     away dfs-client mirror promote /docs 2>err && cat err && grep "key prefix of this cluster stays valid" err && ! grep -e "key wide" -e staff err
 '
@@ -84,9 +89,9 @@ test_expect_success 'a repeated takeover undoes no revocation, and a failback na
 test_expect_success 'the mirror then follows revocations, and a planned takeover has the latest state' '
     away dfs-client key remove wide && away dfs-client admin group add staff ben && away dfs-client admin group remove staff anna && settle &&
     wait_until 60 gets wide 403 /docs/f && test -z "$(readers /docs/hr)" &&
-    away dfs-client share / carl --read && chosen_key late --dir /docs && dfs-client mirror promote /docs &&
+    away dfs-client share / carl && away dfs-client share /docs/open staff --remove && chosen_key late --dir /docs && dfs-client mirror promote /docs &&
     test "$(readers /docs/hr)" = ben@away && gets late 200 /docs/late -T file && gets wide 403 /docs/f &&
-    gets carls 200 /docs/f && gets carls 403 /docs/by-carl -T file
+    test "$(readers /docs/open)" = carl@away && gets carls 200 /docs/f && gets carls 403 /docs/by-carl -T file
 '
 
 test_expect_success 'removing the other cluster removes its groups and keys' '

@@ -137,8 +137,10 @@ int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
 
 int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    const int rc = link_record_save (dfs, path, LINK_PRINCIPALS, NULL, err);
+    int rc = link_record_save (dfs, path, LINK_PRINCIPALS, NULL, err);
 
+    if (rc == 0)
+        rc = link_record_save (dfs, path, LINK_ADOPTED, NULL, err);
     return rc < 0 ? rc : link_record_save (dfs, path, LINK_DIRECTORIES, NULL, err);
 }
 

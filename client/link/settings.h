@@ -15,6 +15,7 @@
  * record is an empty object, which the caller owns. Saving NULL removes the record. */
 #define LINK_DIRECTORIES ""
 #define LINK_PRINCIPALS  ".principals"
+#define LINK_ADOPTED     ".adopted" /* the permissions that the last takeover has set */
 int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,
                       dfs_error_t *err);
 int link_record_save (dfs_t *dfs, const char *path, const char *kind,

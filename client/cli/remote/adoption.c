@@ -10,6 +10,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/lib/access/credentials.h"
 #include "client/lib/internal.h"
+#include "client/link/settings.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -35,6 +36,40 @@ bool adoption_check (adoption_t *self, int rc, const char *path, const char *wha
         !self->failure.code)
         self->failure = *err;
     return rc >= 0;
+}
+
+int adoption_share (adoption_t *self, const char *path, const char *who, int right,
+                    dfs_error_t *err)
+{
+    const int rc = dfs_share (self->dfs, path, who, (enum dfs_right)right, err);
+
+    if (strchr (who, '@') && !json_object_get (self->adopted, who))
+        json_object_set_new (self->adopted, who, json_array ());
+    json_array_append_new (json_object_get (self->adopted, who), out_text (path));
+    self->shares += rc == 0;
+    return rc;
+}
+
+int adoption_withdraw (adoption_t *self, dfs_error_t *err)
+{
+    int rc = link_record_load (self->dfs, self->tree->path, LINK_ADOPTED,
+                               &self->adopted, err);
+    const json_t *paths;
+    const char *who, *text;
+
+    json_object_foreach (self->adopted, who, paths)
+    {
+        for (size_t i = 0;
+             rc == 0 && (text = json_string_value (json_array_get (paths, i))); i++) {
+            char *path = credentials_unescape (memory_strdup (text));
+
+            rc = dfs_share (self->dfs, path, who, DFS_RIGHT_NONE, err);
+            rc = credentials_is_refusal (rc) ? 0 : rc;
+            free (path);
+        }
+    }
+    json_object_clear (self->adopted);
+    return rc;
 }
 
 /* --- users and groups --- */
@@ -251,9 +286,8 @@ static int adopt_grant (adoption_t *self, const json_t *grant, json_t *key,
                                           json_object_get (grant, "prefix")));
     /* The import comes first, because it refuses a path through a symbolic link. */
     if (rc == 0 && self->applies && (int)here.right < needed &&
-        (rc = credentials_import_one (self->dfs, key, err)) == 0 &&
-        (rc = dfs_share (self->dfs, path, owner, (enum dfs_right)needed, err)) == 0)
-        self->shares++;
+        (rc = credentials_import_one (self->dfs, key, err)) == 0)
+        rc = adoption_share (self, path, owner, needed, err);
     free (path);
     free (dir);
     return rc;

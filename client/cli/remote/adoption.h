@@ -13,7 +13,8 @@ typedef struct adoption {
     bool applies; /* false: only name what a takeover would omit */
     bool imports; /* this cluster has the format level for groups and keys */
     char *own_name;
-    json_t *theirs, *ours;         /* results of credentials_list */
+    json_t *theirs, *ours; /* results of credentials_list */
+    json_t *adopted;       /* the paths that were shared with each remote principal */
     uint64_t quotas, shares, keys; /* the numbers that were applied */
     dfs_error_t failure;           /* the first one that a repetition can resolve */
 } adoption_t;
@@ -29,6 +30,12 @@ char *adoption_name (const adoption_t *self, const char *who);
 /* Returns true if the old primary's user or group ID has a counterpart under that local
  * name. It creates a group. An older primary gives only WHO, and the ID 0. */
 bool adoption_provide (adoption_t *self, const char *who, uint32_t id);
+/* Works like dfs_share, and records the permission. */
+int adoption_share (adoption_t *self, const char *path, const char *who, int right,
+                    dfs_error_t *err);
+/* Removes the permissions of the last takeover, which the primary may have revoked
+ * since. */
+int adoption_withdraw (adoption_t *self, dfs_error_t *err);
 /* Gives the owners of access keys accounts, which can then receive permissions. */
 void adoption_provide_owners (adoption_t *self);
 /* Imports the access keys. The permissions must already be in place. */

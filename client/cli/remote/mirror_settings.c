@@ -35,12 +35,12 @@ static void adopt_share (adoption_t *self, const char *path, link_share_t share)
     dfs_rights_t rights;
     dfs_error_t err;
 
-    if (adoption_provide (self, share.who, share.id))
-        self->shares +=
-            self->applies &&
-            adoption_check (self, dfs_share (self->dfs, path, name, share.right, &err),
+    if (adoption_provide (self, share.who, share.id)) {
+        if (self->applies)
+            adoption_check (self, adoption_share (self, path, name, share.right, &err),
                             path, "permission", &err);
-    else if (dfs_rights (self->dfs, path, NULL, &rights, find_share, &share, NULL) != 1)
+    } else if (dfs_rights (self->dfs, path, NULL, &rights, find_share, &share, NULL) !=
+               1)
         adoption_warn (self, path,
                        "permission not copied: %s had %s permission in cluster %s, but "
                        "has no account in this cluster",
@@ -100,6 +100,8 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
      * revocation. */
     const bool pending = !tree->is_primary || json_object_size (self.theirs) > 0;
 
+    if (rc == 0 && pending && applies)
+        rc = adoption_withdraw (&self, err);
     if (rc == 0 && pending &&
         (rc = link_principals_list (dfs, "/", &self.ours, err)) >= 0) {
         self.imports = rc == 0;
@@ -115,13 +117,16 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
                   self.quotas, self.quotas == 1 ? "" : "s", self.shares,
                   self.shares == 1 ? "" : "s", self.keys, self.keys == 1 ? "" : "s",
                   tree->cluster);
-        rc = link_record_save (dfs, tree->path, LINK_PRINCIPALS, NULL, err);
+        if ((rc = link_record_save (dfs, tree->path, LINK_ADOPTED, self.adopted,
+                                    err)) == 0)
+            rc = link_record_save (dfs, tree->path, LINK_PRINCIPALS, NULL, err);
     }
     if (rc == 0 && pending)
         tool_say ("a takeover copies no storage policies, passwords, UIDs, rate "
                   "limits, download links or settings of directories above the tree\n");
     link_settings_destroy (&settings);
     json_decref (self.theirs);
+    json_decref (self.adopted);
     json_decref (self.ours);
     free (self.own_name);
     return rc;
