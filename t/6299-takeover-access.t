@@ -4,6 +4,7 @@ test_description="A takeover keeps group permissions and access keys, and gives 
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/two_clusters.sh"
 . "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/releases.sh"
 
 unset AWS_CA_BUNDLE
 # Once the second file has arrived, the round of the first one has ended.
@@ -89,14 +90,26 @@ test_expect_success 'a repeated takeover undoes no revocation, and a failback na
 test_expect_success 'the mirror then follows revocations, and a planned takeover has the latest state' '
     away dfs-client key remove wide && away dfs-client admin group add staff ben && away dfs-client admin group remove staff anna && settle &&
     wait_until 60 gets wide 403 /docs/f && test -z "$(readers /docs/hr)" &&
-    away dfs-client share / carl && away dfs-client share /docs/open staff --remove && chosen_key late --dir /docs && dfs-client mirror promote /docs &&
+    away dfs-client share / carl && away dfs-client unshare /docs/open staff && chosen_key late --dir /docs && dfs-client mirror promote /docs &&
     test "$(readers /docs/hr)" = ben@away && gets late 200 /docs/late -T file && gets wide 403 /docs/f &&
     test "$(readers /docs/open)" = carl@away && gets carls 200 /docs/f && gets carls 403 /docs/by-carl -T file
 '
 
 test_expect_success 'removing the other cluster removes its groups and keys' '
     end_job $link && end_job $back && dfs-client remote remove away && wait_until 60 gets late 403 /docs/f &&
-    dfs-client share /docs/hr >out && ! grep staff out && cluster_down home && cluster_down away
+    dfs-client share /docs/hr >out && ! grep staff out && cluster_down away
 '
+
+test_expect_success OLD 'a primary of release 4 is mirrored, and its groups and keys are named' '
+    mv away former && release 4 cluster_up away --workers 1 --replicas 1 --base-port $away_port &&
+    away dfs-client put -p file /old/f && away dfs-client admin user add anna --here && away dfs-client admin group add staff anna &&
+    away dfs-client share /old anna staff && chosen_key early && away dfs-client remote invite --admin home >card &&
+    dfs-client mirror remove /docs && dfs-client remote add card && dfs-client remote add --users away &&
+    dfs-client mirror create away:/old && link_up && wait_until 60 dfs-client mirror check /old && end_job $link &&
+    dfs-client mirror promote --lost /old 2>err && cat err && grep "access keys not copied" err && grep "staff had read" err &&
+    test "$(readers /old)" = anna@away && cluster_down away
+'
+
+test_expect_success 'the cluster stops cleanly' 'cluster_down home'
 
 test_done
