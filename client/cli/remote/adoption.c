@@ -41,6 +41,14 @@ bool adoption_check (adoption_t *self, int rc, const char *path, const char *wha
 int adoption_share (adoption_t *self, const char *path, const char *who, int right,
                     dfs_error_t *err)
 {
+    dfs_rights_t here = {0};
+
+    /* An inherited permission must not return from a failover as a separate one. */
+    if (!strchr (who, '@') &&
+        dfs_rights (self->dfs, path, who, &here, NULL, NULL, err) < 0)
+        return err->code;
+    if ((int)here.right >= right)
+        return 0;
     const int rc = dfs_share (self->dfs, path, who, (enum dfs_right)right, err);
 
     if (strchr (who, '@') && !json_object_get (self->adopted, who))
