@@ -161,6 +161,17 @@ static int allow_inode (decision_t *d, unsigned needed)
     const place_t *at = d->at;
     uint64_t dir = 0;
 
+    /* The latest modes of the old place count, and heirs.c checks the latest place. */
+    if (!at->parent && d->view->at && d->view->at != INT64_MAX && needed == MODE_R &&
+        d->view->level >= FEATURE_HISTORY_HEIRS) {
+        Dfs__RecInode *rec;
+        const int rc = inode_read (d->view, d->arena, at->inode, &rec, d->err);
+
+        if (rc < 0 && rc != DFS_EPRUNED)
+            return rc;
+        if (rc > 0 && !rec->hidden && !rec->orphan)
+            return allow (d, rec->parent, at->inode, needed);
+    }
     for (int i = 0; !at->parent && !d->view->at && i < MODE_LINKS_MAX; i++) {
         access_verdict_t here;
         int rc = hardlinks_next (d->view, at->inode, &dir, d->err);

@@ -321,6 +321,13 @@ int restore_skip (restore_t *r, pair_t *pair, dfs_error_t *err)
         !pair->want.id)
         return 0;
     int rc = restore_links_add (r->op, key, pair->want.id | SKIPPED, 0, err);
+    /* The directory that keeps this name would be copied to its old one, with its
+     * shares. */
+    if (rc == 0 && r->state->in_place && pair->have.id &&
+        pair->have.id != pair->want.id &&
+        (rc = dir_settings_has_permissions (r->op->view, r->arena, pair->have.id,
+                                            err)) > 0)
+        rc = restore_links_add (r->op, key, pair->have.id | SKIPPED, 0, err);
     if (rc == 0 && (rc = is_protected (r, pair, &by, err)) > 0)
         return restore_links_add (r->op, key, by | STAYS, 0, err);
     return rc == 0 && r->state->in_place && pair->why.code == DFS_EPERM

@@ -191,6 +191,30 @@ static void publish_an_unreadable_file (world_t *w)
     must (w, BEN, body);
 }
 
+static void close_the_old_place (world_t *w)
+{
+    make_dir (w, "/o/a");
+    must (w, ADMIN, new_file (w, "/o/a/f"));
+    must (w, ADMIN, new_file (w, "/o/a/f"));
+    FROM_TO (rename, ADMIN, "/o/a/f", "/o/g");
+    set_mode (w, "/o/a", 0700);
+}
+
+static void restore_a_directory_that_stays (world_t *w)
+{
+    make_dir (w, "/o/a");
+    make_private (w, "/o/a/b", ANNA);
+    make_dir (w, "/o/a/c");
+    set_mode (w, "/o/a", 0777);
+    set_mode (w, "/o/a/b", 0777);
+    set_mode (w, "/o/a/c", 0700);
+    Dfs__OpRestore *restore = restore_point (w, "/o/a");
+    FROM_TO (rename, ADMIN, "/o/a/b", "/o/a/c");
+    must (w, ADMIN, new_file (w, "/o/a/f"));
+    message_set (restore, partial, true);
+    world_apply (w, ANNA, restore);
+}
+
 #define SEQUENCE(run)                                                                  \
     {                                                                                  \
 #run, run                                                                      \
@@ -207,4 +231,6 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (combine_two_links),
     SEQUENCE (displace_an_object),
     SEQUENCE (publish_an_unreadable_file),
+    SEQUENCE (close_the_old_place),
+    SEQUENCE (restore_a_directory_that_stays),
 };
