@@ -59,6 +59,11 @@ EXTENDED_TESTS += t/4020-chaos.t t/4030-replace.t t/4040-partition.t t/4047-hand
 	t/4055-majority.t t/4075-journal-damage.t t/4080-namespace-hangs.t t/4085-frozen.t
 EXTRA_DIST += t/lib/clocks.sh
 
+# Backups with restic
+SHELL_TESTS += t/6600-restic.t
+EXTENDED_TESTS += t/6610-restic-faults.t
+EXTRA_DIST += t/lib/restic.sh t/bench/backup
+
 # Metadata backups and recovery
 SHELL_TESTS += t/3600-resurrect.t t/3605-empty-brokers.t t/5409-backup-health.t t/6530-backup.t
 EXTENDED_TESTS += t/3610-survivor.t t/3620-damaged-sources.t t/6531-slow-copies.t

@@ -156,6 +156,15 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_policy.c \
 	client/cli/admin/admin_workers.c \
 	client/cli/admin/admin_upgrade.c \
+	client/cli/backup/backup.h \
+	client/cli/backup/commands.c \
+	client/cli/backup/manifest.c \
+	client/cli/backup/restic.c \
+	client/cli/backup/restore.c \
+	client/cli/backup/restore_tree.c \
+	client/cli/backup/run.c \
+	client/cli/backup/schedule.c \
+	client/cli/backup/workspace.c \
 	client/cli/commands_access.c \
 	client/cli/commands_buckets.c \
 	client/cli/commands_encryption.c \

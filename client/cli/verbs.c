@@ -3,6 +3,7 @@
 #include "client/cli/verbs.h"
 
 #include "client/cli/admin/admin_commands.h"
+#include "client/cli/backup/backup.h"
 #include "client/cli/remote/mirror_fallback.h"
 #include "client/cli/remote/mirror_routing.h"
 
@@ -17,6 +18,14 @@ static const tool_verb_t admin_verbs[] = {
                  "dfs-client admin policy set default --keep daily=14\n"
                  "dfs-client admin worker drain w3\n",
      .subcommands = admin_topics},
+    {.name = "backup",
+     .args = TOOL_SUBCOMMAND,
+     .help = "back up the cluster to a disk or a bucket, and restore it",
+     .description = "Keep the files and settings of the cluster in an encrypted restic "
+                    "repository. Run the subcommands as root, with an administrator's "
+                    "key. In contrast, 'admin backup' saves only the metadata.",
+     .examples = "dfs-client backup schedule --password-file password /mnt/usb/office\n",
+     .subcommands = backup_topics},
     {0},
 };
 

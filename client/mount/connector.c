@@ -62,6 +62,7 @@ static int attempt (connector_t *self, dfs_error_t *err)
     /* Other clusters do not know the users of the mount, so do not follow remote
      * links. */
     mount_configure_handle (self->dfs, self->options->shared);
+    dfs_read_at (self->dfs, self->options->backup);
     int rc = dfs_at_stat (self->dfs, (dfs_at_t){.path = source}, true, root, err);
     if (rc == 0 && !S_ISDIR (root->mode))
         rc = fail (err, DFS_ENOTDIR, "%s", dfs_error_text (DFS_ENOTDIR));

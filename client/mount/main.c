@@ -107,7 +107,8 @@ static void notify_ready (int fd)
 
 static void do_init (void *arg, struct fuse_conn_info *conn)
 {
-    (void)arg;
+    const mount_t *mount = arg;
+
     conn->max_write = 1024 * 1024;
     conn->max_readahead = 1024 * 1024;
     conn->max_background = THREADS;
@@ -119,6 +120,9 @@ static void do_init (void *arg, struct fuse_conn_info *conn)
                                    FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_READDIRPLUS |
                                    FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_EXPORT_SUPPORT |
                                    FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_AUTO_INVAL_DATA);
+    /* A backup reads every file, and needs the attributes of every listed name. */
+    if (mount->backup)
+        conn->want &= ~(unsigned)(FUSE_CAP_POSIX_ACL | FUSE_CAP_READDIRPLUS_AUTO);
 }
 
 /* A task that drops pages waits in the kernel until the reads in flight have their
@@ -169,8 +173,10 @@ static struct fuse_session *new_session (mount_t *mount, const options_t *option
     file_io_register (&ops);
     locks_register (&ops);
     xattr_register (&ops);
-    history_register (&ops);
-    stats_register (&ops);
+    if (!options->backup) { /* their reserved names would hide files */
+        history_register (&ops);
+        stats_register (&ops);
+    }
     export_register (&ops);
     snprintf (line, sizeof line, "-o%s", options->fuse + 1);
     fuse_opt_add_arg (&args, "dfs-mount");
@@ -328,6 +334,7 @@ int main (int argc, char **argv)
                      .source = options.source,
                      .shared = options.shared,
                      .owner = getuid (),
+                     .backup = options.backup != 0,
                      .indexed = options.indexed,
                      .ganesha = options.ganesha,
                      .gmt_names = options.gmt_names,

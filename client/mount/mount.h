@@ -47,6 +47,7 @@ typedef struct mount {
     uint64_t cache_ns; /* how long the kernel may cache names and attributes */
     bool shared;       /* other local users can access the mount */
     uid_t owner;       /* the local user who has mounted, and so has the key */
+    bool backup;       /* the mount shows a fixed version to a backup program */
     bool indexed;      /* updatedb may list the mount */
     bool gmt_names;    /* .at lists the snapshots by their times */
     _Atomic bool

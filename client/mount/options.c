@@ -154,6 +154,13 @@ static void add_defaults (options_t *self, const char *prefix, const char *sourc
     name[n] = 0;
     add_fuse_option (self, name);
     add_fuse_option (self, "subtype=dfs");
+    if (self->backup) { /* only its owner has access, regardless of the modes */
+        if (self->shared)
+            usage_error ("backup= cannot be combined with allow_other");
+        add_fuse_option (self, "ro");
+        self->cache_ns = SEC * 86400 * 365;
+        return;
+    }
     add_fuse_option (self, "default_permissions");
     if (geteuid () == 0)
         add_fuse_option (self, "allow_other");
@@ -270,7 +277,11 @@ static void parse_mount_option (options_t *self, char *option)
         parse_duration ("merge", value, &self->merge_ns);
     else if (match_option (option, "retain", &value))
         parse_duration ("retain", value, &self->retain_ns);
-    else if (match_option (option, "close", &value)) {
+    else if (match_option (option, "backup", &value)) {
+        self->backup = strtoull (value, &value, 10);
+        if (!self->backup || *value)
+            usage_error ("%s: must be a version number", option);
+    } else if (match_option (option, "close", &value)) {
         self->close_behind = strcmp (value, "behind") == 0;
         if (!self->close_behind && strcmp (value, "wait") != 0)
             usage_error ("close=%s: must be wait or behind", value);

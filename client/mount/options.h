@@ -50,6 +50,7 @@ typedef struct options {
     const char *target; /* the resolved local mount point */
     uint32_t wait_ms;   /* timeout while the cluster is unavailable */
     uint64_t cache_ns;  /* how long the kernel may cache names and attributes */
+    uint64_t backup;    /* the version that a backup reads; 0: an ordinary mount */
     bool foreground;
     uint64_t merge_ns; /* idle time before extents are merged; 0: never */
     uint64_t retain_ns; /* until the default retention of an open file starts */

@@ -70,7 +70,9 @@ void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat 
     st->st_blksize = 1024 * 1024; /* the preferred I/O size for programs */
     st->st_atim = time_of (attr->atime_ns);
     st->st_mtim = time_of (attr->mtime_ns);
-    st->st_ctim = time_of (attr->ctime_ns);
+    /* A backup must notice new content even while the cluster's time stands still. */
+    st->st_ctim =
+        time_of (attr->ctime_ns + (mount->backup ? (int64_t)attr->version : 0));
 }
 
 void entry_narrow_mode (const mount_t *mount, uint64_t inode, struct stat *st)
@@ -119,6 +121,10 @@ void entry_fill_node (mount_t *mount, node_t *node, dfs_attr_t attr, uint64_t ca
     entry->entry_timeout = seconds (cache_ns);
     entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
     node_xattrs_set_lifetime (node, cache_ns);
+    /* The cache of libdfs does not hold all entries of a very large directory. */
+    if (mount->backup)
+        node->lacks_xattrs =
+            dfs_xattr_cached (mount->dfs, node->inode, false, NULL, NULL, 0, NULL) == 0;
 }
 
 bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,

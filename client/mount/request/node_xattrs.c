@@ -55,7 +55,7 @@ static ssize_t read_live (request_t *request, const open_file_t *open, const cha
 
 ssize_t node_xattrs_read (request_t *request, const char *name, void *buf, size_t size)
 {
-    if (request->node->origin.time_id == TIME_ID_AT_DIR)
+    if (request->node->origin.time_id == TIME_ID_AT_DIR || request->node->lacks_xattrs)
         return name ? DFS_ENOATTR : 0;
     if (request->node->origin.time_id != 0)
         return read_history (request, name, buf, size);

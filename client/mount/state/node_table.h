@@ -35,6 +35,7 @@ typedef struct node_origin {
 typedef struct node {
     /* See request/node_xattrs.h. */
     atomic_ullong xattrs_valid_until, reported_acl;
+    atomic_bool lacks_xattrs; /* known only on the mount of a backup */
     /* See request/verdicts.c. The times are monotonic, and belong to directories. */
     atomic_ullong guarded_until, names_cached_until;
     atomic_bool enforced;     /* the node is in a tree that limits callers */

@@ -44,6 +44,7 @@ static const struct sample {
     {"grant", "read:/a", "see:/a"},
     {"host", "localhost", "a#b"},
     {"hours", "08:00-18:00", "noon"},
+    {"include", "/dev/null", NULL},
     {"include-from", "/dev/null", "/dev/null/missing"},
     {"keep", "daily=7", "daily"},
     {"lower-tolerance", "accept", "yes"},

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The private declarations of "dfs-client backup", which stores the files and settings
+ * of a cluster in a restic repository. doc/design/backup.md explains the design. Only
+ * the main thread calls these functions. */
+#ifndef CLIENT_CLI_BACKUP_BACKUP_H
+#define CLIENT_CLI_BACKUP_BACKUP_H
+
+#include <jansson.h>
+
+#include "client/tool/tool.h"
+
+/* These paths are the same in the workspace and in a backup. */
+#define BACKUP_FILES    "dfs/files"
+#define BACKUP_MANIFEST "dfs/lists/manifest.jsonl"
+#define BACKUP_ENTRIES  "dfs/lists/entries.jsonl"
+#define BACKUP_SECRETS  "dfs/settings"
+#define BACKUP_SETTINGS BACKUP_SECRETS "/settings.json"
+#define BACKUP_VAULTS   BACKUP_SECRETS "/vaults.json"
+
+/* Each backup has these two tags, followed by their values. */
+#define TAG_CLUSTER "dfs-cluster="
+#define TAG_STATE   "dfs-state="
+
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+typedef struct backup_args {
+    const char *password_file, *env_file, *name, *time, *keep, *id;
+    json_t *include;
+    bool partial;
+} backup_args_t;
+
+extern const tool_topic_t backup_topics[];
+tool_run_f backup_schedule, backup_unschedule, backup_run, backup_list, backup_restore,
+    backup_extract;
+
+/* Returns "" for a missing member. */
+static inline const char *member_text (const json_t *object, const char *key)
+{
+    const char *text = json_string_value (json_object_get (object, key));
+
+    return text ? text : "";
+}
+
+static inline int64_t member_number (const json_t *object, const char *key)
+{
+    return json_integer_value (json_object_get (object, key));
+}
+
+/* --- workspace.c --- */
+
+/* Locks the private directory NAME, and makes it the working directory, in a new mount
+ * namespace. The process must not have threads yet. */
+int workspace_enter (const char *name, dfs_error_t *err);
+/* Starts WORDS and the optional array MORE as a program that ends with this process.
+ * OUT and ERRORS become its output streams. Returns its process ID. */
+pid_t child_start (const char *const *words, const json_t *more, int out, int errors,
+                   dfs_error_t *err);
+/* Returns the exit status as a shell reports it. */
+int child_wait (pid_t pid);
+/* Starts a program that serves a mount on BACKUP_FILES, and waits for the mount. */
+pid_t workspace_mount (const char *const *words, dfs_error_t *err);
+/* Ends that program. Returns false if the mount had already ended. */
+bool workspace_unmount (pid_t pid);
+
+/* --- restic.c --- */
+
+/* Returns the environment variables with which restic opens REPOSITORY, or exits. */
+json_t *restic_environment (const char *repository, const backup_args_t *args);
+/* Selects the repository for the following functions. */
+void restic_select (json_t *environment);
+/* Runs a command as in child_start, and shows its progress and errors. If RESULT is not
+ * NULL, it receives the command's list or summary, if any, even after a failure. */
+int restic_call (const char *const *words, const json_t *more, json_t **result,
+                 dfs_error_t *err);
+/* Returns the backups, oldest first, as "backup list --json" prints them. */
+json_t *restic_backups (dfs_error_t *err);
+
+/* --- schedule.c --- */
+
+/* Loads the schedule NAME, which may be NULL, and selects its repository and its
+ * cluster. Exits if there is none. */
+json_t *schedule_load (const char *name);
+/* Makes the path in tool_common.config absolute, and returns the cluster's ID. */
+int schedule_find_cluster (char id[33], dfs_error_t *err);
+/* Records the result of a run in the cluster. ERROR is NULL after a success. */
+int schedule_report (dfs_t *dfs, const json_t *schedule, const char *error,
+                     dfs_error_t *err);
+
+/* --- manifest.c --- */
+
+/* Writes BACKUP_MANIFEST and BACKUP_VAULTS for the version that DFS reads. Names the
+ * omitted entries, and appends restic's options for them to OPTIONS. Counts the regular
+ * files in *TOTAL. */
+int manifest_write (dfs_t *dfs, json_t *options, dfs_progress_t *total,
+                    dfs_error_t *err);
+
+/* --- restore_tree.c and restore.c --- */
+
+enum restore_step {
+    RESTORE_RESTRICTIONS,
+    RESTORE_FILES,
+    RESTORE_HARD_LINKS,
+    RESTORE_DIRECTORIES,
+    RESTORE_ACCESS,
+    RESTORE_DONE
+};
+
+/* Applies the manifest below the working directory, for one of the three middle steps.
+ * Reports and counts in *FAILED the entries that it cannot restore. */
+int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed,
+                  dfs_error_t *err);
+/* Fails if the cluster has an unfinished restore. */
+int restore_check_finished (dfs_t *dfs, dfs_error_t *err);
+/* Reverses path_escape. The caller frees the result. LEN may be NULL. */
+char *manifest_unescape (const char *text, size_t *len);
+
+#endif

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Runs restic 0.14 or later. The repository and its secrets are passed in the
+ * environment, which other users cannot read. */
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/backup/backup.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "common/config/text.h"
+
+static char *trim (char *text)
+{
+    for (size_t n = strlen (text); n > 0 && isspace ((unsigned char)text[n - 1]);)
+        text[--n] = 0;
+    return text + strspn (text, " \t\n");
+}
+
+static char *load_text (const char *path)
+{
+    dfs_error_t err = {0};
+    char *text = text_load (path, 65536, &err);
+
+    if (!text)
+        exit (tool_fail (NULL, &err));
+    return text;
+}
+
+static void load_variables (json_t *environment, const char *path)
+{
+    char *text = load_text (path), *rest = text;
+
+    for (unsigned number = 1; rest; number++) {
+        char *value = trim (strsep (&rest, "\n"));
+        if (!*value || *value == '#')
+            continue;
+        value += strncmp (value, "export ", 7) == 0 ? 7 : 0;
+        const char *name = trim (strsep (&value, "="));
+        const size_t len = value ? strlen (value = trim (value)) : 0;
+        const size_t quotes = len > 1 && strchr ("'\"", *value) && value[len - 1] == *value;
+        if (!value || !*name ||
+            json_object_set_new (environment, name,
+                                 json_stringn (value + quotes, len - 2 * quotes)) < 0)
+            tool_usage ("%s: line %u is not of the form NAME=VALUE", path, number);
+    }
+    free (text);
+}
+
+/* The directory need not exist. */
+static char *absolute_path (const char *path)
+{
+    char *cwd = get_current_dir_name ();
+    char *result = path_join (*path == '/' || !cwd ? "" : cwd, path);
+
+    for (size_t n = strlen (result); n > 1 && result[n - 1] == '/';)
+        result[--n] = 0;
+    free (cwd);
+    return result;
+}
+
+json_t *restic_environment (const char *repository, const backup_args_t *args)
+{
+    repository += strncmp (repository, "local:", 6) == 0 ? 6 : 0;
+    if (!args->password_file || !*repository)
+        tool_usage ("a REPOSITORY and --password-file are required");
+    char *password = load_text (args->password_file);
+    char *local =
+        repository[strcspn (repository, ":/")] == ':' ? NULL : absolute_path (repository);
+    json_t *own = json_pack ("{s:s, s:s}", "RESTIC_REPOSITORY", local ? local : repository,
+                             "RESTIC_PASSWORD", trim (password));
+    json_t *environment = json_object ();
+
+    free (password);
+    free (local);
+    if (!*member_text (own, "RESTIC_PASSWORD"))
+        tool_usage ("%s", own ? "the password file is empty"
+                              : "the password and the repository must be UTF-8 text");
+    if (args->env_file)
+        load_variables (environment, args->env_file);
+    json_object_update_new (environment, own);
+    /* The timer would lack a key that only this shell has. */
+    if (strncmp (repository, "s3:", 3) == 0 &&
+        !(*member_text (environment, "AWS_ACCESS_KEY_ID") &&
+          *member_text (environment, "AWS_SECRET_ACCESS_KEY")))
+        tool_usage ("a bucket needs an --env-file that sets AWS_ACCESS_KEY_ID and "
+                    "AWS_SECRET_ACCESS_KEY");
+    return environment;
+}
+
+void restic_select (json_t *environment)
+{
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (environment, name, value)
+        setenv (name, member_text (environment, name), 1);
+    unsetenv ("RESTIC_PASSWORD_FILE");
+    unsetenv ("RESTIC_PASSWORD_COMMAND");
+    unsetenv ("RESTIC_REPOSITORY_FILE");
+    setenv ("RESTIC_PROGRESS_FPS", "2", 1);
+}
+
+/* Keeps a fatal error in *FATAL, and drops the hints that follow it. */
+static void read_message (char *line, json_t **result, dfs_error_t *fatal)
+{
+    json_t *message = json_loads (line, 0, NULL);
+    const char *type = member_text (message, "message_type");
+
+    if (strcmp (type, "status") == 0)
+        progress_update (
+            &(dfs_progress_t){.files = (uint64_t)member_number (message, "files_done"),
+                              .bytes = (uint64_t)member_number (message, "bytes_done")},
+            NULL);
+    else if (strcmp (type, "error") == 0) {
+        const char *item = member_text (message, "item"), *in = strstr (item, BACKUP_FILES "/");
+        const json_t *error = json_object_get (message, "error");
+        const int cause = (int)member_number (error, "Err");
+        const char *why = cause ? strerror (cause) : member_text (error, "message");
+        tool_error (in ? in + strlen (BACKUP_FILES) : item, "not included: %s",
+                    *why ? why : "cannot be read");
+    } else if (strcmp (type, "exit_error") == 0)
+        fail (fatal, DFS_ESYS, "%s", member_text (message, "message"));
+    else if (result && !*result && (json_is_array (message) || strcmp (type, "summary") == 0))
+        *result = json_incref (message);
+    else if (strncmp (line, "Fatal: ", 7) == 0)
+        fail (fatal, DFS_ESYS, "%s", line + 7);
+    else if (!message && *line && !fatal->code) {
+        tool_error (NULL, "restic: %s", line);
+        if (!*fatal->text)
+            fail (fatal, 0, "%s", line);
+    }
+    json_decref (message);
+}
+
+int restic_call (const char *const *words, const json_t *more, json_t **result,
+                 dfs_error_t *err)
+{
+    dfs_error_t fatal = {0};
+    char *line = NULL;
+    size_t cap = 0;
+    int ends[2];
+
+    if (pipe2 (ends, O_CLOEXEC) < 0)
+        return fail_errno (err, "cannot create a pipe");
+    FILE *output = fdopen (ends[0], "r");
+    const int null = open ("/dev/null", O_WRONLY | O_CLOEXEC);
+    const pid_t pid = child_start (words, more, result ? ends[1] : null, ends[1], err);
+    close (ends[1]);
+    close (null);
+    while (!progress_interrupted () && getline (&line, &cap, output) > 0)
+        read_message (trim (line), result, &fatal);
+    if (pid > 0 && progress_interrupted ())
+        kill (pid, SIGKILL);
+    fclose (output);
+    free (line);
+    const int status = pid < 0 ? pid : child_wait (pid);
+    if (status <= 0)
+        return status;
+    if (progress_interrupted ())
+        return fail (err, DFS_ECANCELED, "the command was interrupted");
+    fatal.text[strcspn (fatal.text, "\n")] = 0;
+    return status == 3 ? fail (err, DFS_EIO, "the backup is incomplete, because some files could not be read")
+           : *fatal.text ? fail (err, DFS_ESYS, "restic: %s", fatal.text)
+                         : fail (err, DFS_ESYS, "restic %s failed with status %d", words[1], status);
+}
+
+static const char *tag_value (const json_t *snapshot, const char *prefix)
+{
+    const json_t *tags = json_object_get (snapshot, "tags");
+    const char *tag;
+
+    for (size_t i = 0; (tag = json_string_value (json_array_get (tags, i))); i++)
+        if (strncmp (tag, prefix, strlen (prefix)) == 0)
+            return tag + strlen (prefix);
+    return NULL;
+}
+
+json_t *restic_backups (dfs_error_t *err)
+{
+    const char *repository = getenv ("RESTIC_REPOSITORY");
+    json_t *all = NULL, *backups = NULL, *one;
+    char *config = path_join (repository, "config");
+    size_t i;
+
+    if (*config == '/' && access (config, F_OK) < 0 && errno == ENOENT)
+        fail (err, DFS_ENOENT, "there is no repository in %s: check the path, and that its disk is mounted", repository);
+    else if (restic_call (WORDS ("restic", "snapshots", "--json", "--no-lock", "--no-cache"), NULL, &all, err) == 0)
+        backups = json_array ();
+    json_array_foreach (all, i, one) /* json_pack skips a snapshot without the tags */
+        json_array_append_new (
+            backups, json_pack ("{s:s, s:s, s:s, s:s}", "id", member_text (one, "short_id"),
+                                "time", member_text (one, "time"), "cluster",
+                                tag_value (one, TAG_CLUSTER), "state", tag_value (one, TAG_STATE)));
+    json_decref (all);
+    free (config);
+    return backups;
+}

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Creates the entries of a manifest in the cluster, in batches. Each file is committed
+ * atomically, so a repeated step skips the content of the files that exist. Directories
+ * get their attributes last, so that no entry inherits a group or an ACL. The function
+ * apply_entry runs in the threads of libdfs. */
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/cli/backup/backup.h"
+#include "client/lib/internal.h"
+#include "client/tool/progress.h"
+#include "common/hash/digest.h"
+#include "common/memory.h"
+
+enum { BATCH = 512 };
+
+typedef struct restored {
+    json_t *line;
+    char *path, *source;
+    dfs_attr_t attr;
+    bool exists;
+    dfs_error_t error;
+} restored_t;
+
+typedef struct batch {
+    restored_t entries[BATCH];
+    dfs_put_item_t uploads[BATCH];
+    size_t n;
+    dfs_progress_t done;
+} batch_t;
+
+char *manifest_unescape (const char *text, size_t *len)
+{
+    char *out = memory_zalloc (strlen (text) + 1);
+    size_t n = 0;
+
+    for (; *text; text++, n++)
+        if (*text == '\\' && text[1] == 'x' && text[2] &&
+            digest_unhex ((char[]){text[2], text[3], 0}, (uint8_t *)out + n, 1) == 0)
+            text += 3;
+        else
+            out[n] = *(text += *text == '\\' && text[1]);
+    if (len)
+        *len = n;
+    return out;
+}
+
+static int64_t number_or (const json_t *line, const char *key, int64_t omitted)
+{
+    return json_object_get (line, key) ? member_number (line, key) : omitted;
+}
+
+static dfs_attr_t parse_attr (const json_t *line)
+{
+    dfs_attr_t attr = {.mode = (uint32_t)member_number (line, "mode"),
+                       .uid = (uint32_t)number_or (line, "uid", ID_NONE),
+                       .gid = (uint32_t)number_or (line, "gid", ID_NONE),
+                       .size = (uint64_t)member_number (line, "size"),
+                       .rdev = (uint64_t)member_number (line, "rdev"),
+                       .mtime_ns = member_number (line, "mtime_ns")};
+
+    attr.atime_ns = number_or (line, "atime_ns", attr.mtime_ns);
+    attr.mode |= member_number (line, "implicit") ? MODE_IMPLICIT : 0;
+    /* These bits have no effect, and must not apply to the administrator's IDs. */
+    if (S_ISREG (attr.mode))
+        attr.mode &= ~(attr.uid == ID_NONE ? MODE_SET_ID : attr.gid == ID_NONE ? S_ISGID : 0);
+    return attr;
+}
+
+static int set_attributes (dfs_t *dfs, const restored_t *entry, dfs_error_t *err)
+{
+    const dfs_at_t at = {0, entry->path};
+    const dfs_attr_t *attr = &entry->attr;
+    json_t *xattrs = json_object_get (entry->line, "xattrs");
+    int rc = dfs_at_setattr (dfs, at, attr,
+                             DFS_ATTR_MODE | DFS_ATTR_MTIME |
+                                 (attr->atime_ns != attr->mtime_ns ? DFS_ATTR_ATIME : 0) |
+                                 (attr->uid != ID_NONE ? DFS_ATTR_UID : 0) |
+                                 (attr->gid != ID_NONE ? DFS_ATTR_GID : 0), NULL, err);
+
+    for (void *i = json_object_iter (xattrs); i && rc == 0; i = json_object_iter_next (xattrs, i)) {
+        size_t size;
+        char *name = manifest_unescape (json_object_iter_key (i), NULL);
+        char *value = manifest_unescape (member_text (xattrs, json_object_iter_key (i)), &size);
+        rc = dfs_xattr_set (dfs, at, name, value, size, 0, err);
+        free (name);
+        free (value);
+    }
+    return rc;
+}
+
+static int apply_entry (dfs_t *dfs, void *arg, dfs_error_t *err)
+{
+    const restored_t *entry = arg;
+    const dfs_at_t at = {0, entry->path};
+    const bool link = *member_text (entry->line, "link");
+    char *other = manifest_unescape (member_text (entry->line, link ? "link" : "target"), NULL);
+    const uint32_t mode = entry->attr.mode;
+    int rc = 0;
+
+    if (link)
+        rc = dfs_at_link (dfs, (dfs_at_t){0, other}, at, NULL, err);
+    else if (!S_ISREG (mode) && !S_ISDIR (mode))
+        rc = dfs_at_make (dfs, at, &entry->attr, S_ISLNK (mode) ? other : NULL, NULL, err);
+    free (other);
+    return rc < 0 && rc != DFS_EEXIST ? rc : link ? 0 : set_attributes (dfs, entry, err);
+}
+
+static int find_file (dfs_t *dfs, void *arg, dfs_error_t *err)
+{
+    restored_t *entry = arg;
+    dfs_attr_t attr;
+    const int rc = dfs_at_stat (dfs, (dfs_at_t){0, entry->path}, false, &attr, err);
+
+    entry->exists = rc == 0 && attr.size == entry->attr.size;
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
+static void note_result (void *arg, int code, const dfs_error_t *err)
+{
+    if (code < 0)
+        fail_from (&((restored_t *)arg)->error, code, err);
+}
+
+static void for_each_entry (dfs_t *dfs, batch_t *self, dfs_call_f *call)
+{
+    for (size_t i = 0; i < self->n; i++)
+        if (!self->entries[i].error.code)
+            tool_start (dfs, call, &self->entries[i], note_result);
+    tool_finish (dfs);
+}
+
+static void upload_files (dfs_t *dfs, batch_t *self)
+{
+    restored_t *files[BATCH];
+    size_t n = 0;
+
+    for_each_entry (dfs, self, find_file);
+    for (restored_t *entry = self->entries; entry < self->entries + self->n; entry++)
+        if (S_ISREG (entry->attr.mode) && !entry->exists && !entry->error.code) {
+            files[n] = entry;
+            entry->source = memory_printf (BACKUP_FILES "%s", entry->path);
+            self->uploads[n++] = (dfs_put_item_t){.source = entry->source, .dest = entry->path, .mode = 0600};
+        }
+    progress_base (&self->done, 0, 0);
+    dfs_put (dfs, self->uploads, n, &(dfs_put_options_t){.progress = progress_update}, NULL);
+    for (size_t i = 0; i < n; i++) {
+        if (self->uploads[i].size != files[i]->attr.size)
+            fail (&files[i]->error, DFS_EDAMAGED, "the backup has only a part of the file");
+        note_result (files[i], self->uploads[i].code, &self->uploads[i].error);
+    }
+}
+
+/* Only a file that the backup cannot supply counts in *FAILED. Any other error ends the
+ * step, as does an RC below 0. */
+static int finish_batch (dfs_t *dfs, batch_t *self, enum restore_step step, int rc, uint64_t *failed, dfs_error_t *err)
+{
+    if (rc == 0 && step == RESTORE_FILES)
+        upload_files (dfs, self);
+    if (rc == 0)
+        for_each_entry (dfs, self, apply_entry);
+    for (restored_t *entry = self->entries; self->n > 0; entry++, self->n--) {
+        const int code = entry->error.code;
+        if (code == DFS_ENOENT || code == DFS_EIO || code == DFS_EDAMAGED) {
+            tool_error (entry->path, "not restored: %s", entry->error.text);
+            ++*failed;
+        } else if (code < 0 && rc == 0)
+            rc = fail (err, code, "%s: %s", entry->path, entry->error.text);
+        self->done.files++;
+        self->done.bytes += entry->attr.size;
+        json_decref (entry->line);
+        free (entry->path);
+        free (entry->source);
+    }
+    return rc;
+}
+
+static int make_directory (dfs_t *dfs, const json_t *line, dfs_error_t *err)
+{
+    char *path = manifest_unescape (member_text (line, "path"), NULL);
+    dfs_attr_t attr;
+    int rc = dfs_mkdir (dfs, path, 0700, true, err);
+
+    if (rc == 0 && member_number (line, "encrypted") &&
+        (rc = dfs_at_stat (dfs, (dfs_at_t){0, path}, false, &attr, err)) == 0 && !attr.key_id)
+        rc = fail (err, DFS_ENOKEY, "the directory was encrypted, but has no key now");
+    free (path);
+    return rc < 0 ? wrap (err, "%s", member_text (line, "path")) : 0;
+}
+
+int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed, dfs_error_t *err)
+{
+    FILE *manifest = fopen (BACKUP_MANIFEST, "re");
+    char *text = NULL;
+    size_t cap = 0;
+    int rc = 0;
+
+    if (!manifest)
+        return fail_errno (err, "cannot open the backup's list of files");
+    batch_t *self = memory_zalloc (sizeof *self);
+    progress_begin ("restore", tool_common.quiet);
+    while (rc == 0 && getline (&text, &cap, manifest) > 0) {
+        json_t *line = json_loads (text, 0, NULL);
+        const dfs_attr_t attr = parse_attr (line);
+        if (progress_interrupted ())
+            rc = fail (err, DFS_ECANCELED, "the command was interrupted");
+        else if (!line)
+            rc = fail (err, DFS_EDAMAGED, "the backup's list of files is damaged");
+        else if (step == RESTORE_FILES && S_ISDIR (attr.mode))
+            rc = make_directory (dfs, line, err);
+        else if (step == (S_ISDIR (attr.mode) ? RESTORE_DIRECTORIES
+                          : *member_text (line, "link") ? RESTORE_HARD_LINKS : RESTORE_FILES))
+            self->entries[self->n++] = (restored_t){.line = json_incref (line), .attr = attr,
+                             .path = manifest_unescape (member_text (line, "path"), NULL)};
+        json_decref (line);
+        if (self->n == BATCH)
+            rc = finish_batch (dfs, self, step, rc, failed, err);
+    }
+    if (rc == 0 && ferror (manifest))
+        rc = fail_errno (err, "cannot read the backup's list of files");
+    rc = finish_batch (dfs, self, step, rc, failed, err);
+    progress_end ();
+    fclose (manifest);
+    free (text);
+    free (self);
+    return rc;
+}

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The directory, mounts and child processes of a backup or a restore. The mounts are in
+ * a private namespace, and the children die with this process, so that the kernel
+ * cleans up after any kind of exit. */
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "client/cli/backup/backup.h"
+#include "common/io.h"
+#include "common/memory.h"
+
+static bool write_proc (const char *path, const char *text)
+{
+    FILE *file = fopen (path, "we");
+
+    return file && (fputs (text, file), fclose (file) == 0);
+}
+
+/* An ordinary user can mount only in a user namespace. */
+static bool enter_user_namespace (void)
+{
+    char uid[32], gid[32];
+
+    snprintf (uid, sizeof uid, "0 %u 1", geteuid ());
+    snprintf (gid, sizeof gid, "0 %u 1", getegid ());
+    return unshare (CLONE_NEWUSER) == 0 && write_proc ("/proc/self/uid_map", uid) &&
+           write_proc ("/proc/self/setgroups", "deny") &&
+           write_proc ("/proc/self/gid_map", gid);
+}
+
+int workspace_enter (const char *name, dfs_error_t *err)
+{
+    const char *own = getenv ("DFS_BACKUP_DIR"), *home = getenv ("HOME");
+    const char *const *path = own ? WORDS (own, name)
+                              : geteuid () != 0 && home
+                                  ? WORDS (home, ".cache", "dfs-backup", name)
+                                  : WORDS ("/var/cache/dfs-backup", name);
+
+    for (; *path; path++)
+        if ((mkdir (*path, 0700) < 0 && errno != EEXIST) || chdir (*path) < 0)
+            return fail_errno (err, "cannot use the working directory %s", *path);
+    const int rc = io_lock ("lock", err);
+    if (rc < 0)
+        return rc == DFS_EINUSE ? wrap (err, "this command is already running") : rc;
+    for (path = WORDS ("dfs", "dfs/lists", BACKUP_FILES, BACKUP_SECRETS); *path; path++)
+        if (mkdir (*path, 0700) < 0 && errno != EEXIST)
+            return fail_errno (err, "cannot create the working directory %s", *path);
+    if ((geteuid () != 0 && !enter_user_namespace ()) || unshare (CLONE_NEWNS) < 0 ||
+        mount (NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0 ||
+        mount ("tmpfs", BACKUP_SECRETS, "tmpfs", 0, "mode=700") < 0)
+        return fail_errno (err, "cannot create private mounts, which needs root with "
+                                "CAP_SYS_ADMIN, or user namespaces");
+    setenv ("RESTIC_CACHE_DIR", "cache", 1);
+    unsetenv ("PWD");
+    return 0;
+}
+
+pid_t child_start (const char *const *words, const json_t *more, int out, int errors,
+                   dfs_error_t *err)
+{
+    const pid_t parent = getpid ();
+    size_t n = 0;
+    int ends[2], cause = 0;
+
+    if (pipe2 (ends, O_CLOEXEC) < 0)
+        return fail_errno (err, "cannot create a pipe");
+    while (words[n])
+        n++;
+    char **argv = memory_calloc (n + json_array_size (more) + 1, sizeof *argv);
+    memcpy (argv, words, n * sizeof *argv);
+    for (size_t i = 0; i < json_array_size (more); i++)
+        argv[n++] = (char *)(uintptr_t)json_string_value (json_array_get (more, i));
+    fflush (stdout);
+    const pid_t pid = fork ();
+    if (pid == 0) {
+        if (prctl (PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid () == parent &&
+            dup2 (out, STDOUT_FILENO) >= 0 && dup2 (errors, STDERR_FILENO) >= 0)
+            execvp (argv[0], argv);
+        _exit (write (ends[1], &errno, sizeof errno) < 0 ? 126 : 127);
+    }
+    cause = pid < 0 ? errno : 0;
+    close (ends[1]);
+    if (read (ends[0], &cause, sizeof cause) > 0)
+        child_wait (pid);
+    close (ends[0]);
+    free (argv);
+    return cause ? fail (err, DFS_ESYS, "cannot run %s: %s", words[0],
+                         cause == ENOENT ? "it is not installed" : strerror (cause))
+                 : pid;
+}
+
+int child_wait (pid_t pid)
+{
+    int status;
+
+    while (waitpid (pid, &status, 0) < 0)
+        if (errno != EINTR)
+            return 127;
+    return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
+}
+
+static bool is_mounted (void)
+{
+    struct stat outer, inner;
+
+    return stat (".", &outer) == 0 && stat (BACKUP_FILES, &inner) == 0 &&
+           outer.st_dev != inner.st_dev;
+}
+
+pid_t workspace_mount (const char *const *words, dfs_error_t *err)
+{
+    const int null = open ("/dev/null", O_WRONLY | O_CLOEXEC);
+    const pid_t pid = child_start (words, NULL, null, STDERR_FILENO, err);
+
+    close (null);
+    for (; pid > 0 && !is_mounted (); usleep (20000))
+        if (waitpid (pid, NULL, WNOHANG) != 0)
+            return fail (err, DFS_ESYS, "%s could not mount the files", words[0]);
+    return pid;
+}
+
+bool workspace_unmount (pid_t pid)
+{
+    const bool mounted = is_mounted ();
+
+    kill (pid, SIGKILL); /* both mounts are read-only */
+    return child_wait (pid) == 128 + SIGKILL && mounted;
+}
