@@ -62,7 +62,7 @@ EXTRA_DIST += t/lib/clocks.sh
 # Backups with restic
 SHELL_TESTS += t/6600-restic.t
 EXTENDED_TESTS += t/6610-restic-faults.t
-EXTRA_DIST += t/lib/restic.sh t/bench/backup
+EXTRA_DIST += t/lib/restic.sh t/bench/backup t/data/restic-empty.tar.gz
 
 # Metadata backups and recovery
 SHELL_TESTS += t/3600-resurrect.t t/3605-empty-brokers.t t/5409-backup-health.t t/6530-backup.t

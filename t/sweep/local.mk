@@ -2,6 +2,7 @@
 SWEEP_TESTS = \
 	t/4400-sweep-commands.t t/4401-sweep-moves.t t/4402-sweep-mount.t t/4403-sweep-gateway.t \
 	t/4404-sweep-python.t t/4405-sweep-import.t t/4406-sweep-mirror.t t/4407-sweep-tier.t
+SWEEP_TESTS += t/4415-sweep-backup.t
 EXTRA_DIST += t/sweep
 check_PROGRAMS += t/sweep/inject.so
 t_sweep_inject_so_SOURCES = t/sweep/inject.c

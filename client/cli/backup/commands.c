@@ -19,27 +19,42 @@ static void add_include (const tool_value_t *value)
     free (path);
 }
 
-#define PASSWORD_OPTION 0, "password-file", "FILE", "read the password of the repository from FILE", TOOL_TEXT (backup_args_t, password_file)
-#define ENV_OPTION 0, "env-file", "FILE", "read variables for restic, such as the key of a bucket, from FILE", TOOL_TEXT (backup_args_t, env_file)
-#define ID_OPTION 0, "id", "ID", "use this backup instead of the newest complete one", TOOL_TEXT (backup_args_t, id)
+#define PASSWORD_OPTION                                                                \
+    0, "password-file", "FILE", "read the password of the repository from FILE",       \
+        TOOL_TEXT (backup_args_t, password_file)
+#define ENV_OPTION                                                                     \
+    0, "env-file", "FILE",                                                             \
+        "read variables for restic, such as the key of a bucket, from FILE",           \
+        TOOL_TEXT (backup_args_t, env_file)
+#define ID_OPTION                                                                      \
+    0, "id", "ID", "use this backup instead of the newest complete one",               \
+        TOOL_TEXT (backup_args_t, id)
 #define DEFAULT_KEEP "daily=14,weekly=8,monthly=12"
 
 static const tool_option_t schedule_options[] = {
     {PASSWORD_OPTION},
     {ENV_OPTION},
-    {0, "include", "PATH", "also back up this local file or directory; can be repeated", TOOL_CALL (backup_args_t, add_include)},
-    {0, "keep", "COUNTS", "keep this many backups, and the last two (default: " DEFAULT_KEEP ")", TOOL_TEXT (backup_args_t, keep)},
-    {0, "time", "HH:MM", "start at this local time (default: 02:00); 'none' creates no timer", TOOL_TEXT (backup_args_t, time)},
-    {0, "name", "NAME", "give the schedule this name (default: nightly)", TOOL_TEXT (backup_args_t, name)},
+    {0, "include", "PATH", "also back up this local file or directory; can be repeated",
+     TOOL_CALL (backup_args_t, add_include)},
+    {0, "keep", "COUNTS",
+     "keep this many backups, and the last two (default: " DEFAULT_KEEP ")",
+     TOOL_TEXT (backup_args_t, keep)},
+    {0, "time", "HH:MM",
+     "start at this local time (default: 02:00); 'none' creates no timer",
+     TOOL_TEXT (backup_args_t, time)},
+    {0, "name", "NAME", "give the schedule this name (default: nightly)",
+     TOOL_TEXT (backup_args_t, name)},
     {TOOL_DEFAULTS (backup_args_t, .keep = DEFAULT_KEEP, .time = "02:00")},
 };
 static const tool_option_t list_options[] = {{PASSWORD_OPTION}, {ENV_OPTION}, {0}};
-static const tool_option_t extract_options[] = {{PASSWORD_OPTION}, {ENV_OPTION}, {ID_OPTION}, {0}};
+static const tool_option_t extract_options[] = {
+    {PASSWORD_OPTION}, {ENV_OPTION}, {ID_OPTION}, {0}};
 static const tool_option_t restore_options[] = {
     {PASSWORD_OPTION},
     {ENV_OPTION},
     {ID_OPTION},
-    {0, "partial", NULL, "finish even if the backup cannot supply some files", TOOL_FLAG (backup_args_t, partial)},
+    {0, "partial", NULL, "finish even if the backup cannot supply some files",
+     TOOL_FLAG (backup_args_t, partial)},
     {0},
 };
 
@@ -49,14 +64,24 @@ static const tool_verb_t commands[] = {
      .help = "schedule a nightly backup to a disk or a bucket",
      .options = schedule_options,
      .run = backup_schedule,
-     .description = "Create the restic repository if needed, and start a systemd timer on this machine. REPOSITORY is a directory, or has the form s3:URL/BUCKET. To change a schedule, repeat the command with all options.",
-     .details = "The schedule and a copy of the secrets are stored in /etc/dfs-backup, and the working files in /var/cache/dfs-backup. The environment variable DFS_BACKUP_DIR replaces both directories, for a schedule without a timer.",
-     .examples = "dfs-client backup schedule --password-file password /mnt/usb/office\n"},
+     .description =
+         "Create the restic repository if needed, and start a systemd timer on this "
+         "machine. REPOSITORY is a directory, or has the form s3:URL/BUCKET. To change "
+         "a schedule, repeat the command with all options.",
+     .details =
+         "The schedule and a copy of the secrets are stored in /etc/dfs-backup, and "
+         "the working files in /var/cache/dfs-backup. The environment variable "
+         "DFS_BACKUP_DIR replaces both directories, for a schedule without a timer.",
+     .examples =
+         "dfs-client backup schedule --password-file password /mnt/usb/office\n"},
     {.name = "run",
      .args = "[NAME]",
      .help = "run a scheduled backup now",
      .run = backup_run,
-     .description = "Back up a snapshot of the cluster, delete the expired backups, and record the result for the health of the cluster. The command names the things that it omits, and fails if a file is unreadable.",
+     .description =
+         "Back up a snapshot of the cluster, delete the expired backups, and record "
+         "the result for the health of the cluster. The command names the things that "
+         "it omits, and fails if a file is unreadable.",
      .examples = "dfs-client backup run\n"},
     {.name = "list",
      .args = "[NAME|REPOSITORY]",
@@ -64,28 +89,38 @@ static const tool_verb_t commands[] = {
      .options = list_options,
      .json = true,
      .run = backup_list,
-     .description = "List the backups of the schedule NAME or, with --password-file, those in REPOSITORY. A backup is complete, incomplete, or empty if the cluster had no files.",
+     .description = "List the backups of the schedule NAME or, with --password-file, "
+                    "those in REPOSITORY. A backup is complete, incomplete, or empty "
+                    "if the cluster had no files.",
      .examples = "dfs-client backup list\n"},
     {.name = "unschedule",
      .args = "[NAME]",
      .help = "remove a schedule, and keep its backups",
      .run = backup_unschedule,
-     .description = "Remove the timer, the stored secrets and the cluster's record of a schedule. If its machine is lost, give the name as HOST:NAME on any other machine.",
+     .description =
+         "Remove the timer, the stored secrets and the cluster's record of a schedule. "
+         "If its machine is lost, give the name as HOST:NAME on any other machine.",
      .examples = "dfs-client backup unschedule\n"},
     {.name = "restore",
      .args = "REPOSITORY",
      .help = "restore a backup into an empty cluster",
      .options = restore_options,
      .run = backup_restore,
-     .description = "Restore the files, users, settings, passwords and keys. Users get their access in the last step. After an interruption, repeat the command to continue.",
-     .examples = "dfs-client backup restore --password-file password /mnt/usb/office\n"},
+     .description = "Restore the files, users, settings, passwords and keys. Users get "
+                    "their access in the last step. After an interruption, repeat the "
+                    "command to continue.",
+     .examples =
+         "dfs-client backup restore --password-file password /mnt/usb/office\n"},
     {.name = "extract",
      .args = "REPOSITORY DIR",
      .help = "copy the configuration and local files out of a backup",
      .options = extract_options,
      .run = backup_extract,
-     .description = "Create the private directory DIR with the paths of --include, and with the old cluster.cfg in DIR/dfs/settings. The command needs no cluster.",
-     .examples = "dfs-client backup extract --password-file password /mnt/usb/office old\n"},
+     .description =
+         "Create the private directory DIR with the paths of --include, and with the "
+         "old cluster.cfg in DIR/dfs/settings. The command needs no cluster.",
+     .examples =
+         "dfs-client backup extract --password-file password /mnt/usb/office old\n"},
     {0},
 };
 

@@ -72,14 +72,16 @@ static int check_key (manifest_t *self, const char *path, uint64_t id, dfs_error
     self->vault_key = id;
     self->vault_locked = !key.available;
     if (self->vault_locked) {
-        tool_error (path, "not included: the content of this vault, because this machine lacks its current key");
+        tool_error (path, "not included: the content of this vault, because this "
+                          "machine lacks its current key");
         exclude_content (self, path);
         return 0;
     }
     char *token = dfs_vault_export (self->dfs, path, err);
     if (!token)
         return wrap (err, "%s", path);
-    json_array_append_new (self->tokens, json_pack ("{s:o, s:s}", "path", out_text (path), "token", token));
+    json_array_append_new (self->tokens, json_pack ("{s:o, s:s}", "path",
+                                                    out_text (path), "token", token));
     free (token);
     return 0;
 }
@@ -94,7 +96,8 @@ static void add_xattr (json_t *xattrs, const char *name, const void *value, size
 }
 
 /* Takes XATTRS. */
-static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *path, json_t *xattrs, dfs_error_t *err)
+static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *path,
+                        json_t *xattrs, dfs_error_t *err)
 {
     const dfs_attr_t *attr = &entry->attr;
     const char *first = map_get (self->first_names, attr->inode);
@@ -110,14 +113,17 @@ static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *
                    {"rdev", (int64_t)attr->rdev, 0},
                    {"implicit", attr->implicit != 0, 0},
                    {"encrypted", attr->key_id != 0, 0}};
-    json_t *line = json_pack ("{s:o, s:o*, s:o*, s:o}", "path", out_text (path), "target",
-                              entry->target ? out_text (entry->target) : NULL, "link",
-                              first ? out_text (first) : NULL, "xattrs", xattrs);
+    json_t *line =
+        json_pack ("{s:o, s:o*, s:o*, s:o}", "path", out_text (path), "target",
+                   entry->target ? out_text (entry->target) : NULL, "link",
+                   first ? out_text (first) : NULL, "xattrs", xattrs);
 
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         if (numbers[i].value != numbers[i].omitted)
-            json_object_set_new (line, numbers[i].name, json_integer (numbers[i].value));
-    const bool written = json_dumpf (line, self->file, JSON_COMPACT) == 0 && fputc ('\n', self->file) != EOF;
+            json_object_set_new (line, numbers[i].name,
+                                 json_integer (numbers[i].value));
+    const bool written = json_dumpf (line, self->file, JSON_COMPACT) == 0 &&
+                         fputc ('\n', self->file) != EOF;
     json_decref (line);
     if (!written)
         return fail_errno (err, "cannot write the list of files");
@@ -129,7 +135,9 @@ static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *
         self->total->files++;
         self->total->bytes += attr->size;
     }
-    return progress_update (self->total, NULL) ? fail (err, DFS_ECANCELED, "the command was interrupted") : 0;
+    return progress_update (self->total, NULL)
+               ? fail (err, DFS_ECANCELED, "the command was interrupted")
+               : 0;
 }
 
 static int write_root (manifest_t *self, dfs_error_t *err)
@@ -141,7 +149,8 @@ static int write_root (manifest_t *self, dfs_error_t *err)
     dfs_entry_t entry = {0};
     ssize_t n = len < 0 ? len : dfs_at_stat (self->dfs, root, false, &entry.attr, err);
 
-    for (const char *name = names; n >= 0 && name < names + len; name += strlen (name) + 1)
+    for (const char *name = names; n >= 0 && name < names + len;
+         name += strlen (name) + 1)
         if ((n = dfs_xattr_get (self->dfs, root, name, value, sizeof value, err)) >= 0)
             add_xattr (xattrs, name, value, (size_t)n);
     if (n >= 0)
@@ -177,9 +186,8 @@ static int write_tree (manifest_t *self, dfs_error_t *err)
     exclude_content (self, "/" PATH_SYSTEM_NAME);
     while (rc >= 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
         char *path = path_join ("/", entry->path);
-        if (dir_wire_attr (dir)->elsewhere)
-            tool_error (path, "not included: this link to another cluster");
-        else if (!path_is_within (path, "/" PATH_SYSTEM_NAME) &&
+        /* The export of the settings has named the remote links. */
+        if (!dir_wire_attr (dir)->elsewhere && !path_is_within (path, "/" PATH_SYSTEM_NAME) &&
                  !(self->vault_locked && path_is_within (path, self->vault)))
             rc = write_entry (self, entry, path, listed_xattrs (dir), err);
         free (path);
@@ -188,16 +196,23 @@ static int write_tree (manifest_t *self, dfs_error_t *err)
     return rc;
 }
 
-int manifest_write (dfs_t *dfs, json_t *options, dfs_progress_t *total, dfs_error_t *err)
+int manifest_write (dfs_t *dfs, json_t *options, dfs_progress_t *total,
+                    dfs_error_t *err)
 {
     FILE *file = fopen (BACKUP_MANIFEST, "we");
 
     if (!file)
         return fail_errno (err, "cannot create the list of files");
-    manifest_t self = {.dfs = dfs, .file = file, .options = options, .tokens = json_array (),
-                       .total = total, .first_names = map_new (0), .managed_keys = map_new (0)};
+    manifest_t self = {.dfs = dfs,
+                       .file = file,
+                       .options = options,
+                       .tokens = json_array (),
+                       .total = total,
+                       .first_names = map_new (0),
+                       .managed_keys = map_new (0)};
     int rc = write_tree (&self, err);
-    if ((fclose (file) != 0 || json_dump_file (self.tokens, BACKUP_VAULTS, 0) < 0) && rc == 0)
+    if ((fclose (file) != 0 || json_dump_file (self.tokens, BACKUP_VAULTS, 0) < 0) &&
+        rc == 0)
         rc = fail_errno (err, "cannot write the list of files");
     json_decref (self.tokens);
     map_destroy (&self.first_names, free);

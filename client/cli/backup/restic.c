@@ -41,7 +41,8 @@ static void load_variables (json_t *environment, const char *path)
         value += strncmp (value, "export ", 7) == 0 ? 7 : 0;
         const char *name = trim (strsep (&value, "="));
         const size_t len = value ? strlen (value = trim (value)) : 0;
-        const size_t quotes = len > 1 && strchr ("'\"", *value) && value[len - 1] == *value;
+        const size_t quotes =
+            len > 1 && strchr ("'\"", *value) && value[len - 1] == *value;
         if (!value || !*name ||
             json_object_set_new (environment, name,
                                  json_stringn (value + quotes, len - 2 * quotes)) < 0)
@@ -68,10 +69,12 @@ json_t *restic_environment (const char *repository, const backup_args_t *args)
     if (!args->password_file || !*repository)
         tool_usage ("a REPOSITORY and --password-file are required");
     char *password = load_text (args->password_file);
-    char *local =
-        repository[strcspn (repository, ":/")] == ':' ? NULL : absolute_path (repository);
-    json_t *own = json_pack ("{s:s, s:s}", "RESTIC_REPOSITORY", local ? local : repository,
-                             "RESTIC_PASSWORD", trim (password));
+    char *local = repository[strcspn (repository, ":/")] == ':'
+                      ? NULL
+                      : absolute_path (repository);
+    json_t *own =
+        json_pack ("{s:s, s:s}", "RESTIC_REPOSITORY", local ? local : repository,
+                   "RESTIC_PASSWORD", trim (password));
     json_t *environment = json_object ();
 
     free (password);
@@ -116,7 +119,8 @@ static void read_message (char *line, json_t **result, dfs_error_t *fatal)
                               .bytes = (uint64_t)member_number (message, "bytes_done")},
             NULL);
     else if (strcmp (type, "error") == 0) {
-        const char *item = member_text (message, "item"), *in = strstr (item, BACKUP_FILES "/");
+        const char *item = member_text (message, "item"),
+                   *in = strstr (item, BACKUP_FILES "/");
         const json_t *error = json_object_get (message, "error");
         const int cause = (int)member_number (error, "Err");
         const char *why = cause ? strerror (cause) : member_text (error, "message");
@@ -124,7 +128,8 @@ static void read_message (char *line, json_t **result, dfs_error_t *fatal)
                     *why ? why : "cannot be read");
     } else if (strcmp (type, "exit_error") == 0)
         fail (fatal, DFS_ESYS, "%s", member_text (message, "message"));
-    else if (result && !*result && (json_is_array (message) || strcmp (type, "summary") == 0))
+    else if (result && !*result &&
+             (json_is_array (message) || strcmp (type, "summary") == 0))
         *result = json_incref (message);
     else if (strncmp (line, "Fatal: ", 7) == 0)
         fail (fatal, DFS_ESYS, "%s", line + 7);
@@ -163,9 +168,12 @@ int restic_call (const char *const *words, const json_t *more, json_t **result,
     if (progress_interrupted ())
         return fail (err, DFS_ECANCELED, "the command was interrupted");
     fatal.text[strcspn (fatal.text, "\n")] = 0;
-    return status == 3 ? fail (err, DFS_EIO, "the backup is incomplete, because some files could not be read")
+    return status == 3
+               ? fail (err, DFS_EIO,
+                       "the backup is incomplete, because some files could not be read")
            : *fatal.text ? fail (err, DFS_ESYS, "restic: %s", fatal.text)
-                         : fail (err, DFS_ESYS, "restic %s failed with status %d", words[1], status);
+                         : fail (err, DFS_ESYS, "restic %s failed with status %d",
+                                 words[1], status);
 }
 
 static const char *tag_value (const json_t *snapshot, const char *prefix)
@@ -187,14 +195,21 @@ json_t *restic_backups (dfs_error_t *err)
     size_t i;
 
     if (*config == '/' && access (config, F_OK) < 0 && errno == ENOENT)
-        fail (err, DFS_ENOENT, "there is no repository in %s: check the path, and that its disk is mounted", repository);
-    else if (restic_call (WORDS ("restic", "snapshots", "--json", "--no-lock", "--no-cache"), NULL, &all, err) == 0)
+        fail (err, DFS_ENOENT,
+              "there is no repository in %s: check the path, and that its disk is "
+              "mounted",
+              repository);
+    else if (restic_call (
+                 WORDS ("restic", "snapshots", "--json", "--no-lock", "--no-cache"),
+                 NULL, &all, err) == 0)
         backups = json_array ();
     json_array_foreach (all, i, one) /* json_pack skips a snapshot without the tags */
-        json_array_append_new (
-            backups, json_pack ("{s:s, s:s, s:s, s:s}", "id", member_text (one, "short_id"),
-                                "time", member_text (one, "time"), "cluster",
-                                tag_value (one, TAG_CLUSTER), "state", tag_value (one, TAG_STATE)));
+        json_array_append_new (backups,
+                               json_pack ("{s:s, s:s, s:s, s:s}", "id",
+                                          member_text (one, "short_id"), "time",
+                                          member_text (one, "time"), "cluster",
+                                          tag_value (one, TAG_CLUSTER), "state",
+                                          tag_value (one, TAG_STATE)));
     json_decref (all);
     free (config);
     return backups;

@@ -27,7 +27,8 @@ typedef struct marker {
 static int read_marker (dfs_t *dfs, marker_t *marker, dfs_error_t *err)
 {
     char text[64] = "", *end;
-    const ssize_t n = dfs_xattr_get (dfs, (dfs_at_t){0, "/"}, MARKER_XATTR, text, sizeof text - 1, err);
+    const ssize_t n = dfs_xattr_get (dfs, (dfs_at_t){0, "/"}, MARKER_XATTR, text,
+                                     sizeof text - 1, err);
 
     marker->step = (enum restore_step)strtoul (text, &end, 10);
     marker->failed = strtoull (end, &end, 10);
@@ -39,8 +40,10 @@ static int write_marker (dfs_t *dfs, const marker_t *marker, dfs_error_t *err)
 {
     char text[64];
 
-    snprintf (text, sizeof text, "%u %" PRIu64 " %s", marker->step, marker->failed, marker->id);
-    return dfs_xattr_set (dfs, (dfs_at_t){0, "/"}, MARKER_XATTR, text, strlen (text), 0, err);
+    snprintf (text, sizeof text, "%u %" PRIu64 " %s", marker->step, marker->failed,
+              marker->id);
+    return dfs_xattr_set (dfs, (dfs_at_t){0, "/"}, MARKER_XATTR, text, strlen (text), 0,
+                          err);
 }
 
 int restore_check_finished (dfs_t *dfs, dfs_error_t *err)
@@ -49,7 +52,9 @@ int restore_check_finished (dfs_t *dfs, dfs_error_t *err)
     const int rc = read_marker (dfs, &marker, err);
 
     return *marker.id && marker.step < RESTORE_DONE
-               ? fail (err, DFS_ECONFLICT, "the restore of this cluster is unfinished: repeat 'dfs-client backup restore'")
+               ? fail (err, DFS_ECONFLICT,
+                       "the restore of this cluster is unfinished: repeat 'dfs-client "
+                       "backup restore'")
                : rc;
 }
 
@@ -69,7 +74,8 @@ int backup_list (tool_call_t *call)
     json_t *one;
     size_t i;
 
-    if (TOOL_ARGS (call, backup_args_t)->password_file || (call->n && strpbrk (call->operands[0], ":/")))
+    if (TOOL_ARGS (call, backup_args_t)->password_file ||
+        (call->n && strpbrk (call->operands[0], ":/")))
         select_repository (call);
     else
         json_decref (schedule_load (call->operands[0]));
@@ -82,10 +88,12 @@ int backup_list (tool_call_t *call)
     }
     table_t *table = table_new ("llll", stdout);
     table_row (table, "ID", "TIME", "CLUSTER", "STATE", NULL);
-    json_array_foreach (backups, i, one) {
+    json_array_foreach (backups, i, one)
+    {
         table_add (table, "%s", member_text (one, "id"));
         table_add (table, "%.19s", member_text (one, "time"));
-        table_row (table, member_text (one, "cluster"), member_text (one, "state"), NULL);
+        table_row (table, member_text (one, "cluster"), member_text (one, "state"),
+                   NULL);
     }
     table_destroy (&table);
     json_decref (backups);
@@ -99,19 +107,29 @@ static int choose_backup (const char *wanted, char id[16], dfs_error_t *err)
     int rc = backups ? 0 : err->code;
     size_t i;
 
-    json_array_foreach (backups, i, one) {
-        if (strcmp (member_text (one, wanted ? "id" : "state"), wanted ? wanted : "complete") != 0)
+    json_array_foreach (backups, i, one)
+    {
+        if (strcmp (member_text (one, wanted ? "id" : "state"),
+                    wanted ? wanted : "complete") != 0)
             continue;
-        if (found && strcmp (member_text (found, "cluster"), member_text (one, "cluster")) != 0)
-            rc = fail (err, DFS_ECONFLICT, "the repository has backups of several clusters: choose an --id from 'dfs-client backup list'");
+        if (found &&
+            strcmp (member_text (found, "cluster"), member_text (one, "cluster")) != 0)
+            rc = fail (err, DFS_ECONFLICT,
+                       "the repository has backups of several clusters: choose an --id "
+                       "from 'dfs-client backup list'");
         found = one;
     }
     if (rc == 0 && !found)
-        rc = fail (err, DFS_ENOENT, "the repository has no backup %s: choose an --id from 'dfs-client backup list'", wanted ? wanted : "that is complete");
+        rc = fail (err, DFS_ENOENT,
+                   "the repository has no backup %s: choose an --id from 'dfs-client "
+                   "backup list'",
+                   wanted ? wanted : "that is complete");
     if (rc == 0) {
         snprintf (id, 16, "%s", member_text (found, "id"));
         tool_say ("using the backup %s of %.19s%s\n", id, member_text (found, "time"),
-                  found == json_array_get (backups, i - 1) ? "" : ", which is not the newest");
+                  found == json_array_get (backups, i - 1)
+                      ? ""
+                      : ", which is not the newest");
     }
     json_decref (backups);
     return rc;
@@ -124,8 +142,12 @@ static int extract (const char *id, const char *dir, dfs_error_t *err)
     if ((mkdir (dir, 0700) < 0 && errno != EEXIST) || stat (dir, &st) < 0)
         return fail_errno (err, "%s", dir);
     if (st.st_mode & 077 || st.st_uid != geteuid ())
-        return fail (err, DFS_EPERM, "%s: other users can access the directory: name a new one", dir);
-    int rc = restic_call (WORDS ("restic", "restore", "--no-lock", "--no-cache", "--exclude=/dfs/files", "--exclude=/dfs/lists", "--target", dir, id), NULL, NULL, err);
+        return fail (err, DFS_EPERM,
+                     "%s: other users can access the directory: name a new one", dir);
+    int rc = restic_call (WORDS ("restic", "restore", "--no-lock", "--no-cache",
+                                 "--exclude=/dfs/files", "--exclude=/dfs/lists",
+                                 "--target", dir, id),
+                          NULL, NULL, err);
     const int fd = open (dir, O_RDONLY | O_CLOEXEC);
     if (rc == 0 && syncfs (fd) < 0)
         rc = fail_errno (err, "%s", dir);
@@ -138,7 +160,8 @@ int backup_extract (tool_call_t *call)
     dfs_error_t err = {0};
     char id[16];
 
-    if (choose_backup (select_repository (call)->id, id, &err) < 0 || extract (id, call->operands[1], &err) < 0)
+    if (choose_backup (select_repository (call)->id, id, &err) < 0 ||
+        extract (id, call->operands[1], &err) < 0)
         return tool_fail (NULL, &err);
     tool_say ("extracted the settings and the local files; they contain secrets\n");
     return 0;
@@ -155,7 +178,8 @@ static int is_user_entry (const char *name, const dfs_stat_t *st, void *arg)
 static int is_ordinary_user (const dfs_user_t *user, void *arg)
 {
     (void)arg;
-    return !user->admin && !user->removed && !user->group && !user->owner && !user->gateway;
+    return !user->admin && !user->removed && !user->group && !user->owner &&
+           !user->gateway;
 }
 
 static int check_empty (dfs_t *dfs, dfs_error_t *err)
@@ -163,13 +187,18 @@ static int check_empty (dfs_t *dfs, dfs_error_t *err)
     const int files = dfs_list (dfs, "/", NULL, is_user_entry, NULL, err);
     const int rc = files ? files : dfs_users (dfs, is_ordinary_user, NULL, err);
 
-    return rc <= 0 ? rc : fail (err, DFS_EEXIST, "a restore needs an empty cluster, but this one has %s", files ? "files" : "users");
+    return rc <= 0 ? rc
+                   : fail (err, DFS_EEXIST,
+                           "a restore needs an empty cluster, but this one has %s",
+                           files ? "files" : "users");
 }
 
 static int import_vault_keys (dfs_t *dfs, dfs_error_t *err)
 {
     json_t *vaults = json_load_file (BACKUP_VAULTS, 0, NULL), *one;
-    int rc = vaults ? 0 : fail (err, DFS_EDAMAGED, "cannot read the backup's list of vaults");
+    int rc = vaults
+                 ? 0
+                 : fail (err, DFS_EDAMAGED, "cannot read the backup's list of vaults");
 
     for (size_t i = 0; rc == 0 && (one = json_array_get (vaults, i)); i++) {
         char *path = manifest_unescape (member_text (one, "path"), NULL);
@@ -182,10 +211,14 @@ static int import_vault_keys (dfs_t *dfs, dfs_error_t *err)
 
 static int run_step (dfs_t *dfs, marker_t *marker, bool partial, dfs_error_t *err)
 {
-    static const char *const subjects[] = {"the users, policies and restrictions", "the files", "the hard links",
-        "the attributes of the directories", "the owners, permissions, passwords and keys"};
+    static const char *const subjects[] = {
+        "the users, policies and restrictions", "the files", "the hard links",
+        "the attributes of the directories",
+        "the owners, permissions, passwords and keys"};
     const enum restore_step step = marker->step++;
-    const settings_options_t settings = {.file = BACKUP_SETTINGS, .entries = BACKUP_ENTRIES,
+    const settings_options_t settings = {
+        .file = BACKUP_SETTINGS,
+        .entries = BACKUP_ENTRIES,
         .stage = step == RESTORE_ACCESS ? SETTINGS_AFTER : SETTINGS_BEFORE};
 
     tool_say ("restoring %s\n", subjects[step]);
@@ -196,11 +229,14 @@ static int run_step (dfs_t *dfs, marker_t *marker, bool partial, dfs_error_t *er
         restore_tree (dfs, step, &marker->failed, err) < 0)
         return err->code;
     return marker->failed && !partial
-               ? fail (err, DFS_EIO, "some files could not be restored: repeat the command, or add --partial to finish without them")
+               ? fail (err, DFS_EIO,
+                       "some files could not be restored: repeat the command, or add "
+                       "--partial to finish without them")
                : 0;
 }
 
-static int restore_cluster (dfs_t *dfs, const backup_args_t *args, marker_t *marker, dfs_error_t *err)
+static int restore_cluster (dfs_t *dfs, const backup_args_t *args, marker_t *marker,
+                            dfs_error_t *err)
 {
     char dir[64];
 
@@ -214,12 +250,14 @@ static int restore_cluster (dfs_t *dfs, const backup_args_t *args, marker_t *mar
     }
     if (choose_backup (*marker->id ? marker->id : args->id, marker->id, err) < 0)
         return err->code;
-    const pid_t mount = workspace_mount (WORDS ("restic", "mount", "--no-lock", BACKUP_FILES), err);
+    const pid_t mount =
+        workspace_mount (WORDS ("restic", "mount", "--no-lock", BACKUP_FILES), err);
     if (mount < 0)
         return mount;
     snprintf (dir, sizeof dir, BACKUP_FILES "/ids/%s", marker->id);
     int rc = chdir (dir) < 0 ? fail_errno (err, "cannot open the backup") : 0;
-    while (rc == 0 && (rc = write_marker (dfs, marker, err)) == 0 && marker->step < RESTORE_DONE)
+    while (rc == 0 && (rc = write_marker (dfs, marker, err)) == 0 &&
+           marker->step < RESTORE_DONE)
         rc = run_step (dfs, marker, args->partial, err);
     workspace_unmount (mount);
     return rc;
@@ -232,11 +270,13 @@ int backup_restore (tool_call_t *call)
     marker_t marker = {0};
     char cluster[33];
 
-    if (schedule_find_cluster (cluster, &err) < 0 || workspace_enter ("_restore", &err) < 0 ||
+    if (schedule_find_cluster (cluster, &err) < 0 ||
+        workspace_enter ("_restore", &err) < 0 ||
         restore_cluster (tool_cluster (call), args, &marker, &err) < 0)
         return tool_fail (NULL, &err);
     if (marker.failed)
-        tool_error (NULL, "the restore has finished without %" PRIu64 " of the files", marker.failed);
+        tool_error (NULL, "the restore has finished without %" PRIu64 " of the files",
+                    marker.failed);
     else
         tool_say ("the restore is complete; schedule a backup of this cluster\n");
     return marker.failed ? TOOL_EXIT_FAILED : 0;

@@ -63,7 +63,9 @@ static dfs_attr_t parse_attr (const json_t *line)
     attr.mode |= member_number (line, "implicit") ? MODE_IMPLICIT : 0;
     /* These bits have no effect, and must not apply to the administrator's IDs. */
     if (S_ISREG (attr.mode))
-        attr.mode &= ~(attr.uid == ID_NONE ? MODE_SET_ID : attr.gid == ID_NONE ? S_ISGID : 0);
+        attr.mode &= ~(attr.uid == ID_NONE   ? MODE_SET_ID
+                       : attr.gid == ID_NONE ? S_ISGID
+                                             : 0);
     return attr;
 }
 
@@ -72,16 +74,20 @@ static int set_attributes (dfs_t *dfs, const restored_t *entry, dfs_error_t *err
     const dfs_at_t at = {0, entry->path};
     const dfs_attr_t *attr = &entry->attr;
     json_t *xattrs = json_object_get (entry->line, "xattrs");
-    int rc = dfs_at_setattr (dfs, at, attr,
-                             DFS_ATTR_MODE | DFS_ATTR_MTIME |
-                                 (attr->atime_ns != attr->mtime_ns ? DFS_ATTR_ATIME : 0) |
-                                 (attr->uid != ID_NONE ? DFS_ATTR_UID : 0) |
-                                 (attr->gid != ID_NONE ? DFS_ATTR_GID : 0), NULL, err);
+    int rc =
+        dfs_at_setattr (dfs, at, attr,
+                        DFS_ATTR_MODE | DFS_ATTR_MTIME |
+                            (attr->atime_ns != attr->mtime_ns ? DFS_ATTR_ATIME : 0) |
+                            (attr->uid != ID_NONE ? DFS_ATTR_UID : 0) |
+                            (attr->gid != ID_NONE ? DFS_ATTR_GID : 0),
+                        NULL, err);
 
-    for (void *i = json_object_iter (xattrs); i && rc == 0; i = json_object_iter_next (xattrs, i)) {
+    for (void *i = json_object_iter (xattrs); i && rc == 0;
+         i = json_object_iter_next (xattrs, i)) {
         size_t size;
         char *name = manifest_unescape (json_object_iter_key (i), NULL);
-        char *value = manifest_unescape (member_text (xattrs, json_object_iter_key (i)), &size);
+        char *value =
+            manifest_unescape (member_text (xattrs, json_object_iter_key (i)), &size);
         rc = dfs_xattr_set (dfs, at, name, value, size, 0, err);
         free (name);
         free (value);
@@ -94,16 +100,20 @@ static int apply_entry (dfs_t *dfs, void *arg, dfs_error_t *err)
     const restored_t *entry = arg;
     const dfs_at_t at = {0, entry->path};
     const bool link = *member_text (entry->line, "link");
-    char *other = manifest_unescape (member_text (entry->line, link ? "link" : "target"), NULL);
+    char *other =
+        manifest_unescape (member_text (entry->line, link ? "link" : "target"), NULL);
     const uint32_t mode = entry->attr.mode;
     int rc = 0;
 
     if (link)
         rc = dfs_at_link (dfs, (dfs_at_t){0, other}, at, NULL, err);
     else if (!S_ISREG (mode) && !S_ISDIR (mode))
-        rc = dfs_at_make (dfs, at, &entry->attr, S_ISLNK (mode) ? other : NULL, NULL, err);
+        rc = dfs_at_make (dfs, at, &entry->attr, S_ISLNK (mode) ? other : NULL, NULL,
+                          err);
     free (other);
-    return rc < 0 && rc != DFS_EEXIST ? rc : link ? 0 : set_attributes (dfs, entry, err);
+    return rc < 0 && rc != DFS_EEXIST ? rc
+           : link                     ? 0
+                                      : set_attributes (dfs, entry, err);
 }
 
 static int find_file (dfs_t *dfs, void *arg, dfs_error_t *err)
@@ -140,20 +150,24 @@ static void upload_files (dfs_t *dfs, batch_t *self)
         if (S_ISREG (entry->attr.mode) && !entry->exists && !entry->error.code) {
             files[n] = entry;
             entry->source = memory_printf (BACKUP_FILES "%s", entry->path);
-            self->uploads[n++] = (dfs_put_item_t){.source = entry->source, .dest = entry->path, .mode = 0600};
+            self->uploads[n++] = (dfs_put_item_t){
+                .source = entry->source, .dest = entry->path, .mode = 0600};
         }
     progress_base (&self->done, 0, 0);
-    dfs_put (dfs, self->uploads, n, &(dfs_put_options_t){.progress = progress_update}, NULL);
+    dfs_put (dfs, self->uploads, n, &(dfs_put_options_t){.progress = progress_update},
+             NULL);
     for (size_t i = 0; i < n; i++) {
         if (self->uploads[i].size != files[i]->attr.size)
-            fail (&files[i]->error, DFS_EDAMAGED, "the backup has only a part of the file");
+            fail (&files[i]->error, DFS_EDAMAGED,
+                  "the backup has only a part of the file");
         note_result (files[i], self->uploads[i].code, &self->uploads[i].error);
     }
 }
 
 /* Only a file that the backup cannot supply counts in *FAILED. Any other error ends the
  * step, as does an RC below 0. */
-static int finish_batch (dfs_t *dfs, batch_t *self, enum restore_step step, int rc, uint64_t *failed, dfs_error_t *err)
+static int finish_batch (dfs_t *dfs, batch_t *self, enum restore_step step, int rc,
+                         uint64_t *failed, dfs_error_t *err)
 {
     if (rc == 0 && step == RESTORE_FILES)
         upload_files (dfs, self);
@@ -182,13 +196,15 @@ static int make_directory (dfs_t *dfs, const json_t *line, dfs_error_t *err)
     int rc = dfs_mkdir (dfs, path, 0700, true, err);
 
     if (rc == 0 && member_number (line, "encrypted") &&
-        (rc = dfs_at_stat (dfs, (dfs_at_t){0, path}, false, &attr, err)) == 0 && !attr.key_id)
+        (rc = dfs_at_stat (dfs, (dfs_at_t){0, path}, false, &attr, err)) == 0 &&
+        !attr.key_id)
         rc = fail (err, DFS_ENOKEY, "the directory was encrypted, but has no key now");
     free (path);
     return rc < 0 ? wrap (err, "%s", member_text (line, "path")) : 0;
 }
 
-int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed, dfs_error_t *err)
+int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed,
+                  dfs_error_t *err)
 {
     FILE *manifest = fopen (BACKUP_MANIFEST, "re");
     char *text = NULL;
@@ -208,10 +224,13 @@ int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed, dfs_erro
             rc = fail (err, DFS_EDAMAGED, "the backup's list of files is damaged");
         else if (step == RESTORE_FILES && S_ISDIR (attr.mode))
             rc = make_directory (dfs, line, err);
-        else if (step == (S_ISDIR (attr.mode) ? RESTORE_DIRECTORIES
-                          : *member_text (line, "link") ? RESTORE_HARD_LINKS : RESTORE_FILES))
-            self->entries[self->n++] = (restored_t){.line = json_incref (line), .attr = attr,
-                             .path = manifest_unescape (member_text (line, "path"), NULL)};
+        else if (step == (S_ISDIR (attr.mode)           ? RESTORE_DIRECTORIES
+                          : *member_text (line, "link") ? RESTORE_HARD_LINKS
+                                                        : RESTORE_FILES))
+            self->entries[self->n++] = (restored_t){
+                .line = json_incref (line),
+                .attr = attr,
+                .path = manifest_unescape (member_text (line, "path"), NULL)};
         json_decref (line);
         if (self->n == BATCH)
             rc = finish_batch (dfs, self, step, rc, failed, err);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "backup run". A backup has the state "incomplete" until all checks have
- * passed. The retention applies to each cluster and state separately, so only a complete
- * backup of the same cluster can displace a complete one. */
+ * passed. The retention applies to each cluster and state separately, so only a
+ * complete backup of the same cluster can displace a complete one. */
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
@@ -38,10 +38,11 @@ static int choose_parent (backup_t *self, dfs_error_t *err)
 
     if (!backups)
         return err->code;
-    json_array_foreach (backups, i, one)
-        if (strcmp (member_text (one, "cluster"), self->cluster) == 0)
-            parent = member_text (one, "id");
-    json_array_append_new (self->options, parent ? json_sprintf ("--parent=%s", parent) : json_string ("--force"));
+    json_array_foreach (
+        backups, i, one) if (strcmp (member_text (one, "cluster"), self->cluster) == 0)
+        parent = member_text (one, "id");
+    json_array_append_new (self->options, parent ? json_sprintf ("--parent=%s", parent)
+                                                 : json_string ("--force"));
     json_decref (backups);
     return 0;
 }
@@ -57,16 +58,19 @@ static int remove_snapshot (const backup_t *self, dfs_error_t *err)
 static int capture_cluster (backup_t *self, dfs_error_t *err)
 {
     const dfs_snapshot_options_t options = {.for_ns = SNAPSHOT_LIFETIME};
-    settings_options_t settings = {.file = BACKUP_SETTINGS, .entries = BACKUP_ENTRIES, .secrets = true};
+    settings_options_t settings = {
+        .file = BACKUP_SETTINGS, .entries = BACKUP_ENTRIES, .secrets = true};
     void *config = NULL;
     size_t len = 0;
     int rc = DFS_ECONFLICT;
 
     for (int i = 0; i < SNAPSHOT_ATTEMPTS && rc == DFS_ECONFLICT; i++)
         if ((rc = remove_snapshot (self, err)) == 0 &&
-            (rc = dfs_snapshot_create (self->dfs, self->snapshot, &options, &settings.at, err)) == 0)
+            (rc = dfs_snapshot_create (self->dfs, self->snapshot, &options,
+                                       &settings.at, err)) == 0)
             rc = settings_export (self->dfs, &settings, err);
-    if (rc == 0 && (rc = io_slurp (tool_common.config, 16 * MIB, &config, &len, err)) == 0)
+    if (rc == 0 &&
+        (rc = io_slurp (tool_common.config, 16 * MIB, &config, &len, err)) == 0)
         rc = io_replace (BACKUP_SECRETS "/cluster.cfg", config, len, 0600, err);
     free (config);
     if (rc < 0)
@@ -86,8 +90,10 @@ static pid_t mount_snapshot (const backup_t *self, dfs_error_t *err)
     char *program = path_join (dir, "dfs-mount"), option[64];
 
     snprintf (option, sizeof option, "backup=%" PRIu64, self->version);
-    const pid_t pid = workspace_mount (WORDS (access (program, X_OK) == 0 ? program : "dfs-mount", "-f", "-c", tool_common.config,
-               "-u", tool_common.user, "-o", option, BACKUP_FILES), err);
+    const pid_t pid = workspace_mount (
+        WORDS (access (program, X_OK) == 0 ? program : "dfs-mount", "-f", "-c",
+               tool_common.config, "-u", tool_common.user, "-o", option, BACKUP_FILES),
+        err);
     free (program);
     free (dir);
     free (own);
@@ -108,15 +114,19 @@ static int store_files (backup_t *self, dfs_error_t *err)
     json_array_extend (self->options, include);
     progress_begin ("backup", tool_common.quiet);
     progress_base (&(dfs_progress_t){0}, self->total.bytes, self->total.files);
-    int rc = restic_call (WORDS ("restic", "backup", "--json", "--tag", self->cluster_tag, "--tag", state, "dfs"),
+    int rc = restic_call (WORDS ("restic", "backup", "--json", "--tag",
+                                 self->cluster_tag, "--tag", state, "dfs"),
                           self->options, &self->summary, err);
     progress_end ();
     const bool intact = workspace_unmount (mount);
     if (rc == 0 && (!intact || !*member_text (self->summary, "snapshot_id") ||
-                    (uint64_t)member_number (self->summary, "total_files_processed") < self->total.files))
-        rc = fail (err, DFS_EIO, "the backup is incomplete, because restic has not seen all files");
+                    (uint64_t)member_number (self->summary, "total_files_processed") <
+                        self->total.files))
+        rc = fail (err, DFS_EIO,
+                   "the backup is incomplete, because restic has not seen all files");
     /* restic only warns of a missing operand. */
-    for (size_t i = 0; rc == 0 && (path = json_string_value (json_array_get (include, i))); i++)
+    for (size_t i = 0;
+         rc == 0 && (path = json_string_value (json_array_get (include, i))); i++)
         if (access (path, F_OK) < 0)
             rc = fail_errno (err, "the backup is incomplete: %s", path);
     return rc;
@@ -127,12 +137,16 @@ static int apply_retention (const backup_t *self, dfs_error_t *err)
     dfs_policy_past_t keep;
 
     retention_parse_keep (member_text (self->schedule, "keep"), &keep);
-    json_t *options = json_pack ("[ooooo]", json_sprintf ("--keep-hourly=%u", keep.hourly),
-                                 json_sprintf ("--keep-daily=%u", keep.daily),
-                                 json_sprintf ("--keep-weekly=%u", keep.weekly),
-                                 json_sprintf ("--keep-monthly=%u", keep.monthly),
-                                 json_sprintf ("--keep-yearly=%" PRIu64, keep.yearly));
-    const int rc = restic_call (WORDS ("restic", "forget", "--prune", "--tag", self->cluster_tag, "--group-by=tags", "--keep-last=2"), options, NULL, err);
+    json_t *options =
+        json_pack ("[ooooo]", json_sprintf ("--keep-hourly=%u", keep.hourly),
+                   json_sprintf ("--keep-daily=%u", keep.daily),
+                   json_sprintf ("--keep-weekly=%u", keep.weekly),
+                   json_sprintf ("--keep-monthly=%u", keep.monthly),
+                   json_sprintf ("--keep-yearly=%" PRIu64, keep.yearly));
+    const int rc =
+        restic_call (WORDS ("restic", "forget", "--prune", "--tag", self->cluster_tag,
+                            "--group-by=tags", "--keep-last=2"),
+                     options, NULL, err);
     json_decref (options);
     return rc < 0 ? wrap (err, "cannot delete old backups") : 0;
 }
@@ -143,9 +157,13 @@ static int back_up (backup_t *self, dfs_error_t *err)
     char size[32];
 
     if (strcmp (self->cluster, member_text (self->schedule, "cluster")) != 0)
-        return fail (err, DFS_ECONFLICT, "the schedule belongs to an earlier cluster: restore its backup if needed, and run 'dfs-client backup schedule' again");
-    snprintf (self->cluster_tag, sizeof self->cluster_tag, TAG_CLUSTER "%s", self->cluster);
-    snprintf (self->snapshot, sizeof self->snapshot, "backup-%016" PRIx64, map_hash_bytes (record, strlen (record)));
+        return fail (err, DFS_ECONFLICT,
+                     "the schedule belongs to an earlier cluster: restore its backup "
+                     "if needed, and run 'dfs-client backup schedule' again");
+    snprintf (self->cluster_tag, sizeof self->cluster_tag, TAG_CLUSTER "%s",
+              self->cluster);
+    snprintf (self->snapshot, sizeof self->snapshot, "backup-%016" PRIx64,
+              map_hash_bytes (record, strlen (record)));
     if (restore_check_finished (self->dfs, err) < 0 || choose_parent (self, err) < 0 ||
         restic_call (WORDS ("restic", "unlock"), NULL, NULL, err) < 0)
         return err->code;
@@ -153,15 +171,19 @@ static int back_up (backup_t *self, dfs_error_t *err)
     if (rc == 0)
         rc = store_files (self, err);
     if (rc == 0)
-        rc = restic_call (WORDS ("restic", "tag", "--set", self->cluster_tag, "--set",
-                                 self->total.files ? TAG_STATE "complete" : TAG_STATE "empty",
-                                 member_text (self->summary, "snapshot_id")), NULL, NULL, err);
+        rc = restic_call (
+            WORDS ("restic", "tag", "--set", self->cluster_tag, "--set",
+                   self->total.files ? TAG_STATE "complete" : TAG_STATE "empty",
+                   member_text (self->summary, "snapshot_id")),
+            NULL, NULL, err);
     unlink (BACKUP_MANIFEST);
     unlink (BACKUP_ENTRIES);
     if (remove_snapshot (self, rc == 0 ? err : NULL) < 0 || rc < 0)
         return err->code;
-    tool_say ("the backup is complete, with %s of new data\n",
-              units_format_size (size, sizeof size, (uint64_t)member_number (self->summary, "data_added")));
+    tool_say (
+        "the backup is complete, with %s of new data\n",
+        units_format_size (size, sizeof size,
+                           (uint64_t)member_number (self->summary, "data_added")));
     return apply_retention (self, err);
 }
 
@@ -172,7 +194,8 @@ int backup_run (tool_call_t *call)
     dfs_error_t err = {0}, report = {0};
     int rc = schedule_find_cluster (self.cluster, &err);
 
-    if (rc < 0 || (rc = workspace_enter (member_text (schedule, "name"), &err)) == DFS_EINUSE)
+    if (rc < 0 ||
+        (rc = workspace_enter (member_text (schedule, "name"), &err)) == DFS_EINUSE)
         exit (tool_fail (NULL, &err));
     self.dfs = tool_cluster (call);
     dfs_confine (self.dfs);

@@ -28,15 +28,18 @@ typedef struct schedule_names {
 static schedule_names_t names_of (const char *name)
 {
     const char *dir = getenv ("DFS_BACKUP_DIR");
-    schedule_names_t self = {.name = name ? name : "nightly", .dir = dir ? dir : "/etc/dfs-backup"};
+    schedule_names_t self = {.name = name ? name : "nightly",
+                             .dir = dir ? dir : "/etc/dfs-backup"};
     const size_t len = strspn (self.name, "abcdefghijklmnopqrstuvwxyz0123456789-");
     char host[HOST_NAME_MAX + 1] = "";
 
     if (len == 0 || len > 32 || self.name[len] || *self.name == '-')
-        tool_usage ("the name of a schedule has up to 32 lowercase letters, digits and hyphens");
+        tool_usage ("the name of a schedule has up to 32 lowercase letters, digits and "
+                    "hyphens");
     gethostname (host, HOST_NAME_MAX);
     snprintf (self.file, sizeof self.file, "%s/%s.json", self.dir, self.name);
-    snprintf (self.timer, sizeof self.timer, "%s/dfs-backup@%s.timer", self.dir, self.name);
+    snprintf (self.timer, sizeof self.timer, "%s/dfs-backup@%s.timer", self.dir,
+              self.name);
     snprintf (self.record, sizeof self.record, "%s:%s", host, self.name);
     return self;
 }
@@ -50,9 +53,10 @@ json_t *schedule_load (const char *name)
 
     if (!*member_text (environment, "RESTIC_REPOSITORY")) {
         tool_error (names.file, "%s",
-                    cause == ENOENT   ? "this machine has no such schedule"
-                    : cause == EACCES ? "permission denied: run the command with sudo"
-                                      : "the file is damaged: schedule the backup again");
+                    cause == ENOENT ? "this machine has no such schedule"
+                    : cause == EACCES
+                        ? "permission denied: run the command with sudo"
+                        : "the file is damaged: schedule the backup again");
         exit (TOOL_EXIT_FAILED);
     }
     restic_select (environment);
@@ -76,7 +80,8 @@ int schedule_find_cluster (char id[33], dfs_error_t *err)
     return rc;
 }
 
-int schedule_report (dfs_t *dfs, const json_t *schedule, const char *error, dfs_error_t *err)
+int schedule_report (dfs_t *dfs, const json_t *schedule, const char *error,
+                     dfs_error_t *err)
 {
     return client_report_backup (dfs, member_text (schedule, "record"),
                                  error ? DFS__BACKUP_EVENT__BACKUP_FAILED
@@ -94,13 +99,15 @@ static int systemctl (const char *command, const char *unit, dfs_error_t *err)
     return pid < 0 ? pid : 0;
 }
 
-static int start_timer (const schedule_names_t *names, const struct tm *time, dfs_error_t *err)
+static int start_timer (const schedule_names_t *names, const struct tm *time,
+                        dfs_error_t *err)
 {
     char text[256];
     const size_t len = strftime (text, sizeof text,
                                  "[Unit]\nDescription=Daily dfs backup %%i\n\n"
                                  "[Timer]\nOnCalendar=%H:%M\nPersistent=true\n\n"
-                                 "[Install]\nWantedBy=timers.target\n", time);
+                                 "[Install]\nWantedBy=timers.target\n",
+                                 time);
 
     if (io_replace (names->timer, text, len, 0644, err) < 0 ||
         systemctl ("enable", names->timer, err) < 0 ||
@@ -128,7 +135,8 @@ static int check_disk (const char *repository, dfs_error_t *err)
 {
     struct stat root = {0}, st;
     char *parent = path_above (repository);
-    int rc = stat ("/", &root) == 0 && (stat (repository, &st) == 0 || stat (parent, &st) == 0)
+    int rc = stat ("/", &root) == 0 &&
+                     (stat (repository, &st) == 0 || stat (parent, &st) == 0)
                  ? 0
                  : fail_errno (err, "%s", parent);
 
@@ -138,7 +146,8 @@ static int check_disk (const char *repository, dfs_error_t *err)
     for (const struct fstab *entry; (entry = getfsent ());)
         if (strlen (entry->fs_file) > 1 && path_is_within (repository, entry->fs_file))
             return fail (err, DFS_ENOENT, "no disk is mounted on %s", entry->fs_file);
-    tool_error (repository, "warning: the repository is on the system disk of this machine");
+    tool_error (repository,
+                "warning: the repository is on the system disk of this machine");
     return 0;
 }
 
@@ -155,29 +164,39 @@ static int prepare_repository (const char *repository, dfs_error_t *err)
         return err->code;
     const int rc = restic_call (WORDS ("restic", "init"), NULL, NULL, err);
     if (rc == 0)
-        tool_say ("created the repository; keep a copy of its password in another place\n");
+        tool_say (
+            "created the repository; keep a copy of its password in another place\n");
     return rc;
 }
 
-static int store_schedule (dfs_t *dfs, const schedule_names_t *names, const json_t *schedule,
-                           dfs_error_t *err)
+static int store_schedule (dfs_t *dfs, const schedule_names_t *names,
+                           const json_t *schedule, dfs_error_t *err)
 {
-    const char *repository = member_text (json_object_get (schedule, "environment"), "RESTIC_REPOSITORY");
+    const char *repository =
+        member_text (json_object_get (schedule, "environment"), "RESTIC_REPOSITORY");
     json_t *old = json_load_file (names->file, 0, NULL);
-    const bool taken = old && strcmp (repository, member_text (json_object_get (old, "environment"), "RESTIC_REPOSITORY")) != 0;
+    const bool taken =
+        old && strcmp (repository, member_text (json_object_get (old, "environment"),
+                                                "RESTIC_REPOSITORY")) != 0;
     dfs_rights_t own = {0};
 
     json_decref (old);
     if (taken)
-        return fail (err, DFS_EEXIST, "the schedule '%s' has another repository: choose another --name, or unschedule it", names->name);
-    if (dfs_rights (dfs, "/", NULL, &own, NULL, NULL, err) < 0 && err->code != DFS_EPERM)
+        return fail (err, DFS_EEXIST,
+                     "the schedule '%s' has another repository: choose another --name, "
+                     "or unschedule it",
+                     names->name);
+    if (dfs_rights (dfs, "/", NULL, &own, NULL, NULL, err) < 0 &&
+        err->code != DFS_EPERM)
         return err->code;
     if (!own.admin)
         return fail (err, DFS_EPERM, "only administrators can schedule a backup");
-    if ((mkdir (names->dir, 0700) < 0 && errno != EEXIST) || access (names->dir, W_OK) < 0)
+    if ((mkdir (names->dir, 0700) < 0 && errno != EEXIST) ||
+        access (names->dir, W_OK) < 0)
         return fail_errno (err, "run the command with sudo: %s", names->dir);
     if (prepare_repository (repository, err) < 0 ||
-        client_report_backup (dfs, names->record, DFS__BACKUP_EVENT__BACKUP_SCHEDULED, OVERDUE_AFTER, NULL, err) < 0)
+        client_report_backup (dfs, names->record, DFS__BACKUP_EVENT__BACKUP_SCHEDULED,
+                              OVERDUE_AFTER, NULL, err) < 0)
         return err->code;
     char *text = json_dumps (schedule, JSON_INDENT (2));
     const int rc = io_replace (names->file, text, strlen (text), 0600, err);
@@ -203,28 +222,34 @@ int backup_schedule (tool_call_t *call)
     if (schedule_find_cluster (cluster, &err) < 0)
         exit (tool_fail (NULL, &err));
     dfs_t *dfs = tool_cluster (call);
-    json_t *schedule = json_pack ("{s:s, s:s, s:s, s:s, s:s, s:s, s:o*, s:o}", "name", names.name, "record", names.record,
-                   "cluster", cluster, "config", tool_common.config, "user", client_user (dfs),
-                   "keep", args->keep, "include", args->include, "environment", environment);
+    json_t *schedule =
+        json_pack ("{s:s, s:s, s:s, s:s, s:s, s:s, s:o*, s:o}", "name", names.name,
+                   "record", names.record, "cluster", cluster, "config",
+                   tool_common.config, "user", client_user (dfs), "keep", args->keep,
+                   "include", args->include, "environment", environment);
     int rc = schedule ? store_schedule (dfs, &names, schedule, &err)
                       : fail (&err, DFS_EINVAL, "the path of cluster.cfg is not UTF-8");
     json_decref (schedule);
-    if (rc < 0 || (timed ? start_timer (&names, &time, &err) : remove_timer (&names, &err)) < 0)
+    if (rc < 0 ||
+        (timed ? start_timer (&names, &time, &err) : remove_timer (&names, &err)) < 0)
         return tool_fail (NULL, &err);
-    tool_say ("scheduled the backup %s %s%s; 'dfs-client backup run %s' runs it now\n", names.record,
-              timed ? "daily at " : "without a timer", timed ? args->time : "", names.name);
+    tool_say ("scheduled the backup %s %s%s; 'dfs-client backup run %s' runs it now\n",
+              names.record, timed ? "daily at " : "without a timer",
+              timed ? args->time : "", names.name);
     return 0;
 }
 
 int backup_unschedule (tool_call_t *call)
 {
-    const char *record = call->operands[0], *colon = record ? strrchr (record, ':') : NULL;
+    const char *record = call->operands[0],
+               *colon = record ? strrchr (record, ':') : NULL;
     const schedule_names_t names = names_of (colon ? colon + 1 : record);
     json_t *schedule = NULL;
     dfs_error_t err = {0};
     int rc = 0;
 
-    if (!colon || (strcmp (record, names.record) == 0 && (access (names.file, F_OK) == 0 || errno != ENOENT))) {
+    if (!colon || (strcmp (record, names.record) == 0 &&
+                   (access (names.file, F_OK) == 0 || errno != ENOENT))) {
         schedule = schedule_load (names.name);
         record = member_text (schedule, "record");
         if ((rc = remove_timer (&names, &err)) == 0)
@@ -232,9 +257,17 @@ int backup_unschedule (tool_call_t *call)
     }
     if (rc == 0) {
         call->dfs = tool_try (tool_common.timeout_ms, false, &err);
-        rc = call->dfs ? client_report_backup (call->dfs, record, DFS__BACKUP_EVENT__BACKUP_UNSCHEDULED, 0, NULL, &err) : err.code;
+        rc = call->dfs ? client_report_backup (call->dfs, record,
+                                               DFS__BACKUP_EVENT__BACKUP_UNSCHEDULED, 0,
+                                               NULL, &err)
+                       : err.code;
         if (rc < 0 && schedule)
-            rc = rc == DFS_ENOENT && call->dfs ? 0 : wrap (&err, "the timer is removed, but the cluster still needs 'dfs-client backup unschedule %s'", record);
+            rc = rc == DFS_ENOENT && call->dfs
+                     ? 0
+                     : wrap (&err,
+                             "the timer is removed, but the cluster still needs "
+                             "'dfs-client backup unschedule %s'",
+                             record);
     }
     if (rc == 0)
         tool_say ("unscheduled the backup %s; its repository is unchanged\n", record);

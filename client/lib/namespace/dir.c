@@ -218,6 +218,12 @@ void dfs_dir_version (const dfs_dir_t *self, dfs_version_info_t *info)
         strcpy (info->position, VERSION_NULL);
 }
 
+const Dfs__Attr *dir_wire_attr (const dfs_dir_t *self)
+{
+    return self->page->has_rows ? &self->row.attr
+                                : self->page->entries[self->next - 1]->attr;
+}
+
 void dfs_dir_close (dfs_dir_t **self_p)
 {
     dfs_dir_t *self = self_p ? *self_p : NULL;

@@ -1,0 +1,90 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Backups and restores report each fault, survive kill -9, and keep the last good backup"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/restic.sh"
+fuse_prereq
+
+client=$(command -v dfs-client)
+# run_fails PATTERN [WRAPPER…]: a run fails with this message, which reaches the health.
+run_fails () {
+    pattern=$1 && shift && fails_with "$pattern" "$@" "$client" backup run && wait_until 60 status_says "$pattern"
+}
+is_gone () { ! kill -0 "$1" 2>/dev/null; }
+has_lock () { test -n "$(ls disk/repo/locks)"; }
+kill_command () { # PID
+    children=$(pgrep -P "$1") && end_job "$1" KILL && for child in $children; do wait_until 60 is_gone "$child" || return 1; done
+}
+
+test_expect_success 'mistakes in a schedule are named' '
+    small_cluster c && dfs-client admin user add --here anna && mkdir tree disk && echo small >tree/a &&
+    random_file tree/large 2000000 1 && dfs-client put -r tree /tree && dfs-client share --read /tree anna &&
+    mount -t tmpfs -o size=64m none disk && cheap_repository disk/repo && echo wrong >wrong && echo >empty &&
+    fails_with "no such schedule" dfs-client backup run && fails_with "wrong password" schedule --password-file wrong disk/repo &&
+    fails_with "is empty" schedule --password-file empty disk/repo && fails_with "dsik: No such" schedule dsik/repo &&
+    fails_with --time schedule --time 25:00 disk/repo && fails_with --keep schedule --keep dayly=3 disk/repo &&
+    fails_with --include schedule --include missing disk/repo && fails_with "name of a schedule" schedule --name ../x disk/repo &&
+    fails_with --env-file schedule "s3:$s3/bucket" && test ! -e schedules/nightly.json &&
+    echo local >local && schedule --keep none --include local disk/repo && fails_with "another repository" schedule disk/other
+'
+
+test_expect_success 'a second run is refused, and a killed one leaves no process, mount or secret' '
+    kill -STOP $(cluster_pid c w1) && { dfs-client backup run & } && job=$! && wait_until 60 has_lock &&
+    fails_with "already running" dfs-client backup run && kill_command $job && kill -CONT $(cluster_pid c w1) &&
+    ! grep "$DFS_BACKUP_DIR" /proc/mounts && test -z "$(ls -A schedules/nightly/dfs/settings)" &&
+    dfs-client backup run && states_are complete && ! has_lock && dfs-client snapshot list >list && ! grep backup- list
+'
+
+test_expect_success 'a missing disk, a missing restic and a full disk reach the health' '
+    mount -t tmpfs none disk && run_fails "its disk is mounted" && test ! -e disk/repo && umount disk &&
+    run_fails "restic: it is not installed" env PATH=/nonexistent &&
+    random_file new 3000000 2 && dfs-client put new /new && mount -o remount,size=3m disk && run_fails "no space left" &&
+    mount -o remount,size=64m disk && states_are complete
+'
+
+test_expect_success 'damaged and missing files fail the run, and displace no backup' '
+    flip_bits w1 && run_fails "could not be read" && grep "/new: not included" err &&
+    dfs-client rm /new && rm local && run_fails "incomplete: .*local" && : >local &&
+    dfs-client rm -r /tree && dfs-client backup run && states_are "complete incomplete incomplete empty" &&
+    wait_until 60 eval "status_says backup && ! grep BACKUP_FAILED status" && incomplete=$(json 1.id list.json)
+'
+
+test_expect_success 'the old schedule does not back up a new cluster' '
+    cluster_down c && rm -r c && small_cluster c && run_fails "earlier cluster" && schedule --keep none disk/repo
+'
+
+test_expect_success 'a killed restore has given no access, and continues' '
+    kill -STOP $(cluster_pid c w1) && { dfs-client backup restore --password-file password disk/repo & } && job=$! &&
+    wait_until 60 dfs-client stat /tree/a && kill_command $job && kill -CONT $(cluster_pid c w1) &&
+    dfs-client share --who /tree >who && ! grep anna who && dfs-client stat --json /tree/a >before &&
+    run_fails unfinished && fails_with "empty cluster" restore --id $incomplete disk/repo &&
+    restore disk/repo && dfs-client get -r /tree copy && diff -r tree copy && dfs-client share --who /tree | grep anna &&
+    dfs-client stat --json /tree/a >after && test $(json version before) = $(json version after)
+'
+
+test_expect_success 'the new cluster keeps the backups of the old one' '
+    dfs-client backup run && dfs-client backup run && states_are "complete incomplete incomplete empty complete complete" &&
+    dfs-client backup unschedule && files_lack "correct horse" schedules &&
+    fails_with "no such backup" dfs-client backup unschedule "$(uname -n):nightly"
+'
+
+test_expect_success 'an incomplete backup is restored only on request' '
+    small_cluster s --gateways 1 && fails_with "several clusters" restore disk/repo &&
+    fails_with "no backup 1234" restore --id 1234 disk/repo && fails_with --partial restore --id $incomplete disk/repo &&
+    fails_with "finished without 1 " restore --partial disk/repo && grep "/new: not restored" err &&
+    dfs-client cat /tree/large | cmp - tree/large && dfs-client share --who /tree | grep anna
+'
+
+test_expect_success 'a backup goes to a new bucket, and returns from it' '
+    s3_key backup && DFS_CONFIG=$PWD/c/cluster.cfg &&
+    printf "# key\r\nexport AWS_ACCESS_KEY_ID=%s\r\nAWS_SECRET_ACCESS_KEY = \"%s\"\r\n" "$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" >bucket.env &&
+    AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none && schedule --name cloud --env-file bucket.env "s3:$s3/backups" &&
+    dfs-client backup run cloud && cluster_down c && small_cluster d && restore --env-file bucket.env "s3:$s3/backups" &&
+    dfs-client cat /tree/large | cmp - tree/large && cluster_down s
+'
+
+test_expect_success 'the cluster stops cleanly' 'cluster_down d && umount disk'
+
+test_done
