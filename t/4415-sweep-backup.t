@@ -6,7 +6,7 @@ test_description="A backup or a restore is complete, or fails and can be repeate
 . "$srcdir/t/sweep/lib.sh"
 
 test_expect_success 'a cluster with a private, encrypted directory has a backup' '
-    small_cluster source --master-key && dfs-client admin user add --here --read / ben &&
+    small_cluster source --master-key && dfs-client admin user add --here ben && dfs-client share / ben &&
     dfs-client mkdir -p --encrypt managed /top/hr && dfs-client share --private /top/hr &&
     mkdir -p tree/hr && random_file tree/hr/pay 20000 1 && echo a >tree/a && ln tree/a tree/b && ln -s a tree/c &&
     dfs-client sync -aH tree/ :/top && cheap_repository empty && cheap_repository repo && schedule repo &&

@@ -20,13 +20,13 @@ describe () {
         for path in /office/diary /office/ben /office/link /managed/file /vault/file; do
             dfs-client stat "$path" | grep -i "owner\|policy" && dfs-client share --who "$path" || return 1
         done &&
-        s3=http://127.0.0.1:$(gateway_port "$1" g1 s3) && s3_curl "$s3/bucket/a/key?tagging" &&
+        s3=http://127.0.0.1:$(gateway_port "$1" g1 s3) && s3_curl "$s3/bucket/a/key?tagging=" &&
         s3_curl -I "$s3/bucket/a/key" | grep -i "^etag\|^content-type\|^x-amz-meta"
 }
 requests () { od -An -tu4 -N4 "$DFS_SWEEP_PLAN"; }
 
 test_expect_success 'an office has files of every kind' '
-    small_cluster old --gateways 1 --master-key && dfs-client admin user add --here anna ben &&
+    small_cluster old --gateways 1 --master-key && dfs-client admin user add --here ben && dfs-client admin user add --here anna &&
     dfs-client admin id set anna 1001:2000 && dfs-client mkdir -p /office /bucket /reserved/.at &&
     dfs-client share --private --enforce-modes --write /office anna ben && dfs-client chmod 777 /office &&
     echo secret-of-ben >file && chmod 600 file && dfs-client put --user ben file /office/ben &&

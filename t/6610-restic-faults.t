@@ -20,7 +20,7 @@ kill_command () { # PID
 
 test_expect_success 'mistakes in a schedule are named' '
     small_cluster c && dfs-client admin user add --here anna && mkdir tree disk && echo small >tree/a &&
-    random_file tree/large 2000000 1 && dfs-client put -r tree /tree && dfs-client share --read /tree anna &&
+    random_file tree/large 2000000 1 && dfs-client put -r tree /tree && dfs-client share /tree anna &&
     mount -t tmpfs -o size=64m none disk && cheap_repository disk/repo && echo wrong >wrong && echo >empty &&
     fails_with "no such schedule" dfs-client backup run && fails_with "wrong password" schedule --password-file wrong disk/repo &&
     fails_with "is empty" schedule --password-file empty disk/repo && fails_with "dsik: No such" schedule dsik/repo &&

@@ -21,6 +21,7 @@ static const tool_verb_t admin_verbs[] = {
     {.name = "backup",
      .args = TOOL_SUBCOMMAND,
      .help = "back up the cluster to a disk or a bucket, and restore it",
+     .json = true,
      .description = "Keep the files and settings of the cluster in an encrypted restic "
                     "repository. Run the subcommands as root, with an administrator's "
                     "key. In contrast, 'admin backup' saves only the metadata.",

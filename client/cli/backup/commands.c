@@ -87,7 +87,6 @@ static const tool_verb_t commands[] = {
      .args = "[NAME|REPOSITORY]",
      .help = "list the backups in a repository",
      .options = list_options,
-     .json = true,
      .run = backup_list,
      .description = "List the backups of the schedule NAME or, with --password-file, "
                     "those in REPOSITORY. A backup is complete, incomplete, or empty "
