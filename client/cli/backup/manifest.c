@@ -187,8 +187,9 @@ static int write_tree (manifest_t *self, dfs_error_t *err)
     while (rc >= 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
         char *path = path_join ("/", entry->path);
         /* The export of the settings has named the remote links. */
-        if (!dir_wire_attr (dir)->elsewhere && !path_is_within (path, "/" PATH_SYSTEM_NAME) &&
-                 !(self->vault_locked && path_is_within (path, self->vault)))
+        if (!dir_wire_attr (dir)->elsewhere &&
+            !path_is_within (path, "/" PATH_SYSTEM_NAME) &&
+            !(self->vault_locked && path_is_within (path, self->vault)))
             rc = write_entry (self, entry, path, listed_xattrs (dir), err);
         free (path);
     }
