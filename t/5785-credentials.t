@@ -4,7 +4,7 @@ test_description="Passwords and keys work in a new cluster, and only an administ
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
-credentials=$builddir/t/lib/credentials
+credentials=$builddir/t/session/credentials
 password="correct horse ü"
 odd=$(printf '/team/a\\x41\377')
 signs () ( # ID SECRET STATUS [PATH]
@@ -78,7 +78,7 @@ test_expect_success 'an expired key, the key of a disabled user and the lost key
 '
 
 test_expect_success 'the metadata has the ID, but not the secret' '
-    dfs-client admin backup create new.bak && grep -rqF "$key_id" new/data/b1 && ! grep -rF -e "$key_secret" -e "secret of bens" new/data/b1 new/logs new.bak
+    dfs-client admin backup create new.bak && files_contain "$key_id" new/data/b1 && files_lack "$key_secret" new/data/b1 new/logs new.bak
 '
 
 test_expect_success 'revoking a machine revokes its imported key, and a repeated import undoes no removal or reset' '

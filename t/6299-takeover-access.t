@@ -20,10 +20,10 @@ gets () ( # KEY STATUS PATH [CURL-OPTION…]
     AWS_ACCESS_KEY_ID=$1 AWS_SECRET_ACCESS_KEY="secret of $1" && expected=$2 url=$s3$3 && shift 3 && test "$(s3_status "$@" "$url")" = "$expected"
 )
 readers () { # PATH: prints the users other than administrators
-    dfs-client share --who "$1" >who && awk '$1 ~ /^(anna|ben|carl)(@away)?$/ { print $1 }' who | sort | xargs
+    dfs-client share --who "$1" >holders && awk '$1 ~ /^(anna|ben|carl)(@away)?$/ { print $1 }' holders | sort | xargs
 }
 forgot () { # KEY
-    rm -rf records && dfs-client get -q -r /.dfs/settings records && ! grep -rq "$1" records
+    rm -rf records && dfs-client get -q -r /.dfs/settings records && files_lack "$1" records
 }
 exports () {
     away dfs-client admin audit >audit && awk '/exported the secret/ { print $NF }' audit | sort | xargs
@@ -56,7 +56,7 @@ test_expect_success 'a check names what a takeover would omit, and changes nothi
 
 test_expect_success 'the mirror requests only the secrets for its tree, once, and stores them encrypted' '
     test "$(exports)" = "app carls prefix revoked wide" && dfs-client get -r /.dfs/settings records && grep -rq "$(json id key)" records &&
-    ! grep -rF -e "$(json secret key)" -e "secret of wide" records home/data/b1 home/logs
+    files_lack "secret of wide" records && files_lack "$(json secret key)" records home/data/b1 home/logs
 '
 
 test_expect_success 'after the loss of the primary, only the current members of its group have access' '

@@ -15,6 +15,7 @@
 #include "client/lib/dfs_bucket.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_past.h"
+#include "client/lib/dfs_people.h"
 #include "common/arena.h"
 #include "msgs/auth/keys.h"
 #include "msgs/control.pb-c.h"
@@ -499,6 +500,23 @@ int master_key_request (dfs_t *dfs, Dfs__MasterKey *request,
 /* Makes the key with this ID the valid one, and ends all web sessions. Fails with
  * DFS_ECONFLICT if the leader has another key. */
 int users_commit_hmac (dfs_t *dfs, uint64_t id, dfs_error_t *err);
+
+/* --- credentials and remote groups, for administrators at format level 5 --- */
+
+typedef int (users_page_f) (const Dfs__UsersReply *page, void *arg);
+/* Calls ON_PAGE for each page of the listing that BODY requests. */
+int users_request_pages (dfs_t *dfs, Dfs__Users body, users_page_f *on_page, void *arg,
+                         dfs_error_t *err);
+/* Applies BODY. *RECEIPT, if not NULL, receives the value for Users.receipt. */
+int credentials_submit (dfs_t *dfs, Dfs__OpCredentials *body, uint64_t *receipt,
+                        dfs_error_t *err);
+/* Gives the remote group NAME, whose ID in its own cluster is ORIGIN, exactly these
+ * members. Creates the group if necessary. */
+int remote_group_set (dfs_t *dfs, const char *name, uint32_t origin,
+                      const char *const *members, size_t n, dfs_error_t *err);
+/* Returns the ID of the holder of a GRANT from dfs_rights, for any user. It is 0 for
+ * everyone, and from older brokers. */
+uint32_t grant_holder_id (const dfs_grant_t *grant);
 
 /* --- remote users --- */
 

@@ -8,7 +8,7 @@ libdfs_sources = \
 	client/lib/access/id_map.c \
 	client/lib/access/shred.c \
 	client/lib/access/invitation.h \
-	client/lib/access/credentials.c client/lib/access/credentials.h \
+	client/lib/access/credentials.c \
 	client/lib/access/account.c client/lib/access/login.c \
 	client/lib/access/anonymous.c \
 	client/lib/access/permissions.c \

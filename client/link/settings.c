@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/access/credentials.h"
+#include "client/lib/internal.h"
 #include "client/link/planner/list_stream.h"
 #include "client/link/mirror_record.h"
 #include "common/error.h"

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "client/lib/access/credentials.h"
+#include "client/lib/internal.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
 #include "common/hash/digest.h"
@@ -14,6 +14,7 @@
 #include "msgs/auth/credentials.h"
 #include "msgs/auth/key_grant.h"
 #include "msgs/auth/names.h"
+#include "msgs/config/cluster.h"
 #include "msgs/transport/envelope.h"
 
 const char *credentials_text (const json_t *entry, const char *key)

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "client/cli/remote/clusters.h"
-#include "client/lib/access/credentials.h"
 #include "client/lib/internal.h"
 #include "client/link/settings.h"
 #include "client/tool/output.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Sends OpCredentials. */
-#include "client/lib/access/credentials.h"
+#include "client/lib/internal.h"
 
 #include "client/lib/session/client.h"
 

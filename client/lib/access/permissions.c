@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
-#include "client/lib/access/credentials.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/memory.h"

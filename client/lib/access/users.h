@@ -3,7 +3,7 @@
 #ifndef CLIENT_LIB_ACCESS_USERS_H
 #define CLIENT_LIB_ACCESS_USERS_H
 
-#include "client/lib/dfs.h"
+#include "client/lib/internal.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
@@ -11,12 +11,8 @@
 
 /* Calls ON_PAGE for each page of the list of users. If KEYS is true, the pages include
  * the public keys. A nonzero result of ON_PAGE stops the listing and is returned. */
-typedef int (users_page_f) (const Dfs__UsersReply *page, void *arg);
 int users_list_pages (dfs_t *dfs, bool keys, users_page_f *on_page, void *arg,
                       dfs_error_t *err);
-/* Works likewise for any listing that BODY requests. */
-int users_request_pages (dfs_t *dfs, Dfs__Users body, users_page_f *on_page, void *arg,
-                         dfs_error_t *err);
 
 /* Deletes the new key file of NAME after the change that should register it has failed
  * with ERR. If UNSURE is true, the change may have been applied, so the function keeps

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/access/credentials.h"
+#include "client/lib/internal.h"
 #include "client/tool/credentials.h"
 
 static void print_omitted (const char *what, void *stream)
