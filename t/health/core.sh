@@ -61,5 +61,5 @@ suspend_restore () {
 }
 
 report_backup () { # EVENT MAX_AGE_SECONDS [ERROR]
-    "$builddir/t/lib/report_backup" "BACKUP_$1" nas:/secret "${@:2}"
+    "$builddir/t/lib/report_backup" "BACKUP_$1" nas:secret "${@:2}"
 }

@@ -76,8 +76,9 @@ row REPAIR_BLOCKED.fill 'small_workers' 'random_file large 145000000 2 && dfs-cl
     'printed start' unhealthy
 row METADATA_BACKUP_OLD 'backups_on_bad_disks' 'echo "grow ENOSPC" >says && many_files 100' 'rm says'
 row BACKUP_FAILED 'cluster && report_backup SUCCEEDED 9999' 'report_backup FAILED 0 "the disk is full"' \
-    'files_lack /secret seen/user.json seen/api.json seen/metrics.txt && report_backup SUCCEEDED 0' object=nas:/secret manual
-row BACKUP_OVERDUE 'cluster' 'report_backup SUCCEEDED 2' 'report_backup SUCCEEDED 9999' object=nas:/secret manual
+    'files_lack nas:secret seen/user.json seen/api.json seen/metrics.txt && report_backup SUCCEEDED 0' object=nas:secret manual
+row BACKUP_OVERDUE 'cluster' 'report_backup SUCCEEDED 2' 'report_backup SUCCEEDED 9999' object=nas:secret manual
+row BACKUP_OVERDUE.lost 'cluster' 'report_backup SCHEDULED 2' 'printed unschedule' object=nas:secret
 row JOB_STUCK 'changed_tree' 'suspend_restore' 'kill -CONT $restorer && wait $restorer'
 row JOB_STUCK.killed 'changed_tree' 'suspend_restore' 'end_job $restorer KILL'
 
