@@ -51,13 +51,9 @@ test_expect_success 'layers: nothing includes upwards or sideways' '
     } | none
 '
 
-test_expect_success 'a door has of libdfs what everybody has' '
-    grep -nE "#include \"client/lib/" -r client/gateway client/mount | grep -vE "client/lib/dfs(_[a-z]+)?\.h\"" | none
-'
-
-test_expect_success 'the other programs use the public headers of libdfs and internal.h' '
-    grep -nE "#include \"client/lib/" -r client/cli client/cluster client/link client/tool |
-        grep -vE "client/lib/(dfs(_[a-z]+)?|internal)\.h\"" | none
+test_expect_success 'the programs use only the public headers of libdfs, internal.h and the copy engine' '
+    grep -nE "#include \"client/lib/" -r client --exclude-dir=lib |
+        grep -vE "client/lib/(dfs(_[a-z]+)?|internal|tree/(tree|plan|move|name_case))\.h\"" | none
 '
 
 test_expect_success 'folders follow the order in t/lint/layers, and none has too many files' '

@@ -34,9 +34,9 @@ round_trip () { # DIR PATH
         same_for_rsync "$1" "inherit/$1" && changes_nothing dfs-client sync -a "$1/" ":$2" &&
         changes_nothing dfs-client sync -a ":$2/" "inherit/$1"
 }
-# has_copy DIR OPERAND: the tree in the cluster equals DIR, except for hard links.
+# has_copy DIR OPERAND [RSYNC-OPTION]: the tree in the cluster equals DIR.
 has_copy () {
-    rm -rf fetched && dfs-client sync -a "$2/" fetched && same_for_rsync "$1" fetched --no-H
+    rm -rf fetched && dfs-client sync -a "$2/" fetched && same_for_rsync "$1" fetched "${3-}"
 }
 modes_are () { # "MODES" PATH…
     modes=$1 && shift && test "$(stat -c %a "$@" | xargs)" = "$modes"
@@ -75,7 +75,7 @@ test_expect_success 'a second run, with or without -a, changes nothing on either
 '
 
 test_expect_success 'cp between clusters and a mirror keep all attributes' '
-    away dfs-client sync -a src :/ && dfs-client cp -r away:/src /inherit/copy && has_copy src :/inherit/copy &&
+    away dfs-client sync -a src :/ && dfs-client cp -a away:/src /inherit/copy && has_copy src :/inherit/copy &&
     dfs-client mirror create away:/src /inherit/mirror && link_up && wait_until 60 has_copy src :/inherit/mirror
 '
 
@@ -86,13 +86,35 @@ change_attributes () {
 change_content () {
     echo more | tee -a src/ping src/acl src/program src/team/new && mkdir src/team/dir && setfacl -b src/team/new src/team/dir
 }
-for change in change_attributes change_content; do
+change_names () {
+    ln src/team/plain/file src/team/dir/second && ln src/empty src/team/plain/empty
+}
+change_links () {
+    cp -a src/empty split && mv split src/empty && echo more >>src/team/dir/second
+}
+for change in change_attributes change_content change_names change_links; do
     test_expect_success "sync, cp and the mirror follow $change" '
         $change && setfattr -n security.capability -v $NET_RAW src/ping && round_trip src /inherit/src &&
-        away dfs-client sync -a src :/ && dfs-client cp -r away:/src /inherit/copy && has_copy src :/inherit/copy &&
+        away dfs-client sync -a src :/ && dfs-client cp -a away:/src /inherit/copy && has_copy src :/inherit/copy &&
         wait_until 60 has_copy src :/inherit/mirror
     '
 done
+
+test_expect_success 'the mirror follows a write through one name of a linked file' '
+    echo appended | away dfs-client append - /src/team/dir/second && away dfs-client sync -a :/src/ appended &&
+    grep appended appended/team/plain/file && wait_until 60 has_copy appended :/inherit/mirror
+'
+
+test_expect_success 'without -a, the default ACL limits a copy from another cluster or key, in every run' '
+    mkdir -p limited/dir && echo x | tee limited/dir/plain limited/dir/acl && setfacl -m u:1002:r limited/dir/acl &&
+    away dfs-client sync -a limited :/ && dfs-client mkdir --encrypt managed /keyed && dfs-client sync -a limited :/keyed &&
+    for run in 1 2; do
+        dfs-client cp -r away:/limited /inherit/far && dfs-client cp -r /keyed/limited/. /inherit/near &&
+        dfs-client sync -a :/inherit/far :/inherit/near limits && getfacl -ne limits/*/dir/plain >out &&
+        test "$(grep -c "^user:1009" out)" = 2 && getfacl -Rne limits/* >out &&
+        ! grep -E "^other::r|^user:1002.*effective:r" out || return 1
+    done
+'
 
 test_expect_success 'mirror check finds no difference' '
     dfs-client mirror check /inherit/mirror && kill $link && wait $link
@@ -121,7 +143,7 @@ test_expect_success 'a link that the cluster refuses becomes a copy' '
 
 test_expect_success 'a versioned bucket gets everything but hard links' '
     dfs-client mkdir /bucket && dfs-client bucket set --versioning enabled /bucket && dfs-client sync -a src :/bucket 2>err &&
-    grep "cannot keep the hard link" err && has_copy src :/bucket/src && changes_nothing dfs-client sync -a src :/bucket
+    grep "cannot keep the hard link" err && has_copy src :/bucket/src --no-H && changes_nothing dfs-client sync -a src :/bucket
 '
 
 test_expect_success 'a mount key stores everything, and a remote link leads to another cluster' '

@@ -57,6 +57,13 @@ test_expect_success SAMBA,SMB 'an upload can be saved through SMB by its author'
     ben put one /office/files/upload && smb ben "put two upload" && ben cat /office/files/upload >got && cmp got two
 '
 
+test_expect_success SAMBA,SMB 'a folder with the files of a colleague is renamed in a versioned bucket' '
+    smb anna "mkdir kept; mkdir kept/old" && dfs-client bucket set --versioning enabled /office/files/kept &&
+    smb ben "mkdir kept/old/sub; put one kept/old/sub/f" && smb anna "rename kept/old kept/new; put two kept/new/sub/g" &&
+    reads anna kept/new/sub/f one && test "$(ls $share/kept)" = new &&
+    owner_is /office/files/kept/new/sub ben && owner_is /office/files/kept/new/sub/f ben
+'
+
 test_expect_success SAMBA,SMB 'a person restores a previous version' '
     smb ben "allinfo report.docx" && previous=$(grep ^@GMT- smb.out) && reads ben "$previous/report.docx" one &&
     smb_refuses ACCESS_DENIED carl "get $previous/report.docx denied" &&

@@ -72,6 +72,7 @@ for NFS_VERSION in 4 3; do
     test_expect_success $needs "$v: changes from other interfaces are visible" 'nfs elsewhere'
     test_expect_success $needs "$v: a person restores a previous version, which the current mode protects" 'nfs previous'
     test_expect_success $needs "$v: a save beyond a quota fails, and keeps the document" 'nfs quota'
+    test_expect_success $needs "$v: a folder is renamed in a versioned bucket" 'nfs folder'
     test_expect_success $needs "$v: quotas and the history tell people apart" 'nfs people'
     test_expect_success $needs,ACL "$v: new files inherit ACLs, and nobody gets more than an ACL grants" 'nfs acls'
     test_expect_success $needs "$v: a private directory is closed, and a disabled user cannot write" 'nfs private'

@@ -103,13 +103,20 @@ test_expect_success 'cp -r needs no permission on the parent of its source' '
     dfs-client --user carl cp -r /acme/t/sub /opened/carl && reads_as /opened/carl/small tree/sub/small
 '
 
-test_expect_success 'a move into a bucket drops a key and a policy only with both options' '
+test_expect_success 'a move into a bucket drops a key only on request' '
     anna () { dfs-client --user anna "$@"; } && dfs-client mkdir /bucket && dfs-client bucket set --versioning enabled /bucket &&
     anna mkdir --encrypt managed /own && dfs-client admin policy create long --replicas 1 --history 99d &&
     dfs-client admin policy assign long /own && anna put tree/sub/small /own/f &&
-    for option in -q --allow-plaintext --inherit-policy; do
-        fails_with 5 "allow-plaintext --inherit-policy" anna mv $option /own /bucket && ! exists /bucket/own || return 1
-    done && anna mv --allow-plaintext --inherit-policy /own /bucket && reads_as /bucket/own/f tree/sub/small && ! exists /own
+    for option in -q --inherit-policy; do
+        fails_with 5 "allow-plaintext" anna mv $option /own /bucket && ! exists /bucket/own || return 1
+    done && anna mv --allow-plaintext /own /bucket 2>err && grep "kept the old policy.*--inherit-policy" err &&
+    reads_as /bucket/own/f tree/sub/small && ! exists /own
+'
+
+test_expect_success 'an administrator keeps the owners, and a removed owner does not stop the move' '
+    dfs-client admin user add leaver --here --write / && dfs-client --user leaver put -r tree /left && dfs-client chown anna /left/large &&
+    dfs-client admin user remove leaver && dfs-client mv /left /acme/left && is_tree /acme/left &&
+    dfs-client stat --json /acme/left/large >out && grep "owner.: *.anna" out
 '
 
 test_expect_success 'mv needs no history' '

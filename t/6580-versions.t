@@ -71,7 +71,7 @@ test_expect_success 'put -r, sync and cp -r add one version for each changed fil
     will cp -r /docs/t /docs/copy && versions_are /docs/copy 11
 '
 
-test_expect_success 'mv copies a tree within, out of and into a bucket, without temporary versions' '
+test_expect_success 'mv moves a tree within, out of and into a bucket, without temporary versions' '
     will mv /docs/copy /docs/moved && versions_are /docs/copy "- 11" && versions_are /docs/moved 11 &&
     will mv /docs/moved /plain/out && test_expect_code 3 rita stat /docs/moved && will mv /plain/out /docs/in &&
     versions_are /docs/in 11 && test -z "$(rita ls /plain)" && ! rita version list /docs | grep dfs-mv &&
@@ -85,7 +85,7 @@ test_expect_success 'rm -r deletes name by name, and a bucket stays until its ve
     test "$(rita ls /plain/top)" = b/ && will version remove --all /plain/top/b && dfs-client rm -r /plain/top
 '
 
-test_expect_success 'an interrupted move into a bucket continues' '
+test_expect_success 'a move into a bucket needs space for the whole tree' '
     store /plain/big/a 1 && store /plain/big/b 2 && bucket /small --versioning enabled && dfs-client quota /small 3 &&
     test_must_fail will mv /plain/big /small/big && rita cat /plain/big/a /plain/big/b && dfs-client quota /small 1M &&
     will mv /plain/big /small/big && versions_are /small "1 2" && test_expect_code 3 rita stat /plain/big
@@ -196,10 +196,10 @@ test_expect_success FUSE 'an editor that saves by a rename keeps the versions of
     versions_are /docs/e "three - two one"
 '
 
-test_expect_success FUSE 'programs get EPERM, EXDEV and ENOTEMPTY' '
+test_expect_success FUSE 'programs get EPERM and ENOTEMPTY, and rename trees' '
     ! ln mnt/docs/e mnt/docs/link 2>err && grep "Operation not permitted" err &&
     ! mv mnt/docs/in mnt/docs/in2 2>err && grep "Permission denied" err && dfs-client chown -R mounter /docs/in &&
-    perl -e "exit !(!rename (q(mnt/docs/in), q(mnt/docs/in2)) && \$!{EXDEV})" && mv mnt/docs/in mnt/docs/in2 && versions_are /docs/in2 11 &&
+    perl -e "exit !rename (q(mnt/docs/in), q(mnt/docs/in2))" && versions_are /docs/in2 11 &&
     bucket /plain/b --versioning enabled && echo one >mnt/plain/b/f && ! rm -r mnt/plain/b 2>err && grep "not empty" err
 '
 

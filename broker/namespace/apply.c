@@ -183,7 +183,7 @@ static int review_move (op_t *op, const Dfs__Entry *entry, Dfs__OpResult *reply,
                         dfs_error_t *err)
 {
     if (reply->code != DFS_EXDEV || entry->op->op_case != DFS__OP__OP_RENAME ||
-        entry->op->rename->exchange)
+        entry->op->rename->exchange || entry->op->rename->inner)
         return 0;
     dfs_error_t why = {0};
     int rc = authorize (op, entry, entry->op, &why);

@@ -147,6 +147,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
 	broker/namespace/ops/tree_walk.c \
 	broker/namespace/ops/tree_walk.h \
+	broker/namespace/ops/twin.c \
+	broker/namespace/ops/twin.h \
 	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \
 	broker/namespace/ops/write.c \
 	broker/namespace/admin/audit.c broker/namespace/admin/audit.h \

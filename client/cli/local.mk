@@ -5,6 +5,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/util/claims.c client/cli/util/claims.h \
 	client/cli/util/error_path.c client/cli/util/error_path.h \
 	client/cli/util/idset.c client/cli/util/idset.h \
+	client/cli/util/losses.c client/cli/util/losses.h \
 	client/cli/util/omitted.c client/cli/util/omitted.h \
 	client/cli/util/preview.c client/cli/util/preview.h \
 	client/cli/util/settings_scan.c client/cli/util/settings_scan.h \
@@ -55,40 +56,20 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/namespace/list.c \
 	client/cli/namespace/list_sort.c client/cli/namespace/list_sort.h \
 	client/cli/namespace/inherit_policy.c client/cli/namespace/inherit_policy.h \
-	client/cli/namespace/move_across.c client/cli/namespace/move_across.h \
-	client/cli/namespace/move_marker.c client/cli/namespace/move_marker.h \
 	client/cli/namespace/names.c \
 	client/cli/namespace/stat.c \
-	client/cli/transfer/change.c client/cli/transfer/change.h \
 	client/cli/transfer/copy.c \
-	client/cli/transfer/copy_across.c client/cli/transfer/copy_across.h \
-	client/cli/transfer/descend.c client/cli/transfer/descend.h \
 	client/cli/transfer/get.c \
 	client/cli/transfer/get_batch.c client/cli/transfer/get_batch.h \
-	client/cli/transfer/get_tree.c client/cli/transfer/get_tree.h \
-	client/cli/transfer/modes.c client/cli/transfer/modes.h \
-	client/cli/transfer/name_case.c client/cli/transfer/name_case.h \
 	client/cli/transfer/put.c \
 	client/cli/transfer/put_batch.c client/cli/transfer/put_batch.h \
 	client/cli/transfer/put_replicas.c client/cli/transfer/put_replicas.h \
-	client/cli/transfer/put_tree.c client/cli/transfer/put_tree.h \
 	client/cli/transfer/resume_hint.c client/cli/transfer/resume_hint.h \
-	client/cli/transfer/walk.c client/cli/transfer/walk.h \
-	client/cli/sync/apply.c \
-	client/cli/sync/attributes.c \
 	client/cli/sync/command.c \
-	client/cli/sync/content.c \
 	client/cli/sync/filter.c client/cli/sync/filter.h \
-	client/cli/sync/hard_links.c client/cli/sync/hard_links.h \
-	client/cli/sync/local.c \
-	client/cli/sync/losses.c \
 	client/cli/sync/operands.c \
 	client/cli/sync/options.c \
-	client/cli/sync/plan.c \
-	client/cli/sync/renames.c \
 	client/cli/sync/report.c \
-	client/cli/sync/scan.c \
-	client/cli/sync/spool.c client/cli/sync/spool.h \
 	client/cli/sync/sync.h \
 	client/cli/import/command.c client/cli/import/command.h \
 	client/cli/import/copy.c \

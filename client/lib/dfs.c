@@ -185,7 +185,20 @@ static uint64_t submit_due_jobs (dfs_t *dfs, uint64_t now)
     return gets < puts ? gets : puts;
 }
 
-static const client_hooks_t hooks = {.interrupt = interrupt_remote,
+static dfs_t *reopen (const dfs_t *dfs, dfs_error_t *err)
+{
+    const dfs_options_t options = {.config = dfs->cluster->path,
+                                   .user = dfs->user,
+                                   .timeout_ms = dfs->timeout_ms,
+                                   .log = dfs->log,
+                                   .log_arg = dfs->log_arg};
+
+    return dfs_open_as (&options, dfs->as, err);
+}
+
+static const client_hooks_t hooks = {.reopen = reopen,
+                                     .close = dfs_close,
+                                     .interrupt = interrupt_remote,
                                      .keep_alive = lock_table_keep_alive,
                                      .session_lost = lock_table_mark_lost,
                                      .turn_ended = get_flush,

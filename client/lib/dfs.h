@@ -464,6 +464,12 @@ typedef struct dfs_put_item {
     uint32_t wanted; /* copies that its policy asks for; 0: not known */
 } dfs_put_item_t;
 
+/* Initializes an item that keeps the mode and the time of SOURCE. */
+#define DFS_PUT_ITEM_INIT(source, dest)                                                \
+    {                                                                                  \
+        (source), -1, (dest), UINT32_MAX, UINT64_MAX, 0, 0, {0, ""}, 0, 0, 0, 0        \
+    }
+
 typedef struct dfs_put_options {
     int flags;           /* enum dfs_put_flags; 0: create and replace */
     uint64_t chunk_size; /* 0: the policy's */
@@ -528,6 +534,12 @@ typedef struct dfs_get_item {
     uint64_t size; /* bytes written */
     uint64_t version;
 } dfs_get_item_t;
+
+/* Initializes an item that reads all of SOURCE. */
+#define DFS_GET_ITEM_INIT(source, dest)                                                \
+    {                                                                                  \
+        (source), (dest), -1, 0, UINT64_MAX, false, 0, {0, ""}, 0, 0                   \
+    }
 
 typedef struct dfs_get_options {
     bool sync; /* fsync each file before its rename */

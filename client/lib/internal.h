@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The functions of libdfs that dfs-client and dfs-link use beyond the public API, to
- * mirror trees between clusters. They may include no other private header of the
- * library.
+/* The functions of libdfs that the bundled programs use beyond the public API and the
+ * engine in tree/.
  *
  * This header is not installed, and libdfs.so does not export these functions, so they
  * may change in any release. Any thread may call them. */
@@ -21,52 +20,64 @@
 #include "msgs/control.pb-c.h"
 #include "msgs/xattr_set.h"
 
-/* --- listings with extra attributes --- */
+/* --- entries and listings --- */
 
-/* The attributes that dfs_stat_t lacks. */
-typedef struct list_extra {
-    /* hash of the extended attributes, equal in every cluster; 0: none */
-    uint64_t xattrs;
-    bool implicit;           /* as in dfs_attr_t */
-    uint64_t key_id;         /* as in dfs_attr_t */
-    bool in_bucket;          /* the file is in a bucket with settings */
-    bool remote_link;        /* the symlink leads to another cluster */
-    uint32_t ownerless_bits; /* the set-ID bits for which a file stores no ID */
-    bool lacks_uid, lacks_gid; /* dfs_stat_t has 0 instead */
-    uint32_t special;          /* the S_IFMT bits of a special file */
-    uint64_t rdev;
-    xattr_set_t listed_xattrs; /* borrowed; only from list_with_xattrs */
+#define ID_NONE UINT32_MAX /* a uid or gid that is missing, or that does not change */
+
+/* One entry of a cluster or of a local file system. */
+typedef struct tree_entry {
+    enum dfs_type type; /* DFS_NONE: it does not exist, or its type is unknown */
+    uint32_t mode;      /* without the set-ID bits for which a file stores no ID */
+    uint32_t uid, gid, nlink;
+    uint32_t special; /* the S_IFMT bits of a special file */
+    uint64_t size, mtime_ns, rdev, device, inode;
+    /* Only for an entry in a cluster: */
+    uint64_t version, chunk_size, key_id;
+    uint64_t xattrs_hash; /* equal in every cluster; 0: no extended attributes */
+    uint8_t digest[32];   /* sha256_tree */
+    char owner[64];
+    uint32_t policy;
+    bool has_digest;
+    bool mapped;      /* UID is the one that is mapped to OWNER */
+    bool implicit;    /* as in dfs_attr_t */
+    bool in_bucket;   /* it is in a bucket with settings */
+    bool remote_link; /* the symlink leads to another cluster */
     /* The current settings of a directory. Brokers of release 2 send none. */
     bool is_private;
     bool enforces_modes, modes_apply; /* as in dfs_rights_t */
-    bool is_bucket;  /* it has versioning or lifecycle rules */
-    bool denied;     /* the user may not read the directory */
+    bool is_bucket;                   /* it has versioning or lifecycle rules */
+    bool denied;                      /* the user may not read the directory */
     uint64_t shares; /* hash of the permissions that are set on it; 0: none */
     uint64_t quota_bytes, quota_files;
-    /* In a listing of lost files: the borrowed ID of a noncurrent version, or NULL. */
+    /* Only the engine of tree/tree.h sets these members. */
+    int error; /* the errno value if the entry or its contents are unreadable */
+    bool excluded, mount_point;
+    bool own_key, own_policy; /* its directory has another one */
+    bool is_vault, is_public;
+    /* These members come last. They are borrowed, except after tree_entry_copy. */
+    _Alignas(8) const char *path; /* relative to the top of the listing, which is "" */
+    const char *target;           /* of a symlink, otherwise NULL */
+    xattr_set_t xattrs;           /* those that the listing has asked for */
+    /* In a listing of lost files: the ID of a noncurrent version, or NULL. */
     const char *noncurrent_id;
-    const Dfs__Attr *listed; /* the message; valid only in the callback of a listing */
-} list_extra_t;
+    const Dfs__Attr *listed; /* the whole message, in the callback of a listing */
+} tree_entry_t;
 
 /* A flag for the mode in dfs_mkdir, dfs_setattr and dfs_at_setattr, with which a copy
  * of a tree reproduces an implicit directory. */
 #define MODE_IMPLICIT 0x20000000u
 
 #define MODE_MASKED_BITS(mode) ((mode) >> 20 & 0777) /* see DFS_MODE_UMASK */
-#define MODE_SET_ID 06000u /* set-user-ID and set-group-ID */
+#define MODE_SET_ID            06000u                /* set-user-ID and set-group-ID */
 
-static inline uint32_t list_copy_mode (const dfs_stat_t *st, const list_extra_t *extra)
-{
-    return (st->mode & ~extra->ownerless_bits) | (extra->implicit ? MODE_IMPLICIT : 0);
-}
-
-/* These work like dfs_list and dfs_stat_many, and also return the EXTRA attributes. */
+/* These work like dfs_list and dfs_stat_many, and also fill EXTRA. A lookup sets none
+ * of its pointers. */
 typedef int (list_with_extra_f) (const char *path, const dfs_stat_t *st,
-                                 const list_extra_t *extra, void *arg);
+                                 const tree_entry_t *extra, void *arg);
 int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
                      list_with_extra_f *each, void *arg, dfs_error_t *err);
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                     dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err);
+                     dfs_stat_t *st, tree_entry_t *extra, int *codes, dfs_error_t *err);
 
 /* Works like list_with_extra, and also lists the extended attribute NAME, or all of
  * them if NAME is "". */
@@ -76,7 +87,7 @@ int list_with_xattrs (dfs_t *dfs, const char *path, const dfs_list_options_t *op
 
 /* Returns true if the format level in force is at least LEVEL. */
 bool client_has_level (dfs_t *dfs, uint32_t level);
-/* Returns true if the broker reports the settings of directories in list_extra_t. */
+/* Returns true if the broker reports the settings of directories in tree_entry_t. */
 bool client_lists_settings (dfs_t *dfs);
 /* Returns the last entry of DIR as the broker has sent it. */
 const Dfs__Attr *dir_wire_attr (const dfs_dir_t *dir);
@@ -91,8 +102,6 @@ int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t
                           dfs_error_t *err);
 
 /* --- copies with owners and extended attributes --- */
-
-#define ID_NONE UINT32_MAX /* a uid or gid that is missing, or that does not change */
 
 typedef struct archive_attributes {
     uint32_t mode; /* UINT32_MAX: unchanged */
@@ -246,7 +255,7 @@ typedef struct remote_object {
     bool marker, latest, has_digest;
     dfs_object_lock_t lock;
     uint64_t inode, size, written_ns, mtime_ns;
-    uint64_t xattrs, key_id; /* as in list_extra_t */
+    uint64_t xattrs, key_id; /* as in tree_entry_t */
     uint32_t mode, uid, gid;
     uint8_t digest[32];
 } remote_object_t;
@@ -310,7 +319,7 @@ typedef struct remote_copy_item {
 typedef struct remote_copy_options {
     bool compare_only;         /* copy nothing, and only set SAME in the items */
     bool allow_plaintext;      /* store encrypted files in unencrypted directories */
-    bool inherit_acls; /* a file without an ACL gets the default ACL, like a clone */
+    bool inherit_acls;         /* the ACLs of the destination apply, as to a clone */
     int flags;                 /* enum dfs_put_flags; 0: create and replace */
     const atomic_bool *cancel; /* stops the copy with DFS_ECANCELED; may be NULL */
     /* Limits the bandwidth, and may be NULL. The function is called before BYTES are
@@ -335,16 +344,25 @@ typedef struct remote_copy_options {
 int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
                        const remote_copy_options_t *options, dfs_error_t *err);
 
-/* Makes the extended attributes of DEST in TO equal to those of SOURCE in FROM. DEST
- * may be of any type. If BASE is not NULL, BASE_PATH in BASE has the attributes that
- * both sides once shared. An attribute is then copied only if it has changed at SOURCE
- * since, and has not changed at DEST. */
-int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest,
-                        dfs_t *base, const char *base_path, dfs_error_t *err);
+#define MOVE_XATTR "dfs.move" /* marks the destination of an unfinished move */
 
-/* Gives DEST exactly the ACLs of SOURCE. */
-int remote_copy_acls (dfs_t *from, const char *source, dfs_t *to, const char *dest,
-                      dfs_error_t *err);
+typedef struct remote_xattrs_options {
+    /* If not NULL, BASE_PATH in BASE has the attributes that both sides once shared, as
+     * in remote_copy_options_t. */
+    dfs_t *base;
+    const char *base_path;
+    bool follow;       /* SOURCE may be a symlink to the entry */
+    bool same_cluster; /* MOVE_XATTR stays as it is */
+    /* DEST loses no attribute, gets no setting, and its inherited ACL limits new ones.
+     */
+    bool inherit;
+    bool no_default_acl;
+} remote_xattrs_options_t;
+
+/* Makes the extended attributes of DEST in TO equal to those of SOURCE in FROM. DEST
+ * may be of any type. */
+int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest,
+                        const remote_xattrs_options_t *options, dfs_error_t *err);
 
 /* --- importing versions --- */
 

@@ -79,7 +79,9 @@ libdfs_sources = \
 	client/lib/namespace/at_ops.c client/lib/namespace/at_ops.h \
 	client/lib/namespace/dir.c \
 	client/lib/namespace/handles.c \
-	client/lib/namespace/list.c \
+	client/lib/namespace/list.c client/lib/namespace/listing.c client/lib/namespace/listing.h \
+	client/lib/tree/move.c client/lib/tree/move.h client/lib/tree/move_copy.h \
+	client/lib/tree/move_delete.c client/lib/tree/move_names.c \
 	client/lib/namespace/names.c client/lib/namespace/names.h \
 	client/lib/namespace/object.c \
 	client/lib/namespace/quota.c client/lib/namespace/quota.h \
@@ -141,6 +143,29 @@ libdfs_sources = \
 	client/lib/session/request.c client/lib/session/request.h \
 	client/lib/session/streams.c client/lib/session/streams.h \
 	client/lib/session/uplink.c client/lib/session/uplink.h \
+	client/lib/tree/apply.c \
+	client/lib/tree/attributes.c \
+	client/lib/tree/content.c \
+	client/lib/tree/cursor.c \
+	client/lib/tree/entry.c \
+	client/lib/tree/job.c \
+	client/lib/tree/job.h \
+	client/lib/tree/keys.c \
+	client/lib/tree/name_case.c \
+	client/lib/tree/name_case.h \
+	client/lib/tree/plan.h \
+	client/lib/tree/plan_directory.c \
+	client/lib/tree/plan_entry.c \
+	client/lib/tree/plan_leaf.c \
+	client/lib/tree/properties.c \
+	client/lib/tree/property_table.h \
+	client/lib/tree/sink_cluster.c \
+	client/lib/tree/sink_local.c \
+	client/lib/tree/sink_transfer.c \
+	client/lib/tree/spool.c \
+	client/lib/tree/spool.h \
+	client/lib/tree/tree.h \
+	client/lib/tree/walk.c \
 	client/lib/upload/compose.c \
 	client/lib/upload/upload.c client/lib/upload/upload.h \
 	client/lib/util/attr.c client/lib/util/attr.h \

@@ -101,3 +101,25 @@ bool link_bucket_set_has_key (const link_bucket_set_t *self, const char *path)
     free (key);
     return has_key;
 }
+
+void link_paths_add (link_paths_t *list, const char *path)
+{
+    ARRAY_GROW (list->paths, list->cap, list->n);
+    list->paths[list->n++] = memory_strdup (path);
+}
+
+bool link_paths_contain (const link_paths_t *dirs, const char *path)
+{
+    for (size_t i = 0; dirs && i < dirs->n; i++)
+        if (path_is_within (path, dirs->paths[i]))
+            return true;
+    return false;
+}
+
+void link_paths_clear (link_paths_t *list)
+{
+    for (size_t i = 0; i < list->n; i++)
+        free (list->paths[i]);
+    free (list->paths);
+    *list = (link_paths_t){0};
+}

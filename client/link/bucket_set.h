@@ -7,6 +7,17 @@
 
 #include "client/lib/internal.h"
 
+typedef struct link_paths {
+    char **paths; /* relative to the top of the tree */
+    size_t n, cap;
+} link_paths_t;
+
+/* Appends a copy of PATH to LIST. */
+void link_paths_add (link_paths_t *list, const char *path);
+/* Returns true if PATH is at or below one of DIRS, which may be NULL. */
+bool link_paths_contain (const link_paths_t *dirs, const char *path);
+void link_paths_clear (link_paths_t *list);
+
 typedef struct link_bucket {
     char *path;     /* relative to the top of the tree */
     uint64_t inode; /* at the source */

@@ -294,9 +294,9 @@ static bool has_inode (const changed_dir_t *dir, uint64_t inode)
 /* Builds the scope for the N ROWS of one directory. The scope takes over the names of
  * CHANGED if they cover all rows. Otherwise the whole directory must be listed, because
  * a file that was changed through its inode may not be among the names. */
-static link_dir_t dir_of (const found_t *rows, size_t n, changed_dir_t *changed)
+static tree_scope_t dir_of (const found_t *rows, size_t n, changed_dir_t *changed)
 {
-    link_dir_t dir = {.path = memory_strdup (rows->path)};
+    tree_scope_t dir = {.path = memory_strdup (rows->path)};
     bool all = changed->complete;
 
     if (changed->n_inodes > 1)
@@ -315,7 +315,7 @@ static link_dir_t dir_of (const found_t *rows, size_t n, changed_dir_t *changed)
 /* Groups the N ROWS into the FOUND directories DIRS, and fetches the changed names of
  * each. */
 static int name_changes (change_tracker_t *self, const found_t *rows, size_t n,
-                         link_dir_t *dirs, size_t found, dfs_error_t *err)
+                         tree_scope_t *dirs, size_t found, dfs_error_t *err)
 {
     changed_dir_t *changed = memory_calloc (found + 1, sizeof *changed);
     size_t *first = memory_calloc (found + 1, sizeof *first), dir = 0;
@@ -340,7 +340,7 @@ static int name_changes (change_tracker_t *self, const found_t *rows, size_t n,
 /* Sets *DIRS to the *N directories that INODES affect. Returns 1, an error, or 0 if
  * there are too many directories. */
 static int list_dirs (change_tracker_t *self, uint64_t *inodes, size_t n_events,
-                      link_dir_t **dirs, size_t *n, dfs_error_t *err)
+                      tree_scope_t **dirs, size_t *n, dfs_error_t *err)
 {
     found_t *rows = memory_calloc (n_events + 1, sizeof *rows);
     size_t n_rows = 0;
@@ -358,7 +358,7 @@ static int list_dirs (change_tracker_t *self, uint64_t *inodes, size_t n_events,
 }
 
 int change_tracker_collect (change_tracker_t *self, uint64_t *version,
-                            link_dir_t **dirs, size_t *n, dfs_error_t *err)
+                            tree_scope_t **dirs, size_t *n, dfs_error_t *err)
 {
     dfs_moment_t moment = {0};
     uint64_t *inodes;
@@ -396,4 +396,15 @@ int change_tracker_collect (change_tracker_t *self, uint64_t *version,
     map_destroy (&self->dirs, free);
     self->dirs = map_new (0);
     return rc;
+}
+
+void link_dirs_free (tree_scope_t *dirs, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; dirs[i].names && k < dirs[i].n; k++)
+            free (dirs[i].names[k]);
+        free (dirs[i].names);
+        free (dirs[i].path);
+    }
+    free (dirs);
 }

@@ -7,7 +7,7 @@
 #ifndef CLIENT_LINK_CHANGE_TRACKER_H
 #define CLIENT_LINK_CHANGE_TRACKER_H
 
-#include "client/link/compare.h"
+#include "client/lib/tree/plan.h"
 
 typedef struct change_tracker change_tracker_t;
 
@@ -16,10 +16,9 @@ change_tracker_t *change_tracker_new (dfs_t *dfs);
 void change_tracker_destroy (change_tracker_t **self_p);
 
 /* Records that the directory INODE is at PATH, and returns true if it was already
- * there. This function serves as link_scope_t.directory, with the tracker as its
- * argument. */
+ * there. */
 bool change_tracker_note_directory (const char *path, uint64_t inode, void *self);
-/* Returns the pointer that every comparison must receive as link_scope_t.max_inode. */
+/* Every comparison must raise this number to the highest inode that it visits. */
 uint64_t *change_tracker_max_inode (change_tracker_t *self);
 /* Forces a full comparison, for example because the last collected changes were not
  * applied. */
@@ -33,7 +32,8 @@ void change_tracker_invalidate (change_tracker_t *self);
  * compare the whole tree, and report each directory to change_tracker_note_directory.
  * Returns a negative code on failure. */
 int change_tracker_collect (change_tracker_t *self, uint64_t *version,
-                            link_dir_t **dirs, size_t *n, dfs_error_t *err);
+                            tree_scope_t **dirs, size_t *n, dfs_error_t *err);
+void link_dirs_free (tree_scope_t *dirs, size_t n);
 /* Returns true if an event has arrived since the last change_tracker_collect. The event
  * may concern a change that this call should have returned, so the caller must collect
  * again even if the version is unchanged. */

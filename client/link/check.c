@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The check builds the plan that would update the mirror, and reports its entries. */
+#include "client/link/buckets/bucket_steps.h"
 #include "client/link/check.h"
 
-#include "client/link/content_compare.h"
-
 typedef struct checker {
+    link_buckets_t buckets; /* must be the first member */
+    bool has_versions;      /* the destination supports them */
     link_differs_f *on_difference;
     void *arg;
     link_check_result_t *result;
@@ -19,80 +20,92 @@ static void on_version (const char *path, const char *id, void *arg)
         self->on_difference (path, id, self->arg);
 }
 
-static int count_bucket (const char *path, const list_extra_t *extra, void *count)
+tree_options_t link_comparison (const tree_root_t *from, const tree_root_t *to)
 {
-    (void)path;
-    *(uint64_t *)count += extra->is_bucket;
+    return (tree_options_t){*from,
+                            *to,
+                            .requested = KEEP_FOR_MIRROR & ~KEEP_LINKS,
+                            .exact = true,
+                            .mirror = true,
+                            .dry_run = true,
+                            .compare = true,
+                            .delete_extra = true};
+}
+
+static int visit (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                  dfs_error_t *err)
+{
+    checker_t *self = arg;
+
+    self->result->unsupported += from->is_bucket && !self->has_versions;
+    if (from->denied)
+        link_paths_add (&self->result->omitted, from->path);
+    return link_buckets_visit (from, to, &self->buckets, err);
+}
+
+static int report_step (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    (void)err;
+    if (step->phase == TREE_DIRECTORY
+            ? step->to.type == DFS_NONE ||
+                  step->set & (KEEP_XATTRS | KEEP_PRIVATE | KEEP_ENFORCED_MODES)
+            : tree_step_deletes (step) || step->from.type != DFS_DIRECTORY)
+        on_version (step->to.path, NULL, arg);
     return 0;
 }
 
-/* Compares the trees and the versions in their buckets. The caller clears PLAN. */
-static int compare (const link_tree_t *from, const link_tree_t *to, checker_t *checker,
-                    link_plan_t *plan, version_counts_t *counts, dfs_error_t *err)
+/* Compares the versions in the buckets, and the other entries if they are reported. */
+static int compare (const tree_root_t *from, const tree_root_t *to, checker_t *self,
+                    version_counts_t *counts, dfs_error_t *err)
 {
-    const bool supported = remote_buckets_supported (to->dfs);
+    tree_options_t options = link_comparison (from, to);
     link_bucket_set_t set = {0};
-    link_buckets_t buckets = {
-        .set = &set, .from = from, .to = to, .omitted = &plan->omitted};
-    const link_scope_t scope = {
-        .buckets = supported && remote_buckets_supported (from->dfs) ? &set : NULL,
-        .settings = supported ? NULL : count_bucket,
-        .arg = &checker->result->unsupported};
-    int rc = link_compare_in (from, to, &scope, plan, err);
 
-    if (rc == 0)
-        rc = link_buckets_check (&buckets, on_version, checker, counts, err);
-    checker->result->buckets = set.n;
+    self->has_versions = remote_buckets_supported (to->dfs);
+    self->buckets = (link_buckets_t){
+        .set = self->has_versions && remote_buckets_supported (from->dfs) ? &set : NULL,
+        .from = from,
+        .to = to,
+        .omitted = &self->result->omitted};
+    options.requested |= KEEP_LINKS;
+    options.visit = visit;
+    options.drop = link_buckets_drop;
+    options.arg = self;
+    tree_job_t *job = tree_job_new (&options);
+    int rc = tree_plan (job, err);
+    if (rc == 0 && set.n > 0)
+        rc = link_buckets_check (&self->buckets, on_version, self, counts, err);
+    if (rc == 0 && self->on_difference && (rc = tree_verify (job, err)) == 0)
+        rc = tree_steps (job, 0, TREE_ATTRIBUTES, report_step, self, err);
+    self->result->buckets = set.n;
+    self->result->versions = counts->versions;
+    self->result->names = tree_result (job)->dest_entries;
+    tree_job_destroy (&job);
     link_bucket_set_clear (&set);
     return rc;
 }
 
-int link_count_extra_versions (const link_tree_t *from, const link_tree_t *to,
+int link_count_extra_versions (const tree_root_t *from, const tree_root_t *to,
                                uint64_t *count, dfs_error_t *err)
 {
     link_check_result_t result = {0};
     version_counts_t counts = {0};
-    link_plan_t plan = {0};
     dfs_usage_t usage = {0};
     int rc = dfs_usage (to->dfs, (dfs_at_t){0, to->path}, &usage, err);
 
     if (rc == 0 && usage.versions > 0)
-        rc = compare (from, to, &(checker_t){.result = &result}, &plan, &counts, err);
+        rc = compare (from, to, &(checker_t){.result = &result}, &counts, err);
     *count = counts.extra;
-    link_plan_clear (&plan);
+    link_paths_clear (&result.omitted);
     return rc;
 }
 
-int link_check (const link_tree_t *from, const link_tree_t *to,
+int link_check (const tree_root_t *from, const tree_root_t *to,
                 link_differs_f *on_difference, void *arg, link_check_result_t *result,
                 dfs_error_t *err)
 {
-    version_counts_t counts = {0};
-    link_plan_t plan = {0};
+    checker_t self = {.on_difference = on_difference, .arg = arg, .result = result};
 
     *result = (link_check_result_t){0};
-    int rc = compare (from, to, &(checker_t){on_difference, arg, result}, &plan,
-                      &counts, err);
-    result->versions = counts.versions;
-    result->names = plan.dest_names;
-    if (rc == 0)
-        rc = link_compare_content (from, to, &plan, err);
-    for (size_t i = 0; rc == 0 && i < plan.n_removals; i++, result->differences++)
-        on_difference (plan.removals[i].path, NULL, arg);
-    for (size_t i = 0; rc == 0 && i < plan.n_changes; i++) {
-        const link_change_t *change = &plan.changes[i];
-        if (change->action == LINK_ATTRIBUTES && change->type == DFS_DIRECTORY &&
-            (change->is_new || !change->xattrs))
-            continue;
-        on_difference (change->path, NULL, arg);
-        result->differences++;
-    }
-    for (size_t i = 0; rc == 0 && i < plan.private_dirs.n; i++, result->differences++)
-        on_difference (plan.private_dirs.paths[i], NULL, arg);
-    for (size_t i = 0; rc == 0 && i < plan.enforcing_dirs.n; i++, result->differences++)
-        on_difference (plan.enforcing_dirs.paths[i], NULL, arg);
-    result->omitted = plan.omitted;
-    plan.omitted = (link_paths_t){0};
-    link_plan_clear (&plan);
-    return rc;
+    return compare (from, to, &self, &(version_counts_t){0}, err);
 }

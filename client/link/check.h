@@ -6,6 +6,10 @@
 
 #include "client/link/buckets/buckets.h"
 
+/* Returns the options of a job that finds all differences of TO from FROM, apart from
+ * hard links, and changes nothing. */
+tree_options_t link_comparison (const tree_root_t *from, const tree_root_t *to);
+
 typedef struct link_check_result {
     uint64_t names;       /* names in the mirror */
     uint64_t differences; /* names that differ, or exist on only one side */
@@ -23,12 +27,12 @@ typedef struct link_check_result {
  * ON_DIFFERENCE with the relative path of each difference, and with the ID if that is a
  * version in a bucket. The times and modes of
  * directories are ignored, because a read of the history does not return them. */
-int link_check (const link_tree_t *from, const link_tree_t *to,
+int link_check (const tree_root_t *from, const tree_root_t *to,
                 link_differs_f *on_difference, void *arg, link_check_result_t *result,
                 dfs_error_t *err);
 
 /* Counts the noncurrent versions that a mirror of FROM would delete in TO. */
-int link_count_extra_versions (const link_tree_t *from, const link_tree_t *to,
+int link_count_extra_versions (const tree_root_t *from, const tree_root_t *to,
                                uint64_t *count, dfs_error_t *err);
 
 #endif

@@ -1,12 +1,10 @@
 # dfs-link, and the library for mirrors that it shares with dfs-client.
 noinst_LIBRARIES += client/link/liblink.a
 client_link_liblink_a_SOURCES = \
-	client/link/apply.c client/link/apply.h \
-	client/link/apply_acls.c client/link/apply_files.c client/link/apply_private.h \
-	client/link/attributes.c client/link/attributes.h \
 	client/link/bucket_set.c client/link/bucket_set.h \
 	client/link/buckets/bucket_job.c client/link/buckets/bucket_job.h \
 	client/link/buckets/bucket_removal.c \
+	client/link/buckets/bucket_steps.c client/link/buckets/bucket_steps.h \
 	client/link/buckets/buckets.c client/link/buckets/buckets.h \
 	client/link/buckets/version_diff.c client/link/buckets/version_diff.h \
 	client/link/buckets/version_expiry.c client/link/buckets/version_expiry.h \
@@ -14,22 +12,15 @@ client_link_liblink_a_SOURCES = \
 	client/link/buckets/version_sync.c client/link/buckets/version_sync.h \
 	client/link/change_tracker.c client/link/change_tracker.h \
 	client/link/check.c client/link/check.h \
-	client/link/compare.c client/link/compare.h \
-	client/link/content_compare.c client/link/content_compare.h \
 	client/link/fence.c client/link/fence.h \
-	client/link/key_dirs.c client/link/key_dirs.h \
-	client/link/planner/list_stream.c client/link/planner/list_stream.h \
-	client/link/merge.c client/link/merge.h client/link/merge_keys.c \
+	client/link/merge.c client/link/merge.h \
 	client/link/mirror_record.c client/link/mirror_record.h \
-	client/link/plan.c \
-	client/link/planner/planner.c client/link/planner/planner.h \
 	client/link/precondition.c client/link/precondition.h \
 	client/link/remote_clusters.c client/link/remote_clusters.h \
 	client/link/principals.c client/link/principals.h \
 	client/link/remote_users.c client/link/remote_users.h \
 	client/link/settings.c client/link/settings.h \
-	client/link/throttle.c client/link/throttle.h \
-	client/link/planner/tree_entry.c client/link/planner/tree_entry.h
+	client/link/throttle.c client/link/throttle.h
 UNIT_TESTS += t/unit/client/link/link_compare t/unit/client/link/link_merge \
 	t/unit/client/link/link_throttle t/unit/client/link/link_change_tracker
 t_unit_client_link_link_compare_SOURCES = t/unit/client/link/link_compare.c \
@@ -42,7 +33,12 @@ t_unit_client_link_link_change_tracker_SOURCES = t/unit/client/link/link_change_
 t_unit_client_link_link_change_tracker_LDADD = $(t_unit_client_link_link_compare_LDADD)
 t_unit_client_link_link_throttle_LDADD = $(t_unit_client_link_link_compare_LDADD)
 t_unit_client_link_link_merge_LDADD = $(t_unit_client_link_link_compare_LDADD)
-t_unit_client_link_link_compare_LDADD = client/link/liblink.a $(msgs_libs) $(CMOCKA_LIBS)
+# The model replaces the functions through which the engine reads a cluster.
+link_model_flags = $(AM_LDFLAGS) -Wl,--allow-multiple-definition
+t_unit_client_link_link_compare_LDFLAGS = $(link_model_flags)
+t_unit_client_link_link_merge_LDFLAGS = $(link_model_flags)
+t_unit_client_link_link_change_tracker_LDFLAGS = $(link_model_flags)
+t_unit_client_link_link_compare_LDADD = $(client_dfs_link_LDADD) $(CMOCKA_LIBS)
 bin_PROGRAMS += client/dfs-link
 client_dfs_link_SOURCES = client/link/main.c client/link/mirror_sync.c client/link/mirror_sync.h \
 	client/link/mirror_sync_private.h client/link/mirror_sync_round.c \

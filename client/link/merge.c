@@ -1,230 +1,134 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The merge visits each removal and change of my plan, and finds their changes to the
- * same path by binary search. */
-#include "client/link/merge.h"
-
+/* The engine compares each side with the base. The merge visits the steps of my plan,
+ * and looks up their changes to the same path in tables, whose memory is bounded. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "client/link/buckets/bucket_steps.h"
+#include "client/link/check.h"
+#include "client/link/merge.h"
 #include "common/memory.h"
 #include "common/units.h"
 #include "msgs/path.h"
 
-#define NAME_LEN 255
-
-/* Borrowed pointers to the changes of a plan, sorted by path. */
-typedef struct sorted {
-    const link_change_t **all;
-    size_t n;
-} sorted_t;
+/* The keys of all tables are paths. */
+enum table {
+    MY_DIRECTORIES,
+    MY_CHANGES, /* including deletions */
+    THEIR_ENTRIES,
+    THEIR_CHANGES,
+    THEIR_DELETIONS,
+    THEY_TOUCHED, /* they have changed or created an entry at or below the path */
+    PLACED,       /* my directories, with their destinations */
+    TABLES
+};
 
 typedef struct merge {
-    const link_names_t *base;
-    sorted_t theirs;         /* their changes, except for directory attributes */
-    sorted_t their_dirs;     /* their changes of directory attributes */
-    const link_plan_t *plan; /* their plan, for its removals */
-    const char *from;
-    link_plan_t *out;
-    char *moved, *moved_to; /* a directory whose name is taken, and its conflict name */
+    link_merge_t *trees;
+    tree_job_t *out;
+    spool_t tables[TABLES];
+    dfs_error_t failure;
+    const tree_step_t *deletion; /* the one of mine that is being merged */
+    char *deleted;               /* the last path in it that needs no further step */
 } merge_t;
 
-static bool is_within (const char *path, const char *top)
+static bool lookup (const merge_t *self, enum table table, const char *path,
+                    tree_step_t *found)
 {
-    size_t len = strlen (top);
-
-    return len == 0 ||
-           (strncmp (path, top, len) == 0 && (path[len] == 0 || path[len] == '/'));
+    return spool_get (&self->tables[table], path, found);
 }
 
-static char *copy (const char *text)
+static bool in_bucket (const merge_t *self, const char *path)
 {
-    return text ? memory_strdup (text) : NULL;
+    return link_bucket_set_find (self->trees->buckets->set, path) != NULL;
 }
 
-/* --- the changes of one side --- */
+/* --- the changes of both sides --- */
 
-static int by_path (const void *a, const void *b)
+static int note_my_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                          dfs_error_t *err)
 {
-    return path_order ((*(const link_change_t *const *)a)->path,
-                       (*(const link_change_t *const *)b)->path);
+    merge_t *self = arg;
+
+    (void)err;
+    if (from->type == DFS_DIRECTORY)
+        spool_put (&self->tables[MY_DIRECTORIES], from->path,
+                   &(tree_step_t){.from = *from, .to = *to});
+    if (from->is_bucket && self->trees->buckets->set)
+        link_bucket_set_note (self->trees->buckets->set, from->path, UINT64_MAX, true);
+    return 0;
 }
 
-static bool is_directory_only (const link_change_t *change)
+static int note_their_entry (const tree_entry_t *from, const tree_entry_t *to,
+                             void *arg, dfs_error_t *err)
 {
-    return change->action == LINK_ATTRIBUTES && change->type == DFS_DIRECTORY;
+    (void)to;
+    (void)err;
+    spool_put (&((merge_t *)arg)->tables[THEIR_ENTRIES], from->path,
+               &(tree_step_t){.to = *from});
+    return 0;
 }
 
-/* Sorts either the changes of directory attributes, if DIRECTORIES is true, or all
- * other changes. */
-static sorted_t sort_plan (const link_plan_t *plan, bool directories)
+static int note_my_change (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
-    sorted_t out = {.all = memory_calloc (plan->n_changes + 1, sizeof *out.all)};
-
-    for (size_t i = 0; i < plan->n_changes; i++)
-        if (is_directory_only (&plan->changes[i]) == directories)
-            out.all[out.n++] = &plan->changes[i];
-    if (out.n > 1)
-        qsort (out.all, out.n, sizeof *out.all, by_path);
-    return out;
+    (void)err;
+    if (tree_step_deletes (step) || step->from.type != DFS_DIRECTORY)
+        spool_put (&((merge_t *)arg)->tables[MY_CHANGES], step->to.path, NULL);
+    return 0;
 }
 
-/* Returns the index of the first change that does not sort before PATH. */
-static size_t first_at (const sorted_t *self, const char *path)
+/* The content of their file need not be compared unless I have changed or deleted
+ * it. */
+static bool is_irrelevant (const tree_step_t *step, void *arg)
 {
-    size_t lo = 0, hi = self->n;
+    return step->unsure && !step->set &&
+           !spool_covers (&((merge_t *)arg)->tables[MY_CHANGES], step->to.path);
+}
 
-    while (lo < hi) {
-        size_t mid = lo + (hi - lo) / 2;
-        if (path_order (self->all[mid]->path, path) < 0)
-            lo = mid + 1;
-        else
-            hi = mid;
+static int note_their_change (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    merge_t *self = arg;
+
+    (void)err;
+    spool_put (
+        &self->tables[tree_step_deletes (step) ? THEIR_DELETIONS : THEIR_CHANGES],
+        step->to.path, step);
+    if (tree_step_deletes (step) || step->to.type == DFS_DIRECTORY)
+        return 0;
+    char *path = memory_strdup (step->to.path);
+    while (!self->failure.code && !lookup (self, THEY_TOUCHED, path, NULL)) {
+        char *slash = strrchr (path, '/');
+        spool_put (&self->tables[THEY_TOUCHED], path, NULL);
+        *(slash ? slash : path) = 0;
     }
-    return lo;
+    free (path);
+    return 0;
 }
 
-static const link_change_t *change_at (const sorted_t *self, const char *path)
-{
-    size_t i = first_at (self, path);
-
-    return i < self->n && strcmp (self->all[i]->path, path) == 0 ? self->all[i] : NULL;
-}
-
-static const link_change_t *their_change (const merge_t *self, const char *path)
-{
-    return change_at (&self->theirs, path);
-}
-
-/* Returns true if they have changed or created a file at PATH or below it. */
-static bool they_touched (const merge_t *self, const char *path)
-{
-    size_t i = first_at (&self->theirs, path);
-
-    return i < self->theirs.n && is_within (self->theirs.all[i]->path, path);
-}
-
-/* Returns true if PLAN removes PATH or a directory above it. The removals are in
- * listing order and are never nested, so only the last removal that does not sort after
- * PATH can contain it. */
-static bool is_removed (const link_plan_t *plan, const char *path)
-{
-    size_t lo = 0, hi = plan->n_removals;
-
-    while (lo < hi) {
-        size_t mid = lo + (hi - lo) / 2;
-        if (path_order (plan->removals[mid].path, path) <= 0)
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
-    return lo > 0 && is_within (path, plan->removals[lo - 1].path);
-}
-
-static bool they_removed (const merge_t *self, const char *path)
-{
-    return is_removed (self->plan, path);
-}
-
-typedef struct filter {
-    sorted_t mine;
-    const link_plan_t *plan;
-} filter_t;
-
-static bool is_irrelevant (const link_change_t *change, void *arg)
-{
-    const filter_t *self = arg;
-
-    return change->maybe_same && change->action == LINK_FILE &&
-           !change_at (&self->mine, change->path) &&
-           !is_removed (self->plan, change->path);
-}
-
-void link_merge_narrow (const link_plan_t *mine, link_plan_t *theirs)
-{
-    filter_t self = {sort_plan (mine, false), mine};
-
-    link_plan_drop (theirs, is_irrelevant, &self);
-    free (self.mine.all);
-}
-
-/* Returns the index of the first path of BASE that does not sort before TOP. */
-static size_t first_below (const link_names_t *base, const char *top)
-{
-    size_t lo = 0, hi = base->n;
-
-    while (lo < hi) {
-        size_t mid = lo + (hi - lo) / 2;
-        if (path_order (base->paths[mid], top) < 0)
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
-    return lo;
-}
-
-static bool is_in_base (const merge_t *self, const char *path)
-{
-    size_t i = first_below (self->base, path);
-
-    return i < self->base->n && strcmp (self->base->paths[i], path) == 0;
-}
-
-/* --- the merged plan --- */
-
-/* Returns LIST, which has N elements of SIZE bytes, with capacity for one more. */
-static void *grow (void *list, size_t n, size_t size)
-{
-    if ((n & (n - 1)) == 0) /* the list is full at each power of two */
-        list = memory_realloc (list, (n ? 2 * n : 1) * size);
-    return list;
-}
-
-static void add (merge_t *self, const link_change_t *change, char *dest_path)
-{
-    link_plan_t *out = self->out;
-    link_change_t *to;
-
-    out->changes = grow (out->changes, out->n_changes, sizeof *out->changes);
-    to = &out->changes[out->n_changes++];
-    *to = *change;
-    to->path = copy (change->path);
-    to->target = copy (change->target);
-    to->dest_path = dest_path;
-    to->exists = to->maybe_same = to->other_key = false;
-}
-
-static void add_removal (merge_t *self, const char *path, bool replaced)
-{
-    link_plan_t *out = self->out;
-
-    out->removals = grow (out->removals, out->n_removals, sizeof *out->removals);
-    out->removals[out->n_removals++] =
-        (link_removal_t){.path = copy (path), .replaced = replaced};
-}
+/* --- names --- */
 
 /* Returns the name of a conflict copy. "a/report.odt" becomes "a/report (from b,
  * 2026-12-24 14.05).odt". The time is the file's mtime, so a repeated merge chooses the
  * same name. A NUMBER above 1 gives "a/report 2 (from …". */
-static char *conflict_name (const merge_t *self, const link_change_t *change,
-                            int number)
+static char *conflict_name (const merge_t *self, const tree_entry_t *entry, int number)
 {
-    const char *path = change->path, *slash = strrchr (path, '/');
+    const char *path = entry->path, *slash = strrchr (path, '/');
     const char *name = slash ? slash + 1 : path, *dot = strrchr (name, '.');
-    time_t second = (time_t)(change->mtime_ns / SEC);
+    time_t second = (time_t)(entry->mtime_ns / SEC);
     char suffix[128], when[32] = "", count[16] = "", *out = NULL;
     struct tm tm;
 
-    if (!dot || dot == name || change->type == DFS_DIRECTORY || strlen (dot) > 16)
+    if (!dot || dot == name || entry->type == DFS_DIRECTORY || strlen (dot) > 16)
         dot = name + strlen (name);
     if (localtime_r (&second, &tm))
         strftime (when, sizeof when, ", %Y-%m-%d %H.%M", &tm);
     if (number > 1)
         snprintf (count, sizeof count, " %d", number);
-    int len =
-        snprintf (suffix, sizeof suffix, "%s (from %.63s%s)", count, self->from, when);
-    size_t stem_max = NAME_LEN - (size_t)len - strlen (dot),
+    int len = snprintf (suffix, sizeof suffix, "%s (from %.63s%s)", count,
+                        self->trees->name, when);
+    size_t stem_max = NAME_MAX_LEN - (size_t)len - strlen (dot),
            stem = (size_t)(dot - name);
     if (stem > stem_max)
         for (stem = stem_max; stem > 0 && ((unsigned char)name[stem] & 0xc0) == 0x80;)
@@ -234,244 +138,276 @@ static char *conflict_name (const merge_t *self, const link_change_t *change,
     return out;
 }
 
-/* Returns their change that puts a non-directory where CHANGE needs a directory: above
- * its path, or at its path if CHANGE is itself a directory. Returns NULL if there is
- * none. */
-static const link_change_t *find_blocker (const merge_t *self,
-                                          const link_change_t *change)
+/* Under different keys, only the extents can show that two files are equal. */
+static bool same_content (merge_t *self, const tree_entry_t *my,
+                          const tree_entry_t *their)
 {
-    char *path = copy (change->path);
-    const link_change_t *found = NULL;
-    size_t len = strlen (path);
+    const link_merge_t *trees = self->trees;
+    dfs_error_t err = {0};
 
-    for (size_t i = 0; i <= len && !found; i++)
-        if (path[i] == '/' || (path[i] == 0 && change->type == DFS_DIRECTORY)) {
-            path[i] = 0;
-            found = their_change (self, path);
-            path[i] = i < len ? '/' : 0;
-            if (found &&
-                (found->type == DFS_DIRECTORY || found->action == LINK_ATTRIBUTES))
-                found = NULL;
-        }
-    free (path);
-    return found;
-}
-
-/* Returns the destination of CHANGE if it must move with a directory whose name they
- * have taken. Returns NULL if CHANGE keeps its path. */
-static char *relocated_path (merge_t *self, const link_change_t *change)
-{
-    const link_change_t *blocker;
-    char *out = NULL;
-
-    if (!self->moved || !is_within (change->path, self->moved)) {
-        blocker = find_blocker (self, change);
-        if (!blocker)
-            return NULL;
-        const link_change_t directory = {
-            .type = DFS_DIRECTORY, .path = blocker->path, .mtime_ns = change->mtime_ns};
-        free (self->moved);
-        free (self->moved_to);
-        self->moved = copy (blocker->path);
-        self->moved_to = conflict_name (self, &directory, 1);
-    }
-    out = memory_printf ("%s%s", self->moved_to, change->path + strlen (self->moved));
-    return out;
-}
-
-static bool same_content (const link_change_t *a, const link_change_t *b)
-{
-    if (a->type != b->type)
+    if (my->type != their->type || (my->type == DFS_FILE && my->size != their->size))
         return false;
-    if (a->type == DFS_SYMLINK)
-        return strcmp (a->target ? a->target : "", b->target ? b->target : "") == 0;
-    return a->type != DFS_FILE ||
-           (a->size == b->size && a->has_digest && b->has_digest &&
-            memcmp (a->digest, b->digest, sizeof a->digest) == 0);
+    if (my->type != DFS_FILE)
+        return strcmp (my->target ? my->target : "",
+                       their->target ? their->target : "") == 0;
+    if (my->key_id == their->key_id)
+        return my->has_digest && their->has_digest &&
+               memcmp (my->digest, their->digest, sizeof my->digest) == 0;
+    char *source = tree_join (trees->mine.path, my->path),
+         *dest = tree_join (trees->theirs.path, their->path);
+    remote_copy_item_t item = {.source = source, .dest = dest, .maybe_same = true};
+    if (remote_copy_files (trees->mine.dfs, trees->theirs.dfs, &item, 1,
+                           &(remote_copy_options_t){.compare_only = true}, &err) < 0)
+        self->failure = err;
+    free (source);
+    free (dest);
+    return item.same_content;
 }
 
-/* Returns the first free conflict name for CHANGE, or NULL if an earlier merge has
+/* Returns the first free conflict name for ENTRY, or NULL if an earlier merge has
  * already stored the same content. A conflict copy with other content is kept, because
  * a user may have edited it. */
-static char *free_conflict_name (const merge_t *self, const link_change_t *change)
+static char *free_conflict_name (merge_t *self, const tree_entry_t *entry)
 {
-    for (int number = 1;; number++) {
-        char *name = conflict_name (self, change, number);
-        const link_change_t *their = their_change (self, name);
-        if (!their && !is_in_base (self, name))
+    tree_step_t their = {0};
+    bool stored = false;
+
+    for (int number = 1; !stored; number++) {
+        char *name = conflict_name (self, entry, number);
+        if (!lookup (self, THEIR_ENTRIES, name, &their) &&
+            !lookup (self, THEIR_DELETIONS, name, NULL))
             return name;
+        stored = lookup (self, THEIR_CHANGES, name, NULL) &&
+                 same_content (self, entry, &their.to);
+        tree_step_clear (&their);
         free (name);
-        if (their && same_content (change, their))
-            return NULL;
     }
+    return NULL;
 }
 
-/* Applies my attribute changes to a file whose content needs no copy, except for the
- * attributes that THEIR change sets. */
-static void merge_attributes (merge_t *self, const link_change_t *change,
-                              const link_change_t *their)
-{
-    link_change_t mine = *change;
+/* --- the merged plan --- */
 
-    if (their && their->type != change->type)
-        return;
-    mine.action = LINK_ATTRIBUTES;
-    mine.set &= their ? ~their->set : ~0;
-    if (mine.set || mine.xattrs)
-        add (self, &mine, NULL);
+/* Plans the copy of the entry of MY step to DEST. A directory that was in the base
+ * keeps the settings that they have given it. */
+static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
+{
+    tree_step_t their = {0}, step = {my->phase, .from = my->from, .to.path = dest};
+    const bool exists =
+        lookup (self, THEIR_ENTRIES, dest, &their) && their.to.type == my->from.type;
+
+    if (exists)
+        step.to = their.to;
+    self->trees->conflicts += strcmp (my->from.path, dest) != 0;
+    if (step.phase == TREE_DIRECTORY) {
+        step.set = my->from.own_key || (!*dest && my->from.key_id) ? KEEP_KEY : 0;
+        if (!exists || my->to.type == DFS_NONE)
+            step.set |= tree_properties_of (&step.from) &
+                        ~tree_properties_of (&step.to) & KEEP_PROTECTION;
+        step.set |= exists ? 0 : KEEP_ATTRIBUTES;
+    }
+    if (step.phase != TREE_DIRECTORY || step.set)
+        tree_add (self->out, &step);
+    if (step.phase == TREE_DIRECTORY && !exists)
+        tree_add (self->out,
+                  &(tree_step_t){TREE_FINISH, .from = step.from, .to = step.to});
+    tree_step_clear (&their);
 }
 
-/* Reapplies their attribute changes to a file whose content my version replaces. */
-static void keep_attributes (merge_t *self, const link_change_t *change,
-                             const link_change_t *their)
-{
-    link_change_t restored = *their;
+static char *place_directory (merge_t *self, const char *path);
 
-    restored.set &= ~(change->set | DFS_ATTR_MTIME);
-    restored.xattrs = false;
-    if (restored.type != change->type || !restored.set)
-        return;
-    add (self, &restored, NULL);
-    self->out->changes[self->out->n_changes - 1].after_upload = true;
+/* Plans the directories above PATH, and returns its destination, which the caller
+ * frees. */
+static char *place_entry (merge_t *self, const char *path)
+{
+    if (!*path)
+        return memory_strdup ("");
+    char *parent = tree_parent (path), *dir = place_directory (self, parent);
+    char *dest = tree_join (dir, path + strlen (parent) + (*parent != 0));
+    free (parent);
+    free (dir);
+    return dest;
 }
 
-/* Merges the attributes of a directory. A directory that they removed, and that the
- * merge restores for its entries, receives all of my attributes. A directory of the
- * base does not receive my mtime, which only reflects the changes inside it. */
-static void merge_directory (merge_t *self, const link_change_t *change, char *dest)
+/* Also plans the directory PATH itself. It returns if they have deleted it, and gets a
+ * conflict name if they have stored a file there. */
+static char *place_directory (merge_t *self, const char *path)
 {
-    const link_plan_t *out = self->out;
-    const char *path = change->path;
-    const link_change_t *their = dest ? NULL : change_at (&self->their_dirs, path);
-    const link_change_t *blocker = dest ? NULL : their_change (self, path);
-    link_change_t mine = *change;
-    bool in_base = is_in_base (self, path) || !*path;
-    /* The entries of a directory precede its attribute change in the plan. */
-    const link_change_t *last =
-        out->n_changes ? &out->changes[out->n_changes - 1] : NULL;
-    bool removed = !dest && they_removed (self, path);
-    bool restored = removed && last && !last->dest_path && is_within (last->path, path);
+    tree_step_t my = {0}, their = {0};
+    char *dest = lookup (self, PLACED, path, &my) ? memory_strdup (my.to.path) : NULL;
 
-    if (restored)
-        mine.set = DFS_ATTR_MODE | DFS_ATTR_MTIME |
-                   (mine.uid || mine.gid ? DFS_ATTR_UID | DFS_ATTR_GID : 0);
-    else if (in_base)
-        mine.set &= ~DFS_ATTR_MTIME;
-    mine.set &= their ? ~their->set : ~0;
-    mine.xattrs = mine.xattrs || restored;
-    if ((in_base && dest) || (blocker && blocker->type != DFS_DIRECTORY) ||
-        (removed && !restored) || (!mine.set && !mine.xattrs))
-        free (dest);
-    else
-        add (self, &mine, dest);
-}
-
-static void merge_change (merge_t *self, const link_change_t *change)
-{
-    const link_change_t *their = their_change (self, change->path);
-    bool attributes = change->action == LINK_ATTRIBUTES;
-    char *dest = relocated_path (self, change);
-
-    if (is_directory_only (change))
-        merge_directory (self, change, dest);
-    else if (dest && attributes)
-        free (dest); /* only changed content moves to the conflict directory */
-    else if (dest)
-        add (self, change, dest);
-    else if (attributes) { /* attributes do not justify a conflict copy */
-        if (!they_removed (self, change->path))
-            merge_attributes (self, change, their);
-    } else if (change->type == DFS_DIRECTORY || !they_touched (self, change->path))
-        add (self, change, NULL);
-    else if (their && their->action == LINK_ATTRIBUTES) {
-        add (self, change, NULL);
-        keep_attributes (self, change, their);
-    } else if (their && same_content (change, their))
-        merge_attributes (self, change, their);
-    else if ((dest = free_conflict_name (self, change)))
-        add (self, change, dest);
-}
-
-/* Returns true if I have replaced TOP, at PATH, with a file of another type, and they
- * have changed only the old file's attributes. Such a change is no reason to keep the
- * old file. */
-static bool is_overridden (const merge_t *self, const link_removal_t *top,
-                           const char *path)
-{
-    const link_change_t *their = their_change (self, path);
-
-    return top->replaced && strcmp (path, top->path) == 0 && their &&
-           their->action == LINK_ATTRIBUTES;
-}
-
-/* Merges my removal of TOP. Only the paths that they have left unchanged are removed,
- * and the directories above their changes are kept. */
-static void merge_removal (merge_t *self, const link_removal_t *top)
-{
-    const link_names_t *base = self->base;
-
-    for (size_t i = first_below (base, top->path);
-         i < base->n && is_within (base->paths[i], top->path);) {
-        const char *path = base->paths[i];
-        if (they_touched (self, path) && !is_overridden (self, top, path)) {
-            i++;
-            continue;
+    if (!dest && lookup (self, MY_DIRECTORIES, path, &my)) {
+        dest = place_entry (self, path);
+        if (lookup (self, THEIR_CHANGES, path, &their) && !in_bucket (self, path) &&
+            (their.phase == TREE_FILE || their.phase == TREE_NODE)) {
+            free (dest);
+            dest = conflict_name (self, &my.from, 1);
         }
-        if (!they_removed (self, path))
-            add_removal (self, path, top->replaced);
-        for (i++; i < base->n && is_within (base->paths[i], path);)
-            i++;
+        my.phase = TREE_DIRECTORY;
+        add_copy (self, &my, dest);
+        spool_put (&self->tables[PLACED], path, &(tree_step_t){.to.path = dest});
     }
+    tree_step_clear (&my);
+    tree_step_clear (&their);
+    return dest ? dest : memory_strdup (path);
 }
 
-void link_merge (const link_names_t *base, const link_plan_t *mine,
-                 const link_plan_t *theirs, const char *from, link_plan_t *out)
+/* Plans to give TO the attributes SET of FROM. Set-ID bits stay with their owner. */
+static void add_attributes (merge_t *self, const tree_entry_t *from,
+                            const tree_entry_t *to, unsigned set, bool after_copy)
 {
-    merge_t self = {.base = base, .plan = theirs, .from = from, .out = out};
+    tree_step_t step = {TREE_ATTRIBUTES, set, after_copy, .from = *to, .to = *to};
 
-    *out = (link_plan_t){0};
-    self.theirs = sort_plan (theirs, false);
-    self.their_dirs = sort_plan (theirs, true);
-    for (size_t i = 0; i < mine->n_removals; i++)
-        merge_removal (&self, &mine->removals[i]);
-    for (size_t i = 0; i < mine->n_changes; i++)
-        merge_change (&self, &mine->changes[i]);
-    free (self.theirs.all);
-    free (self.their_dirs.all);
-    free (self.moved);
-    free (self.moved_to);
+    if (set & KEEP_MODE) {
+        step.from.mode = from->mode;
+        step.from.implicit = from->implicit;
+    }
+    if (set & KEEP_IDS ||
+        (set & KEEP_MODE && from->type == DFS_FILE && from->mode & MODE_SET_ID)) {
+        step.from.uid = from->uid;
+        step.from.gid = from->gid;
+        step.from.mode &= from->type == DFS_FILE ? from->mode | ~MODE_SET_ID : ~0u;
+    }
+    step.from.mtime_ns = set & KEEP_TIME ? from->mtime_ns : UINT64_MAX;
+    step.from.xattrs_hash |= from->xattrs_hash;
+    if (set && from->type == to->type)
+        tree_add (self->out, &step);
 }
 
-/* --- the paths of the base --- */
-
-static int add_name (const char *path, const dfs_stat_t *st, void *arg)
+/* Returns the attributes that STEP changes, and that the other side must not overwrite.
+ * Extended attributes are merged by name. */
+static unsigned claimed (const tree_step_t *step)
 {
-    link_names_t *names = arg;
+    return (step->set & (KEEP_MODE | KEEP_TIME)) |
+           (step->set & KEEP_IDS ? KEEP_IDS : 0);
+}
 
-    (void)st;
-    if ((names->n & (names->n - 1)) == 0)
-        names->paths = memory_realloc (names->paths, (names->n ? 2 * names->n : 1) *
-                                                         sizeof *names->paths);
-    names->paths[names->n++] = copy (path);
+/* Attributes do not justify a conflict copy, nor the return of a deleted entry. The
+ * time of a directory only reflects the changes inside it. */
+static void merge_attributes (merge_t *self, const tree_step_t *my,
+                              const tree_step_t *their)
+{
+    const unsigned ignored =
+        claimed (their) | (my->to.type == DFS_DIRECTORY ? KEEP_TIME : 0);
+    tree_step_t now = {0};
+
+    if (lookup (self, THEIR_ENTRIES, my->from.path, &now))
+        add_attributes (self, &my->from, &now.to, my->set & ~ignored, false);
+    tree_step_clear (&now);
+}
+
+static void merge_content (merge_t *self, const tree_step_t *my,
+                           const tree_step_t *their)
+{
+    const char *path = my->from.path;
+    char *dest = place_entry (self, path), *other = NULL;
+
+    if (strcmp (dest, path) != 0 || !lookup (self, THEY_TOUCHED, path, NULL))
+        add_copy (self, my, dest);
+    else if (their->phase == TREE_ATTRIBUTES && their->from.type != DFS_DIRECTORY) {
+        add_copy (self, my, dest);
+        add_attributes (self, &their->from, &my->from,
+                        claimed (their) & ~(claimed (my) | KEEP_TIME), true);
+    } else if (same_content (self, &my->from, &their->from))
+        merge_attributes (self, my, their);
+    else if ((other = free_conflict_name (self, &my->from)))
+        add_copy (self, my, other);
+    free (other);
+    free (dest);
+}
+
+/* Merges my deletion of the base's ENTRY. Only the paths that they have left unchanged
+ * are deleted, and the directories above their changes are kept. New attributes do not
+ * keep a file that I have replaced. In a bucket, the union of the versions decides. */
+static int merge_deletion (const tree_entry_t *entry, void *arg)
+{
+    merge_t *self = arg;
+    const tree_step_t *my = self->deletion;
+    const bool replaced =
+        my->phase == TREE_REPLACE && strcmp (entry->path, my->to.path) == 0;
+    tree_step_t their = {0};
+
+    if (self->deleted && path_is_within (entry->path, self->deleted))
+        return 0;
+    const bool overridden = replaced && entry->type != DFS_DIRECTORY &&
+                            lookup (self, THEIR_CHANGES, entry->path, &their) &&
+                            their.phase == TREE_ATTRIBUTES;
+    tree_step_clear (&their);
+    if (!overridden && lookup (self, THEY_TOUCHED, entry->path, NULL))
+        return 0;
+    if (!spool_covers (&self->tables[THEIR_DELETIONS], entry->path) &&
+        (!in_bucket (self, entry->path) || (replaced && my->from.type > DFS_DIRECTORY)))
+        tree_add (self->out, &(tree_step_t){my->phase, .to = *entry});
+    free (self->deleted);
+    self->deleted = memory_strdup (entry->path);
     return 0;
 }
 
-int link_names_load (const link_tree_t *tree, link_names_t *names, dfs_error_t *err)
+static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
 {
-    const dfs_list_options_t options = {.recursive = true, .brief = true};
-    int rc;
+    merge_t *self = arg;
+    const char *path = my->to.path;
+    tree_step_t their = {0};
 
-    *names = (link_names_t){0};
-    rc = dfs_list (tree->dfs, tree->path, &options, add_name, names, err);
-    if (rc < 0)
-        link_names_clear (names);
-    return rc;
+    if (tree_step_deletes (my)) {
+        self->deletion = my;
+        return my->to.type == DFS_DIRECTORY && lookup (self, THEY_TOUCHED, path, NULL)
+                   ? tree_each (&self->trees->base, path, merge_deletion, self, err)
+                   : merge_deletion (&my->to, self);
+    }
+    lookup (self, THEIR_CHANGES, path, &their);
+    if (my->phase == TREE_DIRECTORY) {
+        if (my->to.type == DFS_NONE)
+            free (place_directory (self, path));
+    } else if (link_buckets_drop (my, self->trees->buckets)) {
+        if (my->phase ==
+            TREE_FILE) /* its version needs the protection of its parents */
+            free (place_entry (self, path));
+    } else if (my->phase >= TREE_ATTRIBUTES)
+        merge_attributes (self, my, &their);
+    else
+        merge_content (self, my, &their);
+    tree_step_clear (&their);
+    return 0;
 }
 
-void link_names_clear (link_names_t *names)
+/* Compares one side with the base, and records its changes. */
+static int plan_side (merge_t *self, bool mine, tree_job_t **job, dfs_error_t *err)
 {
-    for (size_t i = 0; i < names->n; i++)
-        free (names->paths[i]);
-    free (names->paths);
-    *names = (link_names_t){0};
+    tree_options_t options = link_comparison (
+        mine ? &self->trees->mine : &self->trees->theirs, &self->trees->base);
+
+    options.same_cluster = mine;
+    options.visit = mine ? note_my_entry : note_their_entry;
+    options.drop = mine ? NULL : is_irrelevant;
+    options.arg = self;
+    *job = tree_job_new (&options);
+    if (tree_plan (*job, err) < 0 || tree_verify (*job, err) < 0)
+        return err->code;
+    return tree_steps (*job, 0, TREE_FINISH, mine ? note_my_change : note_their_change,
+                       self, err);
+}
+
+int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err)
+{
+    merge_t self = {.trees = merge, .out = out};
+    tree_job_t *mine = NULL, *theirs = NULL;
+
+    for (int i = 0; i < TABLES; i++)
+        self.tables[i].failure = &self.failure;
+    int rc = plan_side (&self, true, &mine, err);
+    if (rc == 0 && tree_result (mine)->dest_entries == 0)
+        rc = fail (err, DFS_ENOENT, "%.300s did not exist at the time of the takeover",
+                   merge->base.path);
+    if (rc == 0)
+        rc = plan_side (&self, false, &theirs, err);
+    tree_job_destroy (&theirs);
+    if (rc == 0 && merge->buckets->set)
+        rc = link_buckets_narrow_merge (merge->buckets, err);
+    if (rc == 0)
+        rc = tree_steps (mine, 0, TREE_FINISH, merge_step, &self, err);
+    tree_job_destroy (&mine);
+    for (int i = 0; i < TABLES; i++)
+        spool_clear (&self.tables[i]);
+    free (self.deleted);
+    return self.failure.code ? fail_from (err, self.failure.code, &self.failure) : rc;
 }

@@ -11,7 +11,6 @@
 
 #include "client/lib/internal.h"
 #include "client/link/fence.h"
-#include "client/link/planner/list_stream.h"
 #include "client/link/mirror_sync_private.h"
 #include "client/link/principals.h"
 #include "client/link/remote_clusters.h"

@@ -7,7 +7,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "client/link/apply.h"
+#include "client/link/buckets/bucket_steps.h"
 #include "client/link/change_tracker.h"
 #include "client/link/mirror_record.h"
 #include "client/link/mirror_sync.h"
@@ -24,6 +24,8 @@ struct mirror_sync {
     pthread_t thread;
     atomic_bool stop, ended;
     atomic_ullong polled_at; /* start of the pending poll of the primary, or 0 */
+    atomic_ullong
+        requested; /* the bytes that the round has requested from the primary */
     throttle_t throttle;
     /* Only the mirror's thread uses the following members. */
     dfs_t *local, *remote;
@@ -57,8 +59,8 @@ struct mirror_sync {
 
 typedef struct sync_report {
     mirror_sync_t *self;
-    const link_progress_t *done; /* the progress of a running round, or NULL */
-    uint64_t rate, version;      /* version 0 keeps the recorded version */
+    const dfs_progress_t *done; /* the progress of a running round, or NULL */
+    uint64_t rate, version;     /* version 0 keeps the recorded version */
     const char *error;
 } sync_report_t;
 

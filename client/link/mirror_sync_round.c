@@ -8,16 +8,14 @@
 #include <string.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/link/key_dirs.h"
-#include "client/link/planner/list_stream.h"
+#include "client/link/check.h"
 #include "client/link/mirror_sync_private.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "msgs/path.h"
 
-#define LINKS_MAX 40     /* symbolic links in the path of the source */
-#define PLAN_MAX  100000 /* changes that are held in memory */
+#define LINKS_MAX 40 /* symbolic links in the path of the source */
 /* A periodic full comparison finds any difference that the change feed has missed. */
 #define FULL_COMPARE_INTERVAL (7 * 24 * 3600 * SEC)
 
@@ -26,7 +24,7 @@
 static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
 {
     const sync_report_t *report = arg;
-    const link_progress_t *done = report->done;
+    const dfs_progress_t *done = report->done;
 
     if (record->is_primary)
         return fail (err, DFS_ENOENT, "this cluster is now the primary");
@@ -86,9 +84,16 @@ void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err)
 
 /* --- a round --- */
 
+/* The callbacks of the engine receive the buckets of the round. */
+static mirror_sync_t *mirror_of (void *buckets)
+{
+    return ((link_buckets_t *)buckets)->arg;
+}
+
 static void on_fetch (uint64_t bytes, const atomic_bool *cancel, void *arg)
 {
-    throttle_wait (&((mirror_sync_t *)arg)->throttle, bytes, cancel);
+    throttle_wait (&mirror_of (arg)->throttle, bytes, cancel);
+    mirror_of (arg)->requested += bytes;
 }
 
 /* A daemon that was unreachable for a while can lose its lock to another daemon without
@@ -107,18 +112,18 @@ int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err)
     return rc;
 }
 
-static int on_progress (const link_progress_t *done, void *arg)
+static int on_progress (const dfs_progress_t *done, void *arg)
 {
-    mirror_sync_t *self = arg;
+    mirror_sync_t *self = mirror_of (arg);
     uint64_t elapsed = clock_mono () - self->reported_at;
 
     if (elapsed >= REPORT_INTERVAL) {
         const sync_report_t report = {
             .self = self,
             .done = done,
-            .rate = (done->fetched - self->fetched) * SEC / elapsed,
+            .rate = (self->requested - self->fetched) * SEC / elapsed,
         };
-        self->fetched = done->fetched;
+        self->fetched = self->requested;
         if (mirror_sync_lock (self, NULL) != DFS_EINUSE)
             mirror_sync_report (self, &report);
         if (self->active && !self->obsolete) /* revocations must not wait for a round */
@@ -158,30 +163,52 @@ int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *na
     return rc;
 }
 
-/* An incremental or partial plan does not count the contents of a removed tree, and no
- * plan counts versions. A directory in a bucket does not count, because the versions of
- * its files are counted separately. This function replaces the plan's counts with the
- * real numbers. */
-static int count_names (const mirror_sync_t *self, link_plan_t *plan, dfs_error_t *err)
+typedef struct counts {
+    const mirror_sync_t *mirror;
+    uint64_t deletions;
+} counts_t;
+
+/* An incremental plan does not count the contents of a deleted tree, and no plan counts
+ * versions. A directory in a bucket does not count, because the versions of its files
+ * are counted separately. */
+static int count_deletion (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
-    plan->dest_names = 0;
-    plan->removed = plan->n_removals;
-    int rc = mirror_sync_count (self, self->path, &plan->dest_names, err);
-    for (size_t i = 0; rc == 0 && i < plan->n_removals; i++) {
-        char *path = link_path_join (self->path, plan->removals[i].path);
-        if (plan->removals[i].directory &&
-            link_bucket_set_find (&self->buckets, plan->removals[i].path))
-            plan->removed--;
-        else if (plan->removals[i].directory)
-            rc = mirror_sync_count (self, path, &plan->removed, err);
-        free (path);
-    }
+    counts_t *counts = arg;
+    const mirror_sync_t *self = counts->mirror;
+    const bool directory = step->to.type == DFS_DIRECTORY;
+
+    if (!tree_step_deletes (step) ||
+        (directory && link_bucket_set_find (&self->buckets, step->to.path)))
+        return 0;
+    char *path = tree_join (self->path, step->to.path);
+    const int rc =
+        directory ? mirror_sync_count (self, path, &counts->deletions, err) : 0;
+    counts->deletions++;
+    free (path);
     return rc;
+}
+
+/* Sets *DELETIONS to those of JOB, and checks them against the limit. */
+static int check_plan (mirror_sync_t *self, const tree_job_t *job, bool incremental,
+                       uint64_t *deletions, dfs_error_t *err)
+{
+    uint64_t total = tree_result (job)->dest_entries;
+    counts_t counts = {self, tree_result (job)->deletions};
+
+    if (counts.deletions > 0 && (incremental || self->copies_versions)) {
+        counts.deletions = total = 0;
+        if (mirror_sync_count (self, self->path, &total, err) < 0 ||
+            tree_steps (job, TREE_REPLACE, TREE_DELETE, count_deletion, &counts, err) <
+                0)
+            return err->code;
+    }
+    *deletions = counts.deletions;
+    return check_removal (counts.deletions, total, self, err);
 }
 
 /* Returns how many of the N directories must be listed, because their changed names are
  * unknown. */
-static size_t count_listed (const link_dir_t *dirs, size_t n)
+static size_t count_listed (const tree_scope_t *dirs, size_t n)
 {
     size_t listed = 0;
 
@@ -190,17 +217,25 @@ static size_t count_listed (const link_dir_t *dirs, size_t n)
     return listed;
 }
 
-static bool on_directory (const char *path, uint64_t inode, void *arg)
+/* A directory that was not at its path before is compared with all of its contents. */
+static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                     dfs_error_t *err)
 {
-    return change_tracker_note_directory (path, inode, ((mirror_sync_t *)arg)->tracker);
-}
+    mirror_sync_t *self = mirror_of (arg);
+    uint64_t *max_inode = change_tracker_max_inode (self->tracker);
 
-static int on_settings (const char *path, const list_extra_t *extra, void *arg)
-{
-    mirror_sync_t *self = arg;
-    const link_tree_t from = {self->remote, self->record.source};
-
-    return link_settings_note (self->settings, &from, path, extra, NULL);
+    *max_inode = from->inode > *max_inode ? from->inode : *max_inode;
+    link_buckets_visit (from, to, arg, err);
+    if (from->type != DFS_DIRECTORY)
+        return 0;
+    if (link_settings_note (self->settings, ((link_buckets_t *)arg)->from, from->path,
+                            from, err) < 0)
+        return wrap (err,
+                     "cannot read the permissions of the source directory '%.300s'",
+                     *from->path ? from->path : ".");
+    return change_tracker_note_directory (from->path, from->inode, self->tracker)
+               ? 0
+               : TREE_DESCEND;
 }
 
 static void note_omitted (const link_setting_t *setting, void *paths)
@@ -226,74 +261,76 @@ static void note_locked (mirror_sync_t *self, const link_buckets_t *buckets)
           self->locked, self->locked == 1 ? "" : "s", buckets->refusal.text);
 }
 
+static tree_job_t *new_job (link_buckets_t *buckets, const tree_scope_t *dirs, size_t n)
+{
+    tree_options_t options = link_comparison (buckets->from, buckets->to);
+
+    options.dry_run = false;
+    options.requested = KEEP_FOR_MIRROR;
+    options.top_private = mirror_of (buckets)->source_private;
+    options.scopes = dirs;
+    options.n_scopes = n;
+    options.visit = on_entry;
+    options.drop = link_buckets_drop;
+    options.before = link_buckets_before;
+    options.recover = link_buckets_recover;
+    options.progress = on_progress;
+    options.pace = on_fetch;
+    options.arg = buckets;
+    return tree_job_new (&options);
+}
+
 /* Compares and copies the N directories DIRS, or the whole tree if DIRS is NULL. */
-static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
+static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                  uint64_t version, dfs_error_t *err)
 {
-    const link_tree_t from = {self->remote, self->record.source};
-    const link_tree_t to = {self->local, self->path};
+    const tree_root_t from = {self->remote, self->record.source};
+    const tree_root_t to = {self->local, self->path};
     link_paths_t omitted = {0};
-    link_buckets_t buckets = {.set = &self->buckets,
+    link_buckets_t buckets = {.set = self->copies_versions ? &self->buckets : NULL,
                               .from = &from,
                               .to = &to,
                               .version = version,
                               .omitted = &omitted,
                               .may_delete = check_removal,
-                              .arg = self};
-    const link_scope_t scope = {.dirs = dirs,
-                                .buckets =
-                                    self->copies_versions ? &self->buckets : NULL,
-                                .n = n,
-                                .max_changes = PLAN_MAX,
-                                .top_private = self->source_private,
-                                .directory = on_directory,
-                                .settings = on_settings,
-                                .arg = self,
-                                .max_inode = change_tracker_max_inode (self->tracker)};
-    const link_apply_options_t options = {.remove = true,
-                                          .is_mirror = true,
-                                          .buckets =
-                                              self->copies_versions ? &buckets : NULL,
-                                          .throttle = on_fetch,
-                                          .progress = on_progress,
-                                          .arg = self};
-    link_plan_t plan;
-    link_progress_t done;
+                              .arg = self,
+                              .pace = on_fetch,
+                              .progress = on_progress};
+    tree_job_t *job = new_job (&buckets, dirs, n);
+    const uint64_t began = clock_mono ();
+    uint64_t deletions = 0;
 
-    uint64_t began = clock_mono ();
     if (!dirs) {
         link_settings_begin (self->settings);
         link_bucket_set_clear (&self->buckets);
     }
-    int rc = link_compare_in (&from, &to, &scope, &plan, err);
+    self->requested = self->fetched = 0;
+    int rc = tree_plan (job, err);
     self->compare_ns = clock_mono () - began;
-    self->partial = plan.partial;
-    if (rc == 0 && (dirs || plan.partial || self->copies_versions) &&
-        plan.n_removals > 0)
-        rc = count_names (self, &plan, err);
-    if (rc == 0)
-        rc = check_removal (plan.removed, plan.dest_names, self, err);
+    self->partial = tree_result (job)->again; /* hard links need the whole tree */
     if (self->buckets.n > 0)
         link_settings_each (self->settings, note_omitted, &omitted);
-    self->fetched = 0;
-    if (rc == 0)
-        rc = link_apply (&from, &to, &plan, &options, &done, err);
-    if (rc == 0) {
-        self->partial |= done.again;
+    if (rc == 0 && !self->partial &&
+        (rc = check_plan (self, job, dirs != NULL, &deletions, err)) == 0 &&
+        (rc = link_buckets_apply (&buckets, job, err)) == 0) {
+        const dfs_progress_t done = link_buckets_progress (&buckets);
+        self->partial = buckets.again;
         note_locked (self, &buckets);
-        link_settings_end (self->settings, &plan, !dirs && !plan.partial);
+        link_settings_end (self->settings, job, !dirs);
         rc = link_settings_save (self->settings, self->local, err);
+        if (tree_result (job)->changes || buckets.compared || buckets.totals.copied ||
+            buckets.totals.deleted)
+            log_info ("round",
+                      "path=%s directories=%zu listed=%zu files=%" PRIu64
+                      " bytes=%" PRIu64 " fetched=%" PRIu64 " removed=%" PRIu64
+                      " listed_buckets=%zu",
+                      self->quoted_path, n, count_listed (dirs, n), done.files,
+                      done.bytes, (uint64_t)self->requested,
+                      (buckets.again ? 0 : deletions) + buckets.totals.deleted,
+                      buckets.compared);
     }
-    if (rc == 0 && (plan.n_changes || plan.n_removals || buckets.compared ||
-                    buckets.totals.copied || buckets.totals.deleted))
-        log_info ("round",
-                  "path=%s directories=%zu listed=%zu files=%" PRIu64 " bytes=%" PRIu64
-                  " fetched=%" PRIu64 " removed=%" PRIu64 " listed_buckets=%zu",
-                  self->quoted_path, n, count_listed (dirs, n), done.files, done.bytes,
-                  done.fetched, done.removed + buckets.totals.deleted,
-                  buckets.compared);
     link_paths_clear (&omitted);
-    link_plan_clear (&plan);
+    tree_job_destroy (&job);
     return rc;
 }
 
@@ -307,7 +344,7 @@ static int check_parents (mirror_sync_t *self, dfs_error_t *err)
 
     for (char *end; rc == 0 && path[done] && (end = strchr (path + done + 1, '/'));) {
         const char *name = path + done + 1;
-        list_extra_t extra = {0};
+        tree_entry_t extra = {0};
         dfs_stat_t st = {0};
 
         *end = 0;
@@ -344,7 +381,7 @@ static int check_parents (mirror_sync_t *self, dfs_error_t *err)
 static int check_source (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    list_extra_t extra = {0};
+    tree_entry_t extra = {0};
     dfs_error_t cause;
     int code, rc = stat_with_extra (self->remote, &(const char *){self->record.source},
                                     1, false, &st, &extra, &code, &cause);
@@ -363,7 +400,7 @@ static int check_source (mirror_sync_t *self, dfs_error_t *err)
  * version of that state. */
 static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err)
 {
-    link_dir_t *dirs = NULL;
+    tree_scope_t *dirs = NULL;
     const uint64_t check = self->record.check_ns;
     size_t n = 0;
 
@@ -387,9 +424,12 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
     }
     /* A new generation causes an event only at the vault, which may be above the tree.
      */
+    dfs_key_info_t key = {0};
     if (rc == 0 && !self->partial && self->source_encrypted)
-        rc = link_key_dirs_refresh (&(link_tree_t){self->remote, self->record.source},
-                                    &(link_tree_t){self->local, self->path}, err);
+        rc = remote_key_describe (self->remote, self->record.source, &key, err);
+    if (key.kind == DFS_KEY_END_TO_END)
+        rc = remote_key_import (self->remote, self->record.source, self->local,
+                                self->path, err);
     if (rc == 0 && !incremental && !self->partial) {
         self->full_compare_at = clock_mono ();
         self->served_check = check;

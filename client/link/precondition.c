@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Each check reads the target at both points in time, and compares the results. */
-#include "client/link/precondition.h"
+#include <stdlib.h>
 
+#include "client/link/check.h"
+#include "client/link/precondition.h"
 #include "common/error.h"
 
 /* Reads the attributes of PATH. The type is DFS_NONE if PATH does not exist. */
@@ -23,27 +25,28 @@ static bool is_same (const dfs_stat_t *a, const dfs_stat_t *b)
              a->gid == b->gid && a->mtime_ns == b->mtime_ns));
 }
 
+/* Files that were written in ranges have no digest, so their size and mtime decide. */
+static int note_change (const tree_step_t *step, void *same, dfs_error_t *err)
+{
+    (void)err;
+    *(bool *)same &=
+        (step->from.type == DFS_DIRECTORY && step->to.type == DFS_DIRECTORY) ||
+        (step->unsure && !step->set && !step->from.has_digest);
+    return 0;
+}
+
 static int compare_below (dfs_t *planned, dfs_t *current, const char *path, bool *same,
                           dfs_error_t *err)
 {
-    const link_tree_t from = {planned, path}, to = {current, path};
-    link_plan_t plan;
-    int rc = link_compare (&from, &to, &plan, err);
+    const tree_options_t options =
+        link_comparison (&(tree_root_t){planned, path}, &(tree_root_t){current, path});
+    tree_job_t *job = tree_job_new (&options);
+    int rc = tree_plan (job, err);
 
-    if (rc < 0)
-        return rc;
-    *same = plan.n_removals == 0;
-    for (size_t i = 0; i < plan.n_changes; i++) {
-        const link_change_t *change = &plan.changes[i];
-        bool times = change->action == LINK_ATTRIBUTES && change->type == DFS_DIRECTORY;
-        /* Files that were written in ranges have no digest, so their size and mtime
-         * decide. */
-        bool ranges =
-            change->action == LINK_FILE && change->maybe_same && !change->has_digest;
-        *same = *same && (times || ranges);
-    }
-    link_plan_clear (&plan);
-    return 0;
+    if (rc == 0)
+        rc = tree_steps (job, 0, TREE_ATTRIBUTES, note_change, same, err);
+    tree_job_destroy (&job);
+    return rc;
 }
 
 static int check (dfs_t *planned, dfs_t *current, const char *path, dfs_stat_t *st,
@@ -64,8 +67,7 @@ static int check (dfs_t *planned, dfs_t *current, const char *path, dfs_stat_t *
     return same ? 1 : fail (err, DFS_ECONFLICT, "was modified in the meantime");
 }
 
-/* A directory that did not exist at the time of the plan is accepted, because the plan
- * has created it. */
+/* The entries of the directory are not considered. */
 static int check_directory (dfs_t *planned, dfs_t *current, const char *path,
                             dfs_stat_t *st, dfs_error_t *err)
 {
@@ -75,9 +77,8 @@ static int check_directory (dfs_t *planned, dfs_t *current, const char *path,
     if (rc < 0 || st->type == DFS_NONE)
         return rc;
     rc = stat_or_none (planned, path, &expected, err);
-    bool same = rc == 0 && (expected.type == DFS_NONE ||
-                            (expected.inode == st->inode && expected.mode == st->mode &&
-                             expected.uid == st->uid && expected.gid == st->gid));
+    bool same = rc == 0 && expected.inode == st->inode && expected.mode == st->mode &&
+                expected.uid == st->uid && expected.gid == st->gid;
     dfs_stat_clear (&expected);
     if (rc < 0)
         return rc;
@@ -86,30 +87,28 @@ static int check_directory (dfs_t *planned, dfs_t *current, const char *path,
                : fail (err, DFS_ECONFLICT, "was modified in the meantime");
 }
 
-int precondition_check_attributes (dfs_t *planned, dfs_t *current,
-                                   const link_change_t *change, const char *path,
-                                   dfs_error_t *err)
+/* An unsure step applies to a file that the same plan replaces. */
+static int check_attributes (dfs_t *planned, dfs_t *current, const tree_step_t *step,
+                             const char *path, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    int rc = change->after_upload ? stat_or_none (current, path, &st, err)
-             : change->type == DFS_DIRECTORY
+    int rc = step->unsure ? stat_or_none (current, path, &st, err)
+             : step->from.type == DFS_DIRECTORY
                  ? check_directory (planned, current, path, &st, err)
                  : check (planned, current, path, &st, err);
 
-    if (change->after_upload && rc == 0)
-        rc = st.type == change->type;
+    if (step->unsure && rc == 0)
+        rc = st.type == step->from.type;
     dfs_stat_clear (&st);
-    return rc;
+    return rc < 0 ? rc : rc ? 0 : TREE_SKIP;
 }
 
-int precondition_remove (dfs_t *planned, dfs_t *current, const char *path,
-                         bool directory, dfs_error_t *err)
+static int remove_unchanged (dfs_t *planned, dfs_t *current, const char *path,
+                             bool directory, dfs_error_t *err)
 {
     dfs_stat_t st;
     int rc = check (planned, current, path, &st, err);
-    dfs_change_t change = {.kind = DFS_CHANGE_UNLINK,
-                           .option = directory,
-                           .path = path,
+    dfs_change_t change = {DFS_CHANGE_UNLINK, directory, path,
                            .if_version = st.version};
 
     dfs_stat_clear (&st);
@@ -118,25 +117,17 @@ int precondition_remove (dfs_t *planned, dfs_t *current, const char *path,
     return rc == DFS_ENOENT ? 0 : rc;
 }
 
-int precondition_guard_uploads (dfs_t *planned, remote_copy_item_t *items, size_t n,
-                                dfs_error_t *err)
+int precondition_check (dfs_t *planned, const tree_root_t *current,
+                        const tree_step_t *step, dfs_error_t *err)
 {
-    const char *paths[REMOTE_COPY_MAX_FILES] = {NULL};
-    dfs_stat_t expected[REMOTE_COPY_MAX_FILES] = {{0}};
-    int codes[REMOTE_COPY_MAX_FILES], rc = 0;
+    char *path = tree_join (current->path, step->to.path);
+    const bool deletes = tree_step_deletes (step);
+    int rc = 0;
 
-    for (size_t i = 0; i < n; i++) {
-        paths[i] = items[i].dest;
-        codes[i] = DFS_EUNAVAIL;
-    }
-    dfs_stat_many (planned, paths, n, false, expected, codes, err);
-    for (size_t i = 0; i < n; i++) {
-        bool file = codes[i] == 0 && expected[i].type == DFS_FILE;
-        items[i].no_replace = !file;
-        items[i].if_version = file ? expected[i].version : 0;
-        if (codes[i] < 0 && codes[i] != DFS_ENOENT && codes[i] != DFS_ENOTDIR)
-            rc = codes[i];
-        dfs_stat_clear (&expected[i]);
-    }
-    return rc == 0 ? 0 : fail (err, rc, "%s", dfs_error_text (rc));
+    if (deletes || step->phase == TREE_NODE)
+        rc = remove_unchanged (planned, current->dfs, path, deletes, err);
+    else if (step->phase == TREE_ATTRIBUTES)
+        rc = check_attributes (planned, current->dfs, step, path, err);
+    free (path);
+    return rc == 0 && deletes ? TREE_SKIP : rc;
 }

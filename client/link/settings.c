@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "client/lib/internal.h"
-#include "client/link/planner/list_stream.h"
 #include "client/link/mirror_record.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
@@ -190,10 +189,10 @@ static int fetch_public (dfs_t *dfs, const char *source, json_t *entry,
 
 /* Adds the permissions of PATH to ENTRY. FROM is compared at an earlier version, so
  * PATH may no longer exist; the next comparison finds that removal. */
-static int fetch_shares (const link_tree_t *from, const char *path, json_t *entry,
+static int fetch_shares (const tree_root_t *from, const char *path, json_t *entry,
                          dfs_error_t *err)
 {
-    char *source = link_path_join (from->path, path);
+    char *source = tree_join (from->path, path);
     dfs_rights_t rights;
 
     json_object_update_new (entry, json_pack ("{s:{}, s:{}}", "shares", "ids"));
@@ -206,8 +205,8 @@ static int fetch_shares (const link_tree_t *from, const char *path, json_t *entr
     return rc == DFS_ENOENT || rc == DFS_ENOTDIR || rc == DFS_EPERM ? 0 : rc;
 }
 
-int link_settings_note (link_settings_t *self, const link_tree_t *from,
-                        const char *path, const list_extra_t *extra, dfs_error_t *err)
+int link_settings_note (link_settings_t *self, const tree_root_t *from,
+                        const char *path, const tree_entry_t *extra, dfs_error_t *err)
 {
     const bool plain =
         !extra->denied && !extra->shares && !extra->quota_bytes && !extra->quota_files;
@@ -249,18 +248,25 @@ static bool is_removed (const json_t *removed, const char *key)
     return false;
 }
 
-void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool full)
+static int note_removed (const tree_step_t *step, void *removed, dfs_error_t *err)
+{
+    (void)err;
+    if (tree_step_deletes (step) && step->to.type == DFS_DIRECTORY) {
+        char *path = key_of (step->to.path);
+        json_object_set_new (removed, path, json_true ());
+        free (path);
+    }
+    return 0;
+}
+
+void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full)
 {
     json_t *removed = json_object (), *entry;
     const char *key;
     void *next;
 
-    for (size_t i = 0; i < plan->n_removals; i++)
-        if (plan->removals[i].directory) {
-            char *path = key_of (plan->removals[i].path);
-            json_object_set_new (removed, path, json_true ());
-            free (path);
-        }
+    if (!full && json_object_size (self->directories) > 0)
+        tree_steps (plan, TREE_REPLACE, TREE_DELETE, note_removed, removed, NULL);
     json_object_foreach_safe (self->directories, next, key, entry)
     {
         if ((full && !json_object_get (self->visited, key)) ||

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "client/link/compare.h"
+#include "client/lib/tree/plan.h"
 
 /* The functions below access one KIND of JSON record of the mirror at PATH. A missing
  * record is an empty object, which the caller owns. Saving NULL removes the record. */
@@ -34,11 +34,11 @@ int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err);
 void link_settings_begin (link_settings_t *self);
 /* Records the settings of the directory PATH of FROM, which a comparison has visited.
  * Fetches its permissions if they have changed. */
-int link_settings_note (link_settings_t *self, const link_tree_t *from,
-                        const char *path, const list_extra_t *extra, dfs_error_t *err);
+int link_settings_note (link_settings_t *self, const tree_root_t *from,
+                        const char *path, const tree_entry_t *extra, dfs_error_t *err);
 /* Drops the directories that PLAN removes. If FULL is true, the whole tree was compared
  * completely, and all directories that were not visited are dropped too. */
-void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool full);
+void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full);
 
 typedef struct link_share {
     const char *who;

@@ -30,6 +30,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/request/rewrite.c client/mount/request/rewrite.h \
 	client/mount/request/setid.c client/mount/request/setid.h \
 	client/mount/request/statx.c client/mount/request/statx.h \
+	client/mount/request/tree_move.c client/mount/request/tree_move.h \
 	client/mount/request/vaults.c client/mount/request/vaults.h \
 	client/mount/request/verdicts.c client/mount/request/verdicts.h \
 	client/mount/request/watchdog.c client/mount/request/watchdog.h \

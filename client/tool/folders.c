@@ -38,7 +38,7 @@ int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err)
 {
     char *own = memory_strdup (path), *copy = memory_strdup (path);
     dfs_stat_t st = {0};
-    list_extra_t extra = {0};
+    tree_entry_t extra = {0};
     dfs_attr_t parent = {0};
     int code;
 
@@ -90,7 +90,7 @@ typedef struct tree {
     size_t n;
 } tree_t;
 
-static int collect (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
+static int collect (const char *path, const dfs_stat_t *st, const tree_entry_t *extra,
                     void *arg)
 {
     tree_t *self = arg;

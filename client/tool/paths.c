@@ -9,14 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/tool/paths.h"
 #include "client/lib/dfs_fs.h"
+#include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
-#include "common/filetime.h"
 #include "common/io.h"
 #include "common/memory.h"
-#include "common/rng.h"
 #include "msgs/path.h"
 
 #define LINKS_MAX 40 /* as the kernel follows */
@@ -139,7 +137,7 @@ char *path_above (const char *path)
     return above;
 }
 
-int path_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
+int path_make_parents (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
     char *above = path_above (path);
     dfs_stat_t st = {0};
@@ -148,6 +146,13 @@ int path_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
         rc = path_make (dfs, above, DFS_MODE_UMASK (0777, io_umask ()) | 0300, err);
     dfs_stat_clear (&st);
     free (above);
+    return rc;
+}
+
+int path_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
+{
+    const int rc = path_make_parents (dfs, path, err);
+
     return rc < 0 ? rc : dfs_mkdir (dfs, path, mode, true, err);
 }
 
@@ -239,6 +244,10 @@ char *path_real (const char *path, bool follow)
     char *dir = strndup (at, (size_t)(path_last (at) - at));
     assert (dir);
     char *real = realpath (*dir ? dir : ".", NULL);
+    if (!real && strlen (dir) > 1) { /* the directory may be created later */
+        dir[strlen (dir) - 1] = 0;
+        real = path_real (dir, false);
+    }
     if (real) {
         char *whole = path_join (real, path_last (at));
         free (at);
@@ -249,29 +258,9 @@ char *path_real (const char *path, bool follow)
     return at;
 }
 
-int path_symlink (const char *target, const char *path, uint64_t mtime_ns,
-                  dfs_error_t *err)
+int path_by_name (const void *a, const void *b)
 {
-    const char *name = strrchr (path, '/');
-    size_t dir = name ? (size_t)(name + 1 - path) : 0, size = dir + 32;
-    struct timespec times[2] = {{.tv_nsec = UTIME_NOW}, {.tv_nsec = UTIME_NOW}};
-    char *temp = malloc (size);
-    int rc = 0;
-
-    assert (temp);
-    if (mtime_ns != UINT64_MAX)
-        times[1] = filetime_unpack (mtime_ns);
-    snprintf (temp, size, "%.*s.dfs-%016llx", (int)dir, path,
-              (unsigned long long)rng_secret_u64 ());
-    if (symlink (target, temp) < 0)
-        rc = fail_errno (err, "%s", path);
-    else if (utimensat (AT_FDCWD, temp, times, AT_SYMLINK_NOFOLLOW) < 0 ||
-             rename (temp, path) < 0) {
-        rc = fail_errno (err, "%s", path);
-        unlink (temp);
-    }
-    free (temp);
-    return rc;
+    return strcmp (path_last (*(char *const *)a), path_last (*(char *const *)b));
 }
 
 char *target_for (const target_t *target, const char *name)

@@ -35,12 +35,13 @@ int path_check (dfs_t *dfs, const char *operand, const char *path, bool follow,
 char *path_join (const char *dir, const char *name);
 /* Last component, "" for the root. Borrowed, part of PATH. */
 const char *path_last (const char *path);
-#define PATH_IS_SYMLINK "is a symlink; a recursive copy does not write through symlinks"
 /* The directory that PATH is in; that of the root is the root. Returns owned. */
 char *path_above (const char *path);
 /* mkdir -p: the directory PATH with MODE, and what is missing above it with what the
  * umask leaves. */
 int path_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
+/* Creates only the missing directories above PATH. */
+int path_make_parents (dfs_t *dfs, const char *path, dfs_error_t *err);
 /* Last component of a local operand: "" for "/", "." and "..", whose content is meant.
  */
 char *path_local_name (const char *operand);
@@ -48,10 +49,8 @@ char *path_local_name (const char *operand);
 /* The local PATH without symlinks on its way and, if FOLLOW, at its end: one spelling
  * for one place. What is there last need not exist. */
 char *path_real (const char *path, bool follow);
-/* Makes the symlink PATH to TARGET with the time MTIME_NS (UINT64_MAX: now), in place
- * of what is there unless that is a directory; when it fails, that stays. */
-int path_symlink (const char *target, const char *path, uint64_t mtime_ns,
-                  dfs_error_t *err);
+/* Compares two paths by their last components, for qsort. */
+int path_by_name (const void *a, const void *b);
 
 /* Where things go that are copied to OPERAND: its path, and whether it is a directory
  * that takes each under its name. MANY: there are several of them. */

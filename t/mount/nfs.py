@@ -62,6 +62,17 @@ def office() -> None:
             person.read(path)
 
 
+def folder() -> None:
+    client("bucket", "set", "--versioning", "enabled", REMOTE)
+    anna.call("mkdir2", DIR + "/old", 0o775)
+    ben.call("mkdir2", DIR + "/old/sub", 0o755)
+    ben.create(DIR + "/old/sub/f", b"kept")
+    anna.call("rename", DIR + "/old", DIR + "/new")
+    ben.create(DIR + "/new/sub/g", b"added")
+    assert anna.read(DIR + "/new/sub/f") == b"kept" and sorted(anna.names(DIR)) == ["new", "report"]
+    assert (LOCAL / "new/sub").stat().st_uid == (LOCAL / "new/sub/f").stat().st_uid == 1002
+
+
 def elsewhere() -> None:
     with ben.opened(REPORT, os.O_RDONLY) as file:
         assert ben.read_file(file) == b"first" and ben.names(DIR) == ["report"]

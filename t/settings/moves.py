@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""What happens to each setting in a move that has to copy. doc/reference/semantics.md has the same rules.
+"""What happens to each setting in a move that is not one rename. doc/reference/semantics.md has the same rules.
 
 usage: moves.py BOUNDARY | --list
 These are further columns of table.py. One setting can refuse the move, so each cell has its own tree."""
@@ -13,27 +13,28 @@ from cell import Cell, Failed, client, run
 from operations import python, web
 
 # A cell says who can move the tree, which then keeps the setting. Every other move is refused with the word in the last
-# column, and changes nothing. The web interface never copies.
+# column, and changes nothing.
 #
-# all: every interface      renames: dfs-client and fsspec      admin: an administrator's dfs-client      -: does not apply
+# all: every interface      libdfs: all but the mount, where mv(1) would copy      -: does not apply
+# admin and admin-libdfs: the same, but not for a user who may only write
 TABLE = """
-                in-bucket  into-bucket  out-of-bucket  across-keys  out-of-modes
-permissions     none       none         none           none         none          shares
-private         none       admin        admin          admin        admin         private
-enforced-modes  admin      admin        admin          admin        admin         modes
-bucket-policy   none       none         none           none         none          public
-quota           none       none         none           none         none          quota
-policy          none       none         none           none         none          policy
-history-lock    none       none         none           none         none          lock
-access-key      none       none         none           none         none          access
-file-replicas   none       none         none           none         none          policy
-file-owner      none       none         none           none         none          owner
-file-mode       all        all          all            all          admin         modes
-content         all        all          all            all          all           -
-key             none       none         none           renames      admin         lose
-versioning      -          none         -              none         none          bucket
-object-lock     -          none         -              none         none          bucket
-lifecycle       -          none         -              none         none          bucket
+                in-bucket     into-bucket  out-of-bucket  across-keys   out-of-modes
+permissions     admin         admin        admin          admin-libdfs  admin-libdfs  shares
+private         admin-libdfs  admin        admin          admin-libdfs  admin-libdfs  private
+enforced-modes  admin-libdfs  admin        admin          admin-libdfs  admin-libdfs  modes
+bucket-policy   none          none         none           none          none          public
+quota           admin         admin        admin          admin-libdfs  admin-libdfs  quota
+policy          all           all          all            libdfs        libdfs        policy
+history-lock    all           all          all            none          none          lock
+access-key      none          none         none           none          none          access
+file-replicas   all           all          all            libdfs        libdfs        policy
+file-owner      all           all          all            admin-libdfs  admin-libdfs  owner
+file-mode       all           all          all            all           admin-libdfs  modes
+content         all           all          all            all           all           -
+key             none          none         none           libdfs        admin-libdfs  lose
+versioning      -             none         -              none          none          bucket
+object-lock     -             none         -              none          none          bucket
+lifecycle       -             none         -              none          none          bucket
 """
 HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
 EXPECTED = {row[0]: dict(zip(HEADER + ["word"], row[1:], strict=True)) for row in ROWS}
@@ -73,8 +74,15 @@ def make_boundary(boundary, top):
 
 
 def may_move(who, user, interface):
-    return {"all": interface != "web", "renames": interface in ("client", "fsspec"),
-            "admin": (user, interface) == ("admin", "client"), "none": False}[who]
+    return who != "none" and (user == "admin" or "admin" not in who) and (interface != "mount" or "libdfs" not in who)
+
+
+def remains(cell, boundary, name):
+    """Describes the rest of the source. A directory that protects old versions stays, without its files."""
+    guards = boundary == "in-bucket" and name in ("private", "enforced-modes")
+    if guards and not cell.ask("stat", cell.dir).stdout:
+        return "the old versions have lost their protection"
+    return cell.ask("stat", cell.file if guards else cell.tree).stdout
 
 
 def check(boundary, name, user, interface):
@@ -89,9 +97,9 @@ def check(boundary, name, user, interface):
     try:
         MOVE[interface](user, cell.tree, dest + "/u")
         cell.result = dest + "/u"
-        fault = "the move was not refused" if not may_move(who, user, interface) else cell.ask("stat", cell.tree).stdout
+        fault = "the move was not refused" if not may_move(who, user, interface) else remains(cell, boundary, name)
     except Failed as failure:
-        word = "use Copy" if who == "all" else "Permission denied" if interface == "mount" else EXPECTED[name]["word"]
+        word = "Permission denied" if interface == "mount" else EXPECTED[name]["word"]
         explained = word in str(failure.args[2:]).replace(cell.name, "")
         unchanged = client("ls", "-lR", cell.top, dest).stdout == before
         fault = (may_move(who, user, interface) or not explained or not unchanged) and f"{unchanged=} after {failure}"
@@ -100,10 +108,10 @@ def check(boundary, name, user, interface):
 
 
 def sample(boundary, name):
-    """Takes turns with the ways to move. An exception to a refusal is checked across keys too."""
+    """Takes turns with the ways to move. An exception to a refusal is checked for both methods too."""
     ways = {WAYS[(list(EXPECTED).index(name) + 3 * HEADER.index(boundary)) % len(WAYS)]}
-    if boundary == "across-keys" and EXPECTED[name][boundary] in ("admin", "renames"):
-        ways.add(("admin", "client") if EXPECTED[name][boundary] == "admin" else ("mover", "fsspec"))
+    if boundary in ("in-bucket", "across-keys") and EXPECTED[name][boundary] != "none":
+        ways.add(("admin" if "admin" in EXPECTED[name][boundary] else "mover", "client"))
     return ways
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The rows of the failure sweep for cp -r, and for a mv that has to copy."""
+"""The rows of the failure sweep for cp -r, and for a mv that takes several requests."""
 from engine import Task, main
 from state import query
 
@@ -33,6 +33,8 @@ def task(name, script, *settings, keys=(), **options):
 main([
     task("mv-in-bucket", MOVE_TREE, BUCKET),
     task("mv-private-into-bucket", MOVE_TREE, PRIVATE, BUCKET + "/out"),
+    task("mv-private-in-bucket", MOVE_TREE, PRIVATE, BUCKET),
+    task("mv-settings-across-keys", MOVE_TREE, PRIVATE, POLICY, BUCKET + "/out", keys=["out"], observe=with_policies),
     task("mv-across-keys", MOVE_TREE, keys=["in", "out", "in/src/d"]),
     task("mv-out-of-modes", MOVE_TREE, MODES),
     task("mv-inherit-policy", MOVE_TREE + " --inherit-policy", POLICY, keys=["out"], observe=with_policies),

@@ -143,6 +143,7 @@ typedef struct transfer {
     enum transfer_effect kind;
     const place_t *from; /* its inode and its parent may be deleted */
     uint64_t to;         /* the new parent, if there is one */
+    bool inner;          /* as in OpRename */
 } transfer_t;
 
 /* Returns 0 if SUBJECT, who may use the names, may also change the protection of their
@@ -155,7 +156,7 @@ static inline int access_transfer_op (op_t *op, enum transfer_effect kind,
                                       dfs_error_t *err)
 {
     return access_transfer (op, op->scratch, SUBJECT_OF (op),
-                            &(transfer_t){kind, from, to}, err);
+                            &(transfer_t){kind, from, to, false}, err);
 }
 /* Returns 1 if the shares or public grants of the directory TO admit a reader whom
  * those of FROM do not, else 0 or a negative code. Both may be deleted. */

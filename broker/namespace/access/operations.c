@@ -308,6 +308,21 @@ static int check_moved (op_t *op, const where_t *where, bool exchange, dfs_error
                                                where, 0, ACCESS_REPLACE, NULL, err);
 }
 
+/* Renaming a tree needs no write mode on its subdirectories, so neither does the move
+ * of a name into the twin of its directory. op_rename verifies that relation. */
+static int check_inner (op_t *op, const need_t *need, dfs_error_t *err)
+{
+    int rc = access_check (op->view, op->scratch, SUBJECT_OF (op), &need->where, 0,
+                           ACCESS_READ_IN, NULL, err);
+
+    if (rc == 0)
+        rc = access_check_operand (op, op->view, &need->where, 0,
+                                   ACCESS_REMOVE | ACCESS_NO_MODES, err);
+    return rc < 0 ? rc
+                  : access_check_operand (op, op->view, &need->to, 0,
+                                          ACCESS_ADD | ACCESS_NO_MODES, err);
+}
+
 static int check_need (op_t *op, const Dfs__Op *what, const need_t *need,
                        dfs_error_t *err)
 {
@@ -333,6 +348,8 @@ static int check_need (op_t *op, const Dfs__Op *what, const need_t *need,
         (rc = check_moved (op, &need->where, what->rename->exchange, err)) == 0 &&
         what->rename->exchange)
         rc = check_moved (op, &need->to, true, err);
+    if (rc == 0 && what->op_case == DFS__OP__OP_RENAME && what->rename->inner)
+        return check_inner (op, need, err);
     if (need->at)
         rc = history_view (op->view, need->at, op->index, &then, err);
     if (rc == 0)

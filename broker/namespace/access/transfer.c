@@ -17,6 +17,7 @@ typedef struct check {
     dfs_error_t *err;
     subject_t subject;
     bool restricted; /* the rules of FEATURE_TRANSFER_RULES apply to the subject */
+    bool inner;      /* the new parent is the twin of the old one */
     enum transfer_effect kind;
     const place_t *from;
     uint64_t parent, to;      /* the old and the new directory */
@@ -111,7 +112,7 @@ static int leaves_modes (const check_t *self)
 /* As on Linux, a directory that gets another parent must be writable. */
 static int check_modes (const check_t *self)
 {
-    int rc = place_is_directory (self->from) && self->parent != self->to
+    int rc = place_is_directory (self->from) && self->parent != self->to && !self->inner
                  ? access_require (self->now, self->arena, self->subject, self->from,
                                    ACCESS_MODE_WRITE, self->err)
                  : 0;
@@ -294,6 +295,7 @@ int access_transfer (op_t *op, arena_t *arena, subject_t subject,
                     .arena = arena,
                     .err = err,
                     .subject = subject,
+                    .inner = transfer->inner,
                     .kind = transfer->kind,
                     .from = transfer->from,
                     .parent = transfer->from->parent,

@@ -285,3 +285,31 @@ int namespace_members (namespace_t *self, arena_t *arena, Dfs__Member ***out, si
     memcpy (out, &all, sizeof all);
     return rc;
 }
+
+static uint32_t parity_of (const Dfs__Policy *policy)
+{
+    return policy->storage ? policy->storage->parity_shards : 0;
+}
+
+static bool has_fewer_snapshots (const Dfs__PolicyKeep *old, const Dfs__PolicyKeep *new)
+{
+    return old && (!new || new->hourly < old->hourly || new->daily < old->daily ||
+                   new->weekly < old->weekly || new->monthly < old->monthly ||
+                   new->yearly < old->yearly);
+}
+
+bool catalog_is_weaker (const catalog_t *catalog, uint32_t from, uint32_t to)
+{
+    const Dfs__Policy *old = catalog_policy (catalog, from),
+                      *new = catalog_policy (catalog, to);
+
+    if (!old || !new || new->replicas < old->replicas)
+        return true;
+    const uint32_t spare = old->replicas - 1, new_spare = new->replicas - 1;
+    old = catalog_policy (catalog, catalog_base (catalog, from));
+    new = catalog_policy (catalog, catalog_base (catalog, to));
+    return old != new && (new->history_ns < old->history_ns ||
+                          has_fewer_snapshots (old->keep, new->keep) ||
+                          (parity_of (new) ? parity_of (new) : new_spare) <
+                              (parity_of (old) ? parity_of (old) : spare));
+}

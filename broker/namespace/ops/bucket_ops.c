@@ -188,21 +188,36 @@ static int is_key_root (op_t *op, const place_t *at, dfs_error_t *err)
     return rc < 0 ? rc : own != outer;
 }
 
-/* Versions depend on the private directories and key roots of their keys. */
-static int check_unguarded (op_t *op, const place_t *at, dfs_error_t *err)
+static int has_versions_below (op_t *op, const place_t *at, dfs_error_t *err)
 {
     version_key_t key;
     uint64_t dir;
+    const int rc = version_key_of_place (op->view, op->scratch, at, NULL, &key, err);
+
+    return rc > 0 ? version_dir (op->view, op->scratch, &key, &dir, err) : rc;
+}
+
+/* Versions depend on the private directories and key roots of their keys. */
+static int check_unguarded (op_t *op, const place_t *at, dfs_error_t *err)
+{
     int rc = dir_settings_is_private (op->view, op->scratch, at->inode, err);
 
     if (rc == 0)
         rc = is_key_root (op, at, err);
     if (rc > 0)
-        rc = version_key_of_place (op->view, op->scratch, at, NULL, &key, err);
-    if (rc > 0)
-        rc = version_dir (op->view, op->scratch, &key, &dir, err);
+        rc = has_versions_below (op, at, err);
     return rc > 0 ? fail_reason (err, DFS_ENOTEMPTY, REASON_DIRECTORY_GUARDS_VERSIONS)
                   : rc;
+}
+
+int bucket_is_guard (op_t *op, const place_t *at, dfs_error_t *err)
+{
+    Dfs__RecAcl acl;
+    const int rc = acl_read (op, at->inode, &acl, err);
+
+    return rc < 0                            ? rc
+           : acl.closed || acl.enforce_modes ? has_versions_below (op, at, err)
+                                             : 0;
 }
 
 int bucket_check_rmdir (op_t *op, const place_t *at, dfs_error_t *err)

@@ -17,6 +17,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/tree_walk.h"
+#include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
@@ -51,7 +52,7 @@ enum loss {
 };
 
 /* A client that meets one need also meets those before it. */
-enum need { NEED_NOTHING, NEED_RENAMES, NEED_CLIENT, NEED_POLICY };
+enum need { NEED_NOTHING, NEED_RENAMES, NEED_CLIENT, NEED_POLICY, NEED_GUARD };
 
 /* The highest need so far, and the first inode that has it. */
 typedef struct unmet {
@@ -76,6 +77,7 @@ typedef struct check {
     Dfs__RecInode *top, *source_dir, *dest_dir;
     tracked_t source_bucket, dest_bucket;
     bool admin, manages_dest, into_vault, in_modes, leaves_modes;
+    bool by_names;   /* the client renames the files, and creates twins (twin.h) */
     bool drops_key;  /* the top is a key root */
     map_t *key_dirs; /* the directories to which program keys are restricted */
     tree_walk_t walk;
@@ -132,6 +134,10 @@ static int conclude (const check_t *self, dfs_error_t *err)
     const unmet_t *found = &self->found;
     const char *name = *found->name ? found->name : NULL;
 
+    if (self->by_names)
+        return found->need == NEED_GUARD
+                   ? fail_reason (err, DFS_EPERM, REASON_MOVE_LEAVES_GUARD, name)
+                   : fail_reason (err, DFS_EPERM, REASON_MOVE_BY_NAMES);
     if (self->drops_key && found->need == NEED_POLICY)
         return fail_reason (err, DFS_EPERM, REASON_MOVE_DROPS_KEY_AND_POLICY, name);
     if (self->drops_key)
@@ -151,35 +157,6 @@ static int conclude (const check_t *self, dfs_error_t *err)
 
 /* --- one inode --- */
 
-static uint32_t parity_of (const Dfs__Policy *policy)
-{
-    return policy->storage ? policy->storage->parity_shards : 0;
-}
-
-static bool has_fewer_snapshots (const Dfs__PolicyKeep *old, const Dfs__PolicyKeep *new)
-{
-    return old && (!new || new->hourly < old->hourly || new->daily < old->daily ||
-                   new->weekly < old->weekly || new->monthly < old->monthly ||
-                   new->yearly < old->yearly);
-}
-
-/* Returns true if the policy TO may keep less redundancy or history than FROM. */
-static bool is_weaker (const catalog_t *catalog, uint32_t from, uint32_t to)
-{
-    const Dfs__Policy *old = catalog_policy (catalog, from),
-                      *new = catalog_policy (catalog, to);
-
-    if (!old || !new || new->replicas < old->replicas)
-        return true;
-    const uint32_t spare = old->replicas - 1, new_spare = new->replicas - 1;
-    old = catalog_policy (catalog, catalog_base (catalog, from));
-    new = catalog_policy (catalog, catalog_base (catalog, to));
-    return old != new && (new->history_ns < old->history_ns ||
-                          has_fewer_snapshots (old->keep, new->keep) ||
-                          (parity_of (new) ? parity_of (new) : new_spare) <
-                              (parity_of (old) ? parity_of (old) : spare));
-}
-
 static int check_policy (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err)
 {
     const uint32_t from = rec->policy, to = self->dest_dir->policy;
@@ -189,7 +166,7 @@ static int check_policy (check_t *self, const Dfs__RecInode *rec, dfs_error_t *e
         return 0;
     if (lock_check_reassign (self->op, from, to, NULL) < 0)
         return refuse_loss (self, LOSS_LOCK, err);
-    return assigned || is_weaker (self->op->view->catalog, from, to)
+    return assigned || catalog_is_weaker (self->op->view->catalog, from, to)
                ? note_need (self, NEED_POLICY, LOSS_UNKNOWN)
                : 0;
 }
@@ -213,7 +190,9 @@ static int check_owner (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
     const bool carried = owner->uid && inode_ids (catalog, rec).uid == owner->uid &&
                          principal_may_chown (catalog, self->op->user) &&
                          self->entry->caller_uid == 0;
-    return carried && !self->admin ? 0 : note_loss (self, LOSS_OWNER, carried, err);
+    const bool sets_owner =
+        self->admin && self->op->view->level >= FEATURE_CHANGE_OWNER;
+    return carried && !self->admin ? 0 : note_loss (self, LOSS_OWNER, sets_owner, err);
 }
 
 /* Under enforced modes, the group's permissions must not pass to another group. */
@@ -252,17 +231,14 @@ static int check_mode (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err
                       err);
 }
 
-/* Returns true if making the copy private gives it exactly the permissions in ACL. In a
- * versioned bucket, the source would have to stay, because it guards its versions. */
-static bool can_repeat_private (const check_t *self, const Dfs__RecAcl *acl)
+/* Notes a setting of the current directory. Only its manager may repeat it. */
+static int note_setting (check_t *self, enum loss loss, dfs_error_t *err)
 {
-    if (bucket_is_versioned (&self->source_bucket))
-        return false;
-    if (self->admin)
-        return acl->n_shares == 0;
-    return self->manages_dest && acl->n_shares == 1 &&
-           acl->shares[0]->who == self->op->user &&
-           acl->shares[0]->right == DFS__RIGHT__RIGHT_MANAGE;
+    const int rc =
+        access_decide (self->op->view, self->arena, SUBJECT_OF (self->op), &self->at,
+                       ACCESS_MANAGE | ACCESS_NO_MODES, NULL, err);
+
+    return rc < 0 ? rc : note_loss (self, loss, rc && self->manages_dest, err);
 }
 
 static int check_permissions (check_t *self, dfs_error_t *err)
@@ -272,15 +248,34 @@ static int check_permissions (check_t *self, dfs_error_t *err)
 
     if (rc <= 0)
         return rc;
-    if (acl->closed)
-        rc = note_loss (self, LOSS_PRIVATE, can_repeat_private (self, acl), err);
-    else if (acl->n_shares > 0)
-        rc = refuse_loss (self, LOSS_SHARES, err);
-    if (rc < 0)
+    if ((acl->closed || acl->n_shares > 0) &&
+        (rc = note_setting (self, acl->closed ? LOSS_PRIVATE : LOSS_SHARES, err)) < 0)
         return rc;
     if (acl->anonymous || acl->home)
         return refuse_loss (self, acl->home ? LOSS_REMOTE : LOSS_PUBLIC, err);
-    return acl->enforce_modes ? note_loss (self, LOSS_MODES, self->admin, err) : 0;
+    if (acl->enforce_modes && (rc = note_loss (self, LOSS_MODES, self->admin, err)) < 0)
+        return rc;
+    if (!(acl->closed || acl->enforce_modes) ||
+        !bucket_is_versioned (&self->source_bucket))
+        return 0;
+    /* The source must stay, because it protects its versions. */
+    return self->by_names
+               ? note_need (self, NEED_GUARD, LOSS_PRIVATE)
+               : refuse_loss (self, acl->closed ? LOSS_PRIVATE : LOSS_MODES, err);
+}
+
+/* Refuses a directory at which a move name by name would stop halfway. */
+static int check_obstacles (check_t *self, const dirstat_t *row, dfs_error_t *err)
+{
+    char name[SHOWN_SIZE];
+    const int rc = access_decide (self->op->view, self->arena, SUBJECT_OF (self->op),
+                                  INSIDE (self->at.inode), ACCESS_READ_IN, NULL, err);
+
+    if (rc < 0 || (rc > 0 && !quota_is_exceeded (row)))
+        return rc < 0 ? rc : 0;
+    show_name (self, name);
+    return fail_reason (err, DFS_EPERM, REASON_MOVE_OBSTACLE, (unsigned)rc,
+                        *name ? name : NULL);
 }
 
 /* Returns RENAMED for a key root that a client can rename into the copy. A vault
@@ -302,8 +297,11 @@ static int check_directory (check_t *self, const Dfs__RecInode *rec, dfs_error_t
     }
     if ((rc = check_permissions (self, err)) < 0)
         return rc;
-    if (row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES])
-        return refuse_loss (self, LOSS_QUOTA, err);
+    if ((row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES]) &&
+        (rc = note_setting (self, LOSS_QUOTA, err)) < 0)
+        return rc;
+    if (self->by_names && (rc = check_obstacles (self, &row, err)) < 0)
+        return rc;
     if (map_get (self->key_dirs, self->at.inode))
         return refuse_loss (self, LOSS_PROGRAM_KEY, err);
     rc = bucket_read (self->op->view, self->op->scratch, self->at.inode, &bucket, err);
@@ -317,6 +315,8 @@ static int check_inode (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
 
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = check_directory (self, rec, err);
+    if (rc == 0 && self->by_names) /* only a copy can split hard links */
+        return self->dest_bucket.dir && rec->nlink > 1 ? refuse (err, DFS_EXDEV) : 0;
     if (rc == 0)
         rc = check_policy (self, rec, err);
     if (rc == 0)
@@ -461,12 +461,25 @@ static int find_boundaries (check_t *self, dfs_error_t *err)
     return 0;
 }
 
+/* Returns 1 if only a bucket prevents the rename, and the user may move every file. */
+static int can_have_twin (const check_t *self, dfs_error_t *err)
+{
+    if (self->from.type != DFS__FILE_TYPE__FILE_DIRECTORY || self->leaves_modes ||
+        self->top->key_id != self->dest_dir->key_id)
+        return 0;
+    return access_decide (self->op->view, self->op->scratch, SUBJECT_OF (self->op),
+                          &self->from, ACCESS_WRITE_IN | ACCESS_NO_MODES, NULL, err);
+}
+
 int move_check (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
 {
     check_t self = {.op = op, .entry = entry, .arena = op->ns->item};
     int rc = find_places (&self, entry->op->rename, err);
 
     if (rc < 0 || (rc = find_boundaries (&self, err)) < 0)
+        return rc;
+    self.by_names = entry->op->rename->step == DFS__RENAME_STEP__RENAME_CHECK;
+    if (self.by_names && (rc = can_have_twin (&self, err)) <= 0)
         return rc;
     arena_reset (self.arena);
     if (self.from.type == DFS__FILE_TYPE__FILE_DIRECTORY) {

@@ -4,6 +4,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/twin.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
@@ -256,6 +257,26 @@ static int exchange (op_t *op, side_t sides[2], dfs_error_t *err)
 
 /* --- the operation --- */
 
+/* The first twin needs space for the whole tree, and for the versions that will stay.
+ */
+static int begin_twin (op_t *op, bool inner, const place_t *from,
+                       const Dfs__RecInode *rec, const place_t *to, dfs_error_t *err)
+{
+    tracked_t source = {0}, dest;
+    int rc = check_quota (op, from, rec, to, err);
+
+    if (rc == 0 && !inner)
+        rc = bucket_find (op->view, op->scratch, from->parent, &source, err);
+    if (rc > 0 && bucket_is_versioned (&source) &&
+        (rc = bucket_find (op->view, op->scratch, to->parent, &dest, err)) >= 0)
+        rc = check_quota (op, &(place_t){.inode = from->inode, .type = from->type}, rec,
+                          INSIDE (dest.dir ? dest.dir : to->parent), err);
+    const sums_t own = sums_of (rec);
+    if (rc >= 0)
+        rc = quota_check (op, to->parent, 0, &own, err);
+    return rc < 0 ? rc : twin_begin (op, from, rec, to, err);
+}
+
 int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
 {
     keys_t keys = {.from.hint = WHERE_FROM (rename), .to.hint = WHERE_TO (rename)};
@@ -276,7 +297,10 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
         return rc;
     if (!to.inode && rename->exchange)
         return refuse (err, DFS_ENOENT);
-    if (to.inode && rename->no_replace)
+    const int paired = twin_check (op, rename, &from, &to, err);
+    if (paired < 0)
+        return paired;
+    if (to.inode && rename->no_replace && !paired)
         return refuse (err, DFS_EEXIST);
     if (from.type == DFS__FILE_TYPE__FILE_DIRECTORY && to.inode != from.inode &&
         (rc = check_above (op, from.inode, to.parent, err)) < 0)
@@ -284,7 +308,9 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     answer (op, from.inode, rec);
     if (to.inode == from.inode) /* the same name, or two names of one file */
         return 0;
-    rc = access_transfer_op (op, TRANSFER_MOVE, &from, to.parent, err);
+    rc = access_transfer (op, op->scratch, SUBJECT_OF (op),
+                          &(transfer_t){TRANSFER_MOVE, &from, to.parent, rename->inner},
+                          err);
     if (rc == 0 && rename->exchange)
         rc = access_transfer_op (op, TRANSFER_MOVE, &to, from.parent, err);
     if (rc < 0)
@@ -292,8 +318,16 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     if (rename->exchange)
         return exchange (op, (side_t[]){{from, rec, keys.from}, {to, NULL, keys.to}},
                          err);
+    if (paired) {
+        set_field (op->result, inode, to.inode);
+        return rename->step == DFS__RENAME_STEP__RENAME_END
+                   ? twin_end (op, &from, &to, err)
+                   : 0;
+    }
     if (to.inode && (rc = check_target (op, &from, &to, err)) < 0)
         return rc;
+    if (rename->step == DFS__RENAME_STEP__RENAME_BEGIN)
+        return begin_twin (op, rename->inner, &from, rec, &to, err);
     if ((rc = dirkey_check_name (op, rec, from.parent, &to, err)) < 0 ||
         (rc = plan_versions (op, &keys, &from, rec, &to, err)) < 0 ||
         (rc = check_quota (op, &from, rec, &to, err)) < 0 ||

@@ -66,6 +66,16 @@ int quota_check_dir_only (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t 
     return rc <= 0 ? rc : row_exceeds (&row, by) ? refuse_quota (&row, by, err) : 0;
 }
 
+bool quota_is_exceeded (const dirstat_t *row)
+{
+    const dirstat_t limits = {.n[D_QUOTA_BYTES] = row->n[D_QUOTA_BYTES],
+                              .n[D_QUOTA_FILES] = row->n[D_QUOTA_FILES]};
+    sums_t used;
+
+    memcpy (used.n, row->n, sizeof used.n);
+    return row_exceeds (&limits, &used);
+}
+
 int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
                  dfs_error_t *err)
 {

@@ -12,6 +12,8 @@
 /* Returns true if adding BY to USED would exceed LIMIT (0: no limit). A BY that is zero
  * or negative never exceeds the limit, even if USED is already above it. */
 bool quota_exceeds (uint64_t limit, uint64_t used, uint64_t by);
+/* Returns true if the totals in ROW are above its quota. */
+bool quota_is_exceeded (const dirstat_t *row);
 int op_quota_set (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err);
 /* Returns DFS_EQUOTA if a growth of BY would exceed the quota of DIR or of an ancestor.
  * For a move, FROM is the source directory, and otherwise 0. The quotas of directories

@@ -281,13 +281,13 @@ static int check_source (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (exposed && !r->state->permissions)
         return fail_reason (err, DFS_EPERM, REASON_RESTORE_EXPOSES);
     if (pair->top && !r->state->in_place &&
-        (rc =
-             access_transfer (r->op, r->arena, SUBJECT (r->state->user),
-                              &(transfer_t){TRANSFER_COPY, SOURCE_OF (pair),
-                                            directory && pair->decision == DECISION_KEEP
-                                                ? pair->have.id
-                                                : r->top_parent},
-                              err)) < 0)
+        (rc = access_transfer (
+             r->op, r->arena, SUBJECT (r->state->user),
+             &(transfer_t){TRANSFER_COPY, SOURCE_OF (pair),
+                           directory && pair->decision == DECISION_KEEP ? pair->have.id
+                                                                        : r->top_parent,
+                           false},
+             err)) < 0)
         return rc;
     return directory ? check_directory (r, pair, err) : 0;
 }

@@ -89,7 +89,7 @@ int restore_decide_versions (restore_t *r, pair_t *pair, dfs_error_t *err)
         rc = access_transfer (r->op, r->arena, SUBJECT (r->state->user),
                               &(transfer_t){TRANSFER_SETTINGS,
                                             &(place_t){.inode = pair->want.id},
-                                            r->top_parent},
+                                            r->top_parent, false},
                               err);
     if (rc != 0 || !(pair->flags & DIR_TRACKED) || pair->decision != DECISION_REPLACE)
         return rc < 0 ? rc : 0;

@@ -52,6 +52,19 @@ static void print_token (const char *path, const char *token, const char *notice
                           "be written: print it with 'dfs-client vault export'");
 }
 
+void encryption_print_new_vault (const char *path, const char *token)
+{
+    char *shown = tool_shown (path);
+    char *notice = memory_printf (
+        "The key of %s is stored on this machine only. Keep this token in a safe "
+        "place:\nno administrator can recover the files without it.\n",
+        shown);
+
+    print_token (path, token, notice);
+    free (notice);
+    free (shown);
+}
+
 int encryption_mkdir (dfs_t *dfs, const char *path,
                       const dfs_encrypt_options_t *options)
 {
@@ -60,16 +73,8 @@ int encryption_mkdir (dfs_t *dfs, const char *path,
 
     if (dfs_mkdir_encrypted (dfs, path, options, &token, &err) < 0)
         return tool_fail (path, &err);
-    if (token) {
-        char *shown = tool_shown (path);
-        char *notice = memory_printf (
-            "The key of %s is stored on this machine only. Keep this token in a safe "
-            "place:\nno administrator can recover the files without it.\n",
-            shown);
-        print_token (path, token, notice);
-        free (notice);
-        free (shown);
-    }
+    if (token)
+        encryption_print_new_vault (path, token);
     free_token (token);
     return 0;
 }

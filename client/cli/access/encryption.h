@@ -15,4 +15,7 @@ uint64_t encryption_parse_kind (const char *option, const char *text);
 int encryption_mkdir (dfs_t *dfs, const char *path,
                       const dfs_encrypt_options_t *options);
 
+/* Prints the TOKEN of the vault PATH, which has just been created. */
+void encryption_print_new_vault (const char *path, const char *token);
+
 #endif

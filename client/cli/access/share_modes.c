@@ -23,7 +23,7 @@ typedef struct search {
     size_t entries;
 } search_t;
 
-static int examine (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+static int examine (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
                     void *arg)
 {
     search_t *self = arg;
@@ -45,7 +45,7 @@ static int examine (const char *rel, const dfs_stat_t *st, const list_extra_t *e
 void share_warn_of_private_files (dfs_t *dfs, const char *path)
 {
     search_t self = {.top = path};
-    list_extra_t extra = {0};
+    tree_entry_t extra = {0};
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
     int code;

@@ -159,7 +159,7 @@ static int write_root (manifest_t *self, dfs_error_t *err)
     return (int)n;
 }
 
-static json_t *listed_xattrs (const dfs_dir_t *dir)
+static json_t *xattrs (const dfs_dir_t *dir)
 {
     const Dfs__Attr *attr = dir_wire_attr (dir);
     json_t *xattrs = json_object ();
@@ -190,7 +190,7 @@ static int write_tree (manifest_t *self, dfs_error_t *err)
         if (!dir_wire_attr (dir)->elsewhere &&
             !path_is_within (path, "/" PATH_SYSTEM_NAME) &&
             !(self->vault_locked && path_is_within (path, self->vault)))
-            rc = write_entry (self, entry, path, listed_xattrs (dir), err);
+            rc = write_entry (self, entry, path, xattrs (dir), err);
         free (path);
     }
     dfs_dir_close (&dir);

@@ -53,7 +53,7 @@ static int assign (inherit_policy_t *self, const char *path, uint32_t policy)
 }
 
 static int assign_listed (const char *rel, const dfs_stat_t *st,
-                          const list_extra_t *extra, void *arg)
+                          const tree_entry_t *extra, void *arg)
 {
     tree_t *tree = arg;
 

@@ -10,8 +10,6 @@
 #include "client/cli/history/history_lock.h"
 #include "client/cli/history/retention.h"
 #include "client/cli/namespace/inherit_policy.h"
-#include "client/cli/namespace/move_across.h"
-#include "client/cli/namespace/move_marker.h"
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
 #include "client/cli/util/error_path.h"
@@ -19,9 +17,13 @@
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_past.h"
+#include "client/lib/internal.h"
+#include "client/lib/tree/move.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/paths.h"
+#include "client/tool/progress.h"
 #include "common/io.h"
+#include "msgs/reason.h"
 
 #define RM_BATCH  512
 #define RM_PARTLY 1
@@ -207,31 +209,70 @@ int verb_rm (tool_call_t *call)
 typedef struct run {
     dfs_t *dfs;
     claims_t claims;
-    move_across_t across;
+    dfs_t *unrouted; /* a copied source must be deleted where it was read */
+    move_options_t options;
+    bool reported, has_bar; /* about the current move */
     inherit_policy_t inherit;
     int status;
     bool dry_run;
 } run_t;
 
+static void move_failed (const char *path, const dfs_error_t *err, void *arg)
+{
+    run_t *move = arg;
+
+    move->reported = true;
+    tool_worst (&move->status, tool_fail (path, err));
+}
+
+static void move_stays (const char *path, void *arg)
+{
+    (void)arg;
+    tool_error (path, "note: all files have moved, but empty directories stay here, "
+                      "because their permissions protect the old versions");
+}
+
+static int move_progress (const dfs_progress_t *now, void *arg)
+{
+    run_t *move = arg;
+
+    if (!move->has_bar)
+        progress_begin ("mv", tool_common.quiet);
+    move->has_bar = true;
+    return progress_update (now, NULL);
+}
+
 static void move_done (const dfs_change_t *change, void *arg)
 {
     run_t *move = arg;
-    int status = 0;
-    if (move_across (&move->across, move->dfs, change, &status)) {
-        claims_take (&move->claims, change->other);
-        tool_worst (&move->status, status);
-        if (status == 0) /* a directory with its own key was renamed */
-            inherit_policy_moved (&move->inherit, change->path, change->other);
-    } else if (change->err.code < 0)
-        tool_worst (&move->status, error_path_report (move->dfs, change->path,
-                                                      change->other, &change->err));
-    else {
-        dfs_error_t err = {0};
-        claims_take (&move->claims, change->other);
-        inherit_policy_moved (&move->inherit, change->path, change->other);
-        if (dfs_vault_move (move->dfs, change->path, change->other, &err) < 0)
-            tool_worst (&move->status, tool_fail (change->other, &err));
+    dfs_error_t err = change->err;
+    const uint32_t reason = err.code < 0 ? error_reason (&err) : 0;
+
+    if (!move->unrouted && (reason || err.code == DFS_EXDEV)) {
+        move->unrouted = tool_open_now ();
+        route_set_mirror_hooks (move->unrouted, &(route_mirror_hooks_t){0});
     }
+    move->reported = move->has_bar = false;
+    const int rc =
+        move_after_rename (move->unrouted ? move->unrouted : move->dfs, change->path,
+                           change->other, &move->options, &err);
+    progress_end ();
+    progress_finish_signal ();
+    if (rc == 0 || change->err.code == 0 || move->reported)
+        claims_take (&move->claims, change->other);
+    if (rc == 0) {
+        char *above =
+            reason == REASON_MOVE_UNFINISHED_ABOVE ? path_above (change->other) : NULL;
+        inherit_policy_moved (&move->inherit, change->path,
+                              above ? above : change->other);
+        free (above);
+    } else if (error_reason (&err) == REASON_MOVE_WEAKENS_KEY) {
+        tool_error (change->path, "%s: add --allow-plaintext to move it anyway",
+                    err.text);
+        tool_worst (&move->status, dfs_error_status (rc));
+    } else if (!move->reported)
+        tool_worst (&move->status,
+                    error_path_report (move->dfs, change->path, change->other, &err));
 }
 
 /* The operand, which is FROM, gets the name TO. */
@@ -262,12 +303,11 @@ static int detect_repetition (dfs_t *dfs, const char *operand, target_t *target,
                               dfs_error_t *err)
 {
     char *from = path_remote (operand);
-    uint64_t version;
-    const int rc = move_marker_find (dfs, from, target->path, &version, err);
+    const int rc = move_is_unfinished (dfs, from, target->path, err);
 
-    target->into = version == 0;
+    target->into = rc == 0;
     free (from);
-    return rc;
+    return rc < 0 ? rc : 0;
 }
 
 typedef struct move_args {
@@ -295,7 +335,13 @@ int verb_mv (tool_call_t *call)
     int n = call->n - 1;
     run_t move = {
         .dfs = tool_open (), .claims = {.many = n > 1}, .dry_run = args->dry_run};
-    move.across = (move_across_t){.decrypt = args->decrypt, .inherit = args->inherit};
+    move.options = (move_options_t){.no_replace = args->no_replace,
+                                    .allow_plaintext = args->decrypt,
+                                    .inherit_policy = args->inherit,
+                                    .failed = move_failed,
+                                    .stays = move_stays,
+                                    .progress = move_progress,
+                                    .arg = &move};
     move.inherit = (inherit_policy_t){
         .dfs = move.dfs, .assign = args->inherit, .status = &move.status};
     change_batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
@@ -326,7 +372,7 @@ int verb_mv (tool_call_t *call)
     target_clear (&target);
     claims_clear (&move.claims);
     inherit_policy_finish (&move.inherit);
-    move_across_clear (&move.across);
+    dfs_close (&move.unrouted);
     dfs_close (&move.dfs);
     return move.status;
 }

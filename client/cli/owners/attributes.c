@@ -3,21 +3,20 @@
  * first change. Entries are addressed by inode, so a file that replaces one is not
  * affected. */
 #include "client/cli/owners/attributes.h"
-
-#include <stdlib.h>
-#include <string.h>
-
 #include "client/cli/owners/mode.h"
-#include "client/cli/sync/spool.h"
 #include "client/cli/util/omitted.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/tree/plan.h"
 #include "client/tool/paths.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/auth/names.h"
 #include "msgs/features.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 #define OPTIONS_RECURSIVE                                                              \
     {                                                                                  \
@@ -44,7 +43,7 @@ const tool_option_t chown_options[] = {
 typedef struct selection {
     attribute_change_t *change;
     uint32_t umask;
-    spool_t entries; /* with the new mode or UINT32_MAX, and the inode in VERSION */
+    spool_t entries;  /* with the new mode or UINT32_MAX, and the inode in VERSION */
     bool hidden_bits; /* the brokers may hide mode bits, which a chown would reveal */
     bool unavailable;
 } selection_t;
@@ -57,7 +56,7 @@ typedef struct step {
 } step_t;
 
 static int select_entry (const char *rel, const dfs_stat_t *st,
-                         const list_extra_t *extra, void *arg)
+                         const tree_entry_t *extra, void *arg)
 {
     selection_t *self = arg;
     const attribute_change_t *change = self->change;
@@ -76,7 +75,7 @@ static int select_entry (const char *rel, const dfs_stat_t *st,
         entry.mode = st->mode & 07777;
     if (differs && !extra->denied &&
         (!change->from || strcmp (st->owner, change->from) == 0))
-        spool_add (&self->entries, &entry);
+        spool_add (&self->entries, &(tree_step_t){.to = entry});
     return 0;
 }
 
@@ -121,7 +120,7 @@ static int select_tree (dfs_t *dfs, selection_t *self, const char *path,
         self->hidden_bits = level.now < FEATURE_SETID_RULES;
     }
     if (rc == 0)
-        select_entry ("", &st, &(list_extra_t){0}, self);
+        select_entry ("", &st, &(tree_entry_t){0}, self);
     if (rc == 0 && st.type == DFS_DIRECTORY && self->change->recursive)
         rc = omitted_list (dfs, path, select_entry, self, &self->change->status, err);
     dfs_stat_clear (&st);
@@ -130,16 +129,19 @@ static int select_tree (dfs_t *dfs, selection_t *self, const char *path,
 
 void attributes_change (dfs_t *dfs, attribute_change_t *change, const char *path)
 {
-    selection_t self = {.change = change, .umask = io_umask ()};
-    dfs_error_t err = {0};
+    dfs_error_t err = {0}, failure = {0};
+    selection_t self = {
+        .change = change, .umask = io_umask (), .entries.failure = &failure};
+    tree_step_t selected = {0};
+    const tree_entry_t *entry = &selected.to;
 
     dfs_confine (dfs); /* inodes and users belong to one cluster */
     if (select_tree (dfs, &self, path, &err) < 0) {
         tool_worst (&change->status, tool_fail (path, &err));
         spool_clear (&self.entries);
     }
-    for (const tree_entry_t *entry = spool_first (&self.entries);
-         entry && !self.unavailable; entry = spool_next (&self.entries)) {
+    for (uint64_t at = 0;
+         !self.unavailable && spool_read (&self.entries, &at, &selected);) {
         step_t *step = memory_zalloc (sizeof *step);
         *step =
             (step_t){&self, entry->version, entry->mode, path_join (path, entry->path)};
@@ -151,6 +153,9 @@ void attributes_change (dfs_t *dfs, attribute_change_t *change, const char *path
             tool_start (dfs, run_step, step, end_step);
     }
     tool_finish (dfs);
+    if (failure.code)
+        tool_worst (&change->status, tool_fail (NULL, &failure));
+    tree_step_clear (&selected);
     spool_clear (&self.entries);
 }
 

@@ -240,7 +240,7 @@ typedef struct link_search {
     char *found; /* owned */
 } link_search_t;
 
-static int match_link (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+static int match_link (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
                        void *arg)
 {
     link_search_t *search = arg;

@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Uses the comparison and copy code of dfs-link. */
-#include "client/cli/remote/copy_remote.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
+/* The plan is complete before the copy starts, so that its deletions can be counted. */
 #include "client/cli/remote/clusters.h"
-#include "client/cli/util/omitted.h"
+#include "client/cli/remote/copy_remote.h"
+#include "client/cli/util/losses.h"
 #include "client/cli/util/preview.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
-#include "client/link/apply.h"
-#include "client/link/content_compare.h"
+#include "client/link/buckets/bucket_steps.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
@@ -21,45 +14,36 @@
 #include "common/memory.h"
 #include "common/units.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 #define REMOVE_MAX 1000
 
 typedef struct copying {
+    link_buckets_t buckets; /* must be the first member; it only deletes trees */
     const copy_remote_options_t *options;
     dfs_t *from, *to;
     int status;
-    link_progress_t sum; /* totals of the finished operands */
+    losses_t losses;
+    uint64_t files, bytes, fetched, removed; /* of the finished operands */
 } copying_t;
 
 /* --- reporting --- */
 
-int copy_remote_progress (const link_progress_t *done, void *arg)
-{
-    const dfs_progress_t now = {.bytes = done->bytes,
-                                .bytes_total = done->bytes_total,
-                                .files = done->files,
-                                .files_total = done->files_total,
-                                .bytes_sent = done->fetched};
-
-    (void)arg;
-    return progress_update (&now, NULL);
-}
-
-static void on_failure (const char *path, const dfs_error_t *err, void *arg)
+static int on_event (const tree_event_t *event, void *arg)
 {
     copying_t *self = arg;
 
-    tool_worst (&self->status, tool_fail (path, err));
+    if (event->error)
+        tool_worst (&self->status, tool_fail (event->path, event->error));
+    else if (event->kind == TREE_LOST)
+        losses_note (&self->losses, event);
+    return 0;
 }
 
-static void accumulate (link_progress_t *sum, const link_progress_t *done)
-{
-    sum->files += done->files;
-    sum->bytes += done->bytes;
-    sum->fetched += done->fetched;
-    sum->removed += done->removed;
-}
-
-static void print_summary (const link_progress_t *sum)
+static void print_summary (const copying_t *sum)
 {
     char bytes[32], fetched[32];
 
@@ -71,30 +55,27 @@ static void print_summary (const link_progress_t *sum)
               sum->removed == 1 ? "" : "s");
 }
 
-static void preview_below (const char *action, const char *top, const char *rel)
+static int preview_step (const tree_step_t *step, void *top, dfs_error_t *err)
 {
-    char *path = path_join (top, rel);
+    char *path = tree_join (top, step->to.path);
 
-    preview_line (action, path);
+    (void)err;
+    if (tree_step_deletes (step))
+        preview_line (step->to.type == DFS_DIRECTORY ? "delete -r" : "delete", path);
+    else if (step->to.type != DFS_DIRECTORY)
+        preview_line (step->to.type == DFS_NONE ? "create" : "replace", path);
     free (path);
+    return 0;
 }
 
-void copy_remote_preview (const link_plan_t *plan, const char *to, bool remove,
-                          bool no_clobber)
+int copy_remote_preview (const tree_job_t *job, const char *to, bool only_deletions,
+                         dfs_error_t *err)
 {
-    for (size_t i = 0; i < plan->n_removals; i++) {
-        const link_removal_t *removal = &plan->removals[i];
-        if (remove || (removal->replaced && !removal->directory && !no_clobber))
-            preview_below (removal->directory ? "delete -r" : "delete", to,
-                           removal->path);
-    }
-    for (size_t i = 0; i < plan->n_changes; i++) {
-        const link_change_t *change = &plan->changes[i];
-        if (change->dest_path)
-            preview_below ("create", to, change->dest_path);
-        else if (change->action != LINK_ATTRIBUTES && !(change->exists && no_clobber))
-            preview_below (change->exists ? "replace" : "create", to, change->path);
-    }
+    void *top = (void *)(uintptr_t)to;
+
+    tree_steps (job, TREE_DELETE, TREE_DELETE, preview_step, top, err);
+    return tree_steps (job, TREE_REPLACE, only_deletions ? TREE_REPLACE : TREE_LINK,
+                       preview_step, top, err);
 }
 
 /* --- copying --- */
@@ -113,58 +94,42 @@ int copy_check_deletions (uint64_t limit, uint64_t deleted, uint64_t total,
                  deleted, total, deleted);
 }
 
-/* Applies PLAN. If PLAN is NULL, the trees are compared to produce one. */
-static void copy (copying_t *self, const char *from, const char *to,
-                  const link_plan_t *plan)
+static void copy (copying_t *self, const char *from, const char *to, bool directory)
 {
-    const link_tree_t source = {self->from, from}, dest = {self->to, to};
-    const link_apply_options_t options = {.remove = self->options->remove,
-                                          .no_clobber = self->options->no_clobber,
-                                          .progress = copy_remote_progress,
-                                          .failed = on_failure,
-                                          .arg = self};
-    link_plan_t found = {0};
-    link_progress_t done = {0};
+    const copy_remote_options_t *args = self->options;
+    const tree_options_t options = {{self->from, from},
+                                    {self->to, to},
+                                    .follow_from = !args->recursive,
+                                    .requested = self->losses.requested,
+                                    .exact = args->preserve != 0,
+                                    .no_replace = args->no_clobber,
+                                    .compare = true,
+                                    .delete_extra = args->remove,
+                                    .only_new = args->no_clobber && directory,
+                                    .recover = link_buckets_recover,
+                                    .event = on_event,
+                                    .progress = progress_update,
+                                    .arg = self};
+    tree_job_t *job = tree_job_new (&options);
+    const tree_result_t *result = tree_result (job);
     dfs_error_t err = {0};
-    int rc = plan ? 0 : link_compare (&source, &dest, &found, &err);
+    int rc = tree_plan (job, &err);
 
-    if (rc == 0 && self->options->dry_run &&
-        (rc = link_compare_content (&source, &dest, &found, &err)) == 0)
-        copy_remote_preview (&found, to, options.remove, options.no_clobber);
-    if (rc == 0 && self->options->remove)
-        rc = copy_check_deletions (self->options->remove_max, found.removed,
-                                   found.dest_names, &err);
-    if (rc == 0 && !self->options->dry_run &&
-        link_apply (&source, &dest, plan ? plan : &found, &options, &done, &err) < 0 &&
-        self->status == 0)
-        rc = err.code;
-    for (size_t i = 0; i < found.omitted.n; i++)
-        omitted_report (from, found.omitted.paths[i], &self->status);
-    link_plan_clear (&found);
-    accumulate (&self->sum, &done);
-    if (rc < 0)
+    self->buckets.to = &options.to;
+    if (rc == 0 && args->dry_run && (rc = tree_verify (job, &err)) == 0)
+        rc = copy_remote_preview (job, to, false, &err);
+    if (rc == 0 && args->remove)
+        rc = copy_check_deletions (args->remove_max, result->deletions,
+                                   result->dest_entries, &err);
+    if (rc < 0 || (!args->dry_run && tree_apply (job, 0, TREE_FINISH, &err) < 0 &&
+                   !result->failed))
         tool_worst (&self->status, tool_fail (to, &err));
-}
-
-static void copy_leaf (copying_t *self, const char *from, const char *to,
-                       const dfs_stat_t *st)
-{
-    link_change_t change = {.action = st->type == DFS_FILE ? LINK_FILE : LINK_MAKE,
-                            .type = st->type,
-                            .maybe_same = true,
-                            .mode = st->mode,
-                            .mtime_ns = st->mtime_ns,
-                            .set = DFS_ATTR_MODE | DFS_ATTR_MTIME,
-                            .size = st->size,
-                            .path = (char[]){""},
-                            .target = st->target};
-    const int flags =
-        DFS_PUT_CREATE | (self->options->no_clobber ? 0 : DFS_PUT_REPLACE);
-
-    if (self->options->dry_run)
-        preview_write (&(preview_t){self->to, flags, &self->status}, to, false);
-    else
-        copy (self, from, to, &(link_plan_t){.changes = &change, .n_changes = 1});
+    self->buckets.to = NULL;
+    self->files += result->progress.files;
+    self->bytes += result->progress.bytes;
+    self->fetched += result->progress.bytes_sent;
+    self->removed += result->deletions;
+    tree_job_destroy (&job);
 }
 
 /* Copies one operand. A directory is copied to DEST itself, whether or not DEST exists,
@@ -186,14 +151,14 @@ static void copy_one (copying_t *self, const char *operand, const char *dest, bo
     } else if (st.type == DFS_DIRECTORY) {
         char *top = path_remote (dest);
         to = path_join (top, many || path_means_directory (dest) ? name : "");
-        copy (self, from, to, NULL);
+        copy (self, from, to, true);
         free (top);
         free (to);
     } else if (target_remote (self->to, dest, many, &target, &err) < 0)
         tool_worst (&self->status, tool_fail (dest, &err));
     else {
         to = target_for (&target, name);
-        copy_leaf (self, from, to, &st);
+        copy (self, from, to, false);
         free (to);
     }
     target_clear (&target);
@@ -260,7 +225,7 @@ static void fix_point_in_time (dfs_t *dfs)
 bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
                   int *status)
 {
-    copying_t copying = {.options = self};
+    copying_t copying = {.options = self, .losses.requested = KEEP_FOR_MIRROR};
     const char **paths = memory_calloc ((size_t)n, sizeof *paths);
     char *from = NULL, *to;
 
@@ -284,9 +249,10 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
         for (int i = 0; i < n - 1; i++)
             copy_one (&copying, paths[i], paths[n - 1], n > 2);
         progress_end ();
+        losses_finish (&copying.losses, &copying.status);
         progress_finish_signal ();
         if (copying.status == 0 && !self->dry_run)
-            print_summary (&copying.sum);
+            print_summary (&copying);
         dfs_close (&copying.from);
         dfs_close (&copying.to);
         *status = copying.status;

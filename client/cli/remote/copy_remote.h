@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/tree/plan.h"
 #include "common/error.h"
 
 #define COPY_DELETE_MAX_HELP                                                           \
@@ -16,7 +17,8 @@
 
 typedef struct copy_remote {
     bool recursive, no_clobber, dry_run;
-    bool remove; /* delete the entries that the source lacks */
+    int preserve; /* the letter of the last -a or -p, or 0 */
+    bool remove;  /* delete the entries that the source lacks */
     /* 0 means the larger of 1000 and a third of the destination's entries. */
     uint64_t remove_max;
 } copy_remote_options_t;
@@ -31,14 +33,8 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
 int copy_check_deletions (uint64_t limit, uint64_t deleted, uint64_t total,
                           dfs_error_t *err);
 
-/* Lists the changes that PLAN makes to the tree TO, for --dry-run. */
-struct link_plan;
-void copy_remote_preview (const struct link_plan *plan, const char *to, bool remove,
-                          bool no_clobber);
-
-/* This is the progress callback for link_apply_options_t. It updates the progress bar,
- * and returns nonzero if the user has interrupted the command. */
-struct link_progress;
-int copy_remote_progress (const struct link_progress *done, void *arg);
+/* Lists the changes that JOB makes to the tree TO, for --dry-run. */
+int copy_remote_preview (const tree_job_t *job, const char *to, bool only_deletions,
+                         dfs_error_t *err);
 
 #endif

@@ -1,23 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Dispatches the subcommands, and implements "follow", "mount", "forget" and "go". */
-#include "client/cli/remote/mirror_admin.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/copy_remote.h"
+#include "client/cli/remote/mirror_admin.h"
 #include "client/cli/remote/mirror_check.h"
 #include "client/cli/remote/spread.h"
 #include "client/cli/remote/takeover.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
+#include "client/lib/tree/plan.h"
 #include "client/link/check.h"
-#include "client/link/compare.h"
-#include "client/link/content_compare.h"
 #include "client/link/mirror_record.h"
 #include "client/link/remote_clusters.h"
 #include "client/link/settings.h"
@@ -27,6 +20,11 @@
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/config/cluster.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 typedef struct mirror_admin_options {
     uint64_t bandwidth;
@@ -82,15 +80,24 @@ static bool is_empty (dfs_t *dfs, const char *path)
            (rc == 0 && usage.files + usage.directories + usage.others == 0);
 }
 
+static int count_overwritten (const tree_step_t *step, void *count, dfs_error_t *err)
+{
+    (void)err;
+    *(uint64_t *)count += step->phase != TREE_DELETE && step->to.type != DFS_NONE &&
+                          step->to.type != DFS_DIRECTORY;
+    return 0;
+}
+
 /* Fails if mirroring SOURCE would delete or overwrite existing data at PATH. Sets
  * *INODE to the value for the record. */
 static int check_destination (dfs_t *dfs, const char *name, const char *source,
                               const char *path, bool dry_run, uint64_t *inode,
                               dfs_error_t *err)
 {
-    const link_tree_t to = {dfs, path};
-    link_tree_t from = {clusters_open (name), source};
-    link_plan_t plan = {0};
+    const tree_root_t to = {dfs, path};
+    tree_root_t from = {clusters_open (name), source};
+    const tree_options_t options = link_comparison (&from, &to);
+    tree_job_t *job = tree_job_new (&options);
     dfs_stat_t st = {0};
     uint64_t lost = 0;
 
@@ -104,23 +111,24 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
             *inode = st.inode;
         dfs_stat_clear (&st);
         if (rc == 0 || rc == DFS_ENOENT)
-            rc = link_compare (&from, &to, &plan, err);
+            rc = tree_plan (job, err);
     }
     if (rc == 0)
-        rc = link_compare_content (&from, &to, &plan, err);
+        rc = tree_verify (job, err);
     if (rc == 0 && dry_run)
-        copy_remote_preview (&plan, path, true, false);
+        rc = copy_remote_preview (job, path, false, err);
     if (rc == DFS_ENOENT)
         rc = fail (err, rc, "%s:%s: %s", name, source, dfs_error_text (rc));
-    for (size_t i = 0; rc == 0 && i < plan.n_changes; i++)
-        lost += plan.changes[i].exists;
-    if (rc == 0 && plan.removed + lost > 0)
+    lost = tree_result (job)->deletions;
+    if (rc == 0)
+        rc =
+            tree_steps (job, TREE_FILE, TREE_ATTRIBUTES, count_overwritten, &lost, err);
+    if (rc == 0 && lost > 0)
         rc = fail (err, DFS_ENOTEMPTY,
                    "%" PRIu64
                    " existing path%s would be deleted or overwritten to match %s:%s; "
-                   "to accept that, first run 'dfs-client cp -r --delete %s:%s %s'",
-                   plan.removed + lost, plan.removed + lost == 1 ? "" : "s", name,
-                   source, name, source, path);
+                   "to accept that, first run 'dfs-client cp -a --delete %s:%s %s'",
+                   lost, lost == 1 ? "" : "s", name, source, name, source, path);
     if (rc == 0 && *inode != MIRROR_NO_INODE)
         rc = link_count_extra_versions (&from, &to, &lost, err);
     if (rc == 0 && lost > 0)
@@ -129,7 +137,7 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
                    " existing version%s would be deleted to match %s:%s; use a new "
                    "directory, or first run 'dfs-client version remove --all' for them",
                    lost, lost == 1 ? "" : "s", name, source);
-    link_plan_clear (&plan);
+    tree_job_destroy (&job);
     dfs_close (&from.dfs);
     return rc;
 }
@@ -313,18 +321,17 @@ static int allow_removal (mirror_record_t *tree, void *arg, dfs_error_t *err)
 static int count_deletions (dfs_t *dfs, const mirror_record_t *tree, bool show,
                             uint64_t *count, dfs_error_t *err)
 {
-    link_plan_t plan = {0};
-
     if (clusters_check_id (tree->cluster, tree->id, err) < 0)
         return err->code;
-    link_tree_t from = {clusters_open (tree->cluster), tree->source};
-    int rc = link_compare (&from, &(link_tree_t){dfs, tree->path}, &plan, err);
+    tree_root_t from = {clusters_open (tree->cluster), tree->source};
+    const tree_options_t options =
+        link_comparison (&from, &(tree_root_t){dfs, tree->path});
+    tree_job_t *job = tree_job_new (&options);
+    int rc = tree_plan (job, err);
     if (rc == 0 && show)
-        copy_remote_preview (
-            &(link_plan_t){.removals = plan.removals, .n_removals = plan.n_removals},
-            tree->path, true, false);
-    *count = plan.removed;
-    link_plan_clear (&plan);
+        rc = copy_remote_preview (job, tree->path, true, err);
+    *count = tree_result (job)->deletions;
+    tree_job_destroy (&job);
     dfs_close (&from.dfs);
     return rc;
 }

@@ -54,7 +54,7 @@ static int compare (const mirror_record_t *tree, link_check_result_t *checked,
                     dfs_error_t *err)
 {
     dfs_t *local = tool_open_now (), *remote = clusters_open (tree->cluster);
-    const link_tree_t from = {remote, tree->source}, to = {local, tree->path};
+    const tree_root_t from = {remote, tree->source}, to = {local, tree->path};
 
     dfs_read_at (local, tree->local_version);
     dfs_read_at (remote, tree->version);

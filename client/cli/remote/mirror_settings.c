@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Iterates over the record of settings that dfs-link keeps for each mirror. */
+#include "client/cli/remote/adoption.h"
+#include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_settings.h"
+#include "client/link/settings.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
+#include "common/memory.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "client/cli/remote/adoption.h"
-#include "client/cli/remote/clusters.h"
-#include "client/cli/remote/copy_remote.h"
-#include "client/link/apply.h"
-#include "client/link/planner/list_stream.h"
-#include "client/link/settings.h"
-#include "client/tool/tool.h"
-#include "common/memory.h"
 
 /* --- a takeover --- */
 
@@ -65,7 +62,7 @@ static void adopt_public (adoption_t *self, const char *path,
 static void adopt (const link_setting_t *setting, void *arg)
 {
     adoption_t *self = arg;
-    char *path = link_path_join (self->tree->path, setting->path);
+    char *path = tree_join (self->tree->path, setting->path);
     dfs_error_t err = {0};
 
     if (setting->omitted && self->applies)
@@ -136,7 +133,7 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
 
 static void print_omitted (const link_setting_t *setting, void *top)
 {
-    char *path = link_path_join (top, setting->path), *shown = tool_shown (path);
+    char *path = tree_join (top, setting->path), *shown = tool_shown (path);
 
     if (setting->omitted)
         printf ("omitted: %s\n", shown);
@@ -155,35 +152,34 @@ void mirror_settings_print_omitted (dfs_t *dfs, const mirror_record_t *tree)
 }
 
 typedef struct sender {
-    const link_tree_t *mine, *theirs;
+    const tree_root_t *mine, *theirs;
     int code;
     dfs_error_t *err;
 } sender_t;
 
 static void send_omitted (const link_setting_t *setting, void *arg)
 {
-    const link_apply_options_t options = {.no_clobber = true,
-                                          .progress = copy_remote_progress};
     sender_t *self = arg;
 
     if (!setting->omitted || self->code < 0)
         return;
-    char *source = link_path_join (self->mine->path, setting->path);
-    char *dest = link_path_join (self->theirs->path, setting->path);
-    const link_tree_t from = {self->mine->dfs, source}, to = {self->theirs->dfs, dest};
-    link_plan_t plan = {0};
-    link_progress_t done;
-    self->code = link_compare (&from, &to, &plan, self->err);
+    char *source = tree_join (self->mine->path, setting->path);
+    char *dest = tree_join (self->theirs->path, setting->path);
+    const tree_root_t from = {self->mine->dfs, source}, to = {self->theirs->dfs, dest};
+    tree_job_t *job = tree_job_new (&(tree_options_t){
+        from, to, .requested = KEEP_FOR_MIRROR, .exact = true, .no_replace = true,
+        .compare = true, .only_new = true, .progress = progress_update});
+    self->code = tree_plan (job, self->err);
     if (self->code == 0)
-        self->code = link_apply (&from, &to, &plan, &options, &done, self->err);
+        self->code = tree_apply (job, 0, TREE_FINISH, self->err);
     else if (self->code == DFS_ENOENT) /* the directory was deleted here since */
         self->code = 0;
-    link_plan_clear (&plan);
+    tree_job_destroy (&job);
     free (source);
     free (dest);
 }
 
-int mirror_settings_send_omitted (const link_tree_t *mine, const link_tree_t *theirs,
+int mirror_settings_send_omitted (const tree_root_t *mine, const tree_root_t *theirs,
                                   dfs_error_t *err)
 {
     link_settings_t *settings = link_settings_load (theirs->dfs, theirs->path, err);

@@ -5,7 +5,7 @@
 #ifndef CLIENT_CLI_REMOTE_MIRROR_SETTINGS_H
 #define CLIENT_CLI_REMOTE_MIRROR_SETTINGS_H
 
-#include "client/link/compare.h"
+#include "client/lib/tree/plan.h"
 #include "client/link/mirror_record.h"
 
 /* Lists the settings that a takeover of TREE cannot keep. If APPLIES is true, it also
@@ -16,7 +16,7 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
 void mirror_settings_print_omitted (dfs_t *dfs, const mirror_record_t *tree);
 /* Copies the directories that the new primary THEIRS could never read from the old
  * primary MINE. Mirroring the new primary would otherwise delete them. */
-int mirror_settings_send_omitted (const link_tree_t *mine, const link_tree_t *theirs,
+int mirror_settings_send_omitted (const tree_root_t *mine, const tree_root_t *theirs,
                                   dfs_error_t *err);
 
 #endif

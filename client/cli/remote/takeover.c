@@ -1,23 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The command coordinates with dfs-link by polling the mirror's record and its lock. */
-#include "client/cli/remote/takeover.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/remote/mirror_settings.h"
+#include "client/cli/remote/takeover.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
-#include "client/link/apply.h"
-#include "client/link/content_compare.h"
-#include "client/link/planner/list_stream.h"
+#include "client/link/buckets/bucket_steps.h"
 #include "client/link/merge.h"
 #include "client/link/mirror_record.h"
+#include "client/link/precondition.h"
 #include "client/link/principals.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
@@ -26,6 +18,12 @@
 #include "common/error.h"
 #include "common/memory.h"
 #include "common/units.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
 
 #define POLL_INTERVAL (200 * MS)
 /* the lock of a dead dfs-link has expired by then */
@@ -88,7 +86,7 @@ static int promote (dfs_t *dfs, const mirror_record_t *tree, bool lost,
 }
 
 /* Updates the progress bar. Returns nonzero if the user has interrupted the command. */
-static int show_remaining (link_progress_t *bar, const mirror_record_t *now)
+static int show_remaining (dfs_progress_t *bar, const mirror_record_t *now)
 {
     if (now->bytes_left > bar->bytes_total)
         bar->bytes_total = now->bytes_left;
@@ -96,7 +94,7 @@ static int show_remaining (link_progress_t *bar, const mirror_record_t *now)
         bar->files_total = now->files_left;
     bar->bytes = bar->bytes_total - now->bytes_left;
     bar->files = bar->files_total - now->files_left;
-    return copy_remote_progress (bar, NULL);
+    return progress_update (bar, NULL);
 }
 
 /* Waits until the mirror has all changes of the primary, which no longer accepts new
@@ -105,7 +103,7 @@ static int catch_up (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
                      dfs_error_t *err)
 {
     dfs_moment_t last = {0};
-    link_progress_t bar = {0};
+    dfs_progress_t bar = {0};
     uint64_t until = clock_mono () + STALL_TIMEOUT, seen = 0;
     int rc = dfs_moment (remote, "0s", &last, err);
 
@@ -316,52 +314,22 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
 
 /* --- the return of an old primary --- */
 
-static int note_bucket (const char *path, const list_extra_t *extra, void *set)
+static int check_step (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
-    link_bucket_set_note (set, path, UINT64_MAX, extra->is_bucket);
-    return 0;
+    const link_buckets_t *buckets = arg;
+
+    return precondition_check (buckets->arg, buckets->to, step, err);
 }
 
-/* Compares both sides with their common state BASE, and plans the merge into THEIRS. */
-static int plan_merge (const link_tree_t *base, const link_tree_t *mine,
-                       const link_tree_t *theirs, link_buckets_t *buckets,
-                       link_plan_t *out, dfs_error_t *err)
+/* An obstacle that has appeared since the plan was made is a conflict. */
+static int recover_step (const tree_step_t *step, void *buckets, dfs_error_t *err)
 {
-    const link_scope_t then = {
-        .same_cluster = true, .settings = note_bucket, .arg = buckets->set};
-    link_plan_t my_plan = {0}, their_plan = {0};
-    link_names_t names = {0};
-    char *name = clusters_own_name ();
-    int rc = link_names_load (base, &names, err);
+    const int rc = link_buckets_recover (step, buckets, err);
 
-    if (rc == 0)
-        rc = link_compare_in (mine, base, &then, &my_plan, err);
-    if (rc == 0)
-        rc = link_compare_content (mine, base, &my_plan, err);
-    if (rc == 0)
-        rc = link_compare (theirs, base, &their_plan, err);
-    if (rc == 0) {
-        link_merge_narrow (&my_plan, &their_plan);
-        rc = link_compare_content (theirs, base, &their_plan, err);
-    }
-    if (rc == 0)
-        rc = link_match_content (mine, &my_plan, theirs, &their_plan, err);
-    if (rc == 0) {
-        link_merge (&names, &my_plan, &their_plan, name, out);
-        link_merge_keys (&my_plan, out);
-        out->private_dirs = my_plan.private_dirs;
-        my_plan.private_dirs = (link_paths_t){0};
-        out->enforcing_dirs = my_plan.enforcing_dirs;
-        my_plan.enforcing_dirs = (link_paths_t){0};
-        if (!remote_buckets_supported (theirs->dfs)) /* the versions stay here */
-            link_bucket_set_clear (buckets->set);
-        rc = link_buckets_narrow_merge (buckets, out, err);
-    }
-    link_names_clear (&names);
-    link_plan_clear (&my_plan);
-    link_plan_clear (&their_plan);
-    free (name);
-    return rc;
+    return rc == DFS_EEXIST || rc == DFS_ENOTEMPTY || rc == DFS_EISDIR ||
+                   rc == DFS_ENOTDIR || (rc == DFS_ENOENT && !tree_step_deletes (step))
+               ? DFS_ECONFLICT
+               : rc;
 }
 
 /* Merges the local changes into the new primary. PLANNED is a second handle for the
@@ -372,54 +340,53 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
                          bool dry_run, dfs_error_t *err)
 {
     dfs_t *then = tool_open_now ();
-    const link_tree_t base = {then, path}, mine = {dfs, path};
-    const link_tree_t theirs = {remote, remote_record->path},
+    const tree_root_t base = {then, path}, mine = {dfs, path};
+    const tree_root_t theirs = {remote, remote_record->path},
                       known = {planned, remote_record->path};
     link_bucket_set_t set = {0};
-    link_buckets_t buckets = {.set = &set,
+    link_buckets_t buckets = {.set = remote_buckets_supported (remote) ? &set : NULL,
+                              .arg = planned,
+                              .progress = progress_update,
                               .from = &mine,
                               .to = &theirs,
                               .base = then,
                               .send_all = !remote_record->copies_versions};
-    const link_apply_options_t options = {.remove = true,
-                                          .buckets = &buckets,
-                                          .parents = true,
-                                          .planned = planned,
-                                          .base = &base,
-                                          .progress = copy_remote_progress};
-    link_plan_t plan = {0};
-    link_progress_t done = {0};
+    tree_job_t *job = tree_job_new (&(tree_options_t){
+        mine, theirs, .requested = KEEP_FOR_MIRROR, .exact = true, .guarded = true,
+        .compare = true, .base = &base, .before = check_step, .recover = recover_step,
+        .progress = progress_update, .arg = &buckets});
+    char *name = clusters_own_name ();
+    link_merge_t merge = {base, mine, known, name, &buckets, 0};
     dfs_moment_t now = {0};
-    size_t conflicts = 0;
 
     dfs_read_at (then, remote_record->version);
     int rc = dfs_moment (remote, "0s", &now, err);
     dfs_read_at (planned, now.version);
     if (rc == 0)
-        rc = plan_merge (&base, &mine, &known, &buckets, &plan, err);
+        rc = link_merge (&merge, job, err);
     if (rc == 0 && dry_run)
-        copy_remote_preview (&plan, theirs.path, true, false);
+        rc = copy_remote_preview (job, theirs.path, false, err);
     else if (rc == 0)
-        rc = link_apply (&mine, &theirs, &plan, &options, &done, err);
+        rc = link_buckets_apply (&buckets, job, err);
     for (size_t i = 0; rc == 0 && dry_run && i < set.n; i++) {
-        char *bucket = link_path_join (theirs.path, set.all[i].path),
+        char *bucket = tree_join (theirs.path, set.all[i].path),
              *shown = tool_shown (bucket);
         tool_say ("would unite the versions of %s\n", shown);
         free (shown);
         free (bucket);
     }
-    for (size_t i = 0; i < plan.n_changes; i++)
-        conflicts += plan.changes[i].dest_path != NULL;
+    const uint64_t files = tree_result (job)->progress.files + buckets.totals.copied;
     if (rc == 0 && !dry_run)
         tool_say ("sent %" PRIu64
                   " locally changed file%s to the new primary, with %zu "
                   "conflict%s (marked with '(from …)' in the file name)\n",
-                  done.files, done.files == 1 ? "" : "s", conflicts,
-                  conflicts == 1 ? "" : "s");
+                  files, files == 1 ? "" : "s", merge.conflicts,
+                  merge.conflicts == 1 ? "" : "s");
     else if (rc == DFS_EPERM)
         rc = fail (err, rc, "cannot send the local changes to the new primary: %.300s",
                    err->text);
-    link_plan_clear (&plan);
+    tree_job_destroy (&job);
+    free (name);
     link_bucket_set_clear (&set);
     dfs_close (&then);
     return rc;
@@ -464,7 +431,7 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
         rc = remote_path_set_primary (dfs, path, primary, err);
         if (rc == 0 && remote_record.omitted)
             rc = mirror_settings_send_omitted (
-                &(link_tree_t){dfs, path}, &(link_tree_t){remote, remote_record.path},
+                &(tree_root_t){dfs, path}, &(tree_root_t){remote, remote_record.path},
                 err);
         for (int i = 1; rc == 0; i++) {
             rc = send_changes (dfs, remote, planned, &remote_record, path, false, err);

@@ -233,7 +233,7 @@ static bool add_directory (exporter_t *self, char *path, const Dfs__Attr *attr,
 }
 
 static int visit_entry (const char *name, const dfs_stat_t *st,
-                        const list_extra_t *extra, void *arg)
+                        const tree_entry_t *extra, void *arg)
 {
     exporter_t *self = arg;
     settings_job_t *job = &self->job;
@@ -269,7 +269,7 @@ static void walk_tree (exporter_t *self)
 
     self->parents = memory_calloc (PATH_MAX_LEN + 2, sizeof *self->parents);
     dfs_read_at (job->dfs, job->options->at);
-    const list_extra_t root = {.listed = settings_stat (job, "/")};
+    const tree_entry_t root = {.listed = settings_stat (job, "/")};
     if (root.listed)
         visit_entry ("", &(dfs_stat_t){.type = DFS_DIRECTORY}, &root, self);
     SETTINGS_TRY (

@@ -95,7 +95,7 @@ typedef struct lost_survey {
     uint64_t files;
 } lost_survey_t;
 
-static int lost_entry (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+static int lost_entry (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
                        void *arg)
 {
     const char *id = extra->noncurrent_id;

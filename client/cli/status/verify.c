@@ -245,7 +245,7 @@ static void verify_versions (verifier_t *v, const char *path)
 }
 
 static int verify_entry (const char *rel, const dfs_stat_t *st,
-                         const list_extra_t *extra, void *arg)
+                         const tree_entry_t *extra, void *arg)
 {
     verifier_t *v = arg;
     char *path = path_join (v->top, rel);

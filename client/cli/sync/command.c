@@ -3,52 +3,121 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "client/cli/access/quota.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/sync/sync.h"
 #include "client/cli/verbs.h"
+#include "client/tool/paths.h"
 #include "client/tool/progress.h"
+#include "common/io.h"
 #include "common/memory.h"
 
-static int run (sync_t *self, const char **operands, size_t n, dfs_error_t *err)
+static bool is_excluded (const tree_entry_t *entry, void *arg)
 {
-    const spool_t *plan = self->plan;
+    const sync_t *self = arg;
+    char *path = tree_join (self->name, entry->path);
+    const bool excluded =
+        *path && filter_excludes (&self->filter, path, entry->type == DFS_DIRECTORY);
 
-    if (sync_open (self, operands, n, err) < 0 || sync_examine_dest (self, err) < 0 ||
-        sync_scan (self, err) < 0)
-        return err->code;
-    sync_plan (self);
-    uint64_t deleted =
-        plan[SYNC_REPLACE].count + plan[SYNC_DELETE].count + plan[SYNC_RMDIR].count;
-    int rc = self->delete_extra ? copy_check_deletions (self->delete_max, deleted,
-                                                        self->dest.entries.count, err)
-                                : 0;
-    if (rc < 0 && !self->dry_run)
-        return rc;
-    sync_report_begin ();
-    sync_apply (self);
-    if (rc < 0) /* the dry run has shown which deletions exceed the limit */
-        tool_worst (&self->status, tool_fail (NULL, err));
-    sync_report_losses (self);
-    sync_report_end (self);
+    free (path);
+    return excluded;
+}
+
+static int warn_hidden (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                        dfs_error_t *err)
+{
+    const sync_t *self = arg;
+    char *path = to->type == DFS_NONE ? tree_join (self->dest, from->path) : NULL;
+
+    (void)err;
+    if (path && strcmp (path_last (path), ".at") == 0)
+        tool_error (
+            path,
+            "warning: a mount shows the history under this name, and hides this entry");
+    free (path);
     return 0;
+}
+
+static bool make_missing_parent (sync_t *self)
+{
+    dfs_error_t err = {0};
+    int rc = 0;
+
+    if (!self->tree.dry_run && self->tree.to.dfs)
+        rc = dfs_mkdir (self->dfs, self->missing_parent,
+                        DFS_MODE_UMASK (0777, io_umask ()), false, &err);
+    else if (!self->tree.dry_run && mkdir (self->missing_parent, 0777) < 0)
+        rc = fail_errno (&err, "cannot create the directory");
+    if (rc < 0)
+        tool_worst (&self->status, tool_fail (self->missing_parent, &err));
+    else
+        sync_report_change (self, SYNC_CREATED, self->missing_parent, 0);
+    return rc == 0;
+}
+
+static void apply (sync_t *self, tree_job_t *job)
+{
+    const tree_result_t *result = tree_result (job);
+    dfs_error_t err = {0};
+
+    progress_begin ("sync", tool_common.quiet);
+    if (tree_apply (job, 0, TREE_SETTINGS, &err) < 0 && self->tree.delete_extra &&
+        !result->stopped)
+        tool_error (NULL, "skipping the deletions because of the errors above");
+    const int rc = tree_apply (job, TREE_DELETE, TREE_FINISH, &err);
+    progress_end ();
+    if (rc < 0 && rc != DFS_ECANCELED && !result->failed)
+        tool_worst (&self->status, tool_fail (NULL, &err));
+    else if (result->stopped && rc != DFS_ECANCELED)
+        tool_error (NULL, "stopping; run the same command again to continue");
+    if (rc < 0)
+        tool_worst (&self->status, TOOL_EXIT_FAILED);
+    put_batch_warn_replicas (&self->uploads);
+    if (self->status == 0 && self->uploads.files > 0)
+        quota_warn (self->dfs, self->dest);
+}
+
+static void run (sync_t *self, dfs_error_t *err)
+{
+    tree_options_t *options = &self->tree;
+
+    options->exclude = self->filter.n > 0 ? is_excluded : NULL;
+    options->visit = options->to.dfs && !tool_common.quiet ? warn_hidden : NULL;
+    options->event = sync_report_event;
+    options->progress = progress_update;
+    options->arg = self;
+    self->losses =
+        (losses_t){options->requested, options->required, .local = !options->to.dfs};
+    self->uploads = (put_batch_t){.dfs = self->dfs, .silent = true};
+    self->downloads.silent = true;
+    tree_job_t *job = tree_job_new (options);
+    const tree_result_t *result = tree_result (job);
+    const int planned = tree_plan (job, err);
+    int rc = planned == 0 && options->delete_extra
+                 ? copy_check_deletions (self->delete_max, result->deletions,
+                                         result->dest_entries, err)
+                 : planned;
+    const bool applies = rc == 0 || (planned == 0 && options->dry_run);
+    if (applies)
+        sync_report_begin ();
+    if (applies && (!self->missing_parent || make_missing_parent (self)))
+        apply (self, job);
+    if (rc < 0) /* a dry run has shown which deletions exceed the limit */
+        tool_worst (&self->status, tool_fail (NULL, err));
+    losses_finish (&self->losses, &self->status);
+    if (applies)
+        sync_report_end (self, result);
+    tree_job_destroy (&job);
 }
 
 static void clear (sync_t *self)
 {
-    for (int i = 0; i < SYNC_PHASES; i++)
-        spool_clear (&self->plan[i]);
-    for (int i = 0; i < SYNC_LOSS_KINDS; i++)
-        spool_clear (&self->losses.paths[i]);
-    for (size_t i = 0; i < self->n_operands; i++)
-        sync_tree_clear (&self->operands[i]);
-    free (self->operands);
-    sync_tree_clear (&self->source);
-    sync_tree_clear (&self->dest);
-    hard_links_clear (&self->links);
+    path_free (self->sources, (int)self->n_sources);
+    free (self->dest);
     free (self->name);
     free (self->missing_parent);
-    map_destroy (&self->renames, free);
     filter_clear (&self->filter);
     dfs_close (&self->dfs);
 }
@@ -60,14 +129,16 @@ int verb_sync (tool_call_t *call)
 
     if (self.help && call->n == 0)
         tool_help ();
-    if (self.checksum + self.size_only + self.ignore_times > 1)
+    if (self.tree.checksum + self.tree.size_only + self.tree.ignore_times > 1)
         tool_usage ("use only one of --checksum, --size-only and --ignore-times");
     tool_operands (call, 2, INT_MAX);
     const size_t n = (size_t)call->n;
     const char **operands = memory_zalloc (n * sizeof *operands);
     memcpy (operands, call->operands, n * sizeof *operands);
-    if (run (&self, operands, n, &err) < 0)
-        tool_worst (&self.status, tool_fail (NULL, &err));
+    if (sync_open (&self, operands, n, &err) < 0 || spool_check (&err) < 0)
+        self.status = tool_fail (NULL, &err);
+    else
+        run (&self, &err);
     free (operands);
     clear (&self);
     fflush (stdout);

@@ -21,16 +21,16 @@ static void keep (const tool_value_t *value)
 {
     sync_t *self = value->args;
 
-    self->requested |= (unsigned)value->constant;
-    self->required |= (unsigned)value->constant;
+    self->tree.requested |= (unsigned)value->constant;
+    self->tree.required |= (unsigned)value->constant;
 }
 
 static void omit (const tool_value_t *value)
 {
     sync_t *self = value->args;
 
-    self->requested &= ~(unsigned)value->constant;
-    self->required &= ~(unsigned)value->constant;
+    self->tree.requested &= ~(unsigned)value->constant;
+    self->tree.required &= ~(unsigned)value->constant;
 }
 
 /* In the next two functions, the constant is true if the patterns include files. */
@@ -56,7 +56,7 @@ const tool_option_t sync_options[] = {
     {'a', "archive", NULL,
      "also copy owners, groups, ACLs, extended attributes, hard links, special files "
      "and small holes; warn about those that cannot be kept",
-     TOOL_SET (sync_t, requested, KEEP_ALL)},
+     TOOL_SET (sync_t, tree.requested, KEEP_FOR_ARCHIVE)},
     {'o', "owner", NULL, "copy numeric owners, or fail", TOOL_CALL (sync_t, keep),
      .constant = KEEP_OWNER},
     {'g', "group", NULL, "copy numeric groups, or fail", TOOL_CALL (sync_t, keep),
@@ -80,27 +80,27 @@ const tool_option_t sync_options[] = {
     {0, "no-xattrs", NULL, "omit extended attributes from a preceding -a",
      TOOL_CALL (sync_t, omit), .constant = KEEP_XATTRS},
     {'n', "dry-run", NULL, "list the changes without making them",
-     TOOL_FLAG (sync_t, dry_run)},
+     TOOL_FLAG (sync_t, tree.dry_run)},
     {'c', "checksum", NULL, "compare the content of files instead of their times",
-     TOOL_FLAG (sync_t, checksum)},
+     TOOL_FLAG (sync_t, tree.checksum)},
     {0, "size-only", NULL, "compare only the sizes of files",
-     TOOL_FLAG (sync_t, size_only)},
+     TOOL_FLAG (sync_t, tree.size_only)},
     {'I', "ignore-times", NULL, "copy every file, even if its size and time are equal",
-     TOOL_FLAG (sync_t, ignore_times)},
+     TOOL_FLAG (sync_t, tree.ignore_times)},
     {'u', "update", NULL, "skip the files that are newer in DEST",
-     TOOL_FLAG (sync_t, keep_newer)},
+     TOOL_FLAG (sync_t, tree.keep_newer)},
     {0, "existing", NULL, "skip the entries that DEST does not have",
-     TOOL_FLAG (sync_t, only_existing)},
+     TOOL_FLAG (sync_t, tree.only_existing)},
     {0, "ignore-existing", NULL, "skip the files that DEST already has",
-     TOOL_FLAG (sync_t, only_new)},
+     TOOL_FLAG (sync_t, tree.only_new)},
     {'x', "one-file-system", NULL,
      "neither upload nor delete the contents of local mount points",
-     TOOL_FLAG (sync_t, one_file_system)},
+     TOOL_FLAG (sync_t, tree.one_file_system)},
     {0, "delete", NULL, "delete the entries in DEST that SRC does not have",
-     TOOL_FLAG (sync_t, delete_extra)},
+     TOOL_FLAG (sync_t, tree.delete_extra)},
     {0, "delete-excluded", NULL,
      "work like --delete, and also delete the excluded entries in DEST",
-     TOOL_FLAG (sync_t, delete_excluded), TOOL_ALSO (sync_t, delete_extra)},
+     TOOL_FLAG (sync_t, tree.delete_excluded), TOOL_ALSO (sync_t, tree.delete_extra)},
     {0, "delete-max", "N", COPY_DELETE_MAX_HELP, DELETE_MAX},
     {0, "exclude", "PATTERN", "neither copy nor delete the entries that match PATTERN",
      TOOL_CALL (sync_t, add_pattern)},
@@ -118,14 +118,14 @@ const tool_option_t sync_options[] = {
     {0, "modify-window", "TIME",
      "treat times as equal if they differ by at most TIME; a plain number means "
      "seconds",
-     TOOL_DURATION (sync_t, modify_window_ns, 0, (UINT32_MAX * SEC)), .unit = SEC},
+     TOOL_DURATION (sync_t, tree.modify_window_ns, 0, (UINT32_MAX * SEC)), .unit = SEC},
     {0, "fsync", NULL, "flush each downloaded file to disk before renaming it",
-     TOOL_FLAG (sync_t, fsync)},
+     TOOL_FLAG (sync_t, tree.fsync)},
     {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
     /* These are rsync's names for options above, and for --verbose. */
-    {0, "delete-after", NULL, NULL, TOOL_FLAG (sync_t, delete_extra)},
-    {0, "delete-delay", NULL, NULL, TOOL_FLAG (sync_t, delete_extra)},
-    {0, "delete-during", NULL, NULL, TOOL_FLAG (sync_t, delete_extra)},
+    {0, "delete-after", NULL, NULL, TOOL_FLAG (sync_t, tree.delete_extra)},
+    {0, "delete-delay", NULL, NULL, TOOL_FLAG (sync_t, tree.delete_extra)},
+    {0, "delete-during", NULL, NULL, TOOL_FLAG (sync_t, tree.delete_extra)},
     {0, "max-delete", "N", NULL, DELETE_MAX},
     {'i', "itemize-changes", NULL, NULL, TOOL_FLAG (tool_common_t, verbose)},
     /* Users of rsync type these out of habit. They change nothing. */
@@ -141,5 +141,5 @@ const tool_option_t sync_options[] = {
     {0, "stats", NULL, NULL, TOOL_IGNORED},
     {0, "numeric-ids", NULL, NULL, TOOL_IGNORED},
     {0, "info", "FLAGS", NULL, TOOL_IGNORED},
-    {TOOL_DEFAULTS (sync_t, .losses.lock = PTHREAD_MUTEX_INITIALIZER)},
+    {TOOL_DEFAULTS (sync_t, .tree.compare = true)},
 };

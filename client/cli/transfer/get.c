@@ -6,8 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/transfer/get_tree.h"
+#include "client/cli/transfer/get_batch.h"
 #include "client/cli/transfer/resume_hint.h"
+#include "client/cli/util/error_path.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/tool/paths.h"
@@ -74,18 +75,105 @@ static int apply_range (const range_t *range, uint64_t size, uint64_t *offset,
     return 0;
 }
 
+/* --- trees --- */
+
+typedef struct download {
+    tree_options_t options;
+    get_batch_t *batch;
+} download_t;
+
+static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                     dfs_error_t *err)
+{
+    const download_t *self = arg;
+    char *source = path_join (self->options.from.path, from->path),
+         *dest = path_join (self->options.to.path, to->path);
+    const bool directory = from->type == DFS_DIRECTORY;
+    bool taken = false;
+
+    (void)err;
+    if (self->options.dry_run)
+        preview_write (
+            &(preview_t){NULL, DFS_PUT_CREATE | DFS_PUT_REPLACE, &self->batch->status},
+            dest, directory);
+    else
+        taken = !get_batch_claims (self->batch, directory ? NULL : source, dest, false);
+    free (source);
+    free (dest);
+    return taken ? TREE_SKIP : 0;
+}
+
+static int on_event (const tree_event_t *event, void *arg)
+{
+    get_batch_t *batch = ((download_t *)arg)->batch;
+
+    if (event->get)
+        get_batch_report (batch, event->get);
+    else if (event->error)
+        tool_worst (&batch->status,
+                    event->path == event->dest
+                        ? error_path_report (NULL, NULL, event->dest, event->error)
+                        : tool_fail (event->path, event->error));
+    else if (event->properties & KEEP_SPECIALS) {
+        tool_error (event->source,
+                    "cannot download: not a regular file, directory or symlink");
+        tool_worst (&batch->status, TOOL_EXIT_FAILED);
+    } else if (event->kind == TREE_LOST)
+        losses_note (&batch->losses, event);
+    return 0;
+}
+
+static int count_file (const char *rel, const dfs_stat_t *st, void *arg)
+{
+    get_batch_t *batch = arg;
+
+    (void)rel;
+    batch->files_total += st->type == DFS_FILE;
+    batch->bytes_total += st->type == DFS_FILE ? st->size : 0;
+    return progress_interrupted ();
+}
+
+/* If the user has NAMED the path DEST, it may be a symlink to a directory. */
+static void get_tree (get_batch_t *batch, const char *source, const char *dest,
+                      bool named, bool dry_run)
+{
+    download_t self = {{{batch->dfs, source},
+                        {NULL, dest},
+                        .follow_to = named,
+                        .dry_run = dry_run,
+                        .fsync = batch->options.sync,
+                        .visit = dry_run || batch->claims.many ? on_entry : NULL,
+                        .event = on_event,
+                        .progress = progress_update,
+                        .arg = &self},
+                       batch};
+    tree_result_t result;
+
+    get_batch_flush (batch);
+    progress_base (&(dfs_progress_t){.bytes = batch->bytes, .files = batch->files},
+                   batch->bytes_total, batch->files_total);
+    if (tree_copy (&self.options, &result, NULL) != DFS_ECANCELED && result.stopped)
+        tool_error (NULL, "stopping the download, because the remaining files would "
+                          "fail for the same reason");
+    batch->canceled |= result.stopped;
+}
+
+/* --- operands --- */
+
 /* The tree SOURCE, which the user calls OPERAND and which is NAME in the place of the
  * target. */
 static void get_directory (get_batch_t *batch, const char *operand, const char *source,
-                           const char *name, const dfs_stat_t *st,
-                           const target_t *target, const char *dest)
+                           const char *name, const target_t *target, const char *dest)
 {
     if (*name && target->into)
         resume_hint_if_repeated ("get", &(resume_hint_location_t){batch->dfs, source},
                                  &(resume_hint_location_t){NULL, target->path});
     else if (*name && !target->exists)
         batch->first_copy = operand;
-    get_tree (batch, source, st, dest, !target->into || !*name);
+    if (!tool_common.quiet && isatty (STDERR_FILENO))
+        dfs_list (batch->dfs, source, &(dfs_list_options_t){.recursive = true},
+                  count_file, batch, NULL);
+    get_tree (batch, source, dest, !target->into || !*name, false);
 }
 
 /* SOURCE itself, also when it is a symlink; but a name that leads to another cluster is what
@@ -131,17 +219,13 @@ static void get_one (get_batch_t *batch, const order_t *order, const char *opera
         tool_worst (&batch->status, tool_fail (source, &err));
     else if (dest && !claims_operand (&batch->claims, source, source, dest))
         ;
-    else if (order->dry_run)
-        preview_copy (
-            &(preview_t){NULL, DFS_PUT_CREATE | DFS_PUT_REPLACE, &batch->status},
-            batch->dfs, source, &st, dest);
+    else if (order->dry_run && dest)
+        get_tree (batch, source, dest, !target->into || !*name, true);
     else if (order->recursive && st.type == DFS_DIRECTORY && dest)
-        get_directory (batch, operand, source, name, &st, target, dest);
-    else if (order->recursive && st.type == DFS_SYMLINK && dest) {
-        if (get_batch_claims (batch, source, dest, false) &&
-            path_symlink (st.target ? st.target : "", dest, st.mtime_ns, &err) < 0)
-            tool_worst (&batch->status, tool_fail (NULL, &err));
-    } else
+        get_directory (batch, operand, source, name, target, dest);
+    else if (order->recursive && st.type == DFS_SYMLINK && dest)
+        get_tree (batch, source, dest, false, false);
+    else
         get_batch_add (batch, source, dest, STDOUT_FILENO, offset, length);
     dfs_stat_clear (&st);
     free (dest);
@@ -185,6 +269,7 @@ static int run (const order_t *order, char **operands, int n, const char *dest)
     progress_end ();
     if (batch.first_copy && (batch.canceled || progress_interrupted ()))
         resume_hint_after_stop ("get", batch.first_copy, dest);
+    losses_finish (&batch.losses, &batch.status);
     progress_sum (batch.files, batch.bytes, "");
     int status = batch.status;
     target_clear (&target);

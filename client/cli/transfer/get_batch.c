@@ -15,6 +15,7 @@ void get_batch_init (get_batch_t *self, dfs_t *dfs, bool sync)
 {
     memset (self, 0, sizeof *self);
     self->dfs = dfs;
+    self->losses.local = true;
     self->options.sync = sync;
     self->options.progress = progress_update;
     self->items = calloc (GET_BATCH, sizeof *self->items);
@@ -32,9 +33,15 @@ void get_batch_clear (get_batch_t *self)
 bool get_batch_claims (get_batch_t *self, const char *source, const char *dest,
                        bool follow)
 {
-    if (!name_case_claim (&self->cases, dest, &self->status))
-        return false;
+    dfs_error_t err;
+
     if (!self->claims.many)
+        return true;
+    if (name_case_claim (&self->cases, dest, &err) < 0) {
+        tool_worst (&self->status, tool_fail (dest, &err));
+        return false;
+    }
+    if (!source)
         return true;
     char *real = path_real (dest, follow);
     bool taken = claims_taken (&self->claims, source, real, &self->status);
@@ -65,11 +72,8 @@ void get_batch_add (get_batch_t *self, const char *source, const char *dest, int
         get_batch_flush (self);
 }
 
-static void finish (get_batch_t *self, dfs_get_item_t *item)
+void get_batch_report (get_batch_t *self, const dfs_get_item_t *item)
 {
-    if (item->code == DFS_ENOENT && self->vanished &&
-        self->vanished (item->source, self->arg))
-        return;
     if (item->code == DFS_ECANCELED ||
         (item->code < 0 && !item->dest && progress_unread (item->fd)))
         self->canceled = true;
@@ -80,14 +84,13 @@ static void finish (get_batch_t *self, dfs_get_item_t *item)
         tool_error (item->source, "is a directory; use -r to download directories");
         tool_worst (&self->status, dfs_error_status (item->code));
     } else if (item->code < 0) {
-        item->error.code = item->code;
         tool_worst (&self->status, tool_fail (item->source, &item->error));
     } else {
         self->files++;
         self->bytes += item->size;
-        if (self->done)
-            self->done (item->dest, item->size, self->arg);
-        else if (tool_common.verbose && item->dest) {
+        if (self->silent)
+            return;
+        if (tool_common.verbose && item->dest) {
             char *from = tool_shown (item->source), *to = tool_shown (item->dest);
             progress_clear ();
             printf ("%s -> %s: version %" PRIu64 ", %" PRIu64 " bytes\n", from, to,
@@ -116,17 +119,17 @@ void get_batch_flush (get_batch_t *self)
         return;
     dfs_progress_t done = {.bytes = self->bytes, .files = self->files};
     progress_base (&done, self->bytes_total, self->files_total);
-    int rc = self->canceled ? DFS_ECANCELED
-             : self->hooks
-                 ? archive_get (self->dfs, self->items, self->n, &self->options,
-                                self->hooks, &err)
+    int rc = self->canceled
+                 ? DFS_ECANCELED
                  : dfs_get (self->dfs, self->items, self->n, &self->options, &err);
     bool told = false, nobody = nobody_answers (self);
     for (size_t i = 0; i < self->n; i++) {
         dfs_get_item_t *item = &self->items[i];
         told = told || item->code < 0;
+        if (item->code < 0)
+            item->error.code = item->code;
         if (!self->canceled && !(nobody && i > 0))
-            finish (self, item);
+            get_batch_report (self, item);
         free ((char *)(uintptr_t)item->source);
         free ((char *)(uintptr_t)item->dest);
     }

@@ -5,16 +5,15 @@
 #ifndef CLIENT_CLI_TRANSFER_GET_BATCH_H
 #define CLIENT_CLI_TRANSFER_GET_BATCH_H
 
-#include "client/cli/transfer/name_case.h"
 #include "client/cli/util/claims.h"
-#include "client/lib/internal.h"
+#include "client/cli/util/losses.h"
+#include "client/lib/tree/name_case.h"
 
 #define GET_BATCH 512
 
 typedef struct get_batch {
     dfs_t *dfs;
     dfs_get_options_t options;
-    const archive_get_hooks_t *hooks; /* may be NULL */
     dfs_get_item_t *items; /* GET_BATCH of them; their strings are owned */
     size_t n;
     int status; /* exit status so far */
@@ -24,24 +23,22 @@ typedef struct get_batch {
     uint64_t bytes_total, files_total; /* for the bar, 0: not known */
     claims_t claims;                   /* of all that goes through here */
     name_case_t cases;
-    /* If not NULL, receives each finished file, and the batch does not print it. */
-    void (*done) (const char *dest, uint64_t size, void *arg);
-    /* If not NULL, receives each SOURCE that failed with DFS_ENOENT. It returns true if
-     * that is no error. */
-    bool (*vanished) (const char *source, void *arg);
-    void *arg;
+    losses_t losses;
+    bool silent; /* finished files are not printed */
 } get_batch_t;
 
 void get_batch_init (get_batch_t *self, dfs_t *dfs, bool sync);
 /* Whether the local DEST is free for SOURCE, which then has it: it may not replace what
  * another source has just made there. Else that is said. FOLLOW: what a symlink there
- * names is written. */
+ * names is written. SOURCE is NULL for a directory. */
 bool get_batch_claims (get_batch_t *self, const char *source, const char *dest,
                        bool follow);
 /* The same, and fetches it. DEST NULL: to FD, which is done at once, since the order
  * counts. */
 void get_batch_add (get_batch_t *self, const char *source, const char *dest, int fd,
                     uint64_t offset, uint64_t length);
+/* Counts and prints the result of ITEM, which may come from the copy of a tree. */
+void get_batch_report (get_batch_t *self, const dfs_get_item_t *item);
 void get_batch_flush (get_batch_t *self);
 void get_batch_clear (get_batch_t *self);
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "client/cli/access/quota.h"
-#include "client/cli/transfer/put_tree.h"
+#include "client/cli/transfer/put_batch.h"
 #include "client/cli/transfer/resume_hint.h"
 #include "client/cli/util/error_path.h"
 #include "client/cli/util/preview.h"
@@ -83,6 +83,119 @@ static void say_sum (const put_batch_t *batch)
     progress_sum (batch->files, batch->bytes, sent);
 }
 
+/* --- trees --- */
+
+typedef struct upload {
+    tree_options_t options;
+    put_batch_t *batch;
+} upload_t;
+
+static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                     dfs_error_t *err)
+{
+    const upload_t *self = arg;
+    put_batch_t *batch = self->batch;
+    char *source = path_join (self->options.from.path, from->path),
+         *dest = path_join (self->options.to.path, to->path);
+    const bool directory = from->type == DFS_DIRECTORY;
+    bool taken = false;
+
+    (void)err;
+    if (self->options.dry_run)
+        preview_write (&(preview_t){batch->dfs, batch->options.flags, &batch->status},
+                       dest, directory);
+    else if (!directory &&
+             !(taken = claims_taken (&batch->claims, source, dest, &batch->status)))
+        claims_take (&batch->claims, dest);
+    free (source);
+    free (dest);
+    return taken ? TREE_SKIP : 0;
+}
+
+static const char *kind_of (mode_t mode)
+{
+    return S_ISSOCK (mode)   ? "a socket"
+           : S_ISFIFO (mode) ? "a FIFO"
+           : S_ISCHR (mode)  ? "a character device"
+                             : "a block device";
+}
+
+/* The failure of one entry does not mean that the command was wrong or SRC is missing.
+ */
+static int on_event (const tree_event_t *event, void *arg)
+{
+    put_batch_t *batch = ((upload_t *)arg)->batch;
+
+    if (event->put)
+        put_batch_report (batch, event->put);
+    else if (event->kind == TREE_FAILED) {
+        const int status =
+            error_path_report (batch->dfs, NULL, event->dest, event->error);
+        const bool misleading =
+            status == TOOL_EXIT_USAGE || status == dfs_error_status (DFS_ENOENT);
+        tool_worst (&batch->status,
+                    misleading && *event->step->to.path ? TOOL_EXIT_FAILED : status);
+    } else if (event->error || event->properties & KEEP_SPECIALS) {
+        if (event->error)
+            tool_fail (event->path, event->error);
+        else
+            tool_error (event->path, "cannot upload %s",
+                        kind_of (event->step->from.special));
+        tool_worst (&batch->status, TOOL_EXIT_FAILED);
+    } else if (event->kind == TREE_LOST)
+        losses_note (&batch->losses, event);
+    return 0;
+}
+
+static uint32_t policy_for (const char *dest, void *arg)
+{
+    put_batch_t *batch = ((upload_t *)arg)->batch;
+
+    return put_replicas_policy (&batch->replicas, batch->dfs, dest);
+}
+
+/* If the user has NAMED the path DEST, it may be a symlink to a directory. */
+static void put_tree (put_batch_t *batch, const char *source, const char *dest,
+                      bool named, bool dry_run)
+{
+    upload_t self = {{{NULL, source},
+                      {batch->dfs, dest},
+                      .follow_to = named,
+                      .no_replace = !(batch->options.flags & DFS_PUT_REPLACE),
+                      .dry_run = dry_run,
+                      .put = batch->options,
+                      .policy = batch->replicas.count ? policy_for : NULL,
+                      .visit = dry_run || batch->claims.many ? on_entry : NULL,
+                      .event = on_event,
+                      .progress = progress_update,
+                      .arg = &self},
+                     batch};
+    tree_result_t result;
+
+    put_batch_flush (batch);
+    progress_base (&(dfs_progress_t){.bytes = batch->bytes, .files = batch->files},
+                   batch->bytes_total, batch->files_total);
+    batch->tree = true;
+    if (tree_copy (&self.options, &result, NULL) != DFS_ECANCELED && result.stopped)
+        tool_error (NULL,
+                    "stopping the upload, because the remaining files would fail for "
+                    "the same reason; a new attempt sends only the missing data");
+    batch->tree = false;
+    batch->sent += result.progress.bytes_sent;
+    batch->canceled |= result.stopped;
+}
+
+static int count_file (const tree_entry_t *entry, void *arg)
+{
+    put_batch_t *batch = arg;
+
+    batch->files_total += entry->type == DFS_FILE;
+    batch->bytes_total += entry->type == DFS_FILE ? entry->size : 0;
+    return progress_interrupted ();
+}
+
+/* --- operands --- */
+
 /* The tree SOURCE, NAME in the place of the target. */
 static void put_directory (put_batch_t *batch, const char *source, const char *name,
                            const target_t *target, const char *dest)
@@ -92,7 +205,11 @@ static void put_directory (put_batch_t *batch, const char *source, const char *n
                                  &(resume_hint_location_t){batch->dfs, target->path});
     else if (*name && !target->exists)
         batch->first_copy = source;
-    put_tree (batch, source, dest, !target->into || !*name);
+    dfs_error_t err = {0};
+    if (!target->exists && path_make_parents (batch->dfs, dest, &err) < 0)
+        tool_worst (&batch->status, error_path_report (batch->dfs, NULL, dest, &err));
+    else
+        put_tree (batch, source, dest, !target->into || !*name, false);
 }
 
 /* One source; what is wrong with it is said. */
@@ -132,13 +249,13 @@ static void put_one (put_batch_t *batch, const order_t *order, const char *sourc
     if (!claims_operand (&batch->claims, source, identity, dest))
         ;
     else if (order->dry_run && order->recursive)
-        put_tree_preview (batch, source, dest);
+        put_tree (batch, source, dest, !target->into || !*name, true);
     else if (order->dry_run)
         preview_write (&preview, dest, false);
     else if (S_ISDIR (st.st_mode))
         put_directory (batch, source, name, target, dest);
     else if (order->recursive && !S_ISREG (st.st_mode))
-        put_tree (batch, source, dest, !target->into || !*name);
+        put_tree (batch, source, dest, false, false);
     else if (strcmp (dest, "/") == 0) {
         tool_error (source,
                     "cannot derive a file name from this source; give one as DEST");
@@ -161,7 +278,7 @@ static void measure (put_batch_t *batch, const order_t *order, char **sources, i
             return;
         }
         if (order->recursive)
-            put_tree_measure (sources[i], &batch->bytes_total, &batch->files_total);
+            tree_each (&(tree_root_t){NULL, sources[i]}, "", count_file, batch, NULL);
         else if (stat (sources[i], &st) == 0 && S_ISREG (st.st_mode)) {
             batch->files_total++;
             batch->bytes_total += (uint64_t)st.st_size;
@@ -231,6 +348,7 @@ static int run (order_t *order, char **sources, int n, const char *dest)
         resume_hint_after_stop ("put", batch.first_copy, dest);
     if (tool_common.json)
         out_array_end (&batch.json);
+    losses_finish (&batch.losses, &batch.status);
     put_batch_warn_replicas (&batch);
     say_sum (&batch);
     int status = batch.status;

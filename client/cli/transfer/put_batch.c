@@ -98,16 +98,12 @@ static const char *source_name (const dfs_put_item_t *item)
     return item->source ? item->source : "standard input";
 }
 
-static void finish (put_batch_t *self, dfs_put_item_t *item)
+void put_batch_report (put_batch_t *self, const dfs_put_item_t *item)
 {
-    if (item->code == DFS_ENOENT && self->vanished &&
-        self->vanished (item->source, self->arg))
-        return;
     if (item->code < 0) {
         if (item->code == DFS_ECANCELED)
             self->canceled = true;
         else {
-            item->error.code = item->code;
             int status;
             if (item->code == DFS_ECHANGED || tool_names (&item->error, item->source))
                 status = tool_fail (source_name (item), &item->error);
@@ -130,9 +126,9 @@ static void finish (put_batch_t *self, dfs_put_item_t *item)
             self->wanted = item->wanted;
         }
     }
-    if (self->done)
-        self->done (item->dest, item->size, self->arg);
-    else if (tool_common.json)
+    if (self->silent)
+        return;
+    if (tool_common.json)
         print_json (self, item);
     else if (tool_common.verbose) {
         char *shown = tool_shown (item->dest);
@@ -162,18 +158,18 @@ void put_batch_flush (put_batch_t *self)
     dfs_progress_t done = {.bytes = self->bytes, .files = self->files};
     progress_base (&done, self->bytes_total, self->files_total);
     sent_now = 0;
-    int rc = self->canceled ? DFS_ECANCELED
-             : self->hooks
-                 ? archive_put (self->dfs, self->items, self->n, &self->options,
-                                self->hooks, &err)
+    int rc = self->canceled
+                 ? DFS_ECANCELED
                  : dfs_put (self->dfs, self->items, self->n, &self->options, &err);
     self->sent += sent_now;
     bool told = false, nobody = nobody_answers (self);
     for (size_t i = 0; i < self->n; i++) {
         dfs_put_item_t *item = &self->items[i];
         told = told || item->code < 0;
+        if (item->code < 0)
+            item->error.code = item->code;
         if (!self->canceled && !(nobody && i > 0))
-            finish (self, item);
+            put_batch_report (self, item);
         free ((char *)(uintptr_t)item->source);
         free ((char *)(uintptr_t)item->dest);
     }

@@ -9,7 +9,7 @@
 
 #include "client/cli/transfer/put_replicas.h"
 #include "client/cli/util/claims.h"
-#include "client/lib/internal.h"
+#include "client/cli/util/losses.h"
 #include "client/tool/output.h"
 
 #define PUT_BATCH 512
@@ -17,7 +17,6 @@
 typedef struct put_batch {
     dfs_t *dfs;
     dfs_put_options_t options;
-    const archive_put_hooks_t *hooks; /* may be NULL */
     dfs_put_item_t *items; /* PUT_BATCH of them; their strings are owned */
     size_t n;
     int status; /* exit status so far */
@@ -31,12 +30,8 @@ typedef struct put_batch {
     uint64_t bytes_total, files_total; /* for the bar, 0: not known */
     claims_t claims;                   /* of all that goes through here */
     out_array_t json;
-    /* If not NULL, receives each finished file, and the batch does not print it. */
-    void (*done) (const char *dest, uint64_t size, void *arg);
-    /* If not NULL, receives each SOURCE that failed with DFS_ENOENT. It returns true if
-     * that is no error. */
-    bool (*vanished) (const char *source, void *arg);
-    void *arg;
+    losses_t losses;
+    bool silent; /* finished files are not printed */
 } put_batch_t;
 
 void put_batch_init (put_batch_t *self, dfs_t *dfs, int flags, uint64_t chunk_size);
@@ -44,6 +39,8 @@ void put_batch_init (put_batch_t *self, dfs_t *dfs, int flags, uint64_t chunk_si
  * replace a file of another source. */
 void put_batch_add (put_batch_t *self, const char *source, int fd, const char *dest,
                     uint64_t if_version);
+/* Counts and prints the result of ITEM, which may come from the copy of a tree. */
+void put_batch_report (put_batch_t *self, const dfs_put_item_t *item);
 void put_batch_flush (put_batch_t *self);
 /* Warns if files were stored with too few replicas, because workers are down. */
 void put_batch_warn_replicas (const put_batch_t *self);

@@ -23,7 +23,7 @@ typedef struct lister {
     int *status;
 } lister_t;
 
-static int visit (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+static int visit (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
                   void *arg)
 {
     const lister_t *self = arg;

@@ -90,30 +90,6 @@ void preview_write (const preview_t *self, const char *path, bool directory)
         preview_line (self->flags & DFS_PUT_APPEND ? "append" : "replace", path);
 }
 
-static int on_copied (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
-                      void *arg)
-{
-    const tree_t *tree = arg;
-    char *path = path_join (tree->top, rel);
-
-    (void)extra;
-    preview_write (tree->preview, path, st->type == DFS_DIRECTORY);
-    free (path);
-    return progress_interrupted ();
-}
-
-void preview_copy (const preview_t *self, dfs_t *source, const char *from,
-                   const dfs_stat_t *st, const char *to)
-{
-    dfs_error_t err = {0};
-
-    preview_write (self, to, st->type == DFS_DIRECTORY);
-    if (st->type == DFS_DIRECTORY &&
-        omitted_list (source, from, on_copied, &(tree_t){self, to}, self->status,
-                      &err) < 0)
-        tool_worst (self->status, tool_fail (from, &err));
-}
-
 static int on_entry (const char *rel, const dfs_stat_t *st, void *arg)
 {
     (void)rel;
@@ -144,7 +120,7 @@ void preview_move (const preview_t *self, const char *from, const char *to)
 
 /* --- deletions --- */
 
-static int on_deleted (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+static int on_deleted (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
                        void *arg)
 {
     (void)st;

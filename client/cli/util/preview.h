@@ -17,9 +17,6 @@ typedef struct preview {
 void preview_line (const char *action, const char *path);
 /* Shows the effect of writing a file or a DIRECTORY to PATH. */
 void preview_write (const preview_t *self, const char *path, bool directory);
-/* Shows the effect of copying FROM, which has the attributes ST in SOURCE, to TO. */
-void preview_copy (const preview_t *self, dfs_t *source, const char *from,
-                   const dfs_stat_t *st, const char *to);
 void preview_move (const preview_t *self, const char *from, const char *to);
 
 /* These show the effect of dfs_unlink, dfs_rmdir and dfs_erase. */

@@ -15,7 +15,7 @@ typedef struct found {
     size_t n, cap;
 } found_t;
 
-static int on_entry (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+static int on_entry (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
                      void *arg)
 {
     found_t *self = arg;
@@ -38,7 +38,7 @@ int settings_scan (dfs_t *dfs, const char *top, enum setting_kind kind,
 {
     const dfs_list_options_t options = {.recursive = true};
     found_t found = {.top = top, .kind = kind};
-    list_extra_t extra = {0};
+    tree_entry_t extra = {0};
     dfs_stat_t st = {0};
     int code, rc = stat_with_extra (dfs, &top, 1, true, &st, &extra, &code, err);
 

@@ -51,7 +51,7 @@ int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *e
     /* A trailing slash requires a different lookup, and a failure requires an error
      * text, so these operands are looked up individually. */
     int rc = path_check (self->dfs, self->operands[i], self->paths[i], true, err);
-    list_extra_t extra = {0};
+    tree_entry_t extra = {0};
     int code;
     if (rc >= 0)
         rc = stat_with_extra (self->dfs, (const char *const *)self->paths + i, 1,

@@ -15,7 +15,7 @@ typedef struct stat_batch {
     bool follow;       /* follow a final symlink; a trailing '/' always does */
     size_t first, end; /* range of the operands whose results are cached */
     dfs_stat_t *st;
-    list_extra_t *extra;
+    tree_entry_t *extra;
     int *codes;
     uint64_t key_id; /* the directory key of the last result, or 0 */
     bool in_bucket;  /* the last result is in a bucket with settings */

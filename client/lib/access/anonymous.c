@@ -79,7 +79,7 @@ static int query (search_t *self, const char *path, uint32_t scope)
     return rc;
 }
 
-static int visit (const char *name, const dfs_stat_t *st, const list_extra_t *extra,
+static int visit (const char *name, const dfs_stat_t *st, const tree_entry_t *extra,
                   void *arg)
 {
     search_t *self = arg;
@@ -87,7 +87,7 @@ static int visit (const char *name, const dfs_stat_t *st, const list_extra_t *ex
     if (!self->recursive && ++self->entries > ENTRIES_MAX)
         return 1;
     self->partial |= self->recursive && extra->denied;
-    if (!*name || st->type == DFS_SYMLINK || extra->listed_xattrs.n == 0)
+    if (!*name || st->type == DFS_SYMLINK || extra->xattrs.n == 0)
         return 0;
     char *path =
         memory_printf ("%s/%s", strcmp (self->top, "/") ? self->top : "", name);

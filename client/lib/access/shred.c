@@ -127,7 +127,7 @@ static void note_shared (survey_t *self, const char *path)
         self->note (path, true, self->arg);
 }
 
-static int visit (const char *name, const dfs_stat_t *st, const list_extra_t *extra,
+static int visit (const char *name, const dfs_stat_t *st, const tree_entry_t *extra,
                   void *arg)
 {
     survey_t *self = arg;

@@ -1,56 +1,34 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements dfs_dir_t, which reads a directory entry by entry. The listing is fetched
- * in pages, and each page continues after the last name of the previous one. A
- * dfs_dir_t has no lock, so only one thread may use it at a time. At most one request
- * is in flight. */
+/* Implements dfs_dir_t, which reads a directory entry by entry. A dfs_dir_t has no
+ * lock, so only one thread may use it at a time. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/dfs_fs.h"
-#include "client/lib/internal.h"
 #include "client/lib/keys/plain_xattrs.h"
+#include "client/lib/namespace/listing.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "client/lib/util/version_info.h"
 #include "common/memory.h"
-#include "common/units.h"
 #include "msgs/key_path.h"
-#include "msgs/listing_entry.h"
 #include "msgs/version_id.h"
 
 #define PAGE_ENTRIES 4096
-
-/* The request for one page. */
-typedef struct page_request {
-    bool in_flight;
-    call_t call;
-    ask_t ask;
-    Dfs__Envelope env;
-    Dfs__List body;
-} page_request_t;
 
 struct dfs_dir {
     dfs_t *dfs;
     dfs_at_t at;
     dfs_dir_options_t options;
     Dfs__ObjectQuery objects; /* zeroed unless objects are listed; owns its texts */
-    page_request_t request;
-    arena_t *arena; /* holds PAGE */
-    Dfs__Listing *page;
-    size_t next;         /* index in the page's entries, or offset in its rows */
-    listing_entry_t row; /* the row that was read last */
-    char *cursor;        /* the next page starts after it; NULL: at the start */
-    size_t cursor_len;   /* the cursor of a version listing may contain zeros */
-    uint64_t index;      /* the version that is listed; 0: the current one */
-    bool ended;
+    listing_t *listing;
     bool has_self; /* SELF is valid */
     dfs_attr_t self;
     dfs_entry_t entry;
     plain_xattrs_t xattrs; /* of ENTRY, if that is encrypted */
     uint64_t missing_key;  /* the last key that was not available */
-    char path[4096 + 1], target[4096 + 1];
 };
 
 static char *copy_of (const char *text)
@@ -58,20 +36,10 @@ static char *copy_of (const char *text)
     return text ? memory_strdup (text) : NULL;
 }
 
-static int on_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static void build_query (dfs_dir_t *self)
 {
-    dfs_dir_t *self = arg;
+    Dfs__List *body = &self->listing->query;
 
-    if (env->body_case != DFS__ENVELOPE__BODY_LISTING)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    self->page = env->listing;
-    loop_keep_message (self->dfs, self->arena);
-    return 0;
-}
-
-static void build_request (dfs_dir_t *self, Dfs__List *body)
-{
-    dfs__list__init (body);
     AT_PUT (*body, path, self->at);
     body->has_recursive = body->has_xattrs = body->has_limit = true;
     body->recursive = self->options.recursive;
@@ -83,51 +51,15 @@ static void build_request (dfs_dir_t *self, Dfs__List *body)
         body->xattr = at_path ((dfs_at_t){0, self->options.xattr});
     body->has_basic = body->basic = self->options.basic;
     body->objects = self->objects.prefix.data ? &self->objects : NULL;
-    body->has_self = body->self = !self->has_self && !body->objects;
+    body->has_self = body->self = !body->objects;
     body->limit = self->options.page > 0 && self->options.page < PAGE_ENTRIES
                       ? (uint32_t)self->options.page
                       : PAGE_ENTRIES;
     body->has_prefix = self->options.prefix != NULL;
     if (body->has_prefix)
         body->prefix = at_path ((dfs_at_t){0, self->options.prefix});
-    body->has_cursor = self->cursor != NULL;
-    if (body->has_cursor)
-        body->cursor = (ProtobufCBinaryData){self->cursor_len, (uint8_t *)self->cursor};
-    body->has_index = self->index != 0;
-    body->index = self->index;
-}
-
-static int request_page (dfs_dir_t *self, dfs_error_t *err)
-{
-    page_request_t *request = &self->request;
-    int rc = call_begin (&request->call, self->dfs, err);
-
-    if (rc < 0)
-        return rc;
-    build_request (self, &request->body);
-    dfs__envelope__init (&request->env);
-    request->env.body_case = DFS__ENVELOPE__BODY_LIST;
-    request->env.list = &request->body;
-    request->ask = (ask_t){.env = &request->env, .use = on_page, .arg = self};
-    request->in_flight = true;
-    call_ask_start (&request->call, &request->ask);
-    return 0;
-}
-
-/* Waits for the page that was already requested, or requests the next page and waits
- * for it. */
-static int await_page (dfs_dir_t *self, dfs_error_t *err)
-{
-    page_request_t *request = &self->request;
-    int rc =
-        request->in_flight ? client_check (self->dfs, err) : request_page (self, err);
-
-    if (rc < 0)
-        return rc;
-    rc = call_wait (&request->call, &request->ask.op, err);
-    call_end (&request->call);
-    request->in_flight = false;
-    return rc;
+    if (self->options.after)
+        body->cursor = at_path ((dfs_at_t){0, self->options.after});
 }
 
 dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *options,
@@ -142,12 +74,13 @@ dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *optio
         self->options = *options;
     self->options.prefix = copy_of (self->options.prefix);
     self->options.xattr = copy_of (self->options.xattr);
-    self->cursor = copy_of (self->options.after);
-    self->cursor_len = self->cursor ? strlen (self->cursor) : 0;
-    self->arena = arena_new (MESSAGE_ARENA);
-    if (self->options.ahead)
-        /* after a failure, the first read retries and reports it */
-        request_page (self, NULL);
+    self->options.after = copy_of (self->options.after);
+    self->listing = listing_open (dfs);
+    if (self->options
+            .ahead) { /* after a failure, the first read retries and reports it */
+        build_query (self);
+        listing_request (self->listing, NULL);
+    }
     return self;
 }
 
@@ -207,9 +140,9 @@ dfs_dir_t *dfs_versions_open (dfs_t *dfs, const char *bucket,
 void dfs_dir_version (const dfs_dir_t *self, dfs_version_info_t *info)
 {
     *info = (dfs_version_info_t){0};
-    if (self->next == 0 || self->page->has_rows)
+    if (!self->listing->attr || self->listing->page->has_rows)
         return;
-    const Dfs__Attr *attr = self->page->entries[self->next - 1]->attr;
+    const Dfs__Attr *attr = self->listing->attr;
     version_info_of_attr (attr, info);
     if (attr->object || attr->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         snprintf (info->position, sizeof info->position, "%016" PRIx64,
@@ -220,8 +153,7 @@ void dfs_dir_version (const dfs_dir_t *self, dfs_version_info_t *info)
 
 const Dfs__Attr *dir_wire_attr (const dfs_dir_t *self)
 {
-    return self->page->has_rows ? &self->row.attr
-                                : self->page->entries[self->next - 1]->attr;
+    return self->listing->attr;
 }
 
 void dfs_dir_close (dfs_dir_t **self_p)
@@ -230,12 +162,8 @@ void dfs_dir_close (dfs_dir_t **self_p)
 
     if (!self)
         return;
-    if (self->request.in_flight && client_check (self->dfs, NULL) == 0) {
-        op_cancel (&self->request.ask.op);
-        await_page (self, NULL);
-    }
+    listing_close (&self->listing);
     plain_xattrs_clear (&self->xattrs);
-    arena_destroy (&self->arena);
     free ((char *)(uintptr_t)self->at.path);
     free ((char *)(uintptr_t)self->options.prefix);
     free ((char *)(uintptr_t)self->options.xattr);
@@ -243,56 +171,22 @@ void dfs_dir_close (dfs_dir_t **self_p)
     free (self->objects.delimiter.data);
     free (self->objects.after.data);
     free (self->objects.after_version.data);
-    free (self->cursor);
+    free ((char *)(uintptr_t)self->options.after);
     free (self);
     *self_p = NULL;
 }
 
-/* Fetches the next page from the same version. If the broker no longer has that
- * version, the listing continues in the current one. */
-static int next_page (dfs_dir_t *self, dfs_error_t *err)
+/* Fetches the first page, which has the attributes of the directory itself. */
+static int first_page (dfs_dir_t *self, dfs_error_t *err)
 {
-    int rc = await_page (self, err);
-
-    if (rc == DFS_ESTALE && self->index != 0) {
-        self->index = 0;
-        rc = await_page (self, err);
-    }
-    if (rc < 0)
-        return rc;
-    const Dfs__Listing *page = self->page;
-    if (page->self && !self->has_self) {
-        attr_take (page->self, &self->self);
-        self->has_self = true;
-    }
-    self->next = 0;
-    self->index = page->index;
-    self->ended = !page->has_cursor || page->cursor.len == 0;
-    free (self->cursor);
-    self->cursor_len = page->cursor.len;
-    self->cursor = memory_zalloc (self->cursor_len + 1);
-    if (self->cursor_len > 0)
-        memcpy (self->cursor, page->cursor.data, self->cursor_len);
-    return 0;
-}
-
-/* Copies TEXT and a terminating zero into BUF. Returns false if SIZE is too small. */
-static bool copy_text (const ProtobufCBinaryData *text, char *buf, size_t size)
-{
-    if (text->len >= size)
-        return false;
-    memcpy (buf, text->data, text->len);
-    buf[text->len] = 0;
-    return true;
-}
-
-/* A page has packed rows instead of entries if they were requested and the broker
- * supports them. */
-static bool page_is_read (const dfs_dir_t *self)
-{
-    const Dfs__Listing *page = self->page;
-
-    return self->next == (page->has_rows ? page->rows.len : page->n_entries);
+    if (self->listing->page)
+        return 0;
+    build_query (self);
+    const int rc = listing_next_page (self->listing, err);
+    self->has_self = rc == 0 && self->listing->page->self;
+    if (self->has_self)
+        attr_take (self->listing->page->self, &self->self);
+    return rc;
 }
 
 static void decrypt_xattrs (dfs_dir_t *self, const Dfs__Attr *attr)
@@ -303,8 +197,8 @@ static void decrypt_xattrs (dfs_dir_t *self, const Dfs__Attr *attr)
     plain_xattrs_clear (&self->xattrs);
     for (size_t i = 0; i < attr->n_xattrs; i++)
         plain_xattrs_add (&self->xattrs, keys, attr->key_id, attr->xattrs[i]);
-    for (size_t at = 0;
-         self->page->has_rows && listing_entry_next_xattr (&self->row, &at, &packed);)
+    for (size_t at = 0; self->listing->page->has_rows &&
+                        listing_entry_next_xattr (&self->listing->row, &at, &packed);)
         plain_xattrs_add (&self->xattrs, keys, attr->key_id, &packed);
 }
 
@@ -328,28 +222,13 @@ static int load_xattrs (dfs_dir_t *self, const Dfs__Attr *attr, dfs_error_t *err
 
 int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
 {
-    int rc = 0;
+    int rc = first_page (self, err);
 
-    while (self->request.in_flight || !self->page || page_is_read (self)) {
-        if (self->ended)
-            return 0;
-        rc = next_page (self, err);
-        if (rc < 0)
-            return rc;
-    }
-    const ProtobufCBinaryData *path = &self->row.path;
-    const Dfs__Attr *attr = &self->row.attr;
-    if (!self->page->has_rows) {
-        path = &self->page->entries[self->next]->path;
-        attr = self->page->entries[self->next++]->attr;
-    } else if (!listing_entry_unpack (&self->page->rows, &self->next, &self->row))
-        return fail (err, DFS_EPROTO, "the broker sent a truncated directory entry");
-    if (!copy_text (path, self->path, sizeof self->path) ||
-        (attr->has_target &&
-         !copy_text (&attr->target, self->target, sizeof self->target)))
-        return fail (err, DFS_EPROTO, "the path of a directory entry is too long");
-    self->entry.path = self->path;
-    self->entry.target = attr->has_target ? self->target : NULL;
+    if (rc < 0 || (rc = listing_read (self->listing, err)) <= 0)
+        return rc;
+    const Dfs__Attr *attr = self->listing->attr;
+    self->entry.path = self->listing->path;
+    self->entry.target = attr->has_target ? self->listing->target : NULL;
     attr_take (attr, &self->entry.attr);
     if (attr->key_id && (rc = load_xattrs (self, attr, err)) < 0)
         return rc;
@@ -359,7 +238,7 @@ int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
 
 int dfs_dir_stat (dfs_dir_t *self, dfs_attr_t *attr, dfs_error_t *err)
 {
-    int rc = !self->request.in_flight && self->page ? 0 : next_page (self, err);
+    int rc = first_page (self, err);
 
     if (rc == 0 && !self->has_self) { /* older brokers do not send these attributes */
         rc = dfs_at_stat (self->dfs, self->at, true, &self->self, err);
@@ -384,12 +263,12 @@ static const void *find_xattr (Dfs__Xattr *const *list, size_t n, const char *na
 
 const void *dfs_dir_xattr (const dfs_dir_t *self, const char *name, size_t *size)
 {
-    if (self->next == 0)
+    if (!self->listing->attr)
         return NULL;
     if (self->entry.attr.key_id)
         return find_xattr (self->xattrs.list, self->xattrs.n, name, size);
-    if (self->page->has_rows)
-        return listing_entry_xattr (&self->row, name, size);
-    const Dfs__Attr *attr = self->page->entries[self->next - 1]->attr;
+    if (self->listing->page->has_rows)
+        return listing_entry_xattr (&self->listing->row, name, size);
+    const Dfs__Attr *attr = self->listing->attr;
     return find_xattr (attr->xattrs, attr->n_xattrs, name, size);
 }

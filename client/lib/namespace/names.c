@@ -30,6 +30,7 @@ typedef struct many {
     int *codes;
     size_t n, next, done;
     uint64_t at;      /* version of what is cloned; 0: now */
+    uint64_t dir, twin; /* the bases of renames into a twin, or 0 */
     many_one_t *ones; /* in flight */
     size_t n_ones;
     dfs_error_t err; /* of the first that failed */
@@ -142,6 +143,9 @@ static void many_build (change_t *change, arena_t *arena, Dfs__Op *op)
         break;
     case DFS_CHANGE_RENAME:
         build_rename (what, arena, op);
+        message_tell (op->rename, from_base, all->dir);
+        message_tell (op->rename, to_base, all->twin);
+        message_tell (op->rename, inner, all->twin != 0);
         break;
     case DFS_CHANGE_CLONE:
         build_clone (what, all->at, arena, op);
@@ -278,6 +282,13 @@ int dfs_unlink_many (dfs_t *dfs, const char *const *paths, size_t n, int *codes,
 }
 
 /* --- changes --- */
+
+int names_move_to_twin (dfs_t *dfs, uint64_t dir, uint64_t twin, dfs_change_t *renames,
+                        size_t n, dfs_error_t *err)
+{
+    return run (&(many_t){.changes = renames, .n = n, .dir = dir, .twin = twin}, dfs,
+                err);
+}
 
 /* N of them, all here: what leads to another cluster is DFS_EELSEWHERE. */
 static int change_here (dfs_t *dfs, dfs_change_t *changes, size_t n, dfs_error_t *err)

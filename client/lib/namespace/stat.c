@@ -31,7 +31,7 @@ typedef struct stats {
     size_t n, next, done, in_flight;
     bool follow;
     dfs_stat_t *st;
-    list_extra_t *extra; /* may be NULL */
+    tree_entry_t *extra; /* may be NULL */
     int *codes;
     dfs_error_t err; /* the first failure */
 } stats_t;
@@ -66,8 +66,10 @@ static void store_results (stat_batch_t *batch, const Dfs__StatReply *reply)
         attr_to_stat (result->attr, &stats->st[at]);
         attr_target (result->attr, &stats->st[at]);
         stats->st[at].inode ^= route_inode_tag (stats->op.dfs);
-        if (stats->extra)
-            stats->extra[at] = attr_to_extra (result->attr);
+        if (stats->extra) {
+            stats->extra[at] = attr_to_entry (result->attr);
+            stats->extra[at].inode = stats->st[at].inode;
+        }
     }
 }
 
@@ -199,7 +201,7 @@ static void stat_remote (dfs_t *dfs, const size_t *which, const char *const *pat
 {
     stats_t *stats = arg;
     dfs_stat_t *st = memory_calloc (n, sizeof *st);
-    list_extra_t *extra = memory_calloc (n, sizeof *extra);
+    tree_entry_t *extra = memory_calloc (n, sizeof *extra);
     int *codes = memory_calloc (n, sizeof *codes);
     dfs_error_t err = {0};
 
@@ -219,7 +221,7 @@ static void stat_remote (dfs_t *dfs, const size_t *which, const char *const *pat
 }
 
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                     dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
+                     dfs_stat_t *st, tree_entry_t *extra, int *codes, dfs_error_t *err)
 {
     stats_t stats = {.paths = paths,
                      .n = n,

@@ -29,6 +29,7 @@ static void open_run (job_t *job, digest_t *digest)
     if (file->part)
         file->source.size = task->seen.size;
     if (task->code < 0 || file->source.stream || file->source.known ||
+        (file->source.sparse && file->source.small_holes) ||
         put_encrypted_size (file, file->source.size) > PUT_SMALL ||
         file->source.size > file->chunk_size || file->source.size == 0)
         return;

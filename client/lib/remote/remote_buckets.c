@@ -188,7 +188,7 @@ static remote_object_t object_of (const Dfs__ListEntry *entry)
                            .mtime_ns = attr->mtime_ns,
                            .xattrs = attr->xattrs_hash,
                            .key_id = attr->key_id,
-                           .mode = attr->mode & ~attr_to_extra (attr).ownerless_bits,
+                           .mode = attr_to_entry (attr).mode,
                            .uid = attr->uid,
                            .gid = attr->gid,
                            .has_digest = attr->sha256_tree.len == sizeof out.digest,

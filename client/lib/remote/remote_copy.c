@@ -29,8 +29,8 @@ typedef struct transfer {
     version_t source;
     source_known_t known;
     write_key_t key; /* of the destination; it has no generation for a verbatim copy */
-    bool key_outdated;      /* the destination lacks generations of the source's key */
-    bool diffed; /* source.xattrs has only the changes for an existing file */
+    bool key_outdated; /* the destination lacks generations of the source's key */
+    bool diffed;       /* source.xattrs has only the changes for an existing file */
     remote_import_t import; /* these two are for an object version */
     put_version_t version;
     void *plaintext; /* of a small encrypted file; owned */
@@ -197,6 +197,8 @@ static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
     xattr_set_t own = file->source.xattrs;
 
     xattr_set_drop_content_attrs (&dest->xattrs);
+    if (file->options->inherit_acls) /* the replaced file keeps its ACL */
+        xattr_set_drop (&dest->xattrs, xattr_is_acl);
     if (base)
         xattr_set_drop_content_attrs (&base->xattrs);
     file->source.xattrs =
@@ -217,7 +219,8 @@ static void reconcile (transfer_t *file, version_t *dest, version_t *base)
     if (item->code < 0 || item->same || file->options->compare_only)
         return;
     if (item->same_content && file->known.recoded && !base && !item->if_version &&
-        !item->no_replace && put_flags (file->options) & DFS_PUT_REPLACE)
+        !item->no_replace && !file->options->inherit_acls &&
+        put_flags (file->options) & DFS_PUT_REPLACE)
         /* After a refusal, such as that of a new owner, the file is copied. */
         item->same = version_copy_attributes (&file->source, file->to, dest, &file->key,
                                               NULL) == 0;
@@ -350,6 +353,14 @@ static int adapt_mode (dfs_t *to, uint32_t *mode, dfs_error_t *err)
     return rc == DFS_EPERM || rc == DFS_EVERSION ? 0 : rc;
 }
 
+/* Setting the owner clears the set-ID bits, unless the mode is set with it. A default
+ * ACL would limit the mode too. */
+static bool sets_mode (const version_t *source)
+{
+    return source->mode & MODE_SET_ID ||
+           xattr_set_find (&source->xattrs, XATTR_ACL_ACCESS);
+}
+
 /* Makes the commits remove an inherited ACL, and set only attributes that TO accepts.
  */
 static void adapt_attributes (dfs_t *to, transfer_t *files, size_t n)
@@ -359,14 +370,17 @@ static void adapt_attributes (dfs_t *to, transfer_t *files, size_t n)
 
     for (size_t i = 0; i < n; i++) {
         remote_copy_item_t *item = files[i].item;
+        version_t *source = &files[i].source;
         if (item->code < 0 || item->same)
             continue;
         if (has_acls && !files[i].diffed && !files[i].options->inherit_acls)
-            xattr_set_ensure (&files[i].source.xattrs, XATTR_ACL_ACCESS, NULL, 0);
-        item->code =
-            remote_xattrs_adapt (to, &support, &files[i].source.xattrs, &item->error);
+            xattr_set_ensure (&source->xattrs, XATTR_ACL_ACCESS, NULL, 0);
+        item->code = remote_xattrs_adapt (to, &support, &source->xattrs, &item->error);
         if (item->code == 0)
-            item->code = adapt_mode (to, &files[i].source.mode, &item->error);
+            item->code = adapt_mode (to, &source->mode, &item->error);
+        if (item->code == 0 && has_acls && files[i].options->inherit_acls &&
+            sets_mode (source))
+            item->code = remote_acl_inherit (to, item->dest, source, &item->error);
     }
 }
 
@@ -381,10 +395,7 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
                              .if_version = self->item->if_version};
     if (self->key.generation)
         version_add_origin (source);
-    /* Setting the owner clears the set-ID bits, unless the mode is set with it. A
-     * default ACL would limit the mode too. */
-    source->set.has_mode =
-        item->mode & MODE_SET_ID || xattr_set_find (&source->xattrs, XATTR_ACL_ACCESS);
+    source->set.has_mode = sets_mode (source);
     source->set.mode = item->mode;
     source->set.xattrs = source->xattrs.list;
     source->set.n_xattrs = source->xattrs.n;

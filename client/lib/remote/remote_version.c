@@ -61,7 +61,7 @@ static int parse_version (dfs_t *dfs, version_t *self, const Dfs__OpenResult *re
     self->at.key_id = attr->key_id;
     self->at.size = attr->size;
     self->at.layout = attr_layout (attr);
-    self->mode = attr->mode & ~attr_to_extra (attr).ownerless_bits;
+    self->mode = attr_to_entry (attr).mode;
     self->mtime_ns = attr->mtime_ns;
     self->set.has_uid = attr->has_uid;
     self->set.uid = attr->uid;

@@ -69,4 +69,8 @@ bool version_same_content (const version_t *source, const version_t *dest);
 int remote_xattrs_adapt (dfs_t *to, archive_support_t *support, xattr_set_t *changes,
                          dfs_error_t *err);
 
+/* Limits the mode and the ACL of SOURCE by the ACL that a file at DEST in TO gets. */
+int remote_acl_inherit (dfs_t *to, const char *dest, version_t *source,
+                        dfs_error_t *err);
+
 #endif

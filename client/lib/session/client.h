@@ -68,6 +68,9 @@ typedef struct client_hooks {
     /* Returns true if there is memory for frames from workers. */
     bool (*wants_frames) (const dfs_t *dfs);
     void (*receive_frames) (dfs_t *dfs);
+    /* Opens another handle for the same cluster and user. */
+    dfs_t *(*reopen) (const dfs_t *dfs, dfs_error_t *err);
+    void (*close) (dfs_t **dfs_p);
 } client_hooks_t;
 
 /* The handle holds the configuration, the connections, and a pointer to the state of

@@ -134,16 +134,26 @@ static uint32_t ownerless_bits (const Dfs__Attr *attr)
     return (attr->has_uid ? 0 : S_ISUID) | (attr->has_gid ? 0 : S_ISGID);
 }
 
-list_extra_t attr_to_extra (const Dfs__Attr *attr)
+tree_entry_t attr_to_entry (const Dfs__Attr *attr)
 {
-    return (list_extra_t){
-        .xattrs = attr->xattrs_hash,
+    tree_entry_t entry = {
+        .type = (enum dfs_type)attr->type,
+        .mode = visible_mode (attr) & ~ownerless_bits (attr),
+        .uid = attr->has_uid ? attr->uid : ID_NONE,
+        .gid = attr->has_gid ? attr->gid : ID_NONE,
+        .nlink = attr->nlink,
+        .size = attr->size,
+        .mtime_ns = attr->mtime_ns,
+        .inode = attr->inode,
+        .version = attr->version,
+        .chunk_size = attr->chunk_size,
+        .policy = attr->policy,
+        .has_digest = attr->has_sha256_tree && attr->sha256_tree.len == 32,
+        .mapped = attr->mapped,
+        .xattrs_hash = attr->xattrs_hash,
         .key_id = attr->key_id,
         .in_bucket = attr->bucket != 0 || attr->object,
         .remote_link = attr->elsewhere,
-        .ownerless_bits = ownerless_bits (attr),
-        .lacks_uid = !attr->has_uid,
-        .lacks_gid = !attr->has_gid,
         .special = attr->type == DFS__FILE_TYPE__FILE_SPECIAL ? type_of (attr) : 0,
         .rdev = attr->rdev,
         .implicit = is_implicit (attr),
@@ -155,4 +165,10 @@ list_extra_t attr_to_extra (const Dfs__Attr *attr)
         .shares = attr->shares_hash,
         .quota_bytes = attr->quota_bytes,
         .quota_files = attr->quota_files};
+
+    if (entry.has_digest)
+        memcpy (entry.digest, attr->sha256_tree.data, sizeof entry.digest);
+    if (attr->owner)
+        memccpy (entry.owner, attr->owner, 0, sizeof entry.owner - 1);
+    return entry;
 }

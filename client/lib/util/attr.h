@@ -17,7 +17,7 @@ void attr_take (const Dfs__Attr *from, dfs_attr_t *to);
 void attr_set (const dfs_attr_t *from, int fields, Dfs__OpSetattr *to);
 /* Identifies the extent list that a read handle for ATTR refers to. */
 uint64_t attr_layout (const Dfs__Attr *attr);
-list_extra_t attr_to_extra (const Dfs__Attr *attr);
+tree_entry_t attr_to_entry (const Dfs__Attr *attr);
 
 /* Returns MODE, which may have MODE_IMPLICIT, as a request carries it, with the
  * request's flag in *SETUID. */

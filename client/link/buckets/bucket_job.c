@@ -2,15 +2,14 @@
 /* One request for each 128 buckets fetches their settings and their changed versions,
  * so a bucket without changes costs nothing else. */
 #include "client/link/buckets/bucket_job.h"
-
-#include <stdlib.h>
-#include <string.h>
-
+#include "client/link/buckets/bucket_steps.h"
 #include "client/link/buckets/version_expiry.h"
-#include "client/link/planner/list_stream.h"
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 #define RETRY_MAX 1000 /* beyond this, the whole bucket is compared again */
 
@@ -20,7 +19,7 @@ static char *path_of_key (const bucket_job_t *self, const char *key)
 {
     bool directory;
     char *below = key_path_encode (key, &directory);
-    char *path = link_path_join (self->path, below);
+    char *path = tree_join (self->path, below);
 
     free (below);
     return path;
@@ -30,7 +29,7 @@ static bool is_excluded (const char *key, void *arg)
 {
     bucket_job_t *self = arg;
     char *path = path_of_key (self, key);
-    const bool blocked = link_paths_contain (self->blocked, path);
+    const bool blocked = tree_is_blocked (self->round->job, path);
     const bool omitted = link_paths_contain (self->round->omitted, path);
 
     self->incomplete |= blocked;
@@ -62,9 +61,12 @@ static int may_delete (uint64_t n, void *arg, dfs_error_t *err)
 
 static int on_progress (void *arg)
 {
-    const link_buckets_t *round = ((bucket_job_t *)arg)->round;
+    link_buckets_t *round = ((bucket_job_t *)arg)->round;
 
-    return round->progress ? round->progress (round->apply_arg) : 0;
+    if (!round->progress)
+        return 0;
+    const dfs_progress_t now = link_buckets_progress (round);
+    return round->progress (&now, round);
 }
 
 static void on_report (const remote_object_t *version, const dfs_error_t *why,
@@ -72,7 +74,7 @@ static void on_report (const remote_object_t *version, const dfs_error_t *why,
 {
     bucket_job_t *self = arg;
     link_bucket_t *known = self->known;
-    char id[DFS_VERSION_ID_MAX + 1], *path = link_path_join (self->path, version->key);
+    char id[DFS_VERSION_ID_MAX + 1], *path = tree_join (self->path, version->key);
 
     version_object_id (version, id);
     if (self->differs)
@@ -100,19 +102,19 @@ static void free_text (const char *text)
 void bucket_job_init (bucket_job_t *self, link_buckets_t *round, const char *path)
 {
     *self = (bucket_job_t){.round = round, .path = path, .may_remove = true};
-    self->dest.path = link_path_join (round->to->path, path);
-    self->sync = (version_sync_t){
-        .buckets = {.from = round->from->dfs,
-                    .to = round->to->dfs,
-                    .source = link_path_join (round->from->path, path),
-                    .dest = self->dest.path},
-        .queue = {.copy = {.pace = round->pace, .arg = round->apply_arg},
-                  .totals = &round->totals,
-                  .progress = on_progress,
-                  .report = on_report,
-                  .arg = self},
-        .is_excluded = is_excluded,
-        .may_delete = may_delete};
+    self->dest.path = tree_join (round->to->path, path);
+    self->sync =
+        (version_sync_t){.buckets = {.from = round->from->dfs,
+                                     .to = round->to->dfs,
+                                     .source = tree_join (round->from->path, path),
+                                     .dest = self->dest.path},
+                         .queue = {.copy = {.pace = round->pace, .arg = round},
+                                   .totals = &round->totals,
+                                   .progress = on_progress,
+                                   .report = on_report,
+                                   .arg = self},
+                         .is_excluded = is_excluded,
+                         .may_delete = may_delete};
 }
 
 void bucket_job_clear (bucket_job_t *self)
@@ -155,7 +157,7 @@ int bucket_job_each (link_buckets_t *round, const bucket_job_t *like,
     uint64_t after = 0;
 
     for (size_t i = 0; i < set->n; i++) {
-        sources[i].path = link_path_join (round->from->path, set->all[i].path);
+        sources[i].path = tree_join (round->from->path, set->all[i].path);
         if (set->all[i].version && (!after || set->all[i].version < after))
             after = set->all[i].version;
     }
@@ -168,7 +170,6 @@ int bucket_job_each (link_buckets_t *round, const bucket_job_t *like,
         bucket_job_init (&job, round, set->all[i].path);
         job.known = &set->all[i];
         job.source = &sources[i];
-        job.blocked = like->blocked;
         job.may_remove = like->may_remove;
         job.differs = like->differs;
         job.arg = like->arg;

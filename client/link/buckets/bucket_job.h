@@ -12,7 +12,6 @@ typedef struct bucket_job {
     link_bucket_t *known; /* may be NULL */
     remote_bucket_t *source, dest;
     version_sync_t sync;
-    const link_paths_t *blocked;
     bool may_remove;
     bool incomplete; /* some differences may remain */
     link_differs_f *differs;

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/link/planner/list_stream.h"
 #include "client/tool/bucket_remove.h"
 #include "common/error.h"
 #include "common/memory.h"
@@ -50,7 +49,7 @@ int bucket_job_purge (bucket_job_t *self, dfs_error_t *err)
 }
 
 static int note_bucket (const char *path, const dfs_stat_t *st,
-                        const list_extra_t *extra, void *found)
+                        const tree_entry_t *extra, void *found)
 {
     (void)st;
     if (extra->is_bucket)
@@ -68,7 +67,7 @@ static int purge_below (link_buckets_t *round, const char *top, const char *dest
     link_paths_add (&found, "");
     int rc = list_with_extra (round->to->dfs, dest, &options, note_bucket, &found, err);
     for (size_t i = 0; rc == 0 && i < found.n; i++) {
-        char *path = link_path_join (top, found.paths[i]);
+        char *path = tree_join (top, found.paths[i]);
         bucket_job_t job;
         bucket_job_init (&job, round, path);
         if ((rc = bucket_job_query_dest (&job, err)) == 0 && job.dest.versioned)
@@ -117,21 +116,21 @@ int bucket_type_at (dfs_t *dfs, const char *path, enum dfs_type *type, dfs_error
  * and go. That file stays if it is still there, because unlinking it would add a
  * marker. */
 static int remove_in_bucket (link_buckets_t *round, link_bucket_t *bucket,
-                             const link_removal_t *removal, const char *dest,
+                             const tree_step_t *step, const char *dest,
                              dfs_error_t *err)
 {
     dfs_t *dfs = round->to->dfs;
-    char *lifted = link_path_join (dest, OBJECT_PLAIN);
+    char *lifted = tree_join (dest, OBJECT_PLAIN);
     enum dfs_type type = DFS_NONE, lifted_type = DFS_NONE;
     int rc = 0;
 
-    if (removal->replaced && removal->directory)
+    if (step->phase == TREE_REPLACE && step->to.type == DFS_DIRECTORY)
         rc = dfs_setattr (dfs, dest, 0755 | MODE_IMPLICIT, UINT64_MAX, err);
-    if (rc == 0 && removal->replaced)
-        rc = vacate (round, bucket, removal->path, err);
+    if (rc == 0 && step->phase == TREE_REPLACE)
+        rc = vacate (round, bucket, step->to.path, err);
     if (rc == 0)
         rc = bucket_type_at (dfs, dest, &type, err);
-    if (type == DFS_DIRECTORY && removal->replaced)
+    if (type == DFS_DIRECTORY && step->phase == TREE_REPLACE)
         rc = bucket_type_at (dfs, lifted, &lifted_type, err);
     if (rc == 0 && type == DFS_DIRECTORY && lifted_type != DFS_FILE)
         rc = bucket_remove_tree (dfs, dest, err);
@@ -139,19 +138,19 @@ static int remove_in_bucket (link_buckets_t *round, link_bucket_t *bucket,
     return rc;
 }
 
-int link_buckets_remove (link_buckets_t *self, const link_tree_t *to,
-                         const link_removal_t *removal, dfs_error_t *err)
+int link_buckets_remove (link_buckets_t *self, const tree_step_t *step,
+                         dfs_error_t *err)
 {
-    const bool is_mirror = self && !self->base;
+    const bool is_mirror = self->set && !self->base;
     link_bucket_t *bucket =
-        is_mirror ? link_bucket_set_find (self->set, removal->path) : NULL;
-    char *dest = link_path_join (to->path, removal->path);
-    int rc = is_mirror && !bucket ? purge_below (self, removal->path, dest, err) : 0;
+        is_mirror ? link_bucket_set_find (self->set, step->to.path) : NULL;
+    char *dest = tree_join (self->to->path, step->to.path);
+    int rc = is_mirror && !bucket ? purge_below (self, step->to.path, dest, err) : 0;
 
     if (rc == 0)
-        rc = bucket ? remove_in_bucket (self, bucket, removal, dest, err)
-                    : bucket_remove_tree (to->dfs, dest, err);
+        rc = bucket ? remove_in_bucket (self, bucket, step, dest, err)
+                    : bucket_remove_tree (self->to->dfs, dest, err);
     free (dest);
     /* In a merge, a directory stays for the versions in it. */
-    return rc == DFS_ENOTEMPTY && self && self->base ? 0 : rc;
+    return rc == DFS_ENOTEMPTY && self->base ? 0 : rc;
 }

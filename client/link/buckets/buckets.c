@@ -71,7 +71,7 @@ static int mirror_bucket (bucket_job_t *self, dfs_error_t *err)
         return 0;
     }
     known->version = 0;
-    if (link_paths_contain (self->blocked, self->path) ||
+    if (tree_is_blocked (self->round->job, self->path) ||
         link_paths_contain (self->round->omitted, self->path))
         return 0;
     int rc = bucket_job_query_dest (self, err);
@@ -109,7 +109,7 @@ static int unite_bucket (bucket_job_t *self, dfs_error_t *err)
     bucket_pair_t *buckets = &self->sync.buckets;
     dfs_t *base = self->round->base;
     enum dfs_type at_base = DFS_NONE;
-    int rc = link_paths_contain (self->blocked, self->path)
+    int rc = tree_is_blocked (self->round->job, self->path)
                  ? 1
                  : bucket_job_query_dest (self, err);
 
@@ -132,12 +132,10 @@ static int unite_bucket (bucket_job_t *self, dfs_error_t *err)
     return rc == 0 ? version_sync_unite (&self->sync, err) : rc < 0 ? rc : 0;
 }
 
-int link_buckets_copy (link_buckets_t *self, const link_paths_t *blocked,
-                       bool may_remove, dfs_error_t *err)
+int link_buckets_copy (link_buckets_t *self, bool may_remove, dfs_error_t *err)
 {
-    return bucket_job_each (
-        self, &(bucket_job_t){.blocked = blocked, .may_remove = may_remove},
-        self->base ? unite_bucket : mirror_bucket, err);
+    return bucket_job_each (self, &(bucket_job_t){.may_remove = may_remove},
+                            self->base ? unite_bucket : mirror_bucket, err);
 }
 
 static int keep_if_versioned (bucket_job_t *self, dfs_error_t *err)
@@ -147,14 +145,9 @@ static int keep_if_versioned (bucket_job_t *self, dfs_error_t *err)
     return 0;
 }
 
-int link_buckets_narrow_merge (link_buckets_t *self, link_plan_t *plan,
-                               dfs_error_t *err)
+int link_buckets_narrow_merge (link_buckets_t *self, dfs_error_t *err)
 {
-    const int rc = bucket_job_each (self, &(bucket_job_t){0}, keep_if_versioned, err);
-
-    if (rc == 0)
-        link_plan_drop_objects (plan, self->set);
-    return rc;
+    return bucket_job_each (self, &(bucket_job_t){0}, keep_if_versioned, err);
 }
 
 /* --- a check --- */

@@ -34,7 +34,7 @@ int locks_release (request_t *request, handle_t *handle)
     pthread_mutex_unlock (&file->releasing);
     if (rc == 0)
         handle->wrote = false;
-    lock_waiters_wake (request->mount->waiters, &file->node->inode, 1);
+    lock_waiters_wake (request->mount->waiters, &(uint64_t){file->node->inode}, 1);
     return rc;
 }
 
@@ -60,7 +60,8 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
         return rc;
     lock_owners_granted (&handle->file->owners, lock, handle);
     if (releases)
-        lock_waiters_wake (request->mount->waiters, &request->node->inode, 1);
+        lock_waiters_wake (request->mount->waiters, &(uint64_t){request->node->inode},
+                           1);
     return committed;
 }
 

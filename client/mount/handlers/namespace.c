@@ -8,6 +8,7 @@
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/tree_move.h"
 #include "client/mount/request/vaults.h"
 #include "common/clock.h"
 
@@ -176,6 +177,8 @@ static int rename_complete (request_t *request, dfs_at_t from, dfs_at_t to,
         return refusal;
     rc = dfs_at_rename (request->mount->dfs, from, to, no_replace || refusal,
                         &request->err);
+    if (rc == DFS_EXDEV || rc == DFS_EPERM || rc == DFS_ENOTEMPTY)
+        rc = tree_move_after_refusal (request, from, to, no_replace || refusal);
     return rc == DFS_EEXIST && refusal ? refusal : rc;
 }
 

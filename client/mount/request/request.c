@@ -64,7 +64,7 @@ bool request_is_canceled (const request_t *request)
 {
     return (request->canceled && *request->canceled) ||
            (request->deadline && clock_mono () > request->deadline) ||
-           caller_is_dying (request->caller);
+           (clock_mono () > request->deaf_until && caller_is_dying (request->caller));
 }
 
 int request_lock (const request_t *request, pthread_mutex_t *mutex)

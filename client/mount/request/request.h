@@ -22,6 +22,7 @@ typedef struct request {
     uint64_t started_at;         /* monotonic; 0 after request_end */
     const atomic_bool *canceled; /* an optional flag that cancels the request */
     atomic_ullong deadline;      /* monotonic; cancels the request, unless it is 0 */
+    atomic_ullong deaf_until;    /* monotonic; no signal cancels it before then */
     TAILQ_ENTRY (request) link;  /* in the watchdog's list */
     dfs_error_t err;
 } request_t;

@@ -179,3 +179,10 @@ void name_cache_invalidate_name (name_cache_t *self, dfs_at_t at)
     slot->name = NULL;
     pthread_mutex_unlock (&self->lock);
 }
+
+void name_cache_flush (name_cache_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->flushed = ++self->changes;
+    pthread_mutex_unlock (&self->lock);
+}

@@ -42,5 +42,7 @@ void name_cache_add (name_cache_t *self, const name_cache_stamp_t *stamp, dfs_at
  * the file that the name AT refers to. */
 void name_cache_invalidate (name_cache_t *self, uint64_t inode);
 void name_cache_invalidate_name (name_cache_t *self, dfs_at_t at);
+/* Records a change by this mount that may affect any entry. */
+void name_cache_flush (name_cache_t *self);
 
 #endif

@@ -309,6 +309,34 @@ void node_table_swap_names (node_table_t *self, dfs_at_t a, dfs_at_t b)
     pthread_mutex_unlock (&self->lock);
 }
 
+void node_table_rebind (node_table_t *self, const map_t *twins)
+{
+    size_t cursor = 0;
+    const uint64_t *twin;
+
+    pthread_mutex_lock (&self->lock);
+    for (entry_t *entry; (entry = map_next (self->all, &cursor));) {
+        if (entry->node.origin.time_id)
+            continue;
+        if (!entry->retired && (twin = map_get (twins, entry->node.inode))) {
+            entry_t *other = find (self, &(node_t){.inode = *twin});
+            if (other)
+                retire (self, other);
+            map_take (self->current, hash_key (&entry->node), &entry->node);
+            entry->node.inode = *twin;
+            map_add (self->current, hash_key (&entry->node), entry);
+        }
+        if (!(twin = map_get (twins, entry->parent)))
+            continue;
+        char *name = entry->name ? memory_strdup (entry->name) : NULL;
+        if (name)
+            set_name (self, entry, (dfs_at_t){*twin, name});
+        entry->last_parent.inode = entry->parent = *twin;
+        free (name);
+    }
+    pthread_mutex_unlock (&self->lock);
+}
+
 bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *path)
 {
     char *end = path->buffer + sizeof path->buffer - 1, *start = end;

@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 
 #include "client/lib/dfs.h"
+#include "common/map.h"
 
 typedef struct node_table node_table_t;
 
@@ -40,7 +41,7 @@ typedef struct node {
     atomic_ullong guarded_until, names_cached_until;
     atomic_bool enforced;     /* the node is in a tree that limits callers */
     atomic_bool checks_walks; /* the kernel must send a getattr for each path walk */
-    uint64_t inode;
+    _Atomic uint64_t inode;   /* see node_table_rebind */
     node_origin_t origin;
     /* The kernel puts these two values into a file handle. */
     uint64_t id;
@@ -97,6 +98,9 @@ void node_table_put (node_table_t *self, node_t *node, uint64_t count);
 bool node_table_move_name (node_table_t *self, dfs_at_t from, const dfs_at_t *to);
 /* Records that the kernel is about to exchange the names A and B. */
 void node_table_swap_names (node_table_t *self, dfs_at_t a, dfs_at_t b);
+/* Makes the nodes of directories stand for the inodes that have replaced them. TWINS
+ * maps each old inode number to a pointer to the new one. The nodes keep their IDs. */
+void node_table_rebind (node_table_t *self, const map_t *twins);
 /* Fills in PATH for NODE. Returns false if the path cannot validate NODE, because the
  * node is retired or the kernel may have cached it under several names. */
 bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *path);

@@ -122,7 +122,7 @@ void changed_dir_clear (changed_dir_t *dir)
  * if a full comparison is expected. */
 static void assert_taken (change_tracker_t *touched, int n)
 {
-    link_dir_t *dirs;
+    tree_scope_t *dirs;
     dfs_error_t err;
     uint64_t at;
     size_t found;

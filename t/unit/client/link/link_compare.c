@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/link/change_tracker.h"
 #include "msgs/path.h"
 #include "t/unit/client/link/link_model.h"
 
@@ -19,8 +20,7 @@
 static void a_copy_becomes_like_its_source (void **state)
 {
     dfs_t from, to;
-    link_plan_t plan;
-    dfs_error_t err;
+    tree_job_t *plan;
     size_t changes = 0;
 
     (void)state;
@@ -28,54 +28,43 @@ static void a_copy_becomes_like_its_source (void **state)
         model_seed (i);
         model_plant (&from, true);
         model_plant (&to, model_pick (8) > 0);
-        const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
-        assert_int_equal (link_compare (&source, &dest, &plan, &err), 0);
-        assert_int_equal (plan.dest_names, to.n);
+        tree_options_t options = model_options (&from, &to);
+        plan = model_plan (options);
+        assert_int_equal (tree_result (plan)->dest_entries, to.n);
         size_t before = to.n;
-        assert_true (model_apply (&from, &to, &plan));
-        changes += plan.n_changes;
+        assert_true (model_apply (&from, &to, plan));
+        changes += model_count (plan);
         if (from.n != to.n ||
             memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
             fail_msg ("seed %u", i);
-        assert_true (plan.removed <= before);
-        link_plan_clear (&plan);
-        assert_int_equal (link_compare (&source, &dest, &plan, &err), 0);
-        if (plan.n_changes || plan.n_removals)
+        assert_true (tree_result (plan)->deletions <= before);
+        tree_job_destroy (&plan);
+        plan = model_plan (options);
+        if (model_count (plan))
             fail_msg ("seed %u: a second comparison finds something", i);
-        link_plan_clear (&plan);
+        tree_job_destroy (&plan);
     }
     assert_true (changes > SEEDS);
 }
 
-/* A comparison that is split into parts to bound its memory gives the same result. */
-static void a_part_after_the_other_makes_the_same (void **state)
+/* The plan continues in a temporary file, whose failure must not shorten it silently.
+ */
+static void a_large_plan_takes_one_pass (void **state)
 {
-    const link_scope_t scope = {.max_changes = 3};
-    dfs_t from, to;
-    link_plan_t plan;
-    dfs_error_t err;
-    size_t parts = 0;
+    dfs_t from = {.many = 120000}, to = {0};
 
     (void)state;
-    for (unsigned i = 0; i < SEEDS / 10; i++) {
-        model_seed (i);
-        model_plant (&from, true);
-        model_plant (&to, model_pick (8) > 0);
-        const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
-        bool more = true;
-        for (int part = 0; more; part++) {
-            assert_true (part < MODEL_NODES);
-            assert_int_equal (link_compare_in (&source, &dest, &scope, &plan, &err), 0);
-            more = plan.partial;
-            parts += more;
-            assert_true (model_apply (&from, &to, &plan));
-            link_plan_clear (&plan);
-        }
-        if (from.n != to.n ||
-            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
-            fail_msg ("seed %u", i);
-    }
-    assert_true (parts > SEEDS / 10);
+    model_set (&from, &(node_t){.type = DFS_DIRECTORY});
+    const tree_options_t options = model_options (&from, &to);
+    tree_job_t *plan = model_plan (options);
+    assert_int_equal (model_count (plan), from.many + 2);
+    tree_job_destroy (&plan);
+    setenv ("TMPDIR", "/nonexistent", 1);
+    plan = tree_job_new (&options);
+    assert_int_equal (tree_plan (plan, NULL), DFS_ESYS);
+    assert_int_equal (tree_apply (plan, 0, TREE_FINISH, NULL), DFS_ESYS);
+    tree_job_destroy (&plan);
+    unsetenv ("TMPDIR");
 }
 
 /* --- incremental comparisons --- */
@@ -150,9 +139,9 @@ static void change (dfs_t *tree, told_t *told, size_t *n)
 
 /* Converts the N sorted events of TOLD to dfs-link's list of changed directories. With
  * NAMES, the list includes the changed names. */
-static link_dir_t *dirs_of (const told_t *told, size_t n, bool names, size_t *found)
+static tree_scope_t *dirs_of (const told_t *told, size_t n, bool names, size_t *found)
 {
-    link_dir_t *dirs = calloc (CHANGES, sizeof *dirs), *dir = dirs;
+    tree_scope_t *dirs = calloc (CHANGES, sizeof *dirs), *dir = dirs;
 
     assert_non_null (dirs);
     for (size_t i = 0; i < n; i++) {
@@ -160,9 +149,9 @@ static link_dir_t *dirs_of (const told_t *told, size_t n, bool names, size_t *fo
         if (i > 0 && !same)
             dir++;
         if (!same)
-            *dir =
-                (link_dir_t){.path = strdup (told[i].dir),
-                             .names = names ? calloc (CHANGES, sizeof (char *)) : NULL};
+            *dir = (tree_scope_t){.path = strdup (told[i].dir),
+                                  .names =
+                                      names ? calloc (CHANGES, sizeof (char *)) : NULL};
         if (names && told[i].name[0] &&
             (dir->n == 0 || strcmp (dir->names[dir->n - 1], told[i].name) != 0))
             dir->names[dir->n++] = strdup (told[i].name);
@@ -171,21 +160,22 @@ static link_dir_t *dirs_of (const told_t *told, size_t n, bool names, size_t *fo
     return dirs;
 }
 
-/* Returns whether the directory existed before, which dfs-link knows from its inode. */
-static bool was_there (const char *path, uint64_t inode, void *arg)
+/* dfs-link knows from its inode whether a directory existed before. */
+static int descend_if_new (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                           dfs_error_t *err)
 {
-    (void)inode;
+    (void)to;
+    (void)err;
     for (const told_t *told = arg; told < (told_t *)arg + CHANGES; told++)
-        if (told->fresh && strcmp (told->dir, path) == 0)
-            return false;
-    return true;
+        if (told->fresh && strcmp (told->dir, from->path) == 0)
+            return TREE_DESCEND;
+    return 0;
 }
 
 static void what_changed_is_enough (bool names)
 {
     dfs_t from, to;
-    link_plan_t plan;
-    dfs_error_t err;
+    tree_job_t *plan;
 
     for (unsigned i = 0; i < (names ? SEEDS / 10 : SEEDS); i++) {
         told_t told[CHANGES];
@@ -197,18 +187,18 @@ static void what_changed_is_enough (bool names)
         for (unsigned k = model_pick (6) + 1; k > 0; k--)
             change (&from, told, &n);
         qsort (told, n, sizeof *told, by_path);
-        link_dir_t *dirs = dirs_of (told, n, names, &found);
-        const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
-        const link_scope_t scope = {.dirs = dirs,
-                                    .n = found,
-                                    .directory = names ? was_there : NULL,
-                                    .arg = told};
-        assert_int_equal (link_compare_in (&source, &dest, &scope, &plan, &err), 0);
-        assert_true (model_apply (&from, &to, &plan));
+        tree_scope_t *dirs = dirs_of (told, n, names, &found);
+        tree_options_t options = model_options (&from, &to);
+        options.scopes = dirs;
+        options.n_scopes = found;
+        options.visit = names ? descend_if_new : NULL;
+        options.arg = told;
+        plan = model_plan (options);
+        assert_true (model_apply (&from, &to, plan));
         if (from.n != to.n ||
             memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
             fail_msg ("seed %u", i);
-        link_plan_clear (&plan);
+        tree_job_destroy (&plan);
         link_dirs_free (dirs, found);
     }
 }
@@ -228,22 +218,23 @@ static void names_that_changed_are_enough (void **state)
 static void without_a_source_nothing_is_said (void **state)
 {
     dfs_t from, to;
-    link_plan_t plan;
-    dfs_error_t err;
+    tree_job_t *plan;
 
     (void)state;
     model_plant (&from, false);
     model_plant (&to, true);
-    const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
-    assert_int_equal (link_compare (&source, &dest, &plan, &err), DFS_ENOENT);
-    assert_int_equal (plan.n_removals + plan.n_changes, 0);
+    tree_options_t options = model_options (&from, &to);
+    plan = tree_job_new (&options);
+    assert_int_equal (tree_plan (plan, NULL), DFS_ENOENT);
+    assert_int_equal (model_count (plan), 0);
+    tree_job_destroy (&plan);
 }
 
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (a_copy_becomes_like_its_source),
-        cmocka_unit_test (a_part_after_the_other_makes_the_same),
+        cmocka_unit_test (a_large_plan_takes_one_pass),
         cmocka_unit_test (directories_that_changed_are_enough),
         cmocka_unit_test (names_that_changed_are_enough),
         cmocka_unit_test (without_a_source_nothing_is_said),

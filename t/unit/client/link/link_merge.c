@@ -79,15 +79,6 @@ static size_t has (const dfs_t *dfs, uint64_t content)
     return n;
 }
 
-static void compare (const dfs_t *from, const dfs_t *to, link_plan_t *plan)
-{
-    const link_tree_t a = {(dfs_t *)(uintptr_t)from, "/"};
-    const link_tree_t b = {(dfs_t *)(uintptr_t)to, "/"};
-    dfs_error_t err;
-
-    assert_int_equal (link_compare (&a, &b, plan, &err), 0);
-}
-
 /* Checks that RESULT has each content of SIDE that is new since BASE, or that neither
  * site deleted. */
 static void check (const dfs_t *base, const dfs_t *side, const dfs_t *other,
@@ -127,21 +118,18 @@ static void check_modes (dfs_t *base, dfs_t *side, dfs_t *other, dfs_t *result,
     }
 }
 
-/* Plans the changes to THEIRS for the moment when MINE rejoins. */
-static void plan_return (dfs_t *base, const dfs_t *mine, const dfs_t *theirs,
-                         link_plan_t *out)
+/* Plans the changes to THEIRS for the moment when MINE rejoins. Returns the
+ * conflicts. */
+static size_t plan_return (dfs_t *base, const dfs_t *mine, const dfs_t *theirs,
+                           tree_job_t **out)
 {
-    const link_tree_t tree = {base, "/"};
-    link_plan_t my_plan, their_plan;
-    link_names_t names;
+    const tree_options_t options = model_options (mine, theirs);
+    link_merge_t merge = {{base, "/"}, options.from,         options.to,
+                          "a",         &(link_buckets_t){0}, 0};
 
-    compare (mine, base, &my_plan);
-    compare (theirs, base, &their_plan);
-    assert_int_equal (link_names_load (&tree, &names, NULL), 0);
-    link_merge (&names, &my_plan, &their_plan, "a", out);
-    link_plan_clear (&my_plan);
-    link_plan_clear (&their_plan);
-    link_names_clear (&names);
+    *out = tree_job_new (&options);
+    assert_int_equal (link_merge (&merge, *out, &(dfs_error_t){0}), 0);
+    return merge.conflicts;
 }
 
 static bool same (const dfs_t *a, const dfs_t *b)
@@ -167,78 +155,75 @@ static void lose_sight (unsigned number, dfs_t *base, dfs_t *mine, dfs_t *theirs
 static void nothing_is_lost_in_a_return (void **state)
 {
     dfs_t base, mine, theirs, result;
-    link_plan_t out;
+    tree_job_t *out;
     size_t beside = 0;
 
     (void)state;
     for (unsigned i = 0; i < SEEDS; i++) {
         lose_sight (i, &base, &mine, &theirs);
-        plan_return (&base, &mine, &theirs, &out);
+        beside += plan_return (&base, &mine, &theirs, &out);
         result = theirs;
-        for (size_t k = 0; k < out.n_changes; k++)
-            beside += out.changes[k].dest_path != NULL;
-        if (!model_apply (&mine, &result, &out))
+        if (!model_apply (&mine, &result, out))
             fail_msg ("seed %u: it cannot be done", i);
         check (&base, &mine, &theirs, &result, i);
         check (&base, &theirs, &mine, &result, i);
         check_modes (&base, &mine, &theirs, &result, i);
         check_modes (&base, &theirs, &mine, &result, i);
-        link_plan_clear (&out);
+        tree_job_destroy (&out);
 
         /* The site is a mirror from now on, and receives the merged tree. */
-        compare (&result, &mine, &out);
-        model_apply (&result, &mine, &out);
-        link_plan_clear (&out);
+        out = model_plan (model_options (&result, &mine));
+        model_apply (&result, &mine, out);
+        tree_job_destroy (&out);
         if (!same (&result, &mine))
             fail_msg ("seed %u: the sides are not equal", i);
     }
     assert_true (beside > SEEDS / 100);
 }
 
-/* Applies a random part of PLAN, as if the connection broke. Removals come last in a
- * plan, so only those that make way for a replacement are applied. */
-static void do_some (const dfs_t *from, dfs_t *to, const link_plan_t *plan)
-{
-    link_change_t *some = calloc (plan->n_changes + 1, sizeof *some);
-    link_removal_t *gone = calloc (plan->n_removals + 1, sizeof *gone);
-    link_plan_t part = {.changes = some, .removals = gone};
+typedef struct sites {
+    const dfs_t *mine;
+    dfs_t *then, *now;
+    bool done;
+} sites_t;
 
-    assert_true (some && gone);
-    for (size_t i = 0; i < plan->n_removals; i++)
-        if (plan->removals[i].replaced)
-            gone[part.n_removals++] = plan->removals[i];
-    for (size_t i = 0; i < plan->n_changes; i++)
-        if (model_pick (2))
-            some[part.n_changes++] = plan->changes[i];
-    model_apply (from, to, &part);
-    free (some);
-    free (gone);
+/* Applies a random part of a plan, as if the connection broke. Deletions come last in a
+ * plan, so only those that make way for a replacement are applied. */
+static int do_some (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    const sites_t *sites = arg;
+
+    (void)err;
+    if (step->phase == TREE_REPLACE || (step->phase != TREE_DELETE && model_pick (2)))
+        model_step (sites->mine, sites->now, step);
+    return 0;
 }
 
 static void a_return_that_broke_off_is_repeated (void **state)
 {
     dfs_t base, mine, theirs, once, again;
-    link_plan_t out;
+    tree_job_t *out;
 
     (void)state;
     for (unsigned i = 0; i < SEEDS; i++) {
         lose_sight (i, &base, &mine, &theirs);
         plan_return (&base, &mine, &theirs, &out);
         once = again = theirs;
-        model_apply (&mine, &once, &out);
-        do_some (&mine, &again, &out);
-        link_plan_clear (&out);
+        model_apply (&mine, &once, out);
+        tree_steps (out, 0, TREE_FINISH, do_some, &(sites_t){&mine, .now = &again},
+                    NULL);
+        tree_job_destroy (&out);
 
         plan_return (&base, &mine, &again, &out);
-        model_apply (&mine, &again, &out);
-        link_plan_clear (&out);
+        model_apply (&mine, &again, out);
+        tree_job_destroy (&out);
         check (&base, &mine, &theirs, &again, i);
         check (&base, &theirs, &mine, &again, i);
 
         again = once;
         plan_return (&base, &mine, &again, &out);
-        model_apply (&mine, &again, &out);
-        link_plan_clear (&out);
+        model_apply (&mine, &again, out);
+        tree_job_destroy (&out);
         if (!same (&once, &again))
             fail_msg ("seed %u: a second return changes something", i);
     }
@@ -266,80 +251,40 @@ static void work_on (dfs_t *dfs, const dfs_t *before)
             made[dfs->nodes[i].content] = true;
 }
 
-/* Applies the file upload CHANGE to NOW under its preconditions, as apply.c does. */
-static bool put_file (const dfs_t *mine, dfs_t *then, dfs_t *now,
-                      const link_change_t *change)
+/* Applies STEP under its preconditions, as a guarded job does. */
+static int apply_guarded (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
-    link_plan_t plan = {.changes = (link_change_t *)(uintptr_t)change, .n_changes = 1};
-    const char *name = change->dest_path ? change->dest_path : change->path;
-    char dest[200];
-    remote_copy_item_t item = {.dest = dest};
-    dfs_error_t err;
+    sites_t *sites = arg;
+    const node_t *there = model_find (sites->now, step->to.path);
+    const int rc =
+        precondition_check (sites->then, &(tree_root_t){sites->now, "/"}, step, err);
 
-    snprintf (dest, sizeof dest, "/%s", name);
-    assert_int_equal (precondition_guard_uploads (then, &item, 1, &err), 0);
-    const node_t *there = model_find (now, name);
-    if (there ? item.no_replace || there->content + 1 != item.if_version
-              : item.if_version != 0)
-        return false;
-    return model_apply (mine, now, &plan);
-}
-
-/* Applies any other CHANGE in the same way. */
-static bool change_name (const dfs_t *mine, dfs_t *then, dfs_t *now,
-                         const link_change_t *change)
-{
-    link_plan_t plan = {.changes = (link_change_t *)(uintptr_t)change, .n_changes = 1};
-    dfs_error_t err;
-    char path[200];
-
-    snprintf (path, sizeof path, "/%s",
-              change->dest_path ? change->dest_path : change->path);
-    int rc = change->action == LINK_ATTRIBUTES
-                 ? precondition_check_attributes (then, now, change, path, &err)
-                 : 1;
-    return rc < 0 ? false : rc == 0 || model_apply (mine, now, &plan);
-}
-
-static bool remove_gone (dfs_t *then, dfs_t *now, const link_plan_t *plan,
-                         bool replaced)
-{
-    bool done = true;
-
-    for (size_t i = 0; i < plan->n_removals; i++) {
-        dfs_error_t err;
-        char path[200];
-        snprintf (path, sizeof path, "/%s", plan->removals[i].path);
-        if (plan->removals[i].replaced == replaced)
-            done = precondition_remove (then, now, path, true, &err) == 0 && done;
-    }
-    return done;
+    if (rc < 0 ||
+        (step->phase == TREE_FILE &&
+         (there ? there->content + 1 : 0) != step->to.version) ||
+        (rc == 0 && !model_step (sites->mine, sites->now, step)))
+        sites->done = false;
+    return 0;
 }
 
 /* Applies PLAN, which was made for THEN, to NOW. The bits of DISTURBED select
  * concurrent changes before, between and after the steps. */
 static bool carry_out (const dfs_t *mine, dfs_t *then, dfs_t *now,
-                       const link_plan_t *plan, unsigned disturbed)
+                       const tree_job_t *plan, unsigned disturbed)
 {
-    bool done = true;
-    dfs_t before = *now;
+    static const enum tree_phase phases[] = {TREE_REPLACE, TREE_FILE, TREE_DELETE,
+                                             TREE_ATTRIBUTES, TREE_PHASES};
+    sites_t sites = {mine, then, now, true};
 
-    if (disturbed & 1)
-        work_on (now, &before);
-    done = remove_gone (then, now, plan, true);
-    for (int act = LINK_MAKE; act <= LINK_ATTRIBUTES; act++) {
-        for (size_t i = 0; i < plan->n_changes; i++) {
-            const link_change_t *change = &plan->changes[i];
-            if ((int)change->action == act)
-                done = (act == LINK_FILE ? put_file : change_name) (mine, then, now,
-                                                                    change) &&
-                       done;
-        }
-        before = *now;
-        if (disturbed & (2U << act))
+    for (unsigned i = 0; i < 4; i++) {
+        const dfs_t before = *now;
+        if (disturbed >> i & 1)
             work_on (now, &before);
+        if (sites.done || phases[i] != TREE_DELETE)
+            tree_steps (plan, phases[i], phases[i + 1] - 1, apply_guarded, &sites,
+                        &(dfs_error_t){0});
     }
-    return done && remove_gone (then, now, plan, false);
+    return sites.done;
 }
 
 /* Like check, but also permits the loss of contents that concurrent users deleted. */
@@ -359,7 +304,7 @@ static void check_kept (const dfs_t *base, const dfs_t *side, const dfs_t *other
 static void what_others_do_meanwhile_stays (void **state)
 {
     dfs_t base, mine, theirs, then, now;
-    link_plan_t out;
+    tree_job_t *out;
     size_t again = 0;
 
     (void)state;
@@ -373,10 +318,9 @@ static void what_others_do_meanwhile_stays (void **state)
             assert_true (tries < 5);
             then = now;
             plan_return (&base, &mine, &then, &out);
-            done =
-                carry_out (&mine, &then, &now, &out, tries < 2 ? model_pick (16) : 0);
+            done = carry_out (&mine, &then, &now, out, tries < 2 ? model_pick (16) : 0);
             again += !done;
-            link_plan_clear (&out);
+            tree_job_destroy (&out);
         }
         check_kept (&base, &mine, &theirs, &now, i);
         check_kept (&base, &theirs, &mine, &now, i);
@@ -392,27 +336,21 @@ static void what_others_do_meanwhile_stays (void **state)
 static void a_large_tree_takes_no_longer_for_each_name (void **state)
 {
     enum { MANY = 200000 };
-    link_names_t base = {calloc (MANY, sizeof *base.paths), MANY};
-    link_removal_t *gone = calloc (MANY, sizeof *gone);
-    link_plan_t mine = {.removals = gone, .n_removals = MANY / 2};
-    link_plan_t theirs = {.removals = gone + MANY / 4, .n_removals = MANY / 2}, out;
+    dfs_t base = {.nodes = {{.type = DFS_DIRECTORY}}, .n = 1, .many = MANY};
+    dfs_t mine = base, theirs = base;
+    tree_job_t *out;
 
     (void)state;
-    assert_true (base.paths && gone);
-    for (size_t i = 0; i < MANY; i++) {
-        base.paths[i] = malloc (16);
-        assert_non_null (base.paths[i]);
-        snprintf (base.paths[i], 16, "%07zu", i);
-        gone[i].path = base.paths[i];
-    }
+    mine.gap_end = MANY / 2;
+    theirs.gap = MANY / 4;
+    theirs.gap_end = MANY / 4 + MANY / 2;
     struct itimerval most = {.it_value.tv_sec = 60}, none = {0}; /* CPU time */
     setitimer (ITIMER_PROF, &most, NULL);
-    link_merge (&base, &mine, &theirs, "b", &out);
+    plan_return (&base, &mine, &theirs, &out);
     setitimer (ITIMER_PROF, &none, NULL);
-    assert_int_equal (out.n_removals, MANY / 4); /* those that the primary still has */
-    link_plan_clear (&out);
-    free (gone);
-    link_names_clear (&base);
+    assert_int_equal (model_count (out),
+                      MANY / 4); /* those that the primary still has */
+    tree_job_destroy (&out);
 }
 
 /* Tests each row of the conflict table in doc/design. */
@@ -429,7 +367,7 @@ static void each_row_of_the_table (void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         dfs_t base = {0}, mine, theirs;
-        link_plan_t out;
+        tree_job_t *out;
         node_t file = {.path = "f.txt", .type = DFS_FILE, .content = 1};
         model_set (&base, &(node_t){.type = DFS_DIRECTORY});
         model_set (&base, &file);
@@ -439,12 +377,12 @@ static void each_row_of_the_table (void **state)
         file.content = rows[i].theirs;
         rows[i].theirs ? model_set (&theirs, &file) : model_drop (&theirs, "f.txt");
         plan_return (&base, &mine, &theirs, &out);
-        assert_true (model_apply (&mine, &theirs, &out));
+        assert_true (model_apply (&mine, &theirs, out));
         const node_t *now = model_find (&theirs, "f.txt");
         assert_int_equal (now ? now->content : 0, rows[i].result);
         const node_t *beside = model_find (&theirs, "f (from a, 1970-01-01 00.00).txt");
         assert_int_equal (beside ? beside->content : 0, rows[i].beside);
-        link_plan_clear (&out);
+        tree_job_destroy (&out);
     }
 }
 

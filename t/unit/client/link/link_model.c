@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the libdfs calls that dfs-link's comparison needs on an in-memory tree,
  * and applies plans to such trees. */
+#include "common/error.h"
+#include "common/memory.h"
+#include "msgs/path.h"
 #include "t/unit/client/link/link_model.h"
 
 #include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-
-#include "msgs/path.h"
 
 #define TREE      64 /* bounds the size of a random tree */
 #define PATH_MOST 60
@@ -25,16 +27,32 @@ static dfs_stat_t stat_of (const node_t *node)
     return st;
 }
 
+static tree_entry_t entry_of (const node_t *node)
+{
+    const dfs_stat_t st = stat_of (node);
+    tree_entry_t entry = {st.type,
+                          st.mode,
+                          ID_NONE,
+                          ID_NONE,
+                          .size = st.size,
+                          .mtime_ns = st.mtime_ns,
+                          .version = st.version,
+                          .xattrs_hash = node->xattrs,
+                          .has_digest = st.has_tree};
+
+    memcpy (entry.digest, st.sha256_tree, sizeof entry.digest);
+    return entry;
+}
+
 int dfs_stat (dfs_t *dfs, const char *path, bool follow, dfs_stat_t *st,
               dfs_error_t *err)
 {
     const node_t *node = model_find (dfs, path + 1);
 
     (void)follow;
-    err->code = node ? 0 : DFS_ENOENT;
     if (node)
         *st = stat_of (node);
-    return err->code;
+    return node ? 0 : fail (err, DFS_ENOENT, "missing");
 }
 
 void dfs_stat_clear (dfs_stat_t *st)
@@ -43,7 +61,7 @@ void dfs_stat_clear (dfs_stat_t *st)
 }
 
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                     dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
+                     dfs_stat_t *st, tree_entry_t *extra, int *codes, dfs_error_t *err)
 {
     int rc = 0;
 
@@ -51,17 +69,17 @@ int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow
         if ((codes[i] = dfs_stat (dfs, paths[i], follow, &st[i], err)) < 0)
             rc = codes[i];
         else
-            extra[i] = (list_extra_t){.xattrs = model_find (dfs, paths[i] + 1)->xattrs};
+            extra[i] = entry_of (model_find (dfs, paths[i] + 1));
     return rc;
 }
 
-int dfs_stat_many (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                   dfs_stat_t *st, int *codes, dfs_error_t *err)
+/* Files with different digests have different content. */
+int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
+                       const remote_copy_options_t *options, dfs_error_t *err)
 {
-    list_extra_t extra[MODEL_NODES];
-
-    assert (n <= MODEL_NODES);
-    return stat_with_extra (dfs, paths, n, follow, st, extra, codes, err);
+    (void)from, (void)to, (void)items, (void)n, (void)err;
+    assert (options->compare_only);
+    return 0;
 }
 
 /* Supports only unlinks. */
@@ -75,49 +93,59 @@ int dfs_change_many (dfs_t *dfs, dfs_change_t *changes, size_t n, dfs_error_t *e
     return 0;
 }
 
-int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                     list_with_extra_f *each, void *arg, dfs_error_t *err)
+/* listing.h cannot be included, because it defines the real struct dfs. */
+typedef struct listing {
+    const dfs_t *dfs;
+    const char *top;
+    bool recursive;
+    size_t next;
+    char path[24];
+} listing_t;
+
+listing_t *listing_open_path (dfs_t *dfs, const char *path,
+                              const dfs_list_options_t *options, const char *xattr,
+                              const char *after);
+int listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err);
+void listing_close (listing_t **self_p);
+
+listing_t *listing_open_path (dfs_t *dfs, const char *path,
+                              const dfs_list_options_t *options, const char *xattr,
+                              const char *after)
 {
-    size_t len = strlen (path + 1);
+    listing_t *self = memory_zalloc (sizeof *self);
+
+    assert (!xattr && !after);
+    *self = (listing_t){dfs, path + 1, .recursive = options->recursive};
+    return self;
+}
+
+int listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err)
+{
+    const dfs_t *dfs = self->dfs;
+    const size_t len = strlen (self->top);
 
     (void)err;
-    for (size_t i = 1; i < dfs->n; i++) {
-        const dfs_stat_t st = stat_of (&dfs->nodes[i]);
-        const char *name = dfs->nodes[i].path;
-        if (len > 0 && (strncmp (name, path + 1, len) != 0 || name[len] != '/'))
+    while (++self->next < dfs->n) {
+        const node_t *node = &dfs->nodes[self->next];
+        if (!path_is_within (node->path, self->top) || !node->path[len])
             continue;
-        name += len > 0 ? len + 1 : 0;
-        int rc =
-            options->recursive || !strchr (name, '/')
-                ? each (name, &st, &(list_extra_t){.xattrs = dfs->nodes[i].xattrs}, arg)
-                : 0;
-        if (rc != 0)
-            return rc;
+        *entry = entry_of (node);
+        entry->path = node->path + len + (len > 0);
+        if (self->recursive || !strchr (entry->path, '/'))
+            return 1;
     }
-    return 0;
+    if (self->next - dfs->n == dfs->gap)
+        self->next = dfs->n + dfs->gap_end;
+    snprintf (self->path, sizeof self->path, "%07zu", self->next - dfs->n);
+    *entry = entry_of (&(node_t){.type = DFS_FILE});
+    entry->path = self->path;
+    return self->next - dfs->n < dfs->many;
 }
 
-typedef struct caller {
-    int (*each) (const char *path, const dfs_stat_t *st, void *arg);
-    void *arg;
-} caller_t;
-
-static int tell (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
-                 void *arg)
+void listing_close (listing_t **self_p)
 {
-    const caller_t *caller = arg;
-
-    (void)extra;
-    return caller->each (path, st, caller->arg);
-}
-
-int dfs_list (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-              int (*each) (const char *path, const dfs_stat_t *st, void *arg),
-              void *arg, dfs_error_t *err)
-{
-    caller_t caller = {each, arg};
-
-    return list_with_extra (dfs, path, options, tell, &caller, err);
+    free (*self_p);
+    *self_p = NULL;
 }
 
 /* --- random trees --- */
@@ -225,63 +253,77 @@ void model_move (dfs_t *dfs, const char *from, const char *to)
     }
 }
 
-/* Creates the missing parents of PATH. Returns false if one of them is not a
- * directory. */
-static bool make_above (dfs_t *dfs, const char *path)
+tree_options_t model_options (const dfs_t *from, const dfs_t *to)
 {
-    node_t above = {.type = DFS_DIRECTORY};
-
-    for (const char *slash = strchr (path, '/'); slash;
-         slash = strchr (slash + 1, '/')) {
-        snprintf (above.path, sizeof above.path, "%.*s", (int)(slash - path), path);
-        const node_t *there = model_find (dfs, above.path);
-        if (there && there->type != DFS_DIRECTORY)
-            return false;
-        if (!there)
-            model_set (dfs, &above);
-    }
-    return true;
+    return link_comparison (&(tree_root_t){(dfs_t *)(uintptr_t)from, "/"},
+                            &(tree_root_t){(dfs_t *)(uintptr_t)to, "/"});
 }
 
-static bool change (const dfs_t *from, dfs_t *to, const link_change_t *what)
+tree_job_t *model_plan (tree_options_t options)
 {
-    const node_t *its = model_find ((dfs_t *)(uintptr_t)from, what->path);
+    tree_job_t *job = tree_job_new (&options);
+
+    if (tree_plan (job, NULL) < 0)
+        abort ();
+    return job;
+}
+
+bool model_step (const dfs_t *from, dfs_t *to, const tree_step_t *step)
+{
+    if (tree_step_deletes (step)) {
+        model_drop (to, step->to.path);
+        return true;
+    }
+    char *above = tree_parent (step->to.path);
+    const node_t *its = model_find ((dfs_t *)(uintptr_t)from, step->from.path);
+    const node_t *there = model_find (to, step->to.path),
+                 *parent = model_find (to, above);
     node_t node = *its;
 
-    snprintf (node.path, sizeof node.path, "%s",
-              what->dest_path ? what->dest_path : what->path);
-    const node_t *there = model_find (to, node.path);
-    if (what->action == LINK_ATTRIBUTES) {
-        if (!there)
-            return false;
-        node = *there;
-        if (what->set & DFS_ATTR_MODE)
-            node.mode = what->mode;
-        if (what->set & DFS_ATTR_MTIME)
-            node.mtime = what->mtime_ns;
-        if (what->xattrs)
-            node.xattrs = its->xattrs;
-    } else if (there && (there->type == DFS_DIRECTORY) != (node.type == DFS_DIRECTORY))
+    free (above);
+    if ((*step->to.path && (!parent || parent->type != DFS_DIRECTORY)) ||
+        (there ? there->type != node.type : step->phase >= TREE_ATTRIBUTES))
         return false;
-    if (!make_above (to, node.path))
-        return false;
+    snprintf (node.path, sizeof node.path, "%s", step->to.path);
+    if (step->phase != TREE_FILE) {
+        node.content = there ? there->content : 0;
+        node.mode = step->from.mode;
+        node.mtime = there && step->from.mtime_ns == UINT64_MAX ? there->mtime
+                                                                : step->from.mtime_ns;
+        if (!(step->set & KEEP_XATTRS) || step->phase == TREE_FINISH)
+            node.xattrs = there ? there->xattrs : 0;
+    }
     model_set (to, &node);
     return true;
 }
 
-bool model_apply (const dfs_t *from, dfs_t *to, const link_plan_t *plan)
-{
-    bool done = true;
+typedef struct applier {
+    const dfs_t *from;
+    dfs_t *to; /* NULL: no step is applied */
+    size_t left;
+} applier_t;
 
-    for (size_t i = 0; i < plan->n_removals; i++)
-        if (plan->removals[i].replaced)
-            model_drop (to, plan->removals[i].path);
-    for (int last = 0; last < 2; last++)
-        for (size_t i = 0; i < plan->n_changes; i++)
-            if ((plan->changes[i].action == LINK_ATTRIBUTES) == last)
-                done = change (from, to, &plan->changes[i]) && done;
-    for (size_t i = 0; i < plan->n_removals; i++)
-        if (!plan->removals[i].replaced)
-            model_drop (to, plan->removals[i].path);
-    return done;
+static int apply_step (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    applier_t *self = arg;
+
+    (void)err;
+    self->left += !self->to || !model_step (self->from, self->to, step);
+    return 0;
+}
+
+size_t model_count (const tree_job_t *plan)
+{
+    applier_t self = {0};
+
+    tree_steps (plan, 0, TREE_FINISH, apply_step, &self, NULL);
+    return self.left;
+}
+
+bool model_apply (const dfs_t *from, dfs_t *to, const tree_job_t *plan)
+{
+    applier_t self = {from, to, 0};
+
+    return tree_steps (plan, 0, TREE_FINISH, apply_step, &self, NULL) == 0 &&
+           self.left == 0;
 }

@@ -5,7 +5,7 @@
 #define T_UNIT_CLIENT_LINK_LINK_MODEL_H
 
 #include "client/lib/internal.h"
-#include "client/link/compare.h"
+#include "client/link/check.h"
 
 #define MODEL_NODES 128
 
@@ -20,6 +20,8 @@ typedef struct node {
 struct dfs {
     node_t nodes[MODEL_NODES];
     size_t n; /* 0 if the tree does not exist */
+    /* The root also lists MANY numbered files, without those from GAP to GAP_END. */
+    size_t many, gap, gap_end;
 };
 
 /* These seed the generator, return a random number below N, and create a random tree.
@@ -35,8 +37,13 @@ void model_drop (dfs_t *dfs, const char *path);
 /* Renames FROM to the unused path TO. Does nothing if TO is inside FROM, or if a path
  * would become too long. */
 void model_move (dfs_t *dfs, const char *from, const char *to);
-/* Applies PLAN to TO, as client/link/apply.c does. Returns false if a change could not
- * be applied. */
-bool model_apply (const dfs_t *from, dfs_t *to, const link_plan_t *plan);
+/* Returns the options that compare two models, and the plan for OPTIONS. */
+tree_options_t model_options (const dfs_t *from, const dfs_t *to);
+tree_job_t *model_plan (tree_options_t options);
+size_t model_count (const tree_job_t *plan);
+/* These apply a step and a plan to TO, as the engine does. They return false if a
+ * change could not be applied. */
+bool model_step (const dfs_t *from, dfs_t *to, const tree_step_t *step);
+bool model_apply (const dfs_t *from, dfs_t *to, const tree_job_t *plan);
 
 #endif

@@ -285,6 +285,61 @@ static void operations_that_would_bypass_versions_are_refused (void **state)
     assert_int_equal (table_size (&fx->ns->view, T_BUCKET), 1);
 }
 
+#define STEP(name) DFS__RENAME_STEP__RENAME_##name
+
+static int move_step (ns_fixture_t *fx, uint32_t user, const char *from, const char *to,
+                      Dfs__RenameStep step, bool inner)
+{
+    Dfs__OpRename body = DFS__OP_RENAME__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    ns_text (&body.from, from);
+    ns_text (&body.to, to);
+    set (&body, no_replace, true);
+    set (&body, step, step);
+    set (&body, inner, inner);
+    op.op_case = DFS__OP__OP_RENAME;
+    op.rename = &body;
+    return apply_as (fx, user, &op);
+}
+
+static void the_steps_of_a_move_need_twins (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+    const uint32_t boss = add_somebody (fx, "boss", true), anna = add_user (fx, "anna");
+
+    assert_ok (ns_put (fx, "cp", "/b/d/k", "a"));
+    assert_ok (ns_mkdir (fx, "/b/other"));
+    assert_code (move_step (fx, anna, "/b/d", "/b/e", STEP (BEGIN), false), DFS_EPERM);
+    assert_ok (share (fx, boss, "/b", "anna", DFS__RIGHT__RIGHT_WRITE));
+    assert_ok (set_quota (fx, "/b/other", 100));
+    assert_code (move_step (fx, anna, "/b/other", "/b/e", STEP (BEGIN), false),
+                 DFS_EPERM);
+    assert_code (move_step (fx, anna, "/b/d/k", "/b/e", STEP (BEGIN), false),
+                 DFS_ECONFLICT);
+    assert_code (move_step (fx, anna, "/b/d", "/b/d/e", STEP (BEGIN), false),
+                 DFS_ELOOP);
+    assert_code (move_step (fx, anna, "/b/d", "/b/other", STEP (END), false),
+                 DFS_ECONFLICT);
+    assert_ok (move_step (fx, anna, "/b/d", "/b/e", STEP (BEGIN), false));
+    assert_code (move_step (fx, anna, "/b/d/k", "/b/other/k", STEP (WHOLE), true),
+                 DFS_ECONFLICT);
+    assert_code (move_step (fx, anna, "/b/d/k", "/b/e/x", STEP (WHOLE), true),
+                 DFS_ECONFLICT);
+    assert_ok (move_step (fx, anna, "/b/d", "/b/e", STEP (END), false));
+    assert_versions ("/b/d/k", "a");
+    assert_ok (make_private (fx, "/b/d", true));
+    assert_code (move_step (fx, boss, "/b/d/k", "/b/e/k", STEP (WHOLE), true),
+                 DFS_ECONFLICT);
+    assert_ok (make_private (fx, "/b/d", false));
+    assert_ok (move_step (fx, anna, "/b/d/k", "/b/e/k", STEP (WHOLE), true));
+    assert_code (ns_mv (fx, "/b/d", "/b/e/d"), DFS_ENOTEMPTY);
+    assert_ok (move_step (fx, anna, "/b/d", "/b/e", STEP (END), false));
+    assert_null (ns_stat (fx, "/b/d"));
+    assert_versions ("/b/d/k", "- a");
+    assert_versions ("/b/e/k", "a");
+}
+
 /* Sends the same request each time. */
 static int repeat_move (ns_fixture_t *fx, uint64_t session)
 {
@@ -719,6 +774,7 @@ int main (void)
         TEST (a_symlink_hides_no_version),
         TEST (operations_that_would_bypass_versions_are_refused),
         TEST (a_large_move_is_checked_in_steps),
+        TEST (the_steps_of_a_move_need_twins),
         TEST (new_names_must_map_to_keys),
         TEST (versions_keep_their_private_directory_and_their_key),
         TEST (versions_count_for_quotas),

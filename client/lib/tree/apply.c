@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Applies the phases of a plan in bounded batches. A batch runs in waves of independent
+ * steps, and each wave ends before the next one begins. After a failure, the paths that
+ * depend on the step are blocked, so no content arrives without its protection. */
+#include "client/lib/tree/job.h"
+#include "common/units.h"
+
+#define BATCH_BYTES (16 * MIB)
+#define LOCAL_FILES 512 /* in one upload or download */
+
+/* --- results --- */
+
+/* A user who may only add files cannot change the directory that receives them. */
+static bool is_drop_directory (const tree_job_t *self, const tree_item_t *item)
+{
+    dfs_rights_t rights = {0};
+
+    return self->options.to.dfs && item->step.to.type == DFS_DIRECTORY &&
+           !*item->step.to.path &&
+           dfs_rights (self->options.to.dfs, item->dest, NULL, &rights, NULL, NULL,
+                       NULL) == 0 &&
+           rights.right == DFS_RIGHT_ADD;
+}
+
+/* Returns true if the failure of ITEM is none of the job. */
+static bool is_tolerated (tree_job_t *self, const tree_item_t *item)
+{
+    const tree_step_t *step = &item->step;
+    const int code = item->error.code;
+
+    if (step->phase == TREE_LINK && !tree_is_outage (code) &&
+        (!self->between || code == DFS_EXDEV || code == DFS_EPERM ||
+         code == DFS_ENOENT)) {
+        job_lose (self, &step->from, KEEP_LINKS);
+        plan_file (self, &step->from, &step->to);
+        return true;
+    }
+    if (code == DFS_EPERM && step->phase == TREE_NODE && step->from.special &&
+        !self->between) {
+        job_lose (self, &step->from, KEEP_SPECIALS);
+        self->result.skipped++;
+        return true;
+    }
+    if (code == DFS_EPERM)
+        return !item->event.properties && !(step->set & KEEP_PROTECTION) &&
+               is_drop_directory (self, item);
+    if (step->phase == TREE_FINISH && !step->from.path) /* the directory was deleted */
+        return code == DFS_ENOENT || code == DFS_ENOTDIR || code == DFS_ECONFLICT;
+    if (code == DFS_ENOENT && step->phase == TREE_FILE)
+        return self->options.compare && !self->between &&
+               job_vanished (self, &step->from);
+    return code == DFS_ENOENT && tree_step_deletes (step);
+}
+
+static void report_failure (tree_job_t *self, tree_item_t *item)
+{
+    const tree_step_t *step = &item->step;
+
+    if (item->error.code == DFS_ECANCELED)
+        self->cancel = self->result.stopped = true;
+    if (job_stopped (self))
+        return;
+    const bool tolerated = is_tolerated (self, item);
+    if (step->phase == TREE_FILE || step->phase == TREE_NODE ||
+        (step->phase < TREE_FILE && step->phase != TREE_UNLOCK && !tolerated))
+        spool_put (&self->blocked, step->to.path, NULL);
+    if (tolerated)
+        return;
+    if (!*item->error.text)
+        fail (&item->error, item->error.code, "%s", dfs_error_text (item->error.code));
+    item->event.kind = TREE_FAILED;
+    item->event.error = &item->error;
+    job_emit (self, item->event);
+    if (tree_is_outage (item->error.code) &&
+        (step->phase != TREE_FILE || item->event.cloned))
+        self->result.stopped = true;
+}
+
+void tree_complete (tree_job_t *self, tree_item_t *item)
+{
+    const tree_options_t *options = &self->options;
+    const tree_step_t *step = &item->step;
+    dfs_progress_t *progress = &self->result.progress;
+
+    if (item->error.code < 0 && options->recover && !job_stopped (self)) {
+        const int rc = options->recover (step, options->arg, &item->error);
+        item->error.code = rc == TREE_RETRY ? sink_cluster_step (self, item) : rc;
+    }
+    if (item->token)
+        job_emit (self, (tree_event_t){TREE_NEW_VAULT, step, .token = item->token});
+    if (item->error.code < 0)
+        report_failure (self, item);
+    else if (item->removed) {
+        spool_put (&self->blocked, step->to.path, NULL);
+        self->result.again = true;
+    } else if (item->same) {
+        progress->files_total--;
+        progress->bytes_total -= step->from.size;
+    } else {
+        progress->files += step->phase == TREE_FILE;
+        progress->bytes += item->event.size;
+        job_lose (self, &step->from, item->lost);
+        if (step->phase != TREE_DIRECTORY || step->to.type == DFS_NONE)
+            job_emit (self, item->event);
+    }
+}
+
+/* --- waves --- */
+
+/* Returns true if a sink must apply ITEM. */
+static bool prepare (tree_job_t *self, tree_item_t *item)
+{
+    const tree_options_t *options = &self->options;
+    const tree_step_t *step = &item->step;
+    int rc = 0;
+
+    if (job_stopped (self) || tree_is_blocked (self, step->to.path))
+        return false;
+    item->source = step->from.path ? job_source_path (self, step->from.path) : NULL;
+    item->dest = tree_join (options->to.path, step->to.path);
+    item->event = (tree_event_t){
+        TREE_DONE, step, .size = step->phase == TREE_FILE ? step->from.size : 0};
+    if (step->phase == TREE_REPLACE && self->result.unreadable && !self->between)
+        rc = step->from.path ? fail (&item->error, DFS_ESYS, TREE_INCOMPLETE)
+                             : TREE_SKIP;
+    else if (step->phase == TREE_LINK && tree_is_blocked (self, step->first))
+        rc = fail (&item->error, DFS_ENOENT,
+                   "the first name of the file was not copied");
+    else if (options->before && !options->dry_run)
+        rc = options->before (step, options->arg, &item->error);
+    item->error.code = rc < 0 ? rc : 0;
+    if (rc < 0 || (rc == 0 && options->dry_run))
+        tree_complete (self, item);
+    return rc == 0 && !options->dry_run;
+}
+
+static void run_wave (tree_job_t *self, tree_item_t **items, size_t count)
+{
+    const bool files = (*items)->step.phase == TREE_FILE;
+    size_t n = 0;
+
+    for (size_t i = 0; i < count; i++)
+        if (prepare (self, items[i]))
+            items[n++] = items[i];
+    if (n == 0 || job_stopped (self))
+        return;
+    if (files && !self->between)
+        (self->options.to.dfs ? sink_upload : sink_download) (self, items, n);
+    else if (self->options.to.dfs)
+        sink_cluster (self, items, n);
+    else {
+        (*items)->error.code = sink_local_step (self, *items);
+        tree_complete (self, *items);
+    }
+    job_progress (NULL, self);
+}
+
+/* A directory is created before its entries. It is deleted after them, and loses its
+ * search permission after them. I is the position of STEP in its batch. */
+static size_t wave_of (const tree_job_t *self, const tree_step_t *step, size_t i)
+{
+    size_t depth = *step->to.path != 0;
+
+    if (step->phase == TREE_FILE)
+        return self->between ? 0 : i / LOCAL_FILES;
+    if (!self->options.to.dfs || self->options.dry_run)
+        return i;
+    for (const char *at = step->to.path; *at; at++)
+        depth += *at == '/';
+    if (step->phase == TREE_DIRECTORY)
+        return depth;
+    if (tree_step_deletes (step))
+        return step->to.type == DFS_DIRECTORY ? SIZE_MAX - depth : 0;
+    return step->from.type == DFS_DIRECTORY && !(step->from.mode & S_IXUSR)
+               ? SIZE_MAX - depth
+               : 0;
+}
+
+static int by_wave (const void *a, const void *b)
+{
+    const tree_item_t *x = *(tree_item_t *const *)a, *y = *(tree_item_t *const *)b;
+
+    if (x->wave != y->wave)
+        return x->wave < y->wave ? -1 : 1;
+    return (x > y) - (x < y);
+}
+
+/* Applies one batch from the offset *AT of STEPS. Returns false at their end. */
+static bool run_batch (tree_job_t *self, const spool_t *steps, uint64_t *at)
+{
+    const size_t cap = steps->count < TREE_BATCH ? (size_t)steps->count : TREE_BATCH;
+    const uint64_t end = *at + BATCH_BYTES;
+    size_t n = 0;
+
+    if (job_stopped (self) || *at == steps->filed + steps->used)
+        return false;
+    tree_item_t *items = memory_calloc (cap, sizeof *items);
+    tree_item_t **order = memory_calloc (cap, sizeof (tree_item_t *));
+    for (; n < cap && *at < end && spool_read (steps, at, &items[n].step); n++) {
+        items[n].wave = wave_of (self, &items[n].step, n);
+        order[n] = &items[n];
+    }
+    qsort (order, n, sizeof (tree_item_t *), by_wave);
+    for (size_t first = 0, i = 1; i <= n; i++)
+        if (i == n || order[i]->wave != order[first]->wave) {
+            run_wave (self, order + first, i - first);
+            first = i;
+        }
+    for (tree_item_t *item = items; item < items + n; item++) {
+        tree_step_clear (&item->step);
+        if (item->token)
+            explicit_bzero (item->token, strlen (item->token));
+        free (item->token);
+        free (item->source);
+        free (item->dest);
+    }
+    free (order);
+    free (items);
+    return true;
+}
+
+int tree_apply (tree_job_t *self, enum tree_phase first, enum tree_phase last,
+                dfs_error_t *err)
+{
+    uint64_t at[TREE_PHASES] = {0};
+
+    for (enum tree_phase phase = first; phase <= last; phase++) {
+        if (phase == TREE_DELETE && (self->result.failed || self->result.again))
+            continue;
+        while (run_batch (self, &self->plan[phase], &at[phase]))
+            ;
+        /* Copies replace the links that have failed. */
+        while (phase == TREE_LINK &&
+               (run_batch (self, &self->plan[TREE_FILE], &at[TREE_FILE]) ||
+                run_batch (self, &self->plan[TREE_NODE], &at[TREE_NODE])))
+            ;
+    }
+    if (self->cancel && !self->fatal.code)
+        return fail (err, DFS_ECANCELED, "canceled");
+    const dfs_error_t *failure = self->fatal.code ? &self->fatal : &self->failure;
+    return failure->code ? fail_from (err, failure->code, failure) : 0;
+}
