@@ -15,6 +15,10 @@ steps () {
         done
     return 1
 }
+move_in_steps () { # FROM TO
+    while code=$(api POST "rename?path=$1&to=$2&steps=yes" -o out -w "%{http_code}") && test "$code" = 202; do :; done
+    cat out && test "$code" = 204 && test_expect_code 3 dfs-client stat "$1"
+}
 has_lines () { # FILE LINE…
     file=$1 && shift && printf "%s\n" "$@" | test_cmp - "$file"
 }
@@ -89,6 +93,20 @@ test_expect_success 'a copy keeps a folder private or encrypted, and leaves out 
     api_is 403 GET "list?path=/team/full/secret" && api_is 200 GET "list?path=/team/full/keyed" && test "$(json encryption out)" = managed &&
     dfs-client cat /team/full/keyed/big | cmp - tree/big &&
     unpack "path=/team/tree&only=keyed//vault" && cmp tree/big unpacked/tree/keyed/big && grep "^vault: .*end-to-end" unpacked/NOT-IN*
+'
+
+test_expect_success 'a copy names its losses, and continues behind a given name' '
+    dfs-client quota /team/many/b 1MB && api_is 200 POST "copy?path=/team/many/b&to=/team/b" &&
+    test "$(json copied out) $(json lost.quotas out)" = "2 the quota" && dfs-client mkdir /team/rest &&
+    api_is 200 POST "copy?path=/team/many/a&to=/team/rest&after=n998" && test "$(dfs-client ls /team/rest)" = n999
+'
+
+test_expect_success 'a folder moves in steps into a bucket and to another key, and stays with its owner' '
+    dfs-client mkdir /team/bucket && dfs-client bucket set --versioning enabled /team/bucket && dfs-client mkdir --encrypt managed /team/safe &&
+    move_in_steps /team/more /team/bucket/more && move_in_steps /team/bucket/more /team/safe/more &&
+    test $(dfs-client ls /team/safe/more/a | wc -l) = 1100 && api_is 409 POST "rename?path=/team/b&to=/team/safe/more" &&
+    dfs-client stat --json /team/safe/more/b/n >out && test "$(json owner out)" = anna &&
+    api_is 403 POST "rename?path=/library/links&to=/team/safe/links"
 '
 
 test_expect_success 'a search, an archive and a copy report the entries that modes protect' '

@@ -69,7 +69,9 @@ test_expect_success 'it uploads, downloads, renames and restores in a managed fo
     api PUT "file?path=/one/web/file" -f -T small && api GET "file?path=/one/web/file&version=$version" -f | cmp - big &&
     api POST "restore?path=/one/web/file&version=$version" -f && api POST "rename?path=/one/web/file&to=/one/web/moved" -f &&
     api GET "archive?path=/one/web" -f | tar -xOf - web/moved | cmp - big &&
-    refused 409 "different encryption keys: use Copy" POST "rename?path=/one/web/moved&to=/two/moved"
+    api POST "rename?path=/one/web/moved&to=/two/moved" -f && api GET "file?path=/two/moved" -f | cmp - big &&
+    refused 409 "lose its encryption: use Copy" POST "rename?path=/two/moved&to=/moved" &&
+    api POST "rename?path=/two/moved&to=/one/web/moved" -f
 '
 
 test_expect_success 'it refuses the content of a vault, and an archive names the vault that it omits' '

@@ -226,8 +226,8 @@ test_expect_success 'the web interface lists, sends and deletes versions within 
     replies 403 DELETE "version?path=/locked/d/f&id=$(id_of /locked/d/f 1)"
 '
 
-test_expect_success 'it deletes a folder in a bucket, and explains why it cannot rename one' '
-    store /docs/w/x/f one && ! replies 204 POST "rename?path=/docs/w&to=/docs/v" && grep "settings of a bucket" out &&
+test_expect_success 'it renames and deletes a folder in a bucket' '
+    store /docs/w0/x/f one && replies 204 POST "rename?path=/docs/w0&to=/docs/w" && versions_are /docs/w0 "- one" &&
     replies 412 POST "remove?path=/docs/w&version=1" && replies 204 POST "remove?path=/docs/w" && versions_are /docs/w "- one"
 '
 

@@ -101,7 +101,6 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/web/attempts.c client/gateway/web/attempts.h \
 	client/gateway/web/passwords.c client/gateway/web/passwords.h \
 	client/gateway/web/resumable.c client/gateway/web/resumable.h \
-	client/gateway/web/tree_walk.c client/gateway/web/tree_walk.h \
 	client/gateway/web/keys.c client/gateway/web/keys.h \
 	client/gateway/web/login.c client/gateway/web/login.h \
 	client/gateway/web/download_links.c client/gateway/web/download_links.h \

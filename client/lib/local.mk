@@ -159,6 +159,7 @@ libdfs_sources = \
 	client/lib/tree/plan_leaf.c \
 	client/lib/tree/properties.c \
 	client/lib/tree/property_table.h \
+	client/lib/tree/public.c \
 	client/lib/tree/sink_cluster.c \
 	client/lib/tree/sink_local.c \
 	client/lib/tree/sink_transfer.c \
@@ -188,7 +189,8 @@ EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 EXTRA_DIST += t/data/abi/release-2.abi.gz t/data/abi/release-2 t/data/abi/release-3.abi.gz t/data/abi/release-3
 EXTRA_DIST += t/data/abi/release-4.abi.gz t/data/abi/release-4
 include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
-	client/lib/dfs_account.h client/lib/dfs_bucket.h client/lib/dfs_encryption.h client/lib/dfs_people.h
+	client/lib/dfs_account.h client/lib/dfs_bucket.h client/lib/dfs_encryption.h client/lib/dfs_people.h \
+	client/lib/dfs_tree.h
 lib_fake = t/unit/client/lib/fake/lib_world.c t/unit/client/lib/fake/lib_world.h \
 	t/unit/client/lib/fake/lib_fake.c t/unit/client/lib/fake/lib_fake.h \
 	t/unit/client/lib/fake/lib_fake_data.c t/unit/client/lib/fake/lib_fake_names.c \
@@ -282,6 +284,7 @@ api_man_pages = doc/man/dfs_account.3 doc/man/dfs_bucket.3 doc/man/dfs_encryptio
 	doc/man/dfs_past.3 doc/man/dfs_people.3 doc/man/dfs_upload.3 doc/man/dfs_usage.3 doc/man/dfs_watch.3 \
 	doc/man/dfs_mute.3 \
 	doc/man/dfs_rate_limit.3 \
+	doc/man/dfs_tree.3 \
 	doc/man/dfs_where.3
 # The examples of the man pages, as programs of others see the library.
 check_PROGRAMS += doc/examples/backup doc/examples/drain doc/examples/invite doc/examples/patch doc/examples/sizes \

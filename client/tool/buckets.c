@@ -99,14 +99,6 @@ void bucket_path_clear (bucket_path_t *self)
     *self = (bucket_path_t){0};
 }
 
-bool bucket_refused_rename (const dfs_error_t *err)
-{
-    const uint32_t reason = error_reason (err);
-
-    return reason == REASON_BUCKET_MOVE_TREE || reason == REASON_BUCKET_LINK ||
-           reason == REASON_BUCKET_NESTED;
-}
-
 char *bucket_version_name (const char *path, const char *id)
 {
     return id ? memory_printf ("%s (version %s)", path, id) : memory_strdup (path);

@@ -26,9 +26,6 @@ int bucket_find_versioned (dfs_t *dfs, const char *path, bucket_path_t *out,
                            dfs_error_t *err);
 void bucket_path_clear (bucket_path_t *self);
 
-/* Returns true if ERR refuses a rename because of the settings of a bucket. */
-bool bucket_refused_rename (const dfs_error_t *err);
-
 /* One version or delete marker. Its members are borrowed. */
 typedef struct bucket_version {
     const char *key;

@@ -11,28 +11,8 @@
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/features.h"
-#include "msgs/posix_acl.h"
 
 #define TREE_MAX 4096 /* directories that folder_remove_tree removes */
-
-int folder_limit_acl (dfs_t *dfs, const char *path, uint8_t *acl, size_t len,
-                      dfs_error_t *err)
-{
-    posix_file_t file = {ID_NONE, ID_NONE, 0, {acl, len}}, limit = file;
-    xattr_set_t xattrs = {0};
-    const int rc = archive_read_xattrs (dfs, path, true, &xattrs, err);
-    const Dfs__Xattr *found = xattr_set_find (&xattrs, XATTR_ACL_DEFAULT);
-
-    if (found)
-        limit.acl = (posix_acl_t){found->value.data, found->value.len};
-    if (found && posix_acl_is_valid (file.acl) && posix_acl_is_valid (limit.acl)) {
-        file.mode = posix_acl_mode (file.acl);
-        limit.mode = posix_acl_mode (limit.acl);
-        posix_acl_intersect (file, acl, limit);
-    }
-    xattr_set_clear (&xattrs);
-    return rc;
-}
 
 int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err)
 {

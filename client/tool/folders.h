@@ -19,10 +19,6 @@ typedef struct folder {
 /* Compares the directory PATH with its parent. Returns DFS_ENOENT if PATH is missing or
  * is of another type, such as a symlink. */
 int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err);
-/* Narrows the LEN bytes of ACL, which the new copy PATH of a directory is about to get,
- * to the users whom its inherited default ACL admits. */
-int folder_limit_acl (dfs_t *dfs, const char *path, uint8_t *acl, size_t len,
-                      dfs_error_t *err);
 /* Marks a directory with settings as implicit. Returns DFS_EINUSE at a format level at
  * which the brokers would then remove it. */
 int folder_make_implicit (dfs_t *dfs, const folder_t *folder, dfs_error_t *err);

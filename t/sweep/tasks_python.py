@@ -153,6 +153,7 @@ FILE_SYSTEM = [
     changes("get", lambda top, local: fs.get(top + "/src/", local + "/copy/", recursive=True)),
     changes("get_file", lambda top, local: fs.get_file(top + "/src/d/b", local + "/old"), download),
     changes("copy", lambda top, _: fs.copy(top + "/src/", top + "/copy/", recursive=True)),
+    changes("copy.pattern", lambda top, _: fs.copy(top + "/s*/*", top + "/copy/", recursive=True), two_keys),
     changes("cp_file", lambda top, _: fs.cp_file(top + "/old", top + "/new/file"), one_file),
     changes("mkdir", lambda top, _: fs.mkdir(top + "/d/e/f"), empty_directory),
     changes("makedirs", lambda top, _: fs.makedirs(top + "/d/e/f", exist_ok=True), empty_directory),
@@ -164,8 +165,8 @@ FILE_SYSTEM = [
     changes("rm.literal", lambda top, _: fs.rm(top + "/a[1]"), similar_names, lambda top, _: fs.rm_file(top + "/a[1]")),
     changes("mv", lambda top, _: fs.mv(top + "/old", top + "/src")),
     changes("mv.pattern", lambda top, _: fs.mv(top + "/src/*", top + "/new/", recursive=True)),
-    changes("mv.keys", lambda top, _: fs.mv(top + "/src", top + "/safe/", recursive=True), two_keys,
-            lambda top, _: fs.mv(top + "/src/", top + "/safe/src/", recursive=True)),
+    changes("mv.keys", lambda top, _: fs.mv(top + "/src", top + "/safe/", recursive=True), two_keys),
+    changes("mv.bucket", lambda top, _: fs.mv(top + "/src", top + "/new", recursive=True), bucket),
     changes("mv.symlink", lambda top, _: fs.mv(top + "/link", top + "/safe/old"), two_keys),
     changes("get_mapper", lambda top, _: len(fs.get_mapper(top + "/new", create=True)), empty_directory),
 ]

@@ -22,6 +22,11 @@ def versioned(place):
     place.store({"src/a": b"text", "src/d/large": LARGE, "kept": b"kept"})
 
 
+def two_keys(place):
+    connect("anna").mkdir_encrypted(f"{place.top}/safe")
+    place.store({"src/a": b"text", "src/d/large": LARGE})
+
+
 def with_modes(place):
     place.store({"src/a": b"text"})
     place.shell("dfs-client share --enforce-modes $TOP/src", user="admin")
@@ -45,8 +50,9 @@ def copy_again(place, source="src"):
     return copy(place, source)
 
 
-def move(place):
-    web("POST", f"rename?path={place.top}/src&to={place.top}/dst")
+def move(place, target="dst"):
+    while web("POST", f"rename?path={place.top}/src&to={place.top}/{target}&steps=yes"):
+        pass
 
 
 def delete(place):
@@ -93,6 +99,8 @@ main([
     task("copy-folder", tree, copy, repeat=copy_again),
     task("copy-with-modes", with_modes, lambda place: copy(place, "src/a"), repeat=lambda place: copy_again(place, "src/a")),
     task("move", tree, move),
+    task("move-in-bucket", versioned, move),
+    task("move-across-keys", two_keys, lambda place: move(place, "safe/dst")),
     task("delete", tree, delete),
     task("delete-in-bucket", versioned, delete),
     task("upload", tree, upload),

@@ -61,7 +61,8 @@ export async function downloadZip(ref, entries) {
 
 /** @param {string} from @param {string} to */
 async function move(from, to) {
-    await call("POST", `rename?path=${query(from)}&to=${query(to)}`);
+    while (await call("POST", `rename?path=${query(from)}&to=${query(to)}&steps=yes`))
+        tell("Moving… Keep this tab open. If the move is interrupted, repeat it to move the rest.");
     renew(from);
     renew(to);
 }
@@ -72,7 +73,7 @@ export async function rename(entry) {
         fields: {"Name": entry.name}, check: ([text = ""]) => text !== "" && text !== entry.name && !text.includes("/"),
     }, ([text = ""]) => move(entry.ref, below(parent(entry.ref), text)).then(() => text));
     if (name)
-        tell(`Renamed “${entry.name}” to “${name}”.`, () => move(below(parent(entry.ref), name), entry.ref));
+        tell(`Renamed “${entry.name}” to “${name}”.${takeWarnings()}`, () => move(below(parent(entry.ref), name), entry.ref));
 }
 
 /** @param {Entry[]} entries */
@@ -105,6 +106,7 @@ export async function copyAll(entries) {
     if (!folder)
         return false;
     let copied = 0, omitted = 0, warning = "";
+    const lost = new Set();
     tell(`Copying ${describe(entries)}…`);
     const done = await runAll(entries, "copied", async (entry, problems) => {
         const {request, first} = await startCopy(entry, folder);
@@ -112,13 +114,15 @@ export async function copyAll(entries) {
             problems.push(...step.problems ?? []);
             omitted += step.problems?.length ?? 0;
             copied += step.copied;
+            Object.values(step.lost ?? {}).forEach((text) => lost.add(text));
             if (step.modes_lost)
                 warning = " The permissions of single files do not apply there, so everyone who can read that folder can read the copies.";
             tell(`Copying… ${count(copied, "item")} so far. Keep this tab open.`);
         }
         renew(placeIn(folder, entry));
     });
-    tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.${takeWarnings() || warning}` : "The copy has failed.");
+    const losses = lost.size > 0 ? ` Not copied: ${[...lost].join(", ")}.` : "";
+    tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.${losses}${takeWarnings() || warning}` : "The copy has failed.");
 }
 
 /** @param {Entry[]} entries */

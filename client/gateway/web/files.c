@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The handlers that download, upload, rename and remove files. */
+/* The handlers that download, upload and remove files. */
 #include "client/gateway/web/files.h"
 
 #include <inttypes.h>
@@ -13,7 +13,6 @@
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
 #include "common/memory.h"
-#include "msgs/reason.h"
 
 #define PIECE  (256 * 1024)
 #define OPAQUE "application/octet-stream" /* browsers neither execute nor render it */
@@ -190,29 +189,6 @@ void files_make_directory (const gateway_t *gateway, request_t *request,
     int rc =
         dfs ? dfs_mkdir (dfs, path, DFS_MODE_UMASK (0777, 022), false, &err) : err.code;
     api_reply_result (request, rc, &err);
-}
-
-void files_rename (const gateway_t *gateway, request_t *request, const char *path)
-{
-    dfs_error_t err = {0};
-    char *to = api_path (request, "to");
-    if (!to)
-        return;
-    dfs_t *dfs = backend_dfs (gateway->backend, &err);
-    api_pass_warnings (NULL);
-    int rc = dfs ? dfs_rename (dfs, path, to, true, &err) : err.code;
-    api_pass_warnings (request);
-    if (rc == DFS_EXDEV)
-        fail (&err, rc, "%s: use Copy, and then delete the original",
-              bucket_refused_rename (&err)
-                  ? "cannot rename this item in one step, because of the settings of a "
-                    "bucket"
-              : error_reason (&err) == REASON_LEAVES_MODES
-                  ? "cannot move an item out of a folder in which files have their own "
-                    "permissions"
-                  : "cannot move between folders that have different encryption keys");
-    api_reply_result (request, rc, &err);
-    free (to);
 }
 
 static void keep_first_failure (const char *path, const dfs_error_t *err, void *arg)

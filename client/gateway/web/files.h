@@ -8,10 +8,15 @@
 #include <locale.h>
 
 #include "client/gateway/web/api.h"
+#include "common/units.h"
 
-/* These two work in steps (tree_walk.h). The first finds "text" in the names below
- * "path", and the second copies "path" to "to". */
+#define FILES_STEP_NS SEC /* a step ends after about this time */
+/* These two work in steps, so that no request takes long and the gateway keeps no
+ * state. The parameter "after" continues at the "next" of the previous reply. The first
+ * finds "text" in the names below "path", and the second copies "path" to "to". */
 api_action_f files_search, files_copy;
+/* Reports in the "problems" of the reply that PATH was left out. */
+void files_add_problem (api_call_t *call, const char *path, const char *text);
 /* Sends a file for one of the browser's viewers. */
 void files_preview (const gateway_t *gateway, request_t *request, const char *path);
 /* Lists up to "limit" entries that follow the name "after". */
@@ -22,6 +27,7 @@ void files_download (const gateway_t *gateway, request_t *request, const char *p
 void files_upload (const gateway_t *gateway, request_t *request, const char *path);
 void files_make_directory (const gateway_t *gateway, request_t *request,
                            const char *path);
+/* With "steps=yes", a long move replies 202, and the same request continues it. */
 void files_rename (const gateway_t *gateway, request_t *request, const char *path);
 void files_remove (const gateway_t *gateway, request_t *request, const char *path);
 /* Sends a tree as a tar archive, or with "format=zip" as ZIP. "only" selects relative

@@ -1,290 +1,187 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Copies a file or a folder within the cluster, and never replaces anything. Files
- * share their chunks with the source, unless the copy has another encryption key. As
- * with `dfs-client cp -r`, a private folder stays private, and a folder with its own
- * key gets a new key. */
+/* The handlers that copy and move, in steps. They never replace anything. libdfs does
+ * the work with the handle of the session, and therefore with the user's permissions.
+ */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "client/gateway/web/files.h"
-#include "client/gateway/web/tree_walk.h"
-#include "client/lib/dfs_encryption.h"
-#include "client/tool/folders.h"
+#include "client/lib/tree/move.h"
+#include "client/lib/tree/tree.h"
 #include "client/tool/output.h"
-#include "common/memory.h"
+#include "common/clock.h"
 #include "msgs/path.h"
-#include "msgs/posix_acl.h"
+#include "msgs/reason.h"
 
-#define BATCH 256 /* files whose clones share a flush of the metadata log */
+typedef struct step {
+    api_call_t *call;   /* of a copy */
+    request_t *request; /* of a move */
+    uint64_t deadline, copied;
+} step_t;
 
-typedef struct copy {
-    api_call_t *call;
-    char to[PATH_MAX_LEN + 1];
-    uint64_t to_inode, copied;
-    dfs_change_t batch[BATCH]; /* owns its paths */
-    size_t n;
-} copy_t;
+/* The losses for which the text of the property table is too technical. */
+static const char *const plain_losses[TREE_ROWS] = {
+    [TREE_ROW_OWNER] = "the original owners",
+    [TREE_ROW_USER] = "the original owners",
+    [TREE_ROW_SET_ID] = "the special rights of programs",
+    [TREE_ROW_ACL] = "the permissions of single files",
+    [TREE_ROW_DEFAULT_ACL] = "the permissions for new files",
+    [TREE_ROW_ENFORCED_MODES] = "the permissions of single files",
+    [TREE_ROW_XATTRS] = "some file tags",
+    [TREE_ROW_LINKS] = "the links between identical files",
+    [TREE_ROW_SPECIALS] = "devices, pipes and sockets",
+    [TREE_ROW_POLICY] = "the storage settings",
+    [TREE_ROW_BUCKET] = "the settings for versions",
+    [TREE_ROW_PERMISSIONS] = "the sharing settings",
+    [TREE_ROW_PUBLIC] = "public access",
+    [TREE_ROW_REMOTE] = "the links to other clusters",
+};
 
-typedef struct sink {
-    dfs_upload_t *upload;
-    dfs_error_t err;
-} sink_t;
-
-static int write_data (const void *data, size_t len, void *arg)
+static bool is_over (void *arg)
 {
-    sink_t *sink = arg;
-
-    return dfs_upload_write (sink->upload, data, len, &sink->err);
+    return clock_mono () > ((const step_t *)arg)->deadline;
 }
 
-/* The user must be able to fill the copy of a read-only folder. */
-static uint32_t folder_mode (const dfs_attr_t *source)
+static const char *explain_omission (const tree_event_t *event)
 {
-    return (source->mode & 03777) | 0700;
+    if (event->properties & KEEP_VAULT)
+        return "it is end-to-end encrypted";
+    if (event->error->code == DFS_EPERM && event->properties & KEEP_PRIVATE)
+        return "the folder is private, and you cannot make its copy private: open it "
+               "and copy its contents instead";
+    if (event->error->code == DFS_EPERM && event->properties & KEEP_ENFORCED_MODES)
+        return "its permissions hide it from other users, and would not apply to the "
+               "copy";
+    return *event->error->text ? event->error->text
+                               : dfs_error_text (event->error->code);
 }
 
-/* Gives the ACLs of FROM to UPLOAD or, if that is NULL, to the folder TO. Without them,
- * the mask in the copied mode would become the permission of the group. The
- * default ACL of the destination limits those of the TOP folder. */
-static int copy_acls (dfs_t *dfs, const char *from, const char *to,
-                      dfs_upload_t *upload, bool top, dfs_error_t *err)
+/* An error that concerns only one entry is a problem. Any other one ends the copy. */
+static int record_event (const tree_event_t *event, void *arg)
 {
-    dfs_xattr_t acls[] = {{.name = XATTR_ACL_ACCESS}, {.name = XATTR_ACL_DEFAULT}};
-    dfs_attr_t attr;
-    int rc = dfs_xattr_many (dfs, (dfs_at_t){0, from}, acls, 2, &attr, err);
+    step_t *self = arg;
+    dfs_error_t *err = &self->call->err;
 
-    for (const dfs_xattr_t *acl = acls; acl < acls + 2; acl++) {
-        if (rc == 0 && acl->value && !upload && acl == acls &&
-            posix_acl_is_valid ((posix_acl_t){(uint8_t *)acl->value, acl->size}))
-            posix_acl_set_mode ((uint8_t *)acl->value, acl->size, folder_mode (&attr));
-        if (rc == 0 && acl->value && top)
-            rc = folder_limit_acl (dfs, to, (uint8_t *)acl->value, acl->size, err);
-        if (rc == 0 && acl->value)
-            rc = upload
-                     ? dfs_upload_xattr (upload, acl->name, acl->value, acl->size, err)
-                     : dfs_xattr_set (dfs, (dfs_at_t){0, to}, acl->name, acl->value,
-                                      acl->size, 0, err);
-        free (acl->value);
-    }
-    return rc;
-}
-
-/* Copies a file across a key boundary. */
-static int copy_data (const api_call_t *call, const char *from, const char *to,
-                      dfs_error_t *err)
-{
-    backend_t *backend = call->gateway->backend;
-    dfs_file_t *file = backend_open_file (backend, from, err);
-    dfs_attr_t attr;
-    sink_t sink = {0};
-
-    if (file && dfs_file_stat (file, &attr, err) == 0)
-        sink.upload = backend_upload (
-            backend, to,
-            &(backend_put_options_t){.flags = DFS_PUT_CREATE,
-                                     .mode = attr.mode & 0777,
-                                     .mtime_ns = (uint64_t)attr.mtime_ns},
-            err);
-    int rc = sink.upload ? copy_acls (call->dfs, from, to, sink.upload, false, err)
-                         : err->code;
-    if (sink.upload && rc == 0) {
-        const int64_t n = dfs_file_pass (file, attr.size, 0, write_data, &sink, err);
-
-        rc = sink.err.code < 0 ? fail_from (err, sink.err.code, &sink.err)
-             : n < 0           ? (int)n
-             : (uint64_t)n < attr.size
-                 ? fail (err, DFS_EIO, "the file ended before its expected size")
-                 : dfs_upload_commit (&sink.upload, NULL, err);
-    }
-    dfs_upload_discard (&sink.upload);
-    dfs_file_close (&file);
-    return rc;
-}
-
-/* Makes the modes of the copy TO restrict all users, as they do at its source. That
- * needs an administrator and a folder, so otherwise the reply has a warning. */
-static int enforce_modes (api_call_t *call, const char *to, bool folder,
-                          dfs_error_t *err)
-{
-    dfs_rights_t rights = {0};
-    int rc = dfs_rights (call->dfs, to, NULL, &rights, NULL, NULL, err);
-
-    if (rc < 0 || rights.modes_apply)
-        return rc;
-    if (folder && (rc = dfs_enforce_modes (call->dfs, to, true, err)) != DFS_EPERM)
-        return rc;
-    json_object_set_new (call->reply, "modes_lost", json_true ());
+    self->copied += event->kind == TREE_DONE && event->step->phase >= TREE_DIRECTORY &&
+                    event->step->phase <= TREE_LINK;
+    if (err->code < 0 || (event->kind != TREE_FAILED && event->kind != TREE_UNREADABLE))
+        return err->code;
+    const int code = event->error->code;
+    if (!*event->step->to.path && !self->copied)
+        return fail (err, code, "%s", explain_omission (event));
+    if (!*event->step->to.path ||
+        (code != DFS_EPERM && code != DFS_ENOENT && code != DFS_EEXIST &&
+         code != DFS_EINVAL && code != DFS_ENOKEY && code != DFS_ENAMETOOLONG &&
+         code != DFS_EELSEWHERE))
+        return fail (err, code, "the copy is incomplete: %.450s", event->error->text);
+    files_add_problem (self->call, event->source, explain_omission (event));
     return 0;
 }
 
-static int copy_folder (api_call_t *call, const char *from, const char *to,
-                        const dfs_attr_t *attr, bool top, dfs_error_t *err)
+/* Leaves no empty copy of a folder that the user may not read. */
+static bool is_denied (const tree_step_t *step, void *arg)
 {
-    const dfs_encrypt_options_t options = {.kind = DFS_KEY_MANAGED,
-                                           .mode = folder_mode (attr)};
-    dfs_key_info_t key = {0};
-    dfs_rights_t rights;
-
-    if (dfs_rights (call->dfs, from, NULL, &rights, NULL, NULL, err) < 0 ||
-        (attr->key_id && dfs_key_info (call->dfs, (dfs_at_t){0, from}, &key, err) < 0))
-        return err->code;
-    if (rights.right < DFS_RIGHT_READ)
-        return fail (err, DFS_EPERM, "you do not have permission to read this folder");
-    if (key.kind == DFS_KEY_END_TO_END)
-        return fail (err, DFS_EPERM, "the folder is end-to-end encrypted");
-    int rc = key.root == attr->inode
-                 ? dfs_mkdir_encrypted (call->dfs, to, &options, NULL, err)
-                 : dfs_mkdir (call->dfs, to, options.mode, false, err);
-    if (rc == 0)
-        rc = copy_acls (call->dfs, from, to, NULL, top, err);
-    if (rc == 0 && rights.enforces_modes)
-        rc = enforce_modes (call, to, true, err);
-    if (rc < 0 || !rights.is_private ||
-        dfs_share_private (call->dfs, to, true, err) == 0)
-        return rc;
-    dfs_rmdir (call->dfs, to, NULL);
-    return err->code != DFS_EPERM ? err->code
-                                  : fail (err, DFS_EPERM,
-                                          "the folder is private, and you cannot make "
-                                          "its copy private: open "
-                                          "it and copy its contents instead");
+    (void)arg;
+    return step->from.denied && step->from.type == DFS_DIRECTORY;
 }
 
-static int copy_entry (api_call_t *call, const char *from, const char *to,
-                       const dfs_entry_t *entry, dfs_error_t *err)
+static bool modes_apply (api_call_t *call, const char *path)
 {
-    if (S_ISDIR (entry->attr.mode)) /* the top has no relative path */
-        return copy_folder (call, from, to, &entry->attr, !entry->path, err);
-    if (S_ISLNK (entry->attr.mode))
-        return dfs_symlink (call->dfs, entry->target, to, false, err);
-    if (!S_ISREG (entry->attr.mode))
-        return fail (err, DFS_EINVAL, "devices, pipes and sockets are not copied");
-    const int rc = dfs_clone (call->dfs, from, to, true, err);
-    return rc == DFS_EXDEV ? copy_data (call, from, to, err) : rc;
-}
+    tree_entry_t entry = {0};
 
-/* Counts the result RC for PATH. An error that concerns only this entry is a problem,
- * and any other error ends the copy. */
-static int record (copy_t *self, const char *path, int rc, const dfs_error_t *err)
-{
-    self->copied += rc == 0;
-    switch (rc) {
-    case DFS_OK:
-        return 0;
-    case DFS_EPERM:
-    case DFS_ENOENT:
-    case DFS_EEXIST:
-    case DFS_EINVAL:
-    case DFS_ENOKEY:
-    case DFS_ENAMETOOLONG:
-    case DFS_EELSEWHERE:
-        tree_walk_problem (self->call, path,
-                           *err->text ? err->text : dfs_error_text (rc));
-        return TREE_WALK_SKIP;
-    default:
-        return fail_from (&self->call->err, rc, err);
-    }
-}
-
-/* Clones the files of the batch unless RC is negative, and empties the batch. */
-static int flush (copy_t *self, int rc)
-{
-    bool explained = false;
-    dfs_error_t err = {0};
-    const int code = rc >= 0 && self->n
-                         ? dfs_change_many (self->call->dfs, self->batch, self->n, &err)
-                         : 0;
-
-    for (dfs_change_t *c = self->batch; c < self->batch + self->n; c++) {
-        explained |= c->err.code < 0;
-        if (rc >= 0 && c->err.code == DFS_EXDEV)
-            c->err.code = copy_data (self->call, c->path, c->other, &c->err);
-        if (rc >= 0)
-            rc = record (self, c->path, c->err.code, &c->err);
-        free ((char *)(uintptr_t)c->path);
-        free ((char *)(uintptr_t)c->other);
-    }
-    self->n = 0;
-    if (code < 0 && !explained)
-        return fail_from (&self->call->err, code, &err);
-    return rc < 0 ? rc : 0;
-}
-
-static int visit (const char *path, const dfs_entry_t *entry, void *arg)
-{
-    copy_t *self = arg;
-    dfs_error_t err = {0};
-
-    if (entry->attr.inode == self->to_inode) /* a symlink has led into the source */
-        return TREE_WALK_SKIP;
-    char *to = files_path_in (self->to, entry->path);
-    if (S_ISREG (entry->attr.mode)) {
-        self->batch[self->n++] = (dfs_change_t){.kind = DFS_CHANGE_CLONE,
-                                                .option = true,
-                                                .path = memory_strdup (path),
-                                                .other = to};
-        return self->n == BATCH ? flush (self, 0) : 0;
-    }
-    const int rc = copy_entry (self->call, path, to, entry, &err);
-    free (to);
-    return record (self, path, rc, &err);
-}
-
-/* Copies the entry FROM itself. */
-static int copy_top (copy_t *self, const char *from)
-{
-    api_call_t *call = self->call;
-    char target[PATH_MAX_LEN + 1] = "";
-    dfs_entry_t top = {.target = target};
-
-    /* dfs_mkdir_encrypted would accept an existing folder that is empty. */
-    int rc =
-        dfs_at_stat (call->dfs, (dfs_at_t){0, self->to}, false, &top.attr, &call->err);
-    if (rc != DFS_ENOENT)
-        return rc < 0 ? rc : fail (&call->err, DFS_EEXIST, "already exists");
-    if (path_is_within (self->to, from))
-        return fail (&call->err, DFS_EINVAL, "a folder cannot be copied into itself");
-    if (dfs_at_stat (call->dfs, (dfs_at_t){0, from}, false, &top.attr, &call->err) <
-            0 ||
-        (S_ISLNK (top.attr.mode) &&
-         dfs_at_readlink (call->dfs, (dfs_at_t){0, from}, target, PATH_MAX_LEN,
-                          &call->err) < 0))
-        return call->err.code;
-    self->copied++;
-    dfs_rights_t rights = {0};
-    if (!S_ISLNK (top.attr.mode) &&
-        dfs_rights (call->dfs, from, NULL, &rights, NULL, NULL, &call->err) < 0)
-        return call->err.code;
-    rc = copy_entry (call, from, self->to, &top, &call->err);
-    if (rc == 0 && rights.modes_apply)
-        rc = enforce_modes (call, self->to, S_ISDIR (top.attr.mode), &call->err);
-    return rc;
+    tree_stat (&(tree_root_t){call->dfs, path}, "", 0, &entry, &call->err);
+    const bool apply = entry.modes_apply && entry.type != DFS_SYMLINK;
+    tree_entry_clear (&entry);
+    return apply;
 }
 
 int files_copy (api_call_t *call)
 {
-    copy_t *self = memory_zalloc (sizeof *self);
-    char from[PATH_MAX_LEN + 1];
-    dfs_attr_t made = {0};
-    int rc = api_param_path (call, "path", from);
+    char from[PATH_MAX_LEN + 1], to[PATH_MAX_LEN + 1];
+    step_t self = {.call = call, .deadline = clock_mono () + FILES_STEP_NS};
+    const char *after = api_param (call, "after");
+    /* A gateway must never hold the key of a vault. */
+    const tree_options_t options = {.from = {call->dfs, from},
+                                    .to = {call->dfs, to},
+                                    .requested = KEEP_FOR_COPY & ~KEEP_VAULT,
+                                    .required = KEEP_VAULT,
+                                    .no_replace = true,
+                                    .after = *after ? after : NULL,
+                                    .pause = is_over,
+                                    .drop = is_denied,
+                                    .event = record_event,
+                                    .arg = &self};
+    tree_result_t result;
+    dfs_error_t err = {0};
 
-    self->call = call;
-    if (rc == 0)
-        rc = api_param_path (call, "to", self->to);
-    if (rc == 0 && !*api_param (call, "after"))
-        rc = copy_top (self, from);
-    if (rc == 0)
-        rc = dfs_at_stat (call->dfs, (dfs_at_t){0, self->to}, false, &made, &call->err);
-    self->to_inode = made.inode;
-    if (rc == 0 && S_ISDIR (made.mode)) {
-        rc = flush (self, tree_walk (call, from, visit, self));
-        if (rc < 0) {
-            const dfs_error_t cause = call->err;
-            fail (&call->err, rc, "the copy is incomplete: %.450s", cause.text);
-        }
-    }
-    json_object_set_new (call->reply, "copied", out_number (self->copied));
-    free (self);
-    return rc;
+    if (api_param_path (call, "path", from) < 0 || api_param_path (call, "to", to) < 0)
+        return call->err.code;
+    if (strlen (after) > PATH_MAX_LEN)
+        return fail (&call->err, DFS_EINVAL, "the query parameter 'after' is too long");
+    int rc = dfs_at_stat (call->dfs, (dfs_at_t){0, to}, false, &(dfs_attr_t){0}, &err);
+    if (rc != (*after ? 0 : DFS_ENOENT))
+        return rc < 0 ? fail_from (&call->err, rc, &err)
+                      : fail (&call->err, DFS_EEXIST, "already exists");
+    if (path_is_within (to, from))
+        return fail (&call->err, DFS_EINVAL, "a folder cannot be copied into itself");
+    rc = tree_copy (&options, &result, &err);
+    if (rc < 0 && call->err.code == 0 &&
+        (result.stopped || !json_object_get (call->reply, "problems")))
+        fail (&call->err, rc, "the copy is incomplete: %.450s", err.text);
+    if (call->err.code == 0 && !*after && modes_apply (call, from) &&
+        !modes_apply (call, to))
+        result.lost |= KEEP_ENFORCED_MODES;
+
+    json_t *lost = json_object ();
+    for (unsigned row = 0; row < TREE_ROWS; row++)
+        if (result.lost & 1U << row)
+            json_object_set_new (lost, tree_properties[row].key,
+                                 json_string (plain_losses[row]
+                                                  ? plain_losses[row]
+                                                  : tree_properties[row].text));
+    json_object_set_new (call->reply, "lost", lost);
+    json_object_set_new (call->reply, "copied", out_number (self.copied));
+    if (result.lost & KEEP_ENFORCED_MODES)
+        json_object_set_new (call->reply, "modes_lost", json_true ());
+    if (result.next)
+        json_object_set_new (call->reply, "next", api_ref (result.next));
+    free (result.next);
+    return call->err.code;
+}
+
+static void warn_of_leftover (const char *path, void *arg)
+{
+    (void)path;
+    reply_field (((step_t *)arg)->request, "X-Dfs-Warning",
+                 "\"an empty folder stays behind to protect the old versions\"");
+}
+
+void files_rename (const gateway_t *gateway, request_t *request, const char *path)
+{
+    step_t self = {.request = request, .deadline = clock_mono () + FILES_STEP_NS};
+    dfs_error_t err = {0};
+    char *to = api_path (request, "to");
+
+    if (!to)
+        return;
+    char *steps = api_query (request, "steps");
+    const move_options_t options = {.no_replace = true,
+                                    .stays = warn_of_leftover,
+                                    .pause =
+                                        strcmp (steps, "yes") == 0 ? is_over : NULL,
+                                    .arg = &self};
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
+    api_pass_warnings (NULL);
+    const int rc = dfs ? move_path (dfs, path, to, &options, &err) : err.code;
+    api_pass_warnings (request);
+    if (rc < 0 && error_reason (&err) == REASON_MOVE_WEAKENS_KEY)
+        fail (&err, rc,
+              "the item would lose its encryption: use Copy, and then delete the "
+              "original");
+    if (rc == MOVE_PAUSED)
+        api_reply_json (request, 202, json_pack ("{s:b}", "unfinished", true));
+    else
+        api_reply_result (request, rc, &err);
+    free (steps);
+    free (to);
 }

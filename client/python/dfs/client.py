@@ -5,8 +5,10 @@ import errno
 import functools
 import io
 import os
+import warnings
+from collections.abc import Callable
 from contextlib import suppress
-from ctypes import addressof, byref, c_void_p, create_string_buffer
+from ctypes import addressof, byref, c_void_p
 from dataclasses import dataclass
 from typing import IO, Any, Literal, Optional, Union
 
@@ -16,6 +18,7 @@ from dfs.file import BUFFER, Reader, Writer, buffered, text_of
 
 Path = Union[str, bytes, "os.PathLike[str]"]
 _TYPES = ["none", "file", "directory", "symlink", "special"]
+_FAILURES_SHOWN = 20
 _LINKS_MAX = 40  # symlinks behind each other
 
 
@@ -257,50 +260,54 @@ class Client:
 
         No data is transferred, unless the two paths have different encryption keys.
         """
-        try:
-            self._call("dfs_clone", source, _encode(path), False)
-        except OSError as error:
-            if error.errno != errno.EXDEV or self.stat(source).type != "file":
-                raise
-        else:
-            return
-        self._copy_data(source, path)
+        if self.stat(source).type == "directory":
+            raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), source)
+        self._tree("dfs_tree_copy", source, path, library.TREE_FOLLOW | library.TREE_PLAINTEXT)
 
-    def _copy_data(self, source: Path, path: Path) -> None:
-        """Copy a file with its mode, mtime and extended attributes, without a local file."""
+    def _tree(
+        self,
+        function: str,
+        source: Path,
+        target: Path,
+        flags: int,
+        skip: Callable[[str, str], bool] = lambda path, link: False,
+        copied: Callable[[str, int], None] = lambda path, size: None,
+    ) -> None:
+        """Call a function of dfs_tree(3). Raise if it omits an entry, and warn once of each other loss."""
         connection = self._connections.get()
-        st = library.Stat()
-        self._call("dfs_stat", source, True, byref(st))
-        item = library.PutItem(dest=_encode(path), mode=st.mode, mtime_ns=st.mtime_ns)
-        upload = c_void_p(connection.call("dfs_upload_start", byref(item), None, path=path))
+        raised: list[BaseException] = []
+        failures: list[OSError] = []
+        losses: dict[str, str] = {}
+
+        def each(pointer: Any, _: Any) -> int:
+            event = pointer.contents
+            path, text = _decode(event.path), _decode(event.text or b"")
+            try:
+                if event.kind == library.TREE_COPIED:
+                    copied(path, event.size)
+                elif event.kind == library.TREE_WARNING:
+                    losses.setdefault(text, path)
+                elif event.kind == library.TREE_FAILED and len(failures) < _FAILURES_SHOWN:
+                    failures.append(library.failure(library.Error(event.code, event.text), path))
+                return int(event.kind == library.TREE_FOUND and skip(path, text))
+            except BaseException as error:  # ctypes would discard it
+                raised.append(error)
+                return -1
+
+        if not flags & library.TREE_DOWNLOAD:
+            connection.check_writable(target)
+        options = library.TreeOptions(flags, library.TREE_EVENT(each))
         try:
-            with self.open(source, "rb") as file:
-                while data := file.read(BUFFER):
-                    connection.call("dfs_upload_write", data, len(data), path=path, file=upload)
-            for name, value in self._xattrs(source).items():
-                connection.call("dfs_upload_xattr", name, value, len(value), path=path, file=upload)
-            if self.stat(source).version != st.version:
-                raise OSError(errno.ESTALE, "the file changed while it was being copied", source)
-            connection.call("dfs_upload_commit", None, path=path, file=byref(upload))
-        finally:
-            library.load().dfs_upload_discard(byref(upload))
-
-    def _copy_acls(self, source: Path, path: Path) -> None:
-        """Give `path` the POSIX ACLs of `source`."""
-        for name, value in self._xattrs(source).items():
-            if name.startswith(b"system.posix_acl_"):
-                at = library.At(path=_encode(path))
-                self._connections.get().call("dfs_xattr_set", at, name, value, len(value), 0, path=path)
-
-    def _xattrs(self, path: Path) -> dict[bytes, bytes]:
-        at = library.At(path=_encode(self._behind(_decode(_encode(path)))[0]))
-        buffer = create_string_buffer(2 * library.XATTRS_MAX)
-
-        def read(function: str, *name: bytes) -> bytes:
-            size = self._connections.get().call(function, at, *name, buffer, len(buffer), path=path)
-            return buffer.raw[:size]
-
-        return {name: read("dfs_xattr_get", name) for name in read("dfs_xattr_list").split(b"\0")[:-1]}
+            connection.transfer(function, _encode(source), _encode(target), byref(options), path=source)
+        except OSError as error:
+            error.filename = failures[0].filename if failures else error.filename
+            if others := "; ".join(f"{one.filename!r}: {one.strerror}" for one in failures[1:]):
+                error.strerror = f"{error.strerror} (further omissions include {others})"
+            raised.append(error)
+        for text, path in losses.items():
+            warnings.warn(f"{path!r}: {text}", stacklevel=3)
+        if raised:
+            raise raised[0]
 
     # --- names ---
 
@@ -332,8 +339,6 @@ class Client:
 
         With `name`, report only that user, group or key, even if it has no access.
         """
-        if not hasattr(library.load(), "dfs_who"):
-            raise OSError(errno.ENOSYS, "libdfs is too old to report who has access")
         access: list[dict[str, Any]] = []
 
         def each(holder: Any, _: Any) -> int:

@@ -56,11 +56,11 @@ class Connection:
         if name in library.CHANGES:
             self.check_writable(path)
         if not hasattr(self._library, name):
-            raise OSError(errno.ENOSYS, f"libdfs has no function {name}: install libdfs0 0.3 or later")
+            raise OSError(errno.ENOSYS, f"libdfs has no function {name}: install libdfs0 0.5 or later")
         error = library.Error()
         first = self._handle if file is None else file
         result = getattr(self._library, name)(first, *arguments, byref(error))
-        if name in library.CHANGES and hasattr(self._library, "dfs_warning"):
+        if hasattr(self._library, "dfs_warning"):
             pending: list[bytes] = list(iter(self._library.dfs_warning, None))
             for warning in pending:
                 warnings.warn(warning.decode(), stacklevel=4)
@@ -86,18 +86,18 @@ class Connection:
 
         thread = threading.Thread(target=work)
         try:
-            thread.start()
-        except RuntimeError:  # the program is ending
-            work()
-        else:
             try:
-                ended.wait()
-            except BaseException:
-                while not ended.is_set():
-                    self._library.dfs_interrupt(self._handle, thread.ident)
-                    ended.wait(0.1)
-                raise
-            finally:
+                thread.start()  # also waits, so a signal can end it
+            except RuntimeError:  # the program is ending
+                work()
+            ended.wait()
+        except BaseException:
+            while thread.ident and not ended.is_set():
+                self._library.dfs_interrupt(self._handle, thread.ident)
+                ended.wait(0.1)
+            raise
+        finally:
+            if thread.ident:
                 thread.join()
         if failures:
             raise failures[0]

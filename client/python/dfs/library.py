@@ -205,8 +205,20 @@ class EncryptOptions(ctypes.Structure):
     ]
 
 
+class TreeEvent(ctypes.Structure):
+    _fields_ = [("kind", c_int), ("code", c_int), ("path", c_char_p), ("text", c_char_p), ("size", c_uint64)]
+
+
+TREE_EVENT = ctypes.CFUNCTYPE(c_int, POINTER(TreeEvent), c_void_p)
+
+
+class TreeOptions(ctypes.Structure):
+    _fields_ = [("flags", c_uint64), ("event", TREE_EVENT), ("arg", c_void_p), ("reserved", c_uint64 * 8)]
+
+
+TREE_FOUND, TREE_COPIED, TREE_FAILED, TREE_WARNING = range(4)
+TREE_NO_REPLACE, TREE_PLAINTEXT, TREE_UPLOAD, TREE_DOWNLOAD, TREE_FOLLOW, TREE_PRIVATE = 1, 2, 4, 8, 16, 32
 KEY_NONE, KEY_MANAGED, KEY_END_TO_END = 0, 1, 2
-XATTRS_MAX = 64 * 1024  # the names and values of one file
 RIGHT_ADD = 2
 CHANGE_UNLINK = 3
 MODE_IF_NEW = 0x40000000
@@ -225,7 +237,6 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_unlink": (c_int, [c_char_p, c_bool]),
     "dfs_change_many": (c_int, [POINTER(Change), c_size_t]),
     "dfs_rename": (c_int, [c_char_p, c_char_p, c_bool]),
-    "dfs_clone": (c_int, [c_char_p, c_char_p, c_bool]),
     "dfs_symlink": (c_int, [c_char_p, c_char_p, c_bool]),
     "dfs_setattr": (c_int, [c_char_p, c_uint32, c_uint64]),
     "dfs_rights": (c_int, [c_char_p, c_char_p, POINTER(Rights), c_void_p, c_void_p]),
@@ -235,27 +246,21 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_get": (c_int, [POINTER(GetItem), c_size_t, POINTER(GetOptions)]),
     "dfs_file_open": (c_void_p, [c_char_p]),
     "dfs_file_read": (c_ssize_t, [c_void_p, c_size_t, c_uint64]),
-}
-# These change the cluster, which a client that reads history must not do.
-CHANGES = frozenset(
-    "dfs_mkdir dfs_rmdir dfs_unlink dfs_rename dfs_clone dfs_symlink dfs_setattr dfs_put "
-    "dfs_mkdir_encrypted dfs_upload_start dfs_change_many dfs_xattr_set dfs_restore".split()
-)
-# These are used only if libdfs supports encryption.
-_ENCRYPTION_FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_key_info": (c_int, [At, POINTER(KeyInfo)]),
     "dfs_mkdir_encrypted": (c_int, [c_char_p, POINTER(EncryptOptions), POINTER(c_void_p)]),
     "dfs_vault_export": (c_void_p, [c_char_p]),
     "dfs_vault_import": (c_int, [c_char_p, c_char_p, POINTER(c_void_p)]),
     "dfs_vault_move": (c_int, [c_char_p, c_char_p]),
-    "dfs_xattr_list": (c_ssize_t, [At, c_void_p, c_size_t]),
-    "dfs_xattr_get": (c_ssize_t, [At, c_char_p, c_void_p, c_size_t]),
-    "dfs_xattr_set": (c_int, [At, c_char_p, c_void_p, c_size_t, c_int]),
-    "dfs_upload_start": (c_void_p, [POINTER(PutItem), POINTER(PutOptions)]),
-    "dfs_upload_write": (c_int, [c_char_p, c_size_t]),
-    "dfs_upload_xattr": (c_int, [c_char_p, c_void_p, c_size_t]),
-    "dfs_upload_commit": (c_int, [c_void_p]),
+    "dfs_who": (c_int, [c_char_p, c_char_p, POINTER(WhoInfo), EACH_HOLDER, c_void_p]),
+    "dfs_tree_copy": (c_int, [c_char_p, c_char_p, POINTER(TreeOptions)]),
+    "dfs_tree_move": (c_int, [c_char_p, c_char_p, POINTER(TreeOptions)]),
+    "dfs_tree_is_moving": (c_int, [c_char_p, c_char_p]),
 }
+# These change the cluster, which a client that reads history must not do.
+CHANGES = frozenset(
+    "dfs_mkdir dfs_rmdir dfs_unlink dfs_rename dfs_symlink dfs_setattr dfs_put "
+    "dfs_mkdir_encrypted dfs_change_many dfs_restore".split()
+)
 
 # errno of a DFS_E… code; the others are EIO.
 _ERRNO = {
@@ -309,13 +314,10 @@ def load() -> ctypes.CDLL:
         )
     if not hasattr(library, "dfs_interrupt"):
         raise ImportError(f"{name} is too old for this module: install libdfs0 0.2 or later")
-    optional = _ENCRYPTION_FUNCTIONS if hasattr(library, "dfs_key_info") else {}
-    if hasattr(library, "dfs_who"):
-        optional = {**optional, "dfs_who": (c_int, [c_char_p, c_char_p, POINTER(WhoInfo), EACH_HOLDER, c_void_p])}
-    for name, (result, arguments) in {**_FUNCTIONS, **optional}.items():
-        function = getattr(library, name)
-        function.restype = result
-        function.argtypes = [c_void_p, *arguments, POINTER(Error)]
+    for name, (result, arguments) in _FUNCTIONS.items():
+        if function := getattr(library, name, None):  # an older libdfs lacks some
+            function.restype = result
+            function.argtypes = [c_void_p, *arguments, POINTER(Error)]
     library.dfs_open.restype = c_void_p
     library.dfs_open.argtypes = [POINTER(Options), POINTER(Error)]
     library.dfs_close.restype = None
@@ -330,8 +332,6 @@ def load() -> ctypes.CDLL:
     library.dfs_file_size.argtypes = [c_void_p]
     library.dfs_file_close.restype = None
     library.dfs_file_close.argtypes = [POINTER(c_void_p)]
-    library.dfs_upload_discard.restype = None
-    library.dfs_upload_discard.argtypes = [POINTER(c_void_p)]
     library.dfs_version.restype = c_char_p
     library.dfs_version.argtypes = []
     if hasattr(library, "dfs_warning"):
@@ -357,18 +357,15 @@ def version() -> str:
     return str(load().dfs_version().decode())
 
 
-class KeyRootInTree(PermissionError):
-    """A tree can move only entry by entry, because a copy would lose the key of a directory in it."""
-
-
-# The end of Error.text for REASON_MOVE_HAS_KEY_ROOT, as common/error.c stores it.
-_KEY_ROOT_TRAILER = bytes(ctypes.c_uint16(371)) + b"\1"
+# The ends of Error.text, as common/error.c stores them, for the reasons MOVE_DROPS_KEY,
+# MOVE_DROPS_KEY_AND_POLICY and MOVE_WEAKENS_KEY.
+_WEAKER_KEY = tuple(bytes(ctypes.c_uint16(reason)) + b"\1" for reason in (374, 375, 3506))
 
 
 def failure(error: Error, path: object = None) -> OSError:
     """Return the OSError, or a subclass such as FileNotFoundError, for a libdfs error."""
     code = _ERRNO.get(error.code, errno.EIO)
     text = error.text.decode("utf-8", "replace")
-    if bytes(error).endswith(_KEY_ROOT_TRAILER):
-        return KeyRootInTree(code, text, path)
+    if bytes(error).endswith(_WEAKER_KEY):
+        text = "the move would lose the encryption key: pass allow_plaintext=True to fsspec's mv"
     return OSError(code, text) if path is None else OSError(code, text, path)

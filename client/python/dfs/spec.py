@@ -10,8 +10,10 @@ module overrides them.
 import errno
 import os
 import posixpath
+import re
 import shutil
 import tempfile
+import warnings
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import datetime, timezone
@@ -19,15 +21,18 @@ from fnmatch import fnmatchcase
 from glob import has_magic
 from typing import IO, Any, Optional
 
+import fsspec
 from fsspec.compression import compr
 from fsspec.core import get_compression
+from fsspec.implementations.local import LocalFileSystem
 from fsspec.mapping import FSMap
 from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
 
-from dfs.client import Client, Entry
+from dfs import library
+from dfs.client import Client, Entry, _encode
 from dfs.connection import PointInTime
 from dfs.file import BUFFER, Compressed, text_of
-from dfs.library import KeyRootInTree
+from dfs.operands import report_file, select_trees
 
 # fsspec and the libraries that use it pass these options to any file system.
 _FSSPEC_OPTIONS = {
@@ -402,78 +407,151 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             if error.errno not in (errno.ENOENT, errno.ENOTEMPTY):
                 raise
 
+    def _absolute(self, path: Any, local: bool) -> str:
+        return str(os.path.abspath(LocalFileSystem._strip_protocol(path)) if local else self._strip_protocol(path))
+
+    def _left_directories(self, source: str, operands: set[str]) -> list[str]:
+        """Return the directories above `source` that an operand has named or searched."""
+        parents = _parents(source)
+        return next((parents[at:] for at, name in enumerate(parents) if name in operands), [])
+
+    def _operands(self, path: Any) -> set[str]:
+        """Return the given names. A pattern stands for the directory in which it starts."""
+        return {re.sub(r"/[^/]*[*?[].*", "", name) or "/" for name in self._strip_protocol(_as_list(path))}
+
+    def _check_leaving(self, directories: list[str], target: str, allow_plaintext: bool) -> None:
+        """Raise unless the entry `target` is protected like the content of `directories`."""
+        for name in set(directories).difference(_parents(target)):
+            others = set(_parents(target)).difference(_parents(name))
+            if self.client.is_private(name) and not any(self.exists(one) and self.client.is_private(one) for one in others):
+                raise OSError(errno.EXDEV, "the content of a private directory would not stay private", name)
+            if not allow_plaintext and self.client.encryption(name) and not self.client.encryption(target):
+                raise OSError(errno.EXDEV, "the content would not stay encrypted: pass allow_plaintext=True", name)
+
+    def _copy_tree(self, source: str, target: str, flags: int, names: Optional[set[str]], callback: Any = None) -> None:
+        """Copy the `names` in a tree, or all of it. A symlink to a file outside the copy becomes a file."""
+        is_file = os.path.isfile if flags & library.TREE_UPLOAD else self.isfile
+        links = set()
+
+        def target_of(path: str) -> str:
+            return posixpath.normpath(posixpath.join(target, posixpath.relpath(path, source)))
+
+        def skip(path: str, link: str) -> bool:
+            if names is not None and path not in names:
+                return True
+            if link:
+                end = posixpath.normpath(posixpath.join(posixpath.dirname(path), link))
+                if (link[0] == "/" or not (end in names if names else source in _parents(end))) and is_file(path):
+                    links.add(path)
+                    return True
+            return False
+
+        def copied(path: str, size: int) -> None:
+            if callback is not None:
+                report_file(callback, path, target_of(path), size)
+
+        if flags & library.TREE_DOWNLOAD:
+            os.makedirs(posixpath.dirname(target), exist_ok=True)
+        elif not self.lexists(target):
+            self.makedirs(self._parent(target), exist_ok=True)
+        self.client._tree("dfs_tree_copy", source, target, flags, skip, copied)
+        for path in links:
+            self.client._tree("dfs_tree_copy", path, target_of(path), flags | library.TREE_FOLLOW, copied=copied)
+
+    def _transfer(self, method: str, source: Any, target: Any, callback: Any = None, **options: Any) -> None:
+        """Perform fsspec's `method` with libdfs."""
+        up, down, plaintext = method == "put", method == "get", options.pop("allow_plaintext", False)
+        flags = up * library.TREE_UPLOAD | down * library.TREE_DOWNLOAD | plaintext * library.TREE_PLAINTEXT
+        flags |= (options.pop("mode", None) == "create") * library.TREE_NO_REPLACE
+        source, target = (os.fspath(one) if isinstance(one, os.PathLike) else one for one in (source, target))
+        origin: Any = os.path if up else self
+        store: Any = os.path if down else self
+        top = self._absolute(source, up) if isinstance(source, str) and not has_magic(source) else ""
+        destination = self._absolute(target, down) if isinstance(target, str) else ""
+        is_whole = options["recursive"] and options["maxdepth"] is None and options.get("on_error") != "omit"
+        if is_whole and top and destination and callback is None and origin.isdir(top):  # needs no list of names
+            if fsspec.__version__ < "2023":
+                into = up and store.isdir(destination)
+            else:
+                into = not source.endswith("/") and (target.endswith("/") or store.isdir(destination))
+            new = posixpath.join(destination, posixpath.basename(top)) if into else destination
+            self._copy_tree(top, new, flags | library.TREE_FOLLOW, None)
+            return
+        trees = select_trees(self, method, source, target, destination, top, **options)
+        operands, total = set() if up else self._operands(source), sum(map(len, trees.values()))
+        if callback is not None:
+            callback.set_size(total)
+        for (old, new), names in trees.items():
+            left, follow = self._left_directories(old, operands), origin.exists(old)
+            if not follow and not origin.lexists(old):
+                if options.get("on_error") == "ignore":
+                    continue
+                raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), old)
+            extra = follow * library.TREE_FOLLOW
+            if down and (private := next(filter(self.client.is_private, left), None)):
+                warnings.warn(f"{private!r} is private, so only you can read the downloaded entries", stacklevel=4)
+                extra |= library.TREE_PRIVATE
+            elif method == "copy":
+                self._check_leaving(left, new, plaintext)
+                extra |= (old in operands and self.isfile(old)) * library.TREE_PLAINTEXT  # as in cp_file
+            self._copy_tree(old, new, flags | extra, names, callback)
+        if callback is not None:
+            callback.absolute_update(total)
+
+    def copy(
+        self, path1: Any, path2: Any, recursive: bool = False, maxdepth: Any = None, on_error: Any = None, **options: Any
+    ) -> None:
+        """Copy within the cluster. `on_error` applies only to missing sources."""
+        if isinstance(maxdepth, str):  # Older versions of fsspec have on_error in this position.
+            maxdepth, on_error = None, maxdepth
+        on_error = "raise" if on_error == "raise" or not (on_error or recursive) else "ignore"
+        self._transfer("copy", path1, path2, recursive=recursive, maxdepth=maxdepth, on_error=on_error, **options)
+
+    def _put_or_get(self, method: str, source: Any, target: Any, **options: Any) -> None:
+        if options["recursive"] and options.get("compression") is None:
+            fs = self if options.get("at") is None else type(self)(*self.storage_args, **{**self.storage_options, "at": options["at"]})
+            fs._transfer(method, source, target, **options)
+        else:
+            getattr(super(), method)(source, target, **{key: value for key, value in options.items() if value is not None})
+
+    def put(self, lpath: Any, rpath: Any, recursive: bool = False, callback: Any = None, maxdepth: Any = None, **options: Any) -> None:
+        self._put_or_get("put", lpath, rpath, recursive=recursive, callback=callback, maxdepth=maxdepth, **options)
+
+    def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, maxdepth: Any = None, **options: Any) -> None:
+        self._put_or_get("get", rpath, lpath, recursive=recursive, callback=callback, maxdepth=maxdepth, **options)
+
     def cp_file(self, path1: str, path2: str, **_: Any) -> None:
         source, target = self._strip_protocol(path1), self._strip_protocol(path2)
-        if self.client.stat(source).type == "directory":
-            self.makedirs(target, exist_ok=True)  # its content comes next
-            return
-        try:
-            self.client.copy(source, target)
-        except FileNotFoundError:  # a recursive copy would take this for a missing source
-            self.makedirs(self._parent(target), exist_ok=True)
-            self.client.copy(source, target)
+        self.client.stat(source)  # A missing source must create no directory.
+        self._copy_tree(source, target, library.TREE_FOLLOW | library.TREE_PLAINTEXT, {source})
 
     def _move(self, source: str, target: str, allow_plaintext: bool) -> None:
-        """Rename `source`. Across encryption keys, copy and remove one entry at a time."""
-        try:
-            self.client.rename(source, target)
-            return
-        except OSError as error:
-            if error.errno != errno.EXDEV and not isinstance(error, KeyRootInTree):
-                raise
-            entry = self.client.stat(source, follow_symlinks=False)
-            if entry.type == "special":
-                raise
-        if entry.target is None and not allow_plaintext:
-            self._check_protection(source, target)
-        if entry.type == "directory":
-            if self.client.exists(target) and self.client.listdir(target):
-                raise OSError(errno.ENOTEMPTY, "directory not empty", target)
-            self._move_content(entry, target, None, allow_plaintext)
-            return
-        if entry.target is None:
-            self.client.copy(source, target)
-        else:
-            self.client.symlink(entry.target, target, replace=True)
-        self.client.remove(source, entry.version)
+        self.client._tree("dfs_tree_move", source, target, allow_plaintext * library.TREE_PLAINTEXT)
 
-    def _check_protection(self, source: str, target: str) -> None:
-        before, after = self.client.encryption(source), self.client.encryption(self._parent(target))
-        if before and after not in (before, "end-to-end"):
-            text = "the move would weaken the encryption: pass allow_plaintext=True"
-            raise OSError(errno.EXDEV, text, source)
-
-    def _move_content(self, entry: Entry, target: str, depth: Optional[int], allow_plaintext: bool) -> None:
-        """Move the entries of a directory into `target`. Without `depth`, remove the directory."""
-        if self.client.is_private(entry.path) and not (self.exists(target) and self.client.is_private(target)):
-            text = "the content of a private directory would not stay private: use 'dfs-client mv'"
-            raise OSError(errno.EXDEV, text, entry.path)
-        children = self.client.scandir(entry.path)
-        self.client.makedirs(target, entry.mode, exist_ok=True)
-        if not self.client.listdir(target):  # The directory is new, or an earlier attempt has left it.
-            self.client._copy_acls(entry.path, target)
-        for child in children:
-            below = posixpath.join(target, posixpath.basename(child.path))
-            self._merge(child, below, None if depth is None else depth - 1, allow_plaintext)
-        if depth is None:
-            self.client.rmdir(entry.path)
+    def _is_moving(self, source: str, target: str) -> bool:
+        return bool(self.client._connections.get().call("dfs_tree_is_moving", _encode(source), _encode(target), path=source))
 
     def _merge(self, entry: Entry, target: str, depth: Optional[int], allow_plaintext: bool) -> None:
         """Move a tree down to `depth`. A directory is merged with an existing one."""
-        if entry.type != "directory" or (depth is None and not self.exists(target)):
+        if entry.type != "directory" or (depth is None and (not self.exists(target) or self._is_moving(entry.path, target))):
             self._move(entry.path, target, allow_plaintext)
         elif depth != 0 and entry.path != target:
             if entry.path in _parents(target):
                 raise OSError(errno.EINVAL, "cannot move a directory into itself", entry.path)
-            if not allow_plaintext and self.client.encryption(entry.path) and not self.client.encryption(target):
-                text = "the directory would not stay encrypted: pass allow_plaintext=True"
-                raise OSError(errno.EXDEV, text, entry.path)
-            self._move_content(entry, target, depth, allow_plaintext)
+            self._check_leaving([entry.path], posixpath.join(target, "*"), allow_plaintext)
+            if not self.exists(target) or not self.client.listdir(target):  # An earlier attempt may have left it.
+                self.cp_file(entry.path, target)
+            for child in self.client.scandir(entry.path):
+                below = posixpath.join(target, posixpath.basename(child.path))
+                self._merge(child, below, None if depth is None else depth - 1, allow_plaintext)
+            if depth is None:
+                self.client.rmdir(entry.path)
 
     def _move_into(
-        self, names: list[str], directory: str, flat: bool, depth: Optional[int], allow_plaintext: bool
+        self, path: Any, names: list[str], directory: str, depth: Optional[int], allow_plaintext: bool
     ) -> None:
-        """Move `names` into `directory`. Unless `flat`, keep their paths below their common parent."""
+        """Move `names` into `directory`. Unless `path` is a list, keep their paths below their common parent."""
+        flat, operands = isinstance(path, list), self._operands(path)
         entries = [self.client.stat(name, follow_symlinks=False) for name in names]
         if depth == 0:
             entries = [entry for entry in entries if entry.type != "directory"]
@@ -485,13 +563,14 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
         ]
         _check_targets([entry.path for entry in entries], targets)
         for entry, target in zip(entries, targets):
+            self._check_leaving(self._left_directories(entry.path, operands), target, allow_plaintext)
             self.makedirs(self._parent(target), exist_ok=True)
             self._merge(entry, target, depth, allow_plaintext)
 
     def _target(self, source: str, path: Any) -> str:
         """Return the new name of `source` for the destination `path`, which may be a directory."""
         target: str = self._strip_protocol(path)
-        into = source != target and (str(path).endswith("/") or self.isdir(target))
+        into = source != target and (str(path).endswith("/") or self.isdir(target) and not self._is_moving(source, target))
         return posixpath.join(target, posixpath.basename(source)) if into else target
 
     def mv(
@@ -504,7 +583,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
         allow_plaintext: bool = False,
         **_: Any,
     ) -> None:
-        """Rename each path atomically. A move across encryption keys copies and removes."""
+        """Move each path. Where that is not atomic, the same call continues an interrupted move."""
         if isinstance(path2, list):
             sources = path1 if isinstance(path1, list) else self._select(path1, maxdepth)
             if len(sources) != len(path2):
@@ -530,4 +609,4 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             return
         flat = isinstance(path1, list)
         depth = 0 if not recursive else maxdepth if flat or maxdepth is None else maxdepth - 1
-        self._move_into(_outermost(names) if recursive else names, directory, flat, depth, allow_plaintext)
+        self._move_into(path1, _outermost(names) if recursive else names, directory, depth, allow_plaintext)

@@ -30,6 +30,16 @@ def write(client: dfs.Client, path: str, data: bytes, mode: str = "wb") -> None:
         file.write(data)
 
 
+def xattrs(client: dfs.Client, path: str) -> dict[bytes, bytes]:
+    at, buffer = library.At(path=path.encode()), ctypes.create_string_buffer(4096)
+
+    def query(function: str, *name: bytes) -> bytes:
+        size = client._connections.get().call(function, at, *name, buffer, ctypes.c_size_t(len(buffer)))
+        return buffer.raw[:size]
+
+    return {name: query("dfs_xattr_get", name) for name in query("dfs_xattr_list").split(b"\0")[:-1]}
+
+
 def key_files(config: str) -> list[Path]:
     return list((Path(config).parent / "keys").glob("vault-*"))
 
@@ -136,11 +146,11 @@ def test_content_attributes_are_encrypted(client: dfs.Client, config: str, secre
     client.remove(path)
     past = dfs.Client(config)
     library.load().dfs_read_at(past._connections.get()._handle, ctypes.c_uint64(version))
-    assert past._xattrs(path) == dfs.Client(config)._xattrs("/t/other/file") == {name: value}
+    assert xattrs(past, path) == xattrs(dfs.Client(config), "/t/other/file") == {name: value}
     assert subprocess.run(["grep", "-rlF", value, Path(config).parent / "data"]).returncode == 1
     for file in key_files(config):
         file.unlink()
-    assert dfs.Client(config)._xattrs("/t/other/file") == {}
+    assert xattrs(dfs.Client(config), "/t/other/file") == {}
 
 
 def test_a_vault_needs_its_token(client: dfs.Client, config: str) -> None:
