@@ -87,6 +87,21 @@ test_expect_success 'that check finds an unused function, and accepts an inlined
     )
 '
 
+# compile_with SED-SCRIPT: checks the table of properties against edited records.
+compile_with () {
+    edited=$SHARNESS_TRASH_DIRECTORY/edited && mkdir -p "$edited/msgs" && cp msgs/*.proto "$edited/msgs" &&
+        (cd "$edited" && sed -i "$1" msgs/*.proto && protoc-c -Imsgs --c_out=msgs msgs/record.proto msgs/entry.proto) &&
+        ${CC:-gcc} -fsyntax-only -D_GNU_SOURCE -I"$edited" -I"$builddir" -I"$builddir/msgs" -I. -Icommon -Iclient/lib \
+            client/lib/tree/properties.c 2>"$edited/errors"
+}
+
+test_expect_success 'a directory setting without a row in the table of properties fails the build' '
+    compile_with "" && for record in RecAcl RecBucket BucketSettings; do
+        ! compile_with "/^message $record {/a optional bool new_setting = 999;" &&
+        grep "a field of $record has no row" "$edited/errors" || return 1
+    done
+'
+
 test_expect_success 'only common/kv* calls LMDB, so that every access is verified' '
     sources | grep -v "^common/kv" | xargs grep -nowE "mdb_[a-z0-9_]+|kv_private" | grep -v mdb_strerror | none
 '

@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -28,8 +29,10 @@ struct change_tracker {
     dfs_t *dfs;
     pthread_t thread;
     atomic_bool stop, ended;
-    map_t *dirs;        /* maps directory inodes to owned paths */
-    uint64_t max_inode; /* the highest inode that the tree has had */
+    spool_t dirs;        /* a table from directory inodes to their paths */
+    dfs_error_t failure; /* of that table */
+    map_t *found;        /* the owned paths that the running collection has looked up */
+    uint64_t max_inode;  /* the highest inode that the tree has had */
     /* The version of the last collection, and the version after which changed names are
      * requested. Either is 0 if there is none. */
     uint64_t last_version, since_version;
@@ -103,7 +106,7 @@ change_tracker_t *change_tracker_new (dfs_t *dfs)
 
     self->dfs = dfs;
     self->invalid = true;
-    self->dirs = map_new (0);
+    self->dirs.failure = &self->failure;
     pthread_mutex_init (&self->lock, NULL);
     int rc = pthread_create (&self->thread, NULL, run, self);
     assert (rc == 0);
@@ -126,23 +129,43 @@ void change_tracker_destroy (change_tracker_t **self_p)
     }
     pthread_join (self->thread, NULL);
     pthread_mutex_destroy (&self->lock);
-    map_destroy (&self->dirs, free);
+    spool_clear (&self->dirs);
     free (self->inodes);
     free (self);
+}
+
+static const char *inode_key (uint64_t inode, char key[17])
+{
+    snprintf (key, 17, "%llx", (unsigned long long)inode);
+    return key;
 }
 
 bool change_tracker_note_directory (const char *path, uint64_t inode, void *arg)
 {
     change_tracker_t *self = arg;
-    char *before = map_get (self->dirs, inode);
-    bool same = before && strcmp (before, path) == 0;
+    tree_step_t known = {0};
+    char key[17];
+    const bool same = spool_get (&self->dirs, inode_key (inode, key), &known) &&
+                      strcmp (known.to.path, path) == 0;
 
-    if (same)
-        return true;
-    char *copy = memory_strdup (path);
-    map_put (self->dirs, inode, copy);
-    free (before);
-    return false;
+    if (!same)
+        spool_put (&self->dirs, key, &(tree_step_t){.to.path = path});
+    tree_step_clear (&known);
+    return same;
+}
+
+/* Returns the path of the directory INODE, or NULL. Beyond DIRS_MAX directories, a full
+ * comparison follows in any case. */
+static const char *find_path (change_tracker_t *self, uint64_t inode)
+{
+    tree_step_t known = {0};
+    char key[17];
+
+    if (!map_get (self->found, inode) && map_count (self->found) <= DIRS_MAX &&
+        spool_get (&self->dirs, inode_key (inode, key), &known))
+        map_put (self->found, inode, memory_strdup (known.to.path));
+    tree_step_clear (&known);
+    return map_get (self->found, inode);
 }
 
 uint64_t *change_tracker_max_inode (change_tracker_t *self)
@@ -258,7 +281,7 @@ static int find_dirs (change_tracker_t *self, uint64_t *inodes, size_t n, found_
     int rc = 0;
 
     for (size_t i = 0; i < n; i++) {
-        const char *path = map_get (self->dirs, inodes[i]);
+        const char *path = find_path (self, inodes[i]);
         if (path)
             rows[all++] = (found_t){.path = path, .inode = inodes[i]};
         else if (inodes[i] <= self->max_inode)
@@ -267,7 +290,7 @@ static int find_dirs (change_tracker_t *self, uint64_t *inodes, size_t n, found_
     if (others > 0)
         rc = changed_dirs_find_parents (self->dfs, inodes, others, parents, err);
     for (size_t i = 0; rc == 0 && i < others; i++) {
-        const char *path = parents[i] ? map_get (self->dirs, parents[i]) : NULL;
+        const char *path = parents[i] ? find_path (self, parents[i]) : NULL;
         if (path)
             rows[all++] = (found_t){path, inodes[i], parents[i]};
     }
@@ -345,14 +368,16 @@ static int list_dirs (change_tracker_t *self, uint64_t *inodes, size_t n_events,
     found_t *rows = memory_calloc (n_events + 1, sizeof *rows);
     size_t n_rows = 0;
 
+    self->found = map_new (0);
     int rc = find_dirs (self, inodes, n_events, rows, &n_rows, err);
     for (size_t i = 0; i < n_rows; i++)
         *n += i == 0 || rows[i].inode != rows[i - 1].inode;
-    bool few = rc == 0 && *n <= DIRS_MAX;
+    bool few = rc == 0 && *n <= DIRS_MAX && !self->failure.code;
     if (few) {
         *dirs = memory_calloc (*n + 1, sizeof **dirs);
         rc = name_changes (self, rows, n_rows, *dirs, *n, err);
     }
+    map_destroy (&self->found, free);
     free (rows);
     return rc < 0 ? rc : few;
 }
@@ -393,8 +418,8 @@ int change_tracker_collect (change_tracker_t *self, uint64_t *version,
     *n = 0;
     if (rc < 0)
         change_tracker_invalidate (self);
-    map_destroy (&self->dirs, free);
-    self->dirs = map_new (0);
+    spool_clear (&self->dirs);
+    self->failure.code = 0;
     return rc;
 }
 

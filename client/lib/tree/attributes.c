@@ -287,6 +287,14 @@ static void adapt_to_clusters (const tree_job_t *self, const tree_entry_t *from,
     if (from->xattrs_hash != to->xattrs_hash && !from->denied &&
         (!exists || from->type != DFS_FILE || from->key_id == to->key_id))
         change->differs |= KEEP_XATTRS;
+    for (size_t i = 0; i < from->xattrs.n; i++) {
+        const Dfs__Xattr *xattr = from->xattrs.list[i];
+        if (xattr_is_privileged (xattr) && !self->privileged)
+            change->lost |= KEEP_XATTRS;
+        else if (self->inherits && directory &&
+                 path_xattr_is_setting (xattr->name.data, xattr->name.len))
+            change->lost |= KEEP_BUCKET;
+    }
     /* A device without an owner must not become usable as one of root. */
     if ((S_ISCHR (from->special) || S_ISBLK (from->special)) && from->uid == ID_NONE &&
         exists && to->uid != ID_NONE)

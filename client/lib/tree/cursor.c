@@ -247,15 +247,18 @@ static bool read_listing (tree_cursor_t *self, level_t *level, tree_entry_t *ent
     return rc > 0;
 }
 
-/* Between clusters, the hashes of extended attributes suffice. */
+/* The hashes of extended attributes suffice for a copy between clusters that keeps
+ * all. */
 static void open_listing (tree_cursor_t *self, level_t *level)
 {
     const tree_job_t *job = self->job;
+    const bool hashes =
+        job->between && (!self->is_source || (job->privileged && !job->inherits));
     tree_step_t step = {0};
 
     level->listing = listing_open_path (
         self->tree->dfs, level->path, &(dfs_list_options_t){.recursive = !job->shallow},
-        job->between ? NULL : "", job->options.after);
+        hashes ? NULL : "", job->options.after);
     if (!job->options.checksum)
         return;
     /* The brokers may not keep the listed version for as long as the comparison
@@ -450,7 +453,8 @@ int tree_each (const tree_root_t *tree, const char *rel,
                int (*each) (const tree_entry_t *entry, void *arg), void *arg,
                dfs_error_t *err)
 {
-    tree_job_t job = {.options.from = *tree, .between = tree->dfs != NULL};
+    tree_job_t job = {
+        .options.from = *tree, .between = tree->dfs != NULL, .privileged = true};
     tree_entry_t top;
     int rc = 0;
 

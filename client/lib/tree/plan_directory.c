@@ -5,7 +5,9 @@
 
 #include "client/lib/tree/job.h"
 
-#define SETTINGS (KEEP_PROTECTION | KEEP_POLICY | KEEP_BUCKET | KEEP_LATE)
+/* A new row of the table is a setting, unless another part of the planner handles
+ * it. */
+#define SETTINGS (KEEP_ALL & ~(KEEP_FOR_TRANSFER | KEEP_FOR_ARCHIVE))
 
 bool plan_unlock (tree_job_t *self, const tree_entry_t *dir)
 {
@@ -35,21 +37,15 @@ static bool omit (tree_job_t *self, const tree_entry_t *from, unsigned property)
 static bool check_unenforced (tree_job_t *self, const tree_entry_t *from)
 {
     const uint32_t open = from->type == DFS_DIRECTORY ? 0055 : 0044;
-    char *path = job_source_path (self, from->path);
-    xattr_set_t xattrs = {0};
-    dfs_error_t err = {0};
 
-    if (from->xattrs_hash && !from->denied)
-        archive_read_xattrs (self->options.from.dfs, path, !*from->path, &xattrs, &err);
-    if (!err.code && from->type != DFS_SYMLINK &&
-        (xattr_set_mode_without_acl (&xattrs, from->mode) & open) != open)
-        fail (&err, DFS_EPERM,
-              "not copied, because its mode hides it from other users, and only an "
-              "administrator can enforce modes at the destination");
-    xattr_set_clear (&xattrs);
-    free (path);
-    return !err.code ||
-           job_refuse (self, from, KEEP_ENFORCED_MODES, err.code, err.text);
+    if (from->denied && *from->path) /* it has been reported */
+        return false;
+    return from->type == DFS_SYMLINK ||
+           (xattr_set_mode_without_acl (&from->xattrs, from->mode) & open) == open ||
+           job_refuse (
+               self, from, KEEP_ENFORCED_MODES, DFS_EPERM,
+               "not copied, because its mode hides it from other users, and only "
+               "an administrator can enforce modes at the destination");
 }
 
 /* Checks an operand that leaves the key of its directory. Between clusters, the copy

@@ -287,14 +287,9 @@ bool plan_entry (tree_job_t *self, tree_entry_t *from, const tree_entry_t *top)
             self->result.stopped |= tree_is_outage (err.code);
         }
     }
-    if (planned && self->between && to == &found && found.type == DFS_DIRECTORY &&
-        from->xattrs_hash && !from->xattrs.n && !from->denied) {
-        char *path = job_source_path (self, from->path); /* its ACL may narrow TO */
-        if (archive_read_xattrs (self->options.from.dfs, path, false, &from->xattrs,
-                                 &err) < 0)
-            planned = job_refuse (self, from, 0, err.code, err.text);
-        free (path);
-    }
+    for (size_t i = 0; planned && self->between && i < from->xattrs.n; i++)
+        if (xattr_is_privileged (from->xattrs.list[i])) /* the user may lose it */
+            job_examine (self);
     planned = planned && plan_pair (self, from, to);
     if (!planned)
         skip_dest (self, from->path);

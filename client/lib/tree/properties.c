@@ -151,6 +151,8 @@ int tree_set_properties (const tree_job_t *self, tree_item_t *item, unsigned whi
             item->lost |= bit;
         else if (rc < 0) {
             item->event.properties = bit;
+            if (bit & KEEP_KEYS) /* their errors name the encryption */
+                return rc;
             return wrap (&item->error, "cannot keep %s%s", property->text,
                          item->step.phase == TREE_DIRECTORY
                              ? ", so its files are not copied"

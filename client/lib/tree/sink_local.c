@@ -214,7 +214,11 @@ static int set_directory_mode (const place_t *at, tree_item_t *item, uint32_t mo
 int sink_local_finish (const tree_job_t *self, tree_item_t *item, int fd,
                        const archive_attributes_t *stored, dfs_error_t *err)
 {
-    const tree_entry_t from = {DFS_FILE, stored->mode, stored->uid, stored->gid,
+    const tree_entry_t from = {DFS_FILE,
+                               stored->mode,
+                               stored->uid,
+                               stored->gid,
+                               .is_private = item->step.from.is_private,
                                .xattrs = stored->xattrs};
     tree_entry_t to = {0};
     place_t at;

@@ -162,8 +162,11 @@ void sink_download (tree_job_t *self, tree_item_t **items, size_t n)
             items[wave.n++] = items[i];
         }
     if (wave.n > 0)
-        err.code = archive_get (self->options.from.dfs, files, wave.n, &options,
-                                self->kept & KEEP_ATTRIBUTES ? &hooks : NULL, &err);
+        err.code = archive_get (
+            self->options.from.dfs, files, wave.n, &options,
+            self->kept & KEEP_ATTRIBUTES || (*items)->step.from.is_private ? &hooks
+                                                                           : NULL,
+            &err);
     for (size_t i = 0; i < wave.n; i++) {
         if (files[i].code < 0)
             fail_from (&items[i]->error, files[i].error.code = files[i].code,

@@ -16,7 +16,8 @@
 #define TREE_ROW(name, ...) TREE_ROW_##name,
 enum { TREE_PROPERTIES (TREE_ROW) TREE_ROWS };
 
-#define TREE_BIT(name, ...) KEEP_##name = 1 << TREE_ROW_##name,
+#define TREE_BIT(name, ...)                       KEEP_##name = 1 << TREE_ROW_##name,
+#define TREE_WIDENS(name, key, text, widens, ...) | ((widens) ? KEEP_##name : 0)
 enum tree_keep {
     TREE_PROPERTIES (TREE_BIT) KEEP_NOTHING = 0,
     KEEP_ALL = (1 << TREE_ROWS) - 1,
@@ -24,7 +25,7 @@ enum tree_keep {
     KEEP_ACLS = KEEP_ACL | KEEP_DEFAULT_ACL,
     KEEP_KEYS = KEEP_KEY | KEEP_VAULT,
     KEEP_ATTRIBUTES = KEEP_IDS | KEEP_ACLS | KEEP_XATTRS,
-    KEEP_PROTECTION = KEEP_KEYS | KEEP_PRIVATE | KEEP_ENFORCED_MODES,
+    KEEP_PROTECTION = (0 TREE_PROPERTIES (TREE_WIDENS)) & ~(KEEP_MODE | KEEP_ACLS),
     /* The sets of the commands. Every copy keeps modes and times. */
     KEEP_FOR_TRANSFER = KEEP_MODE | KEEP_TIME,
     KEEP_FOR_ARCHIVE =

@@ -36,7 +36,7 @@ static void stat_above (tree_job_t *self, const tree_root_t *tree, const char *r
 static bool stat_top (tree_job_t *self, const tree_root_t *tree, const char *rel,
                       bool follow, tree_entry_t *top)
 {
-    const int flags = self->between && self->options.exact ? 0 : TREE_XATTRS;
+    const int flags = self->options.mirror ? 0 : TREE_XATTRS;
     dfs_error_t err = {0};
 
     tree_stat (tree, rel, flags, top, &err);
@@ -46,8 +46,11 @@ static bool stat_top (tree_job_t *self, const tree_root_t *tree, const char *rel
         tree_entry_clear (top);
         tree_stat (tree, rel, flags | TREE_FOLLOW, top, &err);
     }
-    if (err.code && !(err.code == DFS_ENOTDIR && (*rel || tree == &self->options.to)))
+    if (err.code && !(err.code == DFS_ENOTDIR && (*rel || tree == &self->options.to))) {
         self->fatal = err;
+        if (tree->dfs)
+            wrap (&self->fatal, "%.200s", tree->path);
+    }
     return follow;
 }
 
@@ -96,7 +99,7 @@ static tree_dir_t find_top (tree_job_t *self, const char *rel, bool is_new)
     else
         stat_top (self, &options->from, rel, options->follow_from, &top.from);
     const bool directory = top.from.type == DFS_DIRECTORY;
-    if (is_new || self->fatal.code)
+    if (is_new || self->fatal.code || (!directory && !options->compare))
         top.to.path = memory_strdup (rel);
     else
         followed = stat_top (self, &options->to, rel, options->follow_to && directory,
