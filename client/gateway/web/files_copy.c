@@ -175,7 +175,7 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
     const int rc = dfs ? move_path (dfs, path, to, &options, &err) : err.code;
     api_pass_warnings (request);
     if (rc < 0 && error_reason (&err) == REASON_MOVE_WEAKENS_KEY)
-        fail (&err, rc,
+        fail (&err, DFS_EXDEV,
               "the item would lose its encryption: use Copy, and then delete the "
               "original");
     if (rc == MOVE_PAUSED)

@@ -367,5 +367,7 @@ def failure(error: Error, path: object = None) -> OSError:
     code = _ERRNO.get(error.code, errno.EIO)
     text = error.text.decode("utf-8", "replace")
     if bytes(error).endswith(_WEAKER_KEY):
+        # EXDEV from a rename would invite the caller to copy.
+        code = errno.EXDEV if bytes(error).endswith(_WEAKER_KEY[-1]) else code
         text = "the move would lose the encryption key: pass allow_plaintext=True to fsspec's mv"
     return OSError(code, text) if path is None else OSError(code, text, path)

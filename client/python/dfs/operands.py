@@ -43,7 +43,7 @@ def report_file(callback: Any, source: str, target: str, size: int) -> None:
     """Report a complete file to a callback of fsspec, and its size to the branch for that file."""
     options: dict[str, Any] = {}
     with ExitStack() as stack:
-        if hasattr(callback, "branched"):
+        if hasattr(type(callback), "branched"):  # An instance claims to have every attribute.
             options["callback"] = stack.enter_context(callback.branched(source, target))
         else:
             callback.branch(source, target, options)

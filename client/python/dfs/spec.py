@@ -417,7 +417,8 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
 
     def _operands(self, path: Any) -> set[str]:
         """Return the given names. A pattern stands for the directory in which it starts."""
-        return {re.sub(r"/[^/]*[*?[].*", "", name) or "/" for name in self._strip_protocol(_as_list(path))}
+        names = self._strip_protocol(_as_list(path))
+        return {self._parent(re.split("[*?[]", name)[0] + "*") if self._is_pattern(name) else name for name in names}
 
     def _check_leaving(self, directories: list[str], target: str, allow_plaintext: bool) -> None:
         """Raise unless the entry `target` is protected like the content of `directories`."""

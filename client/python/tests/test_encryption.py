@@ -9,6 +9,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from unittest.mock import ANY
 
 import pytest
 
@@ -146,7 +147,8 @@ def test_content_attributes_are_encrypted(client: dfs.Client, config: str, secre
     client.remove(path)
     past = dfs.Client(config)
     library.load().dfs_read_at(past._connections.get()._handle, ctypes.c_uint64(version))
-    assert xattrs(past, path) == xattrs(dfs.Client(config), "/t/other/file") == {name: value}
+    assert xattrs(past, path) == {name: value}
+    assert xattrs(dfs.Client(config), "/t/other/file") == {name: value, b"content.origin": ANY}
     assert subprocess.run(["grep", "-rlF", value, Path(config).parent / "data"]).returncode == 1
     for file in key_files(config):
         file.unlink()

@@ -120,7 +120,7 @@ def test_callbacks_count_entries_and_bytes(fs: DfsFileSystem, tmp_path: Path) ->
         assert (parent.size, parent.value, child.size, child.value) == (3, 3, 6, 6)
         parent.branch = lambda *_: 1 / 0
         with pytest.raises(ZeroDivisionError):
-            method(old, new, recursive=True, callback=parent)
+            method(old, new + "2", recursive=True, callback=parent)
 
 
 def test_an_interrupt_ends_a_copy(fs: DfsFileSystem, monkeypatch: pytest.MonkeyPatch) -> None:
