@@ -44,7 +44,7 @@ test_expect_success 'an office has files of every kind' '
     echo only-encrypted >file && for dir in /managed /vault "/locked[1]"; do dfs-client put file "$dir/" || return 1; done &&
     dfs-client vault forget --force "/locked[1]" && s3_key app && dfs-client bucket set --versioning enabled /bucket &&
     s3_curl -T large -H "Content-Type: a/b" -H "x-amz-meta-color: red" -H "x-amz-tagging: k=v" "$s3/bucket/a/key" &&
-    mkdir many && (cd many && seq 600 | split -l 1) && dfs-client put -r many /many
+    mkdir many && (cd many && seq 300 | split -l 1 && mkdir links && ln -sr x* links) && dfs-client put -r many /many
 '
 
 test_expect_success 'a backup is scheduled with a password file from Windows, and names what it omits' '
@@ -63,7 +63,21 @@ test_expect_success 'a night without changes needs no worker, and no request for
 test_expect_success 'new content with the old size and time is backed up, and old backups expire' '
     mount_at mnt && touch -r mnt/office/second time && echo 9 1<>mnt/office/second && touch -r time mnt/office/second &&
     umount mnt && schedule --keep none --include samba repo && dfs-client backup run && states_are "complete complete" &&
-    test "$(restic -r repo -p password --no-cache dump latest /dfs/files/office/second)" = 9 && describe old >expected
+    test "$(restic -r repo -p password --no-cache dump latest /dfs/files/office/second)" = 9
+'
+
+test_expect_success 'changes during a backup do not reach it' '
+    describe old >expected && mkdir wrapper && cat >wrapper/restic <<-EOF && chmod +x wrapper/restic &&
+	#!/bin/sh -e
+	if test \$1 = backup; then
+	    dfs-client mv /many /moved
+	    dfs-client rm -r /managed /vault/file /office/team
+	    echo later | dfs-client put - /office/diary
+	    set -- "\$@" --force
+	fi
+	exec "$(command -v restic)" "\$@"
+	EOF
+    PATH=$PWD/wrapper:$PATH dfs-client backup run && dfs-client stat /moved
 '
 
 test_expect_success 'a restore refuses a cluster with files, and only an administrator can schedule' '

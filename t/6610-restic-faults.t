@@ -12,6 +12,7 @@ client=$(command -v dfs-client)
 run_fails () {
     pattern=$1 && shift && fails_with "$pattern" "$@" "$client" backup run && wait_until 60 status_says "$pattern"
 }
+has_recovered () { status_says "last success" && ! grep BACKUP_FAILED status; }
 is_gone () { ! kill -0 "$1" 2>/dev/null; }
 has_lock () { test -n "$(ls disk/repo/locks)"; }
 kill_command () { # PID
@@ -48,7 +49,7 @@ test_expect_success 'damaged and missing files fail the run, and displace no bac
     flip_bits w1 && run_fails "could not be read" && grep "/new: not included" err &&
     dfs-client rm /new && rm local && run_fails "incomplete: .*local" && : >local &&
     dfs-client rm -r /tree && dfs-client backup run && states_are "complete incomplete incomplete empty" &&
-    wait_until 60 eval "status_says backup && ! grep BACKUP_FAILED status" && incomplete=$(json 1.id list.json)
+    wait_until 60 has_recovered && incomplete=$(json 1.id list.json)
 '
 
 test_expect_success 'the old schedule does not back up a new cluster' '

@@ -125,7 +125,7 @@ static void do_readlink (fuse_req_t req, fuse_ino_t id)
     node_table_t *nodes = request.mount->nodes;
     bool second_walk = walk_retry_reached (request.mount->walk_retry, request.caller,
                                            request.node, false);
-    int rc = second_walk ? 0 : request_check_path (&request);
+    int rc = second_walk || request.mount->backup ? 0 : request_check_path (&request);
     if (rc == 0)
         rc = verdicts_require (&request, request.uid, DFS_CALLER_STAT);
     if (rc == 0 && !node_table_symlink_target (nodes, request.node, NULL))

@@ -334,7 +334,10 @@ static node_t *make_entry (const request_t *request, const dir_t *self,
         age = 0;
     entry_fill (mount, at_name (request->node, name), *attr,
                 age < mount->cache_ns ? mount->cache_ns - age : 0, entry);
-    return node_of (mount, entry->ino);
+    node_t *node = node_of (mount, entry->ino);
+    if (mount->backup && self->entry->target) /* which saves a request for readlink */
+        node_table_symlink_target (mount->nodes, node, self->entry->target);
+    return node;
 }
 
 /* Adds an entry whose successor has the offset NEXT. Returns false if it does not fit.
