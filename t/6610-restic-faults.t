@@ -28,6 +28,8 @@ test_expect_success 'mistakes in a schedule are named' '
     fails_with --time schedule --time 25:00 disk/repo && fails_with --keep schedule --keep dayly=3 disk/repo &&
     fails_with --include schedule --include missing disk/repo && fails_with "name of a schedule" schedule --name ../x disk/repo &&
     fails_with --env-file schedule "s3:$s3/bucket" && test ! -e schedules/nightly.json &&
+    mkdir unplugged && echo "none $(pwd -P | sed "s/ /\\\\040/g")/unplugged tmpfs noauto" >fstab && mount --bind fstab /etc/fstab &&
+    fails_with "no disk is mounted" schedule unplugged/repo && umount /etc/fstab && rmdir unplugged &&
     echo local >local && schedule --keep none --include local disk/repo && fails_with "another repository" schedule disk/other
 '
 

@@ -22,22 +22,22 @@ def complete_backup(place: Place) -> Facts:
 
 
 def new_cluster(place: Place) -> None:
-    place.shell("dfs-cluster init $PWD/new --base-port 0 --workers 1 --replicas 1 --master-key && dfs-cluster start new", "admin")
+    place.shell("dfs-cluster init new --base-port 0 --workers 1 --replicas 1 --master-key && dfs-cluster start new", "admin")
 
 
 def restored(place: Place) -> Facts:
     config = place.local + "/new/cluster.cfg"
     facts: Facts = {}
-    with dfs.Client(config=config, user="admin") as admin:
-        for entry in admin.scandir("/top", recursive=True) if admin.exists("/top") else []:
-            facts["entry", entry.path] = entry.mode, entry.target
-            if entry.type != "file":
-                continue
-            facts["content", entry.path] = digest(read(admin, entry.path))
-            if not admin.encryption(entry.path):
-                facts["exposed", entry.path, "as plaintext"] = True
-            if '"ben"' in json.dumps(query("share", "--who", entry.path, config=config)):
-                facts["exposed", entry.path, "to ben"] = True
+    admin = dfs.Client(config=config, user="admin")
+    for entry in admin.scandir("/top", recursive=True) if admin.exists("/top") else []:
+        facts["entry", entry.path] = entry.mode, entry.target
+        if entry.type != "file":
+            continue
+        facts["content", entry.path] = digest(read(admin, entry.path))
+        if not admin.encryption(entry.path):
+            facts["exposed", entry.path, "as plaintext"] = True
+        if '"ben"' in json.dumps(query("share", "--who", entry.path, config=config)):
+            facts["exposed", entry.path, "to ben"] = True
     return facts
 
 

@@ -2,6 +2,7 @@
 /* Creates and removes schedules. A schedule consists of a private JSON file, a systemd
  * timer next to it, and the cluster's record, whose name is HOST:NAME. */
 #include <errno.h>
+#include <fcntl.h>
 #include <fstab.h>
 #include <limits.h>
 #include <string.h>
@@ -133,40 +134,39 @@ static int remove_timer (const schedule_names_t *names, dfs_error_t *err)
 /* A repository must not be created in the empty mount point of its disk. */
 static int check_disk (const char *repository, dfs_error_t *err)
 {
-    struct stat root = {0}, st;
     char *parent = path_above (repository);
-    int rc = stat ("/", &root) == 0 &&
-                     (stat (repository, &st) == 0 || stat (parent, &st) == 0)
-                 ? 0
-                 : fail_errno (err, "%s", parent);
+    struct stat root, st;
+    struct statx point;
+    int rc = 0;
 
-    free (parent);
-    if (rc != 0 || st.st_dev != root.st_dev)
-        return rc;
+    if (stat (repository, &st) < 0 && stat (parent, &st) < 0)
+        rc = fail_errno (err, "%s", parent);
+    else if (stat ("/", &root) == 0 && st.st_dev == root.st_dev)
+        tool_error (repository, "warning: this path is on the system disk");
     for (const struct fstab *entry; (entry = getfsent ());)
-        if (strlen (entry->fs_file) > 1 && path_is_within (repository, entry->fs_file))
-            return fail (err, DFS_ENOENT, "no disk is mounted on %s", entry->fs_file);
-    tool_error (repository,
-                "warning: the repository is on the system disk of this machine");
-    return 0;
+        if (strlen (entry->fs_file) > 1 &&
+            path_is_within (repository, entry->fs_file) &&
+            statx (AT_FDCWD, entry->fs_file, 0, 0, &point) == 0 &&
+            point.stx_attributes_mask & ~point.stx_attributes & STATX_ATTR_MOUNT_ROOT)
+            rc = fail (err, DFS_ENOENT, "no disk is mounted on %s", entry->fs_file);
+    free (parent);
+    return rc;
 }
 
+/* "init" comes first, because newer versions of restic wait for a missing bucket in
+ * their other commands. It has no exit status for an existing repository. */
 static int prepare_repository (const char *repository, dfs_error_t *err)
 {
-    json_t *backups = restic_backups (err);
-
-    json_decref (backups);
-    if (backups)
-        return 0;
-    /* restic 0.14 has no exit status for a wrong password. */
-    if (*repository == '/' ? err->code != DFS_ENOENT || check_disk (repository, err) < 0
-                           : strstr (err->text, "wrong password") != NULL)
+    if (*repository == '/' && check_disk (repository, err) < 0)
         return err->code;
-    const int rc = restic_call (WORDS ("restic", "init"), NULL, NULL, err);
-    if (rc == 0)
+    if (restic_call (WORDS ("restic", "init"), NULL, NULL, err) == 0) {
         tool_say (
             "created the repository; keep a copy of its password in another place\n");
-    return rc;
+        return 0;
+    }
+    json_t *backups = strstr (err->text, " already ") ? restic_backups (err) : NULL;
+    json_decref (backups);
+    return backups ? 0 : err->code;
 }
 
 static int store_schedule (dfs_t *dfs, const schedule_names_t *names,

@@ -17,7 +17,7 @@
 
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
-#define PAGES_MAX 160
+#define PAGES_MAX 200
 
 /* A command, or one of its subcommands. */
 typedef struct page {
