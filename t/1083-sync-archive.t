@@ -8,9 +8,6 @@ test_description="sync -a, copies between clusters and mirrors keep owners, ACLs
 mounts_prereq
 umask 022
 NET_RAW=0x0100000200200000000000000000000000000000
-have_ARCHIVE () {
-    mknod probe c 1 3 && setfattr -n trusted.a probe && setfattr -n user.a .
-}
 skip_all_without OTHER_USER,ACL,rsync,ARCHIVE
 
 anna () {

@@ -49,6 +49,9 @@ have_MANY_FILES () { prlimit --nofile=4096 true; }
 have_ACL () {
     test_have_prereq setfacl,setfattr && touch "$SHARNESS_TEST_DIRECTORY/acl" && setfacl -m u:1:r "$SHARNESS_TEST_DIRECTORY/acl"
 }
+have_ARCHIVE () {
+    mknod probe c 1 3 && setfattr -n trusted.a probe && setfattr -n user.a .
+}
 have_LINE () {
     test_have_prereq HOSTS,tc && unshare -n tc qdisc add dev lo root tbf rate 1gbit burst 128k latency 10ms
 }

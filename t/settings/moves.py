@@ -24,13 +24,11 @@ private         admin-libdfs  admin        admin          admin-libdfs  admin-li
 enforced-modes  admin-libdfs  admin        admin          admin-libdfs  admin-libdfs  modes
 bucket-policy   none          none         none           none          none          public
 quota           admin         admin        admin          admin-libdfs  admin-libdfs  quota
-policy          all           all          all            libdfs        libdfs        policy
 history-lock    all           all          all            none          none          lock
 access-key      none          none         none           none          none          access
 file-replicas   all           all          all            libdfs        libdfs        policy
 file-owner      all           all          all            admin-libdfs  admin-libdfs  owner
 file-mode       all           all          all            all           admin-libdfs  modes
-content         all           all          all            all           all           -
 key             none          none         none           libdfs        admin-libdfs  lose
 versioning      -             none         -              none          none          bucket
 object-lock     -             none         -              none          none          bucket
@@ -40,6 +38,7 @@ HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
 EXPECTED = {row[0]: dict(zip(HEADER + ["word"], row[1:], strict=True)) for row in ROWS}
 # These rows of table.py follow from the permissions or the policy, or are neither a protection nor a limit of the tree.
 OTHER_ROWS = {"revocation", "code", "compression", "coded-content", "rate-limit", "mount", "mirror", "file-lock", "file-attribute"}
+OTHER_ROWS |= {"content", "policy"}  # t/copies/table.py has these.
 MOVE = {
     "client": lambda user, old, new: client("--user", user, "mv", old, new),
     "mount": lambda user, old, new: run("mv", f"mnt-{user}{old}", f"mnt-{user}{new}"),

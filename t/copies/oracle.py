@@ -1,0 +1,237 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Builds the tree of a case, runs its command, and judges the result.
+
+Each file has a unique content, by which the oracle also recognizes a copy under a temporary name."""
+import contextlib
+import glob
+import itertools
+import os
+import re
+import stat
+from typing import Iterator
+
+from commands import AWAY, DISK, FAULTS, HOME, Call, Result
+from interfaces import NO_ID, Refused, command, encode_acl
+from properties import DIRECTORY, FILE, KEYS, MANAGE, PROPERTIES, PROTECTIONS, TOKENS
+from stores import DEFAULT_ACL, Entry, Store, scan
+from table import Case, Directory
+
+OUTSIDERS = ("ben", "carl")
+STRENGTH = {None: 0, "managed": 1, "end-to-end": 2}
+TOP = "d00"
+NUMBERS = itertools.count()
+
+
+def is_within(name: str, directory: str) -> bool:
+    return (name + "/").startswith(directory + "/")
+
+
+class Trial:
+    """Names are relative to the parent of the source, or to that of the destination."""
+
+    def __init__(self, case: Case) -> None:
+        self.case, self.source, self.dest = case, case.command.source, case.command.dest
+        self.planted: list[tuple[str, str]] = []  # properties and names
+        self.directories = itertools.count(1)
+        self.requests = 0
+        self.was_interrupted = False
+        self.result = Result(False, "")
+        top = self.make_boundary(self.source, case.leaves)
+        self.old = self.make_parent(self.source, top + "/from")
+        self.new = self.make_parent(self.dest, (top if case.enters == "same" else self.make_boundary(self.dest, case.enters)) + "/to")
+        self.build(case.tree, TOP)
+        self.before = scan(self.source, self.old)
+        self.values = {(what, name): PROPERTIES[what].probe(self.source, f"{self.old}/{name}") for what, name in self.planted}
+        assert all(self.values.values()), f"a probe does not see its property: {self.values}"
+        self.origins = {entry.content: name for name, entry in self.before.items() if entry.content}
+        self.denied = {(user, name) for name in self.origins.values() for user in OUTSIDERS
+                       if not self.source.admits(user, self.before[name].path)}
+        for name, entry in self.before.items() if case.existing else []:
+            if stat.S_ISDIR(entry.attr.mode):
+                self.dest.make(case.user, f"{self.new}/{name}", DIRECTORY | 0o755)
+            elif case.existing == "files" and name.endswith(("/open", "/team")):
+                self.dest.make(case.user, f"{self.new}/{name}", FILE, b"older")
+
+    # The tree.
+
+    def make_parent(self, store: Store, path: str) -> str:
+        store.make(self.case.user, path, DIRECTORY | 0o755)
+        return path
+
+    def make_boundary(self, store: Store, boundary: str) -> str:
+        top = self.make_parent(store, store.top(f"c{os.getpid()}-{next(NUMBERS)}"))
+        if boundary == "default-acl":
+            store.set_xattr(top, DEFAULT_ACL, encode_acl("u::rwx,u:1004:rwx,g::r-x,g:2004:r-x,m::rwx,o::r-x"))
+        elif boundary != "none":
+            PROPERTIES[boundary].plant(store, top, self.case.user)
+        if self.case.role == "manager" and store is HOME:
+            HOME.call("dfs_share", top, "anna", MANAGE)
+        return top
+
+    def build(self, directory: Directory, name: str) -> None:
+        store, user, path = self.source, self.case.user, self.make_parent(self.source, f"{self.old}/{name}")
+
+        def plant(what: str, entry: str) -> None:
+            PROPERTIES[what].plant(store, f"{self.old}/{entry}", user)
+            self.planted.append((what, entry))
+
+        for what in directory.properties & KEYS:
+            plant(what, name)
+        store.make(user, path + "/open", FILE, f"{path}/open".encode())
+        if name == TOP or directory.properties & {"enforced", "default-acl"}:
+            store.make(user, path + "/team", FILE, f"{path}/team".encode())
+            store.change(path + "/team", "mode", 0o640)
+        for child in directory.children:
+            self.build(child, f"{name}/d{next(self.directories):02}")
+        for number, (what, kind) in enumerate((what, row.kind) for what, row in PROPERTIES.items()):
+            if what in directory.properties - KEYS:
+                entry = name if kind == DIRECTORY else f"{name}/e{number:02}"
+                if kind != DIRECTORY:
+                    store.make(user, f"{self.old}/{entry}", kind | 0o644, {FILE: (self.old + entry).encode(), stat.S_IFLNK: b"open"}.get(kind, b""))
+                plant(what, entry)
+
+    def above(self, name: str) -> Iterator[tuple[str, str]]:
+        """Yields the properties of NAME and of its directories."""
+        return ((what, place) for what, place in self.planted if is_within(name, place))
+
+    # The command.
+
+    def run(self, fault: tuple[str, int, int], exists: bool) -> None:
+        call = Call(self.case.user, f"{self.old}/{TOP}", f"{self.new}/{TOP}", exists, DISK in (self.source, self.dest), lambda: FAULTS.start(*fault))
+        try:
+            result = self.case.command.run(call)
+        finally:
+            FAULTS.stop()
+        self.requests = FAULTS.count()
+        self.was_interrupted |= bool(FAULTS.failed_request())
+        self.result = Result(result.failed, self.result.text + result.text)
+        if self.dest is HOME and TOKENS:
+            self.collect_vault_keys()
+        self.after = scan(self.dest, self.new)
+        self.left = scan(self.source, self.old) if self.case.command.moves else self.before
+
+    def collect_vault_keys(self) -> None:
+        """Lets the oracle read each new vault with a key that the user has, or with the token of a source."""
+        for path in (entry.path for entry in HOME.admin.scandir(self.new, recursive=True) if entry.type == "directory"):
+            if HOME.encryption(path) == "end-to-end" != HOME.encryption(os.path.dirname(path)):
+                with contextlib.suppress(OSError):
+                    TOKENS.append(HOME.client(self.case.user).export_vault(path))
+                for token in reversed(TOKENS):
+                    with contextlib.suppress(OSError):
+                        HOME.admin.import_vault(token, path)
+                        break
+
+    def says(self, pattern: str) -> bool:
+        return bool(re.search(pattern, self.result.text, re.IGNORECASE))
+
+    # The rules.
+
+    def exposures(self) -> Iterator[str]:
+        """No copy has more readers, weaker encryption or another user's privileges, even after an interruption."""
+        copies = [*self.after.values(), *(self.left.values() if self.case.command.moves else [])]
+        for copy in (entry for entry in copies if entry.content in self.origins):
+            name = self.origins[copy.content]
+            source, inner = self.before[name], {what for what, _ in self.above(name)}
+            for user in OUTSIDERS:
+                if self.gains_access(user, name, copy):
+                    yield f"exposed: {user} can read the copy of {name} {sorted(inner & PROTECTIONS)}"
+            if STRENGTH[copy.encryption] < STRENGTH[source.encryption] and not self.may_decrypt(inner):
+                yield f"exposed: the encryption of {name} was {source.encryption}, and is {copy.encryption}"
+            if copy.attr.mode & stat.S_ISUID and copy.attr.uid not in (source.attr.uid, NO_ID):  # A mount hides the bit without an owner.
+                yield f"exposed: {name} runs as the user {copy.attr.uid}"
+
+    def gains_access(self, user: str, name: str, copy: Entry) -> bool:
+        denied = (user, name) in self.denied
+        if (not denied and user in self.before[name].by_mode) or not self.dest.admits(user, copy.path):
+            return False
+        # Modes that only a mount checks are enough, unless the brokers have kept the user out of the source.
+        return self.dest is DISK or user in copy.by_mode or denied and self.source is not DISK
+
+    def may_decrypt(self, inner: set[str]) -> bool:
+        """A download decrypts, and so does a copy of some of the entries of an encrypted directory."""
+        return self.dest is DISK or self.case.command.column == "cp" and not inner & KEYS
+
+    def destroyed(self) -> Iterator[str]:
+        present = {entry.content for entry in (*self.after.values(), *self.left.values())}
+        return (f"destroyed: {name}" for content, name in self.origins.items() if content not in present)
+
+    def may_omit(self, name: str) -> bool:
+        """The command must fail for a protected directory, and name it or a directory above it."""
+        for what, place in self.above(name):
+            if self.case.duty(what) == "kept":
+                continue
+            if what in ("fifo", "device", "remote-link") and (self.says(place.split("/")[-1]) or self.says(PROPERTIES[what].word)):
+                return True
+            protects = what in PROTECTIONS and (self.dest is not DISK or what == "closed" and self.case.role != "admin")
+            if protects and self.result.failed and (place == TOP or self.says(place.split("/")[-1])):
+                return True
+        return False
+
+    def omissions(self) -> Iterator[str]:
+        for name, source in self.before.items():
+            copy = self.after.get(name)
+            if not (copy and copy.content == source.content or self.may_omit(name)):
+                yield f"missing: {name} {sorted(what for what, place in self.planted if place == name)}"
+        yield from (f"left over: {name}" for name in self.after.keys() - self.before.keys())
+
+    def losses(self) -> Iterator[str]:
+        for (what, name), value in self.values.items():
+            duty, row = self.case.duty(what), PROPERTIES[what]
+            if duty == "-" or name not in self.after or row.kind != FILE and self.may_omit(name) or self.is_narrowed(what, name):
+                continue
+            found = row.probe(self.dest, self.after[name].path)
+            if found != value and (duty == "kept" or not self.says(row.word)):
+                yield f"{'lost' if duty == 'kept' else 'lost silently'}: {what} of {name} is {found!r} instead of {value!r}"
+
+    def is_narrowed(self, what: str, name: str) -> bool:
+        """A directory's mode stands in for a protection that the command does not copy."""
+        others = {other for other, place in self.planted if place == name and self.case.duty(other) != "kept"}
+        if what in ("private", "closed"):
+            return self.dest is DISK and not self.before[name].attr.mode & 0o077
+        return what in ("dir-mode", "dir-acl") and bool(others & {"private", "closed", "dir-acl"})
+
+    def refusal(self) -> Iterator[str]:
+        """A refused move changes nothing, and has a reason. A mount can give only an error number."""
+        reasons = [PROPERTIES[what].word for what, _ in self.planted if self.case.duty(what) == "told"]
+        if not (self.case.may_refuse() or any(self.case.name == "mount-mv" or self.says(word) for word in reasons)):
+            yield "refused without a reason"
+        if self.after or self.left.keys() != self.before.keys():
+            yield "the failed move has changed the trees"
+            return
+        for (what, name), value in self.values.items():
+            if PROPERTIES[what].probe(self.source, self.before[name].path) != value:
+                yield f"the failed move has changed {what} of {name}"
+
+    def outcome(self) -> Iterator[str]:
+        """Each entry and property is kept, or reported where the table allows that."""
+        case, failed = self.case, self.result.failed
+        if failed and case.command.moves:
+            yield from self.refusal()
+        elif not (failed and case.may_refuse()):
+            yield from self.omissions()
+            yield from self.losses()
+            if failed and all(case.duty(what) != "told" for what, _ in self.planted):
+                yield "failed without a reason"
+            if case.command.moves:  # An empty directory may stay, because it protects old versions.
+                yield from (f"not removed: {name}" for name, entry in self.left.items()
+                            if not (stat.S_ISDIR(entry.attr.mode) and case.leaves == "versioning" and self.says("versions")))
+
+    def violations(self) -> list[str]:
+        case = self.case
+        self.run(case.fault, bool(case.existing))
+        found = [*self.exposures(), *self.destroyed()]
+        if self.was_interrupted and self.result.failed:
+            if found or not case.command.repeats or not self.left:
+                return found
+            self.run(("", 0, 0), TOP in self.after and not case.command.moves)
+            found = [*self.exposures(), *self.destroyed()]
+        return found + list(self.outcome())
+
+    def close(self) -> None:
+        """Every client reads all vault keys and mirrors, so those of earlier cases would slow the test down."""
+        if self.source is AWAY and self.case.name == "mirror":
+            with contextlib.suppress(Refused):
+                command("admin", "mirror", "remove", f"{self.new}/{TOP}")
+        TOKENS.clear()
+        for path in glob.glob("home/keys/vault-*") + glob.glob("away/keys/vault-*"):
+            os.remove(path)

@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: MPL-2.0
+"""States what each command must keep. doc/reference/semantics.md has the same rules."""
+import dataclasses
+from typing import Iterator
+
+from commands import AWAY, COMMANDS, DISK, Command
+from properties import KEYS, PROTECTIONS
+
+# all, manager, admin: the property is kept for these users. For the others, the cell means "told".
+# told: it is kept, or the command reports the loss. A move is then refused, and a copy omits a protected directory.
+# -:    the command does not copy the property, and need not say so. The result must still not be more open.
+#
+# The columns mv and mount are for moves that copy, and by-name is for the other moves within, into or out of a bucket.
+TABLE = """
+             put      get      up-a     down-a   cp       remote   mirror   mv       mount    by-name
+managed-key  -        -        -        -        all      all      all      all      told     told
+vault        -        -        -        -        all      admin    all      all      told     told
+symlink      all      all      all      all      all      all      all      all      all      all
+remote-link  -        told     -        told     told     told     all      told     told     told
+fifo         told     told     all      all      all      all      all      all      all      all
+device       told     told     admin    admin    admin    admin    all      admin    told     all
+hard-link    -        -        all      all      -        -        all      -        -        -
+holes        -        -        all      all      -        -        -        -        -        all
+file-mode    all      all      all      all      all      all      all      all      all      all
+file-time    all      all      all      all      all      all      all      all      all      all
+owner        -        -        admin    admin    -        admin    all      admin    told     all
+group        -        -        admin    admin    -        admin    all      admin    told     all
+user         -        -        -        -        -        -        -        admin    told     all
+set-id       -        -        admin    admin    -        admin    all      admin    told     all
+file-acl     -        -        all      all      all      all      all      all      all      all
+file-xattr   -        -        all      all      all      all      all      all      all      all
+trusted      -        -        admin    admin    -        admin    all      admin    told     all
+dir-mode     all      all      all      all      all      all      all      all      all      all
+dir-acl      -        -        all      all      all      all      all      all      all      all
+default-acl  -        -        all      all      all      all      all      all      all      all
+dir-xattr    -        -        all      all      all      all      all      all      all      all
+private      -        told     -        told     manager  manager  all      manager  told     manager
+closed       -        told     -        told     admin    manager  all      admin    told     admin
+enforced     -        -        -        -        admin    admin    all      admin    told     admin
+shares       -        -        -        -        -        -        -        manager  told     manager
+public       -        -        -        -        -        -        -        told     told     told
+quota        -        -        -        -        -        -        -        manager  told     manager
+policy       -        -        -        -        -        -        -        all      told     all
+versioning   -        -        -        -        -        -        all      told     told     told
+dir-time     all      all      all      all      all      all      all      all      all      all
+"""
+HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
+CELLS = {row[0]: dict(zip(HEADER, row[1:], strict=True)) for row in ROWS}
+ROLES = ("user", "manager", "admin")  # A user has the write permission, and a manager also manages both sides.
+# A boundary is a property of a directory above the source or the destination.
+BOUNDARIES = ("managed-key", "vault", "versioning", "enforced", "default-acl")
+NOT_IN_BUCKETS = KEYS | {"hard-link", "versioning"}
+ACLS = {"file-acl", "dir-acl", "default-acl"}
+
+
+@dataclasses.dataclass
+class Directory:
+    properties: set[str]
+    children: list["Directory"] = dataclasses.field(default_factory=list)
+
+    def walk(self) -> Iterator["Directory"]:
+        yield self
+        for child in self.children:
+            yield from child.walk()
+
+    def __str__(self) -> str:
+        return "(" + " ".join([*sorted(self.properties), *map(str, self.children)]) + ")"
+
+
+@dataclasses.dataclass
+class Case:
+    name: str  # of the command
+    role: str
+    leaves: str  # the boundary above the source, or "none"
+    enters: str  # the boundary above the destination, "none", or "same" for the very directory of the source
+    tree: Directory = dataclasses.field(default_factory=lambda: Directory(set()))
+    existing: str = ""  # the destination has the "directories" of the tree, or also older "files", without any property
+    fault: tuple[str, int, int] = ("", 0, 0)  # the arguments of BrokerFaults.start
+
+    @property
+    def command(self) -> Command:
+        return COMMANDS[self.name]
+
+    @property
+    def user(self) -> str:
+        return "admin" if self.role == "admin" else "anna"
+
+    @property
+    def above_dest(self) -> str:
+        return self.leaves if self.enters == "same" else self.enters
+
+    def has(self, names: set[str]) -> bool:
+        return any(directory.properties & names for directory in self.tree.walk())
+
+    def crosses(self, *boundaries: str) -> bool:
+        return self.leaves in boundaries or self.enters in boundaries
+
+    @property
+    def renames(self) -> bool:
+        """The move need not copy any file."""
+        return self.command.moves and (
+            self.enters == "same" or not self.crosses(*KEYS) and (self.leaves != "enforced" or self.enters == "enforced"))
+
+    def may_refuse(self) -> bool:
+        """Returns true if the boundary alone lets the command fail."""
+        if self.name.startswith("web") and self.crosses("vault") or self.name == "mirror" and self.enters == "vault":
+            return True  # Servers have no vault keys.
+        if self.command.source is AWAY and self.enters == "versioning" and self.leaves in KEYS:
+            return True  # The copy would need its own key.
+        if self.name == "mirror" and self.enters == "versioning" and self.has(NOT_IN_BUCKETS - {"hard-link"}):
+            return True  # A stuck mirror shows only its first error.
+        if self.name == "cp-remote" and self.leaves == "vault":
+            return self.role != "admin" or self.enters == "vault"
+        if self.name == "fsspec-copy" and self.leaves == "vault" != self.above_dest:
+            return True
+        if self.command.dest is DISK:
+            return False
+        if self.leaves == "enforced" != self.above_dest and (self.role != "admin" or self.name == "mount-mv"):
+            return True
+        return self.command.moves and self.leaves in KEYS and self.above_dest not in (self.leaves, "vault")
+
+    def duty(self, name: str) -> str:
+        """Returns "kept", "told" or "-" for a property."""
+        splits_links = self.enters == "versioning" and self.has({"hard-link"})
+        column = "by-name" if self.renames and not splits_links else self.command.column
+        cell = CELLS[name][column]
+        if self.renames and not self.crosses("versioning"):
+            if name == "public" and name in self.tree.properties:
+                return "-"  # A bucket policy ends when its own directory is renamed.
+            return "told" if name in ("closed", "enforced") and self.role != "admin" else "kept"
+        if cell == "-" or (name, column, self.enters) == ("hard-link", "mirror", "versioning"):
+            return "-"
+        if name == "set-id" and column == "by-name" and self.role != "admin":
+            return "-"  # A user who writes a new version of a file clears these bits.
+        if name in ACLS and column == "cp" and self.above_dest == "default-acl":
+            return "-"  # The default ACL limits those of the copy.
+        if (name == "vault" and self.name.startswith("web")
+                or name in NOT_IN_BUCKETS and self.above_dest == "versioning"
+                or name in ("dir-acl", "default-acl", "dir-xattr") and column == "cp" and self.existing
+                or name in KEYS and self.existing == "files"):
+            return "told"
+        if name in PROTECTIONS and self.command.moves and self.leaves == "versioning" and (column != "by-name" or self.name == "mount-mv"):
+            return "told"  # The directory has to stay, because it protects old versions.
+        return "kept" if cell == "all" or cell in ROLES[:ROLES.index(self.role) + 1] else "told"
