@@ -18,7 +18,7 @@ describe () {
             xargs -0 getfattr -h -d -m - . <../names && find office bucket managed vault -type f -exec cksum {} + | sort
     ) && umount mnt && dfs-client cat /.dfs-stats /reserved/.at/file &&
         for path in /office/diary /office/ben /office/link /managed/file /vault/file; do
-            dfs-client stat "$path" | grep -i "owner\|policy" && dfs-client share --who "$path" >who && sort who || return 1
+            dfs-client stat "$path" | grep -i "owner\|policy" && dfs-client share --who "$path" >people && sort people || return 1
         done &&
         s3=http://127.0.0.1:$(gateway_port "$1" g1 s3) && s3_curl "$s3/bucket/a/key?tagging=" &&
         s3_curl -I "$s3/bucket/a/key" | grep -i "^etag\|^content-type\|^x-amz-meta"

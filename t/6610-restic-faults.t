@@ -60,7 +60,9 @@ test_expect_success 'the old schedule does not back up a new cluster' '
 
 test_expect_success 'a killed restore has given no access, and continues' '
     kill -STOP $(cluster_pid c w1) && { dfs-client backup restore --password-file password disk/repo & } && job=$! &&
-    wait_until 60 dfs-client stat /tree/a && kill_command $job && kill -CONT $(cluster_pid c w1) &&
+    wait_until 60 dfs-client stat /tree/a &&
+    { DFS_BACKUP_DIR=$PWD/elsewhere dfs-client backup restore --password-file password disk/repo 2>second & } && second=$! &&
+    wait_until 60 grep "waiting for another restore" second && end_job $second KILL && kill_command $job && kill -CONT $(cluster_pid c w1) &&
     dfs-client share --who /tree >who && ! grep anna who && dfs-client stat --json /tree/a >before &&
     run_fails unfinished && fails_with "empty cluster" restore --id $incomplete disk/repo &&
     restore disk/repo && dfs-client get -r /tree copy && diff -r tree copy && dfs-client share --who /tree | grep anna &&

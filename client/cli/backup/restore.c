@@ -235,12 +235,29 @@ static int run_step (dfs_t *dfs, marker_t *marker, bool partial, dfs_error_t *er
                : 0;
 }
 
+/* Excludes the restores of other machines, until the handle is closed. */
+static int lock_cluster (dfs_t *dfs, dfs_error_t *err)
+{
+    dfs_attr_t root;
+    int rc = dfs_at_stat (dfs, (dfs_at_t){0, "/"}, false, &root, err);
+
+    if (rc == 0)
+        rc = dfs_lock (dfs, root.inode, &(dfs_lock_t){.type = DFS_LOCK_WRITE}, false,
+                       false, err);
+    if (rc != DFS_EINUSE)
+        return rc;
+    tool_error (NULL, "waiting for another restore; the lock of a killed one expires "
+                      "within a minute");
+    return dfs_lock (dfs, root.inode, &(dfs_lock_t){.type = DFS_LOCK_WRITE}, true,
+                     false, err);
+}
+
 static int restore_cluster (dfs_t *dfs, const backup_args_t *args, marker_t *marker,
                             dfs_error_t *err)
 {
     char dir[64];
 
-    if (read_marker (dfs, marker, err) < 0)
+    if (lock_cluster (dfs, err) < 0 || read_marker (dfs, marker, err) < 0)
         return err->code;
     const bool done = marker->step >= RESTORE_DONE;
     if (done || !*marker->id || (args->id && strcmp (args->id, marker->id) != 0)) {

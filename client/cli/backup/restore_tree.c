@@ -153,7 +153,7 @@ static void upload_files (dfs_t *dfs, batch_t *self)
             self->uploads[n++] = (dfs_put_item_t){
                 .source = entry->source, .dest = entry->path, .mode = 0600};
         }
-    progress_base (&self->done, 0, 0);
+    progress_base (&self->done, self->done.bytes_total, self->done.files_total);
     dfs_put (dfs, self->uploads, n, &(dfs_put_options_t){.progress = progress_update},
              NULL);
     for (size_t i = 0; i < n; i++) {
@@ -203,6 +203,24 @@ static int make_directory (dfs_t *dfs, const json_t *line, dfs_error_t *err)
     return rc < 0 ? wrap (err, "%s", member_text (line, "path")) : 0;
 }
 
+static enum restore_step step_of (const json_t *line)
+{
+    return S_ISDIR (member_number (line, "mode")) ? RESTORE_DIRECTORIES
+           : *member_text (line, "link")          ? RESTORE_HARD_LINKS
+                                                  : RESTORE_FILES;
+}
+
+static void count_files (FILE *manifest, dfs_progress_t *progress)
+{
+    for (json_t *line; (line = json_loadf (manifest, JSON_DISABLE_EOF_CHECK, NULL));
+         json_decref (line))
+        if (step_of (line) == RESTORE_FILES) {
+            progress->files_total++;
+            progress->bytes_total += (uint64_t)member_number (line, "size");
+        }
+    rewind (manifest);
+}
+
 int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed,
                   dfs_error_t *err)
 {
@@ -214,6 +232,8 @@ int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed,
     if (!manifest)
         return fail_errno (err, "cannot open the backup's list of files");
     batch_t *self = memory_zalloc (sizeof *self);
+    if (step == RESTORE_FILES)
+        count_files (manifest, &self->done);
     progress_begin ("restore", tool_common.quiet);
     while (rc == 0 && getline (&text, &cap, manifest) > 0) {
         json_t *line = json_loads (text, 0, NULL);
@@ -224,9 +244,7 @@ int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed,
             rc = fail (err, DFS_EDAMAGED, "the backup's list of files is damaged");
         else if (step == RESTORE_FILES && S_ISDIR (attr.mode))
             rc = make_directory (dfs, line, err);
-        else if (step == (S_ISDIR (attr.mode)           ? RESTORE_DIRECTORIES
-                          : *member_text (line, "link") ? RESTORE_HARD_LINKS
-                                                        : RESTORE_FILES))
+        else if (step == step_of (line))
             self->entries[self->n++] = (restored_t){
                 .line = json_incref (line),
                 .attr = attr,
