@@ -1,9 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
 test_description="Settings reach another cluster, and a file that cannot be applied changes nothing"
-. "${srcdir:-.}/t/lib/cluster.sh"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "$srcdir/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
+fuse_prereq
 unset DFS_TEST_ENCRYPT # some cases need plaintext, and a cluster without a master key
 golden=$srcdir/t/data/settings-1.json
 settings () {
@@ -25,6 +27,13 @@ refused () {
 public_cluster () {
     cluster_make "$@" --workers 1 --replicas 1 --gateways 1 && sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" "$DFS_CONFIG" &&
         patient && dfs-cluster start "$PWD/$1"
+}
+publish () { # PREFIX
+    printf '{"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::site/%s/*"}]}' "$1" >policy &&
+        test "$(s3_status -T policy "$s3/site?policy=")" = 204
+}
+logs_in () {
+    web=http://127.0.0.1:$(gateway_port "$cluster_name" g1 web) && api_is 204 POST login/password -d '{"name": "anna", "password": "correct horse"}'
 }
 anonymous () {
     test "$(curl -s -o /dev/null -w '%{http_code}' "http://127.0.0.1:$(gateway_port "$cluster_name" g1 s3)$2")" = "$1"
@@ -52,7 +61,7 @@ s/"boss", "admin": true/"admin"/|user admin: it exists with another role
 s/"name": "ben"/&, "uid": 1001/|ben has the same UID
 s/"author": "anna"/"author": "zoe"/|/site: 'zoe' is not among the users
 s/"policy": "cold"/"policy": "warm"/|'warm' is not among the policies
-s/2, "min_replicas": 1/2, "min_replicas": 2/|it needs 2 workers
+s/1, "min_replicas": 1/2, "min_replicas": 2/|it needs 2 workers
 s/"abort_days": 1/"abort_days": 0/|/site: lifecycle rule 2
 s,/site,/soft/site,|/soft: it is a symlink
 s,/site,/locked/site,|cannot be nested
@@ -105,6 +114,16 @@ test_expect_success 'a key does not pass to the directory that had its path in t
     settings export --secrets --at keys now.json && dfs-client rmdir /two && dfs-client mv /one /two &&
     test_expect_code 4 dfs-client admin settings export --secrets --at keys now.json
 '
+test_expect_success 'logins, links, uploads and a repeated bucket policy do not disturb an export, but a new policy does' '
+    s3=http://127.0.0.1:$(gateway_port a g1 s3) web=http://127.0.0.1:$(gateway_port a g1 web) &&
+    dfs-client admin links --allow everyone && dfs-client share --manage /site cleo &&
+    publish open && dfs-client snapshot create busy && publish open && s3_curl -T file -H "x-amz-acl: public-read" "$s3/site/up" &&
+    invitation=$(dfs-client admin user invite anna --web) &&
+    api_is 204 POST login/accept -d "{\"secret\": \"${invitation#*#invitation=}\", \"password\": \"correct horse\"}" && logs_in &&
+    login cleo && api_is 200 POST "link?path=/site/up&for=1h" && dfs-client key remove "$(json key out)" &&
+    s3_curl -X DELETE "$s3/site/up" && settings export --secrets --entries now.entries --at busy now.json &&
+    publish free && test_expect_code 4 dfs-client admin settings export --at busy
+'
 test_expect_success 'the cluster gets a vault, a lock, public ACLs and a removed user' '
     dfs-client mkdir --encrypt end-to-end /vault && dfs-client vault export /vault >token &&
     dfs-client put file /locked/ && dfs-client version lock --legal-hold on /locked/file &&
@@ -132,6 +151,38 @@ test_expect_success 'the second stage completes the settings' '
     test_cmp expected found && anonymous 200 /site/d/file && anonymous 200 /site && anonymous 403 /site/file &&
     test_must_fail dfs-client version remove /locked/file null && dfs-client cat /locked/file &&
     settings import --entries a.entries a.json
+'
+test_expect_success 'the password works, and a missing entry or an unusable ACL gives status 1' '
+    logs_in && sed s,/plain/file,/plain/gone, a.entries >bad.entries &&
+    test_expect_code 1 settings import --entries bad.entries a.json 2>err && grep "missing entries (1)" err &&
+    sed "s/$key_id/other/" a.entries >bad.entries &&
+    test_expect_code 1 settings import --entries bad.entries a.json 2>err && grep "access key is missing" err &&
+    sed s,/locked/file,/plain/file, a.entries >bad.entries &&
+    test_expect_code 2 settings import --dry-run --entries bad.entries a.json 2>err && grep "a lock needs a bucket" err
+'
+test_expect_success 'a repeated import does not bring back a revoked machine' '
+    dfs-client admin user add --here dora && settings export --secrets now.json &&
+    dfs-client admin user revoke dora "$(json credentials.users.-1.machines.0.label now.json)" &&
+    test_expect_code 1 settings import now.json 2>err && grep "a machine of dora" err && settings export --secrets now.json &&
+    holds now.json "not s[\"credentials\"][\"users\"][-1][\"machines\"]" && settings import now.json
+'
+test_expect_success 'a policy that needs more workers stops no import if it is unused or replaced' '
+    sed "s/\"a-variant\", \"replicas\": 2, \"min_replicas\": 1/\"big\", \"replicas\": 2, \"min_replicas\": 2/" "$golden" >big.json &&
+    settings import big.json && dfs-client admin policy create --replicas 1 small &&
+    sed "s/\"big\"/\"small\"/; s/\"policy\": \"cold\"/\"policy\": \"small\"/; s,/office/hr,/small," big.json | settings import - &&
+    dfs-client put file /small/
+'
+test_expect_success FUSE 'the second stage needs no proof that a bucket has no hard links' '
+    mkdir m && mount_at m && ln m/plain/file m/plain/twin && umount m &&
+    echo "{\"dfs_settings\": 1, \"directories\": [{\"path\": \"/plain\", \"bucket\": {\"versioning\": \"enabled\"}}]}" >now.json &&
+    test_must_fail dfs-client admin settings import now.json && settings import --stage after now.json
+'
+test_expect_success 'credentials that fill several pages return in the export' '
+    python3 -c "import json
+grants = [dict(permission=\"read\", dir=\"/plain\", prefix=str(n) * 200 + \"/\") for n in range(10)]
+keys = [dict(name=f\"many{n}\", owner=\"ben\", id=f\"many{n}\", secret=f\"long secret {n}\", grants=grants) for n in range(80)]
+print(json.dumps(dict(dfs_settings=1, credentials=dict(users=[], keys=keys))))" | settings import - &&
+    settings export --secrets now.json && test "$(grep -c "long secret" now.json)" = 80
 '
 test_expect_success 'the cluster stops cleanly' 'cluster_down b'
 

@@ -49,6 +49,8 @@ test_expect_success 'without an invitation as administrator, the mirror gets no 
 '
 
 test_expect_success 'a check names what a takeover would omit, and changes nothing' '
+    away dfs-client put -p file /docs/modes/f && away dfs-client chmod 600 /docs/modes/f && away dfs-client share --enforce-modes /docs/modes &&
+    away dfs-client share /docs/modes everyone &&
     away dfs-client remote invite --admin home >card && dfs-client remote add card && link_up && settle &&
     dfs-client mirror check /docs 2>err && cat err && grep "member ben of group staff@away not copied" err && grep "key script not copied" err &&
     dfs-client admin user list >users && ! grep @away users && gets wide 403 /docs/f
@@ -65,6 +67,7 @@ test_expect_success 'after the loss of the primary, only the current members of 
     away dfs-client mv /docs /stuck && away dfs-client key remove revoked && wait_until 60 forgot revoked &&
     end_job $link && away dfs-client mv /stuck /docs && cluster_down away &&
     dfs-client mirror promote --lost /docs >out 2>err && cat out err && grep "4 access keys" out && grep "key script not copied" err &&
+    grep "everyone had read.*means other users" err && test_expect_code 5 dfs-client --user anna ls /docs/modes &&
     test "$(readers /docs/hr)" = anna@away && test "$(readers /docs/old)" = carl@away && test_expect_code 5 dfs-client --user anna cat /docs/hr/f
 '
 
@@ -77,6 +80,7 @@ test_expect_success rclone 'an S3 client reads and writes with its unchanged key
 
 test_expect_success 'each key reaches only its part of the mirrored tree' '
     wait_until 60 gets wide 200 /docs/hr/f && gets wide 403 /docs2/f && gets other 403 /docs2/f && gets revoked 403 /docs/f &&
+    gets wide 200 /docs/modes/f && gets carls 403 /docs/modes/f &&
     gets carls 200 /docs/by-carl -T file && gets carls 403 /docs/hr/f && gets prefix 200 /docs/open/f && gets prefix 403 /docs/f
 '
 

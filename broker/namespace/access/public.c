@@ -13,6 +13,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
+#include "msgs/features.h"
 #include "msgs/key_path.h"
 #include "msgs/path.h"
 #include "msgs/public_grant.h"
@@ -46,6 +47,31 @@ int public_ensure_key (op_t *op, uint32_t owner, uint32_t *id, dfs_error_t *err)
     return rc < 0 ? rc : catalog_reload_user (op, user.id, err);
 }
 
+static int read_policy (view_t *view, arena_t *arena, uint64_t dir,
+                        Dfs__PublicPolicy **out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+
+    return table_read (view, T_PUBLIC, key, key_id (key, dir),
+                       &dfs__public_policy__descriptor, arena, out, err);
+}
+
+/* Returns 1 if DIR already has POLICY. */
+static int has_policy (op_t *op, uint64_t dir, const Dfs__PublicPolicy *policy,
+                       dfs_error_t *err)
+{
+    const size_t len = dfs__public_policy__get_packed_size (policy);
+    Dfs__PublicPolicy *old;
+    const int rc = read_policy (op->view, op->scratch, dir, &old, err);
+
+    if (rc <= 0 || dfs__public_policy__get_packed_size (old) != len)
+        return rc < 0 ? rc : 0;
+    uint8_t *packed = arena_need (op->scratch, 2 * len);
+    dfs__public_policy__pack (old, packed);
+    dfs__public_policy__pack (policy, packed + len);
+    return memcmp (packed, packed + len, len) == 0;
+}
+
 int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
@@ -72,23 +98,21 @@ int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
         return fail_reason (err, DFS_ENOENT, REASON_NO_USER_NAMED, request->author);
     if (!owner) /* a broker has no key */
         return refuse (err, DFS_EINVAL);
+    uint32_t anonymous;
     if ((rc = acl_read (op, at.inode, &acl, err)) < 0 ||
-        (rc = public_ensure_key (op, owner, &acl.anonymous, err)) < 0)
+        (rc = public_ensure_key (op, owner, &anonymous, err)) < 0)
         return rc;
-    acl.has_anonymous = true;
+    if (op->view->level >= FEATURE_PUBLIC_RECORDS) {
+        if (acl.anonymous == anonymous &&
+            (rc = has_policy (op, at.inode, request->policy, err)) != 0)
+            return rc < 0 ? rc : 0;
+        set_field (op->result, version, op->index); /* audit_publish looks for it */
+    }
+    set_field (&acl, anonymous, anonymous);
     rc = acl_write (op, at.inode, &acl, err);
     return rc < 0 ? rc
                   : table_write (op, T_PUBLIC, key, key_id (key, at.inode),
                                  &request->policy->base, PUT_ANY, err);
-}
-
-static int read_policy (view_t *view, arena_t *arena, uint64_t dir,
-                        Dfs__PublicPolicy **out, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-
-    return table_read (view, T_PUBLIC, key, key_id (key, dir),
-                       &dfs__public_policy__descriptor, arena, out, err);
 }
 
 /* Returns NULL if ACL has no grants, or if their author was removed. */

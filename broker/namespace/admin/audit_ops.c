@@ -197,6 +197,10 @@ static int audit_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *
 {
     const uint64_t n = request->policy ? request->policy->n_grants : 0;
 
+    /* Some applications set the same policy before each upload. */
+    if (request->policy && !op->result->has_version &&
+        namespace_level (op->ns) >= FEATURE_PUBLIC_RECORDS)
+        return 0;
     return RECORD (REASON_AUDIT_PUBLISH, PATH (request), n);
 }
 

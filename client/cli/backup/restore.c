@@ -21,7 +21,8 @@
 typedef struct marker {
     char id[16]; /* of the backup; empty if no restore has begun */
     enum restore_step step;
-    uint64_t failed; /* the entries that --partial has skipped */
+    uint64_t failed;     /* the entries that --partial has skipped */
+    bool lacks_settings; /* set by the last step, and not stored */
 } marker_t;
 
 static int read_marker (dfs_t *dfs, marker_t *marker, dfs_error_t *err)
@@ -219,12 +220,16 @@ static int run_step (dfs_t *dfs, marker_t *marker, bool partial, dfs_error_t *er
     const settings_options_t settings = {
         .file = BACKUP_SETTINGS,
         .entries = BACKUP_ENTRIES,
+        .allow_missing = true,
         .stage = step == RESTORE_ACCESS ? SETTINGS_AFTER : SETTINGS_BEFORE};
 
     tool_say ("restoring %s\n", subjects[step]);
     fflush (stdout);
-    if (step == RESTORE_RESTRICTIONS || step == RESTORE_ACCESS)
-        return settings_import (dfs, &settings, err);
+    if (step == RESTORE_RESTRICTIONS || step == RESTORE_ACCESS) {
+        const int rc = settings_import (dfs, &settings, err);
+        marker->lacks_settings = rc > 0;
+        return rc < 0 ? rc : 0;
+    }
     if ((step == RESTORE_FILES && import_vault_keys (dfs, err) < 0) ||
         restore_tree (dfs, step, &marker->failed, err) < 0)
         return err->code;
@@ -294,7 +299,9 @@ int backup_restore (tool_call_t *call)
     if (marker.failed)
         tool_error (NULL, "the restore has finished without %" PRIu64 " of the files",
                     marker.failed);
+    else if (marker.lacks_settings)
+        tool_error (NULL, "the restore has finished without the settings named above");
     else
         tool_say ("the restore is complete; schedule a backup of this cluster\n");
-    return marker.failed ? TOOL_EXIT_FAILED : 0;
+    return marker.failed || marker.lacks_settings ? TOOL_EXIT_FAILED : 0;
 }

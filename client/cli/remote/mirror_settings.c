@@ -7,6 +7,7 @@
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
+#include "msgs/auth/keys.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -40,8 +41,10 @@ static void adopt_share (adoption_t *self, const char *path, link_share_t share)
                1)
         adoption_warn (self, path,
                        "permission not copied: %s had %s permission in cluster %s, but "
-                       "has no account in this cluster",
-                       share.who, right_names[share.right], self->tree->cluster);
+                       "%s in this cluster",
+                       share.who, right_names[share.right], self->tree->cluster,
+                       strcmp (share.who, KEYS_EVERYONE) ? "has no account"
+                                                         : "means other users");
     free (name);
 }
 

@@ -23,9 +23,8 @@ static int run_import (tool_call_t *call)
     dfs_error_t err = {0};
 
     options->file = call->operands[0];
-    return settings_import (tool_cluster (call), options, &err) < 0
-               ? tool_fail (NULL, &err)
-               : 0;
+    const int rc = settings_import (tool_cluster (call), options, &err);
+    return rc < 0 ? tool_fail (NULL, &err) : rc > 0 ? TOOL_EXIT_FAILED : 0;
 }
 
 static uint64_t parse_stage (const char *option, const char *text)

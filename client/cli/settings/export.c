@@ -300,32 +300,24 @@ static void check_key_paths (settings_job_t *job, const json_t *keys)
     }
 }
 
-static void check_unchanged (settings_job_t *job, uint64_t since)
+static void refuse_access_change (settings_job_t *job, const Dfs__AuditRow *row)
 {
-    const Dfs__AuditReply *page;
-
-    do {
-        page = settings_ask (job, MESSAGE (Audit, audit, WITH (from, since)),
-                             &dfs__audit_reply__descriptor);
-        for (size_t i = 0; i < page->n_rows; since = page->rows[i++]->index)
-            switch (page->rows[i]->reason) {
-            case 0: /* below format level 4, it could be any change */
-            case REASON_AUDIT_SHARE:
-            case REASON_AUDIT_ENFORCE_MODES:
-            case REASON_AUDIT_PUBLISH:
-            case REASON_AUDIT_USER:
-            case REASON_AUDIT_GROUP:
-            case REASON_AUDIT_ID_MAP:
-                settings_fail (
-                    job, DFS_ECONFLICT,
-                    "access has changed since the exported version (%.300s): "
-                    "export a newer one",
-                    page->rows[i]->what);
-                break;
-            default:
-                break;
-            }
-    } while (page->more);
+    switch (row->reason) {
+    case 0: /* below format level 4, it could be any change */
+    case REASON_AUDIT_SHARE:
+    case REASON_AUDIT_ENFORCE_MODES:
+    case REASON_AUDIT_PUBLISH:
+    case REASON_AUDIT_USER:
+    case REASON_AUDIT_GROUP:
+    case REASON_AUDIT_ID_MAP:
+        settings_fail (job, DFS_ECONFLICT,
+                       "access has changed since the exported version (%.300s): "
+                       "export a newer one",
+                       row->what);
+        break;
+    default:
+        break;
+    }
 }
 
 int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t *err)
@@ -352,7 +344,8 @@ int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
     check_key_paths (job, json_object_get (credentials, "keys"));
     review_principals (&self);
     walk_tree (&self);
-    check_unchanged (job, options->at ? options->at : start->index);
+    settings_read_audit (job, options->at ? options->at : start->index,
+                         refuse_access_change);
     list_omissions (&self);
     settings_sort (job, job->now);
 

@@ -8,23 +8,72 @@
 #include "client/cli/settings/job.h"
 #include "client/tool/credentials.h"
 #include "common/config/text.h"
+#include "common/hash/digest.h"
 #include "msgs/features.h"
+#include "msgs/reason.h"
 
 static void report_omission (const char *what, void *arg)
 {
-    (void)arg;
+    settings_job_t *self = arg;
+
+    self->incomplete = true;
     tool_error (NULL, "not imported: %s", what);
+}
+
+static bool has_machine (const settings_job_t *self, const json_t *machine)
+{
+    const Dfs__User *user;
+    uint8_t wanted[32] = {0};
+
+    digest_unhex (credentials_text (machine, "public_key"), wanted, sizeof wanted);
+    for (size_t cursor = 0; (user = map_next (self->principals, &cursor));)
+        for (size_t i = 0; i < user->n_keys + user->has_key; i++) {
+            const ProtobufCBinaryData key =
+                i < user->n_keys ? user->keys[i]->key : user->key;
+            if (key.len == sizeof wanted && memcmp (key.data, wanted, key.len) == 0)
+                return true;
+        }
+    return false;
+}
+
+/* Only the audit log records a revocation, and it does not identify the public key. */
+static void drop_revoked_machines (settings_job_t *self, const Dfs__AuditRow *row)
+{
+    const json_t *users = json_object_get (self->credentials, "users"), *user;
+
+    if (row->reason != REASON_AUDIT_USER_FORGET &&
+        row->reason != REASON_AUDIT_MACHINE_KEYS)
+        return;
+    for (size_t i = 0; (user = json_array_get (users, i)); i++) {
+        const char *name = credentials_text (user, "name");
+        json_t *machines = json_object_get (user, "machines");
+        char command[KEY_USER + 32];
+        const int len =
+            snprintf (command, sizeof command, "admin user revoke %s", name);
+
+        if (strncmp (row->what, command, len) != 0 || !strchr (" ", row->what[len]))
+            continue;
+        for (size_t k = json_array_size (machines); k-- > 0;)
+            if (!has_machine (self, json_array_get (machines, k))) {
+                json_array_remove (machines, k);
+                report_omission (
+                    settings_text (
+                        self, "a machine of %s: it may have been revoked here", name),
+                    self);
+            }
+    }
 }
 
 static void import_credentials (settings_job_t *self)
 {
     if (!self->credentials || self->pass == PASS_CHECK)
         return;
+    settings_read_audit (self, 0, drop_revoked_machines);
     if (self->pass == PASS_SHOW)
         tool_say ("would add the passwords and keys that are missing\n");
     else {
         SETTINGS_TRY (self, credentials_import (self->dfs, self->credentials,
-                                                report_omission, NULL, &why));
+                                                report_omission, self, &why));
         settings_read_cluster (self);
     }
 }

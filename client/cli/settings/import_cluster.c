@@ -42,24 +42,39 @@ static void check_policy (settings_job_t *self, const Dfs__Doc__Policy *policy,
         settings_fail (self, DFS_ECONFLICT, "it exists with a longer history lock");
 }
 
+static bool is_assigned (const settings_job_t *self, const char *policy)
+{
+    for (size_t i = 0; i < self->wanted->n_directories; i++) {
+        const char *name = self->wanted->directories[i]->policy;
+        if (name && strcmp (name, policy) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void import_policy (settings_job_t *self, Dfs__Doc__Policy policy,
                            size_t workers)
 {
     const Dfs__Doc__Policy *now = SETTINGS_FIND (self->now, policies, policy.name);
 
     settings_enter (self, "policy ", policy.name);
-    check_policy (self, &policy, now);
-    if (policy.min_replicas > workers && !now)
+    /* The administrator can replace a policy that is too large, but creates no variant.
+     */
+    const bool replaced = now && policy.min_replicas > workers;
+    check_policy (self, &policy, replaced && policy.variant_of ? NULL : now);
+    if (policy.min_replicas > workers && !now && is_assigned (self, policy.name))
         settings_fail (self, DFS_ENOREPLICAS,
                        "it needs %u workers, but the cluster has %zu: add workers, or "
                        "create a policy of this name with fewer replicas",
                        policy.min_replicas, workers);
     if (policy.replicas > workers && self->pass != PASS_CHECK)
-        tool_error (
-            NULL, "%s: warning: the cluster has too few workers for %u replicas%s",
-            self->place, policy.replicas,
-            policy.min_replicas > workers ? ", so the current number stays" : "");
-    if (now && policy.min_replicas > workers) {
+        tool_error (NULL,
+                    "%s: warning: the cluster has too few workers for %u replicas%s",
+                    self->place, policy.replicas,
+                    replaced ? ", so the current number stays" : "");
+    if (replaced && policy.variant_of)
+        return;
+    if (replaced) {
         policy.replicas = now->replicas;
         policy.min_replicas = now->min_replicas;
     }

@@ -21,6 +21,12 @@ enum { PERMISSIONS_MAX = 256 };
 
 #define SHARE(dir, ...) MESSAGE (OpShare, op_share, .path = (dir)->path, __VA_ARGS__)
 
+/* The copy of a bucket has no hard links, but the brokers cannot verify a large one. */
+#define BUCKET(self, dir, ...)                                                         \
+    MESSAGE (OpBucket, op_bucket, .path = (dir)->path,                                 \
+             WITH (split_links, (self)->options->stage == SETTINGS_AFTER),             \
+             __VA_ARGS__)
+
 /* --- encryption --- */
 
 static Dfs__DirKey *parse_vault (settings_job_t *self, const char *hex)
@@ -231,11 +237,10 @@ static void set_versioning (settings_job_t *self, const directory_t *dir)
         settings_differs (wanted->retention, now->retention))
         settings_change (self,
                          wanted->object_lock ? "set object lock" : "set versioning",
-                         MESSAGE (OpBucket, op_bucket, .path = dir->path,
-                                  WITH (versioning, wanted->versioning),
-                                  .has_object_lock = wanted->object_lock,
-                                  .object_lock = wanted->object_lock,
-                                  .retention = wanted->retention));
+                         BUCKET (self, dir, WITH (versioning, wanted->versioning),
+                                 .has_object_lock = wanted->object_lock,
+                                 .object_lock = wanted->object_lock,
+                                 .retention = wanted->retention));
 }
 
 void settings_import_buckets (settings_job_t *self)
@@ -274,9 +279,8 @@ void settings_import_dir_limits (settings_job_t *self)
                                       WITH (files, quota->files)));
         if (settings_differs (rules,
                               dir->now->bucket ? dir->now->bucket->lifecycle : NULL))
-            settings_change (
-                self, "set the lifecycle rules",
-                MESSAGE (OpBucket, op_bucket, .path = dir->path, .lifecycle = rules));
+            settings_change (self, "set the lifecycle rules",
+                             BUCKET (self, dir, .lifecycle = rules));
     }
 }
 

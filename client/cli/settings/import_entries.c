@@ -93,7 +93,7 @@ static void apply_entry (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
 
 /* --- public ACLs --- */
 
-/* Returns false if the cluster has no usable access key with this ID. */
+/* Returns false if the access key with this ID is missing or disabled. */
 static bool become_author (reader_t *self, const char *id)
 {
     dfs_options_t options = tool_options (tool_common.timeout_ms);
@@ -101,13 +101,12 @@ static bool become_author (reader_t *self, const char *id)
     dfs_access_t access = {0};
 
     if (self->key && strcmp (self->key->access, id) == 0)
-        return true;
+        return !self->key->disabled;
     dfs_close (&self->author);
     for (size_t cursor = 0; (self->key = map_next (self->job->principals, &cursor));)
-        if (self->key->access && !self->key->disabled &&
-            strcmp (self->key->access, id) == 0)
+        if (self->key->access && strcmp (self->key->access, id) == 0)
             break;
-    if (!self->key)
+    if (!self->key || self->key->disabled)
         return false;
     options.config = tool_common.config;
     options.user = tool_common.user;
@@ -130,7 +129,10 @@ static void apply_acl (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
     if (!acl)
         return;
     if (!become_author (self, acl->access_key)) {
-        tool_error (entry->path, "public ACL not imported: its access key is missing");
+        /* The ACL would have ended with an expired key in the old cluster too. */
+        self->job->incomplete |= !self->key || !self->key->expired;
+        tool_error (entry->path, "public ACL not imported: its access key is %s",
+                    self->key ? "disabled" : "missing");
         return;
     }
     if (self->job->err.code)
@@ -149,6 +151,7 @@ static void apply_acl (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
     const int rc = dfs_xattr_set (self->author, (dfs_at_t){attr->inode, ""},
                                   PUBLIC_ACL_XATTR, value, strlen (value), 0, &err);
     self->job->changes += rc == 0;
+    self->job->incomplete |= rc < 0;
     if (rc == DFS_EPERM) /* an ACL outlives the write permission of its author */
         tool_error (entry->path, "public ACL not imported: %s", err.text);
     else if (rc < 0)
@@ -156,6 +159,21 @@ static void apply_acl (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
 }
 
 /* --- the file --- */
+
+static bool is_in_locked_bucket (const settings_job_t *job, const char *path)
+{
+    char above[PATH_MAX_LEN + 1], *slash;
+
+    snprintf (above, sizeof above, "%s", path);
+    while ((slash = strrchr (above, '/'))) {
+        *slash = 0;
+        const Dfs__Doc__Directory *dir =
+            SETTINGS_FIND (job->wanted, directories, above);
+        if (dir && dir->bucket)
+            return dir->bucket->object_lock;
+    }
+    return false;
+}
 
 static void check_entry (settings_job_t *job, entry_t *entry)
 {
@@ -165,6 +183,9 @@ static void check_entry (settings_job_t *job, entry_t *entry)
     SETTINGS_NEED (job, users, entry->owner);
     SETTINGS_NEED (job, policies, entry->policy);
     SETTINGS_TRY (job, retention_check_lock (entry->lock, &why));
+    if (entry->lock && (entry->lock->mode || entry->lock->hold) &&
+        !is_in_locked_bucket (job, entry->path))
+        settings_fail (job, DFS_EINVAL, "a lock needs a bucket with object lock");
     if (acl && (strlen (acl->bucket) < 2 || !path_is_within (entry->path, acl->bucket)))
         settings_fail (job, DFS_EINVAL, "the path is not in the bucket of its ACL");
     job->public_acls += acl != NULL;
@@ -255,6 +276,7 @@ void settings_import_entries (settings_job_t *self)
                   self->wanted->entries);
     else
         read_entries (&reader);
+    self->incomplete |= reader.missing && !self->options->allow_missing;
     if (reader.missing && !self->err.code)
         tool_error (NULL, "not imported: the settings of missing entries (%" PRIu64 ")",
                     reader.missing);

@@ -70,6 +70,22 @@ const Dfs__Attr *settings_stat (settings_job_t *self, const char *path)
     return settings_found (self, reply->n_results ? reply->results[0] : NULL);
 }
 
+void settings_read_audit (settings_job_t *self, uint64_t since,
+                          void (*each) (settings_job_t *self, const Dfs__AuditRow *row))
+{
+    const size_t mark = arena_mark (self->arena);
+
+    for (bool more = true; more; arena_rewind (self->arena, mark)) {
+        const Dfs__AuditReply *page =
+            settings_ask (self, MESSAGE (Audit, audit, WITH (from, since)),
+                          &dfs__audit_reply__descriptor);
+
+        for (size_t i = 0; i < page->n_rows; since = page->rows[i++]->index)
+            each (self, page->rows[i]);
+        more = page->more;
+    }
+}
+
 Dfs__Op settings_op (const void *body)
 {
     Dfs__Op op = DFS__OP__INIT;
@@ -97,7 +113,8 @@ int settings_finish (settings_job_t *self, dfs_error_t *err)
 {
     map_destroy (&self->principals, NULL);
     arena_destroy (&self->arena);
-    return self->err.code ? fail_from (err, self->err.code, &self->err) : 0;
+    return self->err.code ? fail_from (err, self->err.code, &self->err)
+                          : self->incomplete;
 }
 
 void settings_need_holder (settings_job_t *self, const char *name)

@@ -37,6 +37,7 @@ typedef struct settings_job {
     struct settings_directory *directories;
     enum settings_pass pass;
     uint64_t changes, public_acls;
+    bool incomplete; /* a setting was named as not imported */
 } settings_job_t;
 
 /* A temporary message, and the initializer of one of its optional fields. */
@@ -65,6 +66,10 @@ void *settings_ask (settings_job_t *self, const void *request,
 /* Returns the attributes in RESULT, or NULL if its path is missing. */
 const Dfs__Attr *settings_found (settings_job_t *self, const Dfs__StatResult *result);
 const Dfs__Attr *settings_stat (settings_job_t *self, const char *path);
+/* Calls EACH for the audit records after the version SINCE. */
+void settings_read_audit (settings_job_t *self, uint64_t since,
+                          void (*each) (settings_job_t *self,
+                                        const Dfs__AuditRow *row));
 /* Checks, shows or applies BODY, which is an operation or an Admin request. */
 void settings_change (settings_job_t *self, const char *what, const void *body);
 Dfs__Op settings_op (const void *body);

@@ -15,12 +15,14 @@ typedef struct settings_options {
     const char *entries; /* the file of entries, or NULL */
     uint64_t at;         /* export the paths of this version; 0: the current ones */
     bool secrets, dry_run;
+    bool allow_missing; /* the caller accounts for the files that were not copied */
     enum settings_stage stage;
 } settings_options_t;
 
 /* Returns DFS_ECONFLICT if permissions have changed since the version. DFS reads the
  * current state afterwards. */
 int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t *err);
+/* Returns 1 if it has finished without some entries, credentials or public ACLs. */
 int settings_import (dfs_t *dfs, const settings_options_t *options, dfs_error_t *err);
 
 extern const tool_verb_t settings_commands[];

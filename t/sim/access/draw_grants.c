@@ -144,6 +144,8 @@ void *draw_publish (world_t *w)
         body->policy = NEW (public_policy);
         ns_text (&body->policy->document, "{}");
         message_add (w->arena, body->policy, grants, grant);
+        if (!w->script && chance (w, 20))
+            body->author = pick_user (w);
     }
     return body;
 }

@@ -101,6 +101,8 @@ static set_t granted (const review_t *r, unsigned inode, enum action action)
                    ? ALL
                    : 0;
     case DFS__OP__OP_PUBLISH:
+        if (r->op->publish->author && !admin)
+            return 0;
         return r->actor & old_node (r, inode)->shared[MANAGE] ? BIT (PUBLIC) : 0;
     case DFS__OP__OP_SETATTR:
         return granted_by_attributes (r, r->op->setattr, inode, action);
