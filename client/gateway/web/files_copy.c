@@ -17,6 +17,7 @@ typedef struct step {
     api_call_t *call;   /* of a copy */
     request_t *request; /* of a move */
     uint64_t deadline, copied;
+    bool is_file; /* the copy is a single file */
 } step_t;
 
 /* The losses for which the text of the property table is too technical. */
@@ -62,6 +63,7 @@ static int record_event (const tree_event_t *event, void *arg)
     step_t *self = arg;
     dfs_error_t *err = &self->call->err;
 
+    self->is_file |= event->step->phase == TREE_FILE && !*event->step->to.path;
     self->copied += event->kind == TREE_DONE && event->step->phase >= TREE_DIRECTORY &&
                     event->step->phase <= TREE_LINK;
     if (err->code < 0 || (event->kind != TREE_FAILED && event->kind != TREE_UNREADABLE))
@@ -87,12 +89,10 @@ static bool is_denied (const tree_step_t *step, void *arg)
 
 static bool modes_apply (api_call_t *call, const char *path)
 {
-    tree_entry_t entry = {0};
+    dfs_rights_t rights = {0};
 
-    tree_stat (&(tree_root_t){call->dfs, path}, "", 0, &entry, &call->err);
-    const bool apply = entry.modes_apply && entry.type != DFS_SYMLINK;
-    tree_entry_clear (&entry);
-    return apply;
+    dfs_rights (call->dfs, path, NULL, &rights, NULL, NULL, &call->err);
+    return rights.modes_apply;
 }
 
 int files_copy (api_call_t *call)
@@ -128,7 +128,7 @@ int files_copy (api_call_t *call)
     if (rc < 0 && call->err.code == 0 &&
         (result.stopped || !json_object_get (call->reply, "problems")))
         fail (&call->err, rc, "the copy is incomplete: %.450s", err.text);
-    if (call->err.code == 0 && !*after && modes_apply (call, from) &&
+    if (call->err.code == 0 && self.is_file && modes_apply (call, from) &&
         !modes_apply (call, to))
         result.lost |= KEEP_ENFORCED_MODES;
 
