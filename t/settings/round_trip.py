@@ -89,8 +89,8 @@ def export(cluster: str) -> Any:
     return settings, Path(f"{cluster}.entries").read_text()
 
 
-def interrupted_import(options: str, stored: list[str]) -> None:
-    """Stops the import ever later, by an outage or by SIGKILL, until it completes."""
+def interrupted_import(options: str, stored: list[str], status: int = 0) -> None:
+    """Stops the import ever later, by an outage or by SIGKILL, until it completes with this status."""
     allowed, faults = access("a", stored), BrokerFaults()
     words = command("b", f"admin settings import --entries a.entries {options} a.json")
     faults.start()
@@ -110,7 +110,7 @@ def interrupted_import(options: str, stored: list[str]) -> None:
         if process.returncode == 0 or not reached:
             break
     print(f"seed {SEED}: {stops} interruptions")
-    assert process.returncode == 0 and stops > 0
+    assert process.returncode == status and stops > 0
 
 
 def main() -> None:
@@ -127,7 +127,7 @@ def main() -> None:
         interrupted_import("--stage before", [])
     first = [path for path in tree if FLOW == "staged" or not tree[path]]
     store("b", first)
-    interrupted_import("", first)
+    interrupted_import("", first, 1 if len(first) < len(tree) else 0)  # it reports missing entries
     store("b", [path for path in tree if path not in first])
     run("b", "admin settings import --stage after --entries a.entries a.json")
     assert export("b") == original, "the exports differ"
