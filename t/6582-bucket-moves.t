@@ -92,6 +92,16 @@ test_expect_success 'only a manager moves a private folder, whose old versions s
     ben version cat /b/team/hr/pay $id && test_expect_code 5 carl version cat /b/team/hr/pay $id
 '
 
+test_expect_success 'an ordinary user moves open files out of enforced modes' '
+    anna mkdir $top/open && echo one | anna put - $top/open/f && anna chmod 644 $top/open/f &&
+    anna mv $top/open /b/open && is_gone open && carl cat /b/open/f
+'
+
+test_expect_success 'a tree with hard links is copied into a bucket' '
+    mkdir linked && echo one >linked/a && ln linked/a linked/b && dfs-client sync -aH linked/ :/linked &&
+    dfs-client mv /linked /b/linked && test "$(carl cat /b/linked/a /b/linked/b | xargs)" = "one one" && test_expect_code 3 dfs-client stat /linked
+'
+
 test_expect_success 'the metadata is consistent' '
     umount m fresh && cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '

@@ -106,20 +106,21 @@ static bool forward_pause (void *arg)
     return options->pause (options->arg);
 }
 
-/* The brokers have checked that the user can keep each owner that matters. */
+/* The brokers have checked that the user can keep each owner that matters. If the user
+ * cannot enforce modes, the engine refuses the entries that would become more open. */
 static tree_options_t copy_options (mover_t *self, const char *copy)
 {
-    const unsigned kept =
-        KEEP_ALL & ~(unsigned)(KEEP_KEYS | (self->into_bucket ? KEEP_LINKS : 0) |
-                               (self->keeps_policies ? 0 : KEEP_POLICY) |
-                               (self->keeps_users ? 0 : KEEP_USER));
+    const unsigned dropped = KEEP_KEYS | (self->into_bucket ? KEEP_LINKS : 0) |
+                             (self->keeps_policies ? 0 : KEEP_POLICY) |
+                             (self->admin ? 0 : KEEP_USER);
+    const unsigned optional =
+        KEEP_IDS | KEEP_SET_ID | KEEP_LINKS | (self->admin ? 0 : KEEP_ENFORCED_MODES);
 
     return (tree_options_t){.from = self->from,
                             .to = {self->dfs, copy},
                             .same_cluster = true,
-                            .requested = kept,
-                            .required =
-                                kept & ~(unsigned)(KEEP_IDS | KEEP_SET_ID | KEEP_LINKS),
+                            .requested = KEEP_ALL & ~dropped,
+                            .required = KEEP_ALL & ~(dropped | optional),
                             .exact = true,
                             .exclude = mover_renames,
                             .recover = accept_removed_owner,
@@ -212,7 +213,7 @@ static int examine_places (mover_t *self, const char *parent, dfs_error_t *err)
         (rc = dfs_bucket_get (self->dfs, (dfs_at_t){0, parent}, &bucket, err)) < 0)
         return rc;
     self->into_vault = new.kind == DFS_KEY_END_TO_END;
-    self->keeps_users = rights.admin;
+    self->admin = rights.admin;
     self->dest_key = new.id;
     self->into_bucket = bucket.inode != 0;
     dfs_bucket_clear (&bucket);

@@ -13,7 +13,7 @@ typedef struct mover {
     const char *to;
     tree_entry_t top;
     uint64_t dest_key;
-    bool into_vault, into_bucket, keeps_policies, keeps_users;
+    bool into_vault, into_bucket, keeps_policies, admin;
     dfs_error_t first; /* the first failure of an entry */
 } mover_t;
 
