@@ -83,8 +83,8 @@ test_expect_success FUSE 'a user gets no privileges by chmod, or from the group 
 
 test_expect_success FUSE 'a move across keys does not give the program of a user to root' '
     chgrp 2000 m/group && anna cp /work/uploaded /work/group/g && dfs-client mkdir --encrypt end-to-end /work/vault >token &&
-    test_expect_code 5 dfs-client mv /work/group /work/vault/group && dfs-client chown -R admin /work/group &&
-    dfs-client mv /work/group /work/vault/group && test "$(stat -c %g m/vault/group/g)" = 2000 && mode_is vault/group/g 755
+    dfs-client mv /work/group /work/vault/group && test "$(stat -c %g m/vault/group/g)" = 2000 && mode_is vault/group/g 755 &&
+    dfs-client stat --json /work/vault/group/g >out && grep "owner.: *.anna" out
 '
 
 test_expect_success FUSE 'a write clears the bits that another machine has set since the open' '

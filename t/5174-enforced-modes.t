@@ -100,9 +100,9 @@ test_expect_success FUSE,ACL 'a move out of the tree exposes no file, and keeps 
 test_expect_success FUSE,ACL 'a move that copies gives no file to another group' '
     as_anna mkdir -p m/bucket/d && as_anna touch m/bucket/d/f && chmod 640 m/bucket/d/f &&
     dfs-client bucket rule add --expire-after 9 /office/bucket old && anna mv /office/bucket/d /office/bucket/e &&
-    chgrp 4711 m/bucket/e/f && fails_with 5 "group of .e/f" anna mv /office/bucket/e /office/bucket/d &&
-    denied as_anna mv m/bucket/e m/bucket/d &&
-    dfs-client mv /office/bucket/e /office/bucket/d && test "$(stat -c %g m/bucket/d/f)" = 4711
+    chgrp 4711 m/bucket/e/f && anna mv /office/bucket/e /office/linked && ln m/linked/f m/linked/g &&
+    fails_with 5 "group of .linked/f" anna mv /office/linked /office/bucket/d && denied as_anna mv m/linked m/bucket/d &&
+    dfs-client mv /office/linked /office/bucket/d && test "$(stat -c %g m/bucket/d/f)" = 4711
 '
 
 test_expect_success FUSE,ACL,FSSPEC 'a move through fsspec keeps the ACLs of directories' '
@@ -114,8 +114,8 @@ test_expect_success FUSE,ACL,FSSPEC 'a move through fsspec keeps the ACLs of dir
 
 test_expect_success FUSE,ACL 'a move keeps the owners of directories where the source itself enforces modes' '
     dfs-client mkdir /own && dfs-client share /own it --write && dfs-client --user it mkdir /own/d && dfs-client unshare /own it &&
-    dfs-client share --enforce-modes /own && fails_with 5 "owner of .own/d" dfs-client mv /own /office/bucket &&
-    dfs-client rm -r /own && rm -r m/bucket
+    dfs-client share --enforce-modes /own && dfs-client mv /own /office/bucket && owner_is /office/bucket/own/d it &&
+    dfs-client rm -r /office/bucket/own && rm -r m/bucket
 '
 
 test_expect_success FUSE,ACL 'rm -r needs the write permission on every directory' '

@@ -119,7 +119,7 @@ test_expect_success FUSE 'a mount follows the same rules for exchanges and links
 test_expect_success FUSE 'mv(1) does not copy a private directory within a versioned bucket' '
     ben put -p f /ben/bucket/a/x/f && ben share --private /ben/bucket/a/x && ben bucket set --versioning enabled /ben/bucket &&
     denied mv b/ben/bucket/a b/ben/bucket/b && test ! -e b/ben/bucket/b &&
-    ben share /ben/bucket/a/x carl && fails_with 5 a/x ben mv /ben/bucket/a /ben/bucket/b && carl cat /ben/bucket/a/x/f
+    ben share /ben/bucket/a/x carl && ben mv /ben/bucket/a /ben/bucket/b && carl cat /ben/bucket/b/x/f
 '
 
 test_expect_success FUSE 'a hard link out of a directory that becomes private is reported' '

@@ -51,7 +51,7 @@ test_expect_success FUSE,python3,curl 'a user can move special files, hard links
     mkdir mnt/odd && mkfifo mnt/odd/pipe && cp data mnt/odd/one && ln mnt/odd/one mnt/odd/two && ln -s one mnt/odd/link &&
     { ! test_have_prereq OTHER_USER || chown -hR 1234:1234 mnt/odd; } && dfs-client chown -R anna /odd &&
     dfs-client --user anna mv /odd /etag/m/odd && test ! -e mnt/odd &&
-    test -p mnt/etag/m/odd/pipe && is_encrypted /etag/m/odd/two && cmp data mnt/etag/m/odd/link && test "$(stat -c %h mnt/etag/m/odd/one)" = 1
+    test -p mnt/etag/m/odd/pipe && is_encrypted /etag/m/odd/two && cmp data mnt/etag/m/odd/link && test "$(stat -c %h mnt/etag/m/odd/one)" = 2
 '
 
 for kind in managed end-to-end; do

@@ -198,7 +198,6 @@ test_expect_success FUSE 'an editor that saves by a rename keeps the versions of
 
 test_expect_success FUSE 'programs get EPERM and ENOTEMPTY, and rename trees' '
     ! ln mnt/docs/e mnt/docs/link 2>err && grep "Operation not permitted" err &&
-    ! mv mnt/docs/in mnt/docs/in2 2>err && grep "Permission denied" err && dfs-client chown -R mounter /docs/in &&
     perl -e "exit !rename (q(mnt/docs/in), q(mnt/docs/in2))" && versions_are /docs/in2 11 &&
     bucket /plain/b --versioning enabled && echo one >mnt/plain/b/f && ! rm -r mnt/plain/b 2>err && grep "not empty" err
 '

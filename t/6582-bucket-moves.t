@@ -4,6 +4,7 @@ test_description="Ordinary users rename folders in a versioned bucket"
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/office.sh"
+. "$srcdir/t/lib/releases.sh"
 fuse_prereq
 umask 022
 top=/office/files
@@ -102,8 +103,19 @@ test_expect_success 'a tree with hard links is copied into a bucket' '
     dfs-client mv /linked /b/linked && test "$(carl cat /b/linked/a /b/linked/b | xargs)" = "one one" && test_expect_code 3 dfs-client stat /linked
 '
 
+test_expect_success OLD 'the client of release 4 neither takes over the files of a colleague, nor nests an unfinished move' '
+    folder o && test_expect_code 5 release 4 anna mv $top/o $top/o2 && is_gone o2 &&
+    split_move h && test_expect_code 4 release 4 anna mv $top/h $top/h2 && is_gone h2/h
+'
+
 test_expect_success 'the metadata is consistent' '
     umount m fresh && cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
+'
+
+test_expect_success OLD 'a cluster of release 4 gets a copy instead' '
+    release 4 cluster_up old --workers 1 --replicas 1 && export DFS_CONFIG="$PWD/old/cluster.cfg" && dfs-client mkdir /b &&
+    dfs-client bucket set --versioning enabled /b && dfs-client put -r linked /b/x && dfs-client mv /b/x /b/y &&
+    test "$(dfs-client ls /b)" = y/ && test "$(dfs-client cat /b/y/a)" = one && release 4 cluster_down old
 '
 
 test_done
