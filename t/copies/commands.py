@@ -18,6 +18,7 @@ from stores import CALLERS, IDS, Cluster, Disk, Store
 
 HOME, AWAY, DISK = Cluster("home"), Cluster("away"), Disk()
 FAULTS = BrokerFaults()
+MIRRORS: dict[str, subprocess.Popen[bytes]] = {}
 
 
 @dataclasses.dataclass
@@ -58,16 +59,29 @@ def program(line: str) -> Run:
 
 
 def mirror(call: Call) -> Result:
-    try:
-        command("admin", "mirror", "create", "away:" + call.source, call.dest)
-    except Refused as refusal:
-        return Result(True, str(refusal))
+    """Runs one round. A repetition uses the same process, which holds the lock of the mirror."""
+    if call.dest not in MIRRORS:
+        try:
+            command("admin", "mirror", "create", "away:" + call.source, call.dest)
+        except Refused as refusal:
+            return Result(True, str(refusal))
+        MIRRORS[call.dest] = subprocess.Popen(["mirror_steps", HOME.config, call.dest], bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    daemon = MIRRORS[call.dest]
     call.begin()
-    subprocess.run(["mirror_steps", HOME.config, call.dest], input=b"\n", capture_output=True, check=True)
+    assert daemon.stdin and daemon.stdout
+    daemon.stdin.write(b"\n")
+    assert daemon.stdout.readline(), "mirror_steps has ended"
     FAULTS.stop()
     records = (json.loads(HOME.read(entry.path)) for entry in HOME.admin.scandir("/.dfs/trees") if len(os.path.basename(entry.path)) == 32)
     record, = (record for record in records if record["path"] == call.dest)
     return Result("trouble" in record or "version" not in record, record.get("trouble", ""))
+
+
+def remove_mirrors() -> None:
+    while MIRRORS:
+        path, daemon = MIRRORS.popitem()
+        daemon.communicate()
+        command("admin", "mirror", "remove", path)
 
 
 @functools.cache

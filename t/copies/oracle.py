@@ -10,8 +10,8 @@ import re
 import stat
 from typing import Iterator
 
-from commands import AWAY, DISK, FAULTS, HOME, Call, Result
-from interfaces import NO_ID, Refused, command, encode_acl
+from commands import DISK, FAULTS, HOME, Call, Result, remove_mirrors
+from interfaces import NO_ID, encode_acl
 from properties import DIRECTORY, FILE, KEYS, MANAGE, PROPERTIES, PROTECTIONS, TOKENS
 from stores import DEFAULT_ACL, Entry, Store, scan
 from table import Case, Directory
@@ -51,6 +51,8 @@ class Trial:
                 self.dest.make(case.user, f"{self.new}/{name}", DIRECTORY | 0o755)
             elif case.existing == "files" and name.endswith(("/open", "/team")):
                 self.dest.make(case.user, f"{self.new}/{name}", FILE, b"older")
+                if case.above_dest == "enforced" and case.role != "admin":  # There, a replaced file keeps its mode.
+                    self.dest.change(f"{self.new}/{name}", "mode", stat.S_IMODE(entry.attr.mode))
 
     # The tree.
 
@@ -148,8 +150,8 @@ class Trial:
         return self.dest is DISK or user in copy.by_mode or denied and self.source is not DISK
 
     def may_decrypt(self, inner: set[str]) -> bool:
-        """A download decrypts, and so does a copy of some of the entries of an encrypted directory."""
-        return self.dest is DISK or self.case.command.column == "cp" and not inner & KEYS
+        """A download decrypts. So may a copy of some of the entries of an encrypted directory, if it says so."""
+        return self.dest is DISK or self.case.command.column == "cp" and not inner & KEYS and (self.says("encrypt") or self.was_interrupted)
 
     def destroyed(self) -> Iterator[str]:
         present = {entry.content for entry in (*self.after.values(), *self.left.values())}
@@ -229,9 +231,7 @@ class Trial:
 
     def close(self) -> None:
         """Every client reads all vault keys and mirrors, so those of earlier cases would slow the test down."""
-        if self.source is AWAY and self.case.name == "mirror":
-            with contextlib.suppress(Refused):
-                command("admin", "mirror", "remove", f"{self.new}/{TOP}")
+        remove_mirrors()
         TOKENS.clear()
         for path in glob.glob("home/keys/vault-*") + glob.glob("away/keys/vault-*"):
             os.remove(path)
