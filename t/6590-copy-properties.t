@@ -28,8 +28,10 @@ office () {
         dfs-client admin policy create long --replicas 1 --history 99d && dfs-client mkdir /long && dfs-client admin policy assign long /long
 }
 # planted SCRIPT ARGUMENT…: the search fails with a dfs-client that runs the shell SCRIPT, in which $real is the true program.
+# The commands that build the trees begin with --user, and still work.
 planted () (
-    mkdir -p planted && printf '#!/bin/sh\nreal="%s"\n%s\n' "$PWD/programs/dfs-client" "$1" >planted/dfs-client &&
+    mkdir -p planted && printf '#!/bin/sh\nreal="%s"\ntest "$1" != --user || exec "$real" "$@"\n%s\n' \
+        "$PWD/programs/dfs-client" "$1" >planted/dfs-client &&
         chmod +x planted/dfs-client && PATH=$PWD/planted:$PATH && shift && ! search "$@" >found
 )
 

@@ -49,9 +49,10 @@ def flat_tree(names: set[str]) -> Directory:
 
 
 def sample(name: str) -> list[Case]:
-    """The commands take turns with the cases that have one boundary. Each move also renames a folder in a bucket."""
+    """The commands take turns with the cases that have one boundary. Some also merge trees, or rename a folder in a bucket."""
     simple = [Case(name, role, *route) for route in routes(name) if "none" in route for role in roles(name) if role != "manager"]
-    return simple[list(COMMANDS).index(name) % STRIDE::STRIDE] + [Case(name, "user", "versioning", "same")] * COMMANDS[name].moves
+    merges = [Case(name, "user", "none", "default-acl", existing="directories")] * (name in ("get", "cp"))
+    return merges + simple[list(COMMANDS).index(name) % STRIDE::STRIDE] + [Case(name, "user", "versioning", "same")] * COMMANDS[name].moves
 
 
 def table_cases(name: str, pattern: str) -> Iterator[Case]:
