@@ -113,6 +113,12 @@ test_expect_success 'without -a, the default ACL limits a copy from another clus
     done
 '
 
+test_expect_success 'a repeated cp does not apply a copied default ACL to older entries' '
+    mkdir -p older/dir && echo x | tee older/file older/dir/file && chmod -R o= older && setfacl -d -m u:1002:rx older &&
+    dfs-client sync -a older :/ && dfs-client cp -r /older /older2 && has_copy older :/older2 &&
+    dfs-client rm -r /older2/file /older2/dir && dfs-client cp -r /older/. /older2 && has_copy older :/older2
+'
+
 test_expect_success 'mirror check finds no difference' '
     dfs-client mirror check /inherit/mirror && kill $link && wait $link
 '

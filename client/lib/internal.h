@@ -54,6 +54,7 @@ typedef struct tree_entry {
     bool excluded, mount_point;
     bool own_key, own_policy; /* its directory has another one */
     bool is_vault, is_public;
+    bool exact; /* this copy must not inherit a default ACL */
     /* These members come last. They are borrowed, except after tree_entry_copy. */
     _Alignas(8) const char *path; /* relative to the top of the listing, which is "" */
     const char *target;           /* of a symlink, otherwise NULL */
@@ -304,6 +305,7 @@ typedef struct remote_copy_item {
     bool exists;     /* DEST exists; remove the extended attributes that SOURCE lacks */
     uint64_t if_version; /* required version of DEST, else DFS_ECONFLICT; 0: any */
     bool no_replace;     /* fail with DFS_EEXIST if DEST exists */
+    bool inherit_acls;   /* the ACLs of the destination apply, as to a clone */
     /* If not NULL, this version of the key SOURCE is imported. With DEST_OBJECT and
      * MAYBE_SAME, only its attributes are copied to that version. The result is then
      * DFS_ECONFLICT if the content differs, or with COMPARE_ONLY if anything does. */
@@ -319,7 +321,6 @@ typedef struct remote_copy_item {
 typedef struct remote_copy_options {
     bool compare_only;         /* copy nothing, and only set SAME in the items */
     bool allow_plaintext;      /* store encrypted files in unencrypted directories */
-    bool inherit_acls;         /* the ACLs of the destination apply, as to a clone */
     int flags;                 /* enum dfs_put_flags; 0: create and replace */
     const atomic_bool *cancel; /* stops the copy with DFS_ECANCELED; may be NULL */
     /* Limits the bandwidth, and may be NULL. The function is called before BYTES are

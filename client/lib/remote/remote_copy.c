@@ -197,8 +197,10 @@ static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
     xattr_set_t own = file->source.xattrs;
 
     xattr_set_drop_content_attrs (&dest->xattrs);
-    if (file->options->inherit_acls) /* the replaced file keeps its ACL */
+    if (file->item->inherit_acls && xattr_set_find (&dest->xattrs, XATTR_ACL_ACCESS)) {
+        file->source.mode &= dest->mode | 07700; /* the replaced file keeps its ACL */
         xattr_set_drop (&dest->xattrs, xattr_is_acl);
+    }
     if (base)
         xattr_set_drop_content_attrs (&base->xattrs);
     file->source.xattrs =
@@ -219,7 +221,7 @@ static void reconcile (transfer_t *file, version_t *dest, version_t *base)
     if (item->code < 0 || item->same || file->options->compare_only)
         return;
     if (item->same_content && file->known.recoded && !base && !item->if_version &&
-        !item->no_replace && !file->options->inherit_acls &&
+        !item->no_replace && !file->item->inherit_acls &&
         put_flags (file->options) & DFS_PUT_REPLACE)
         /* After a refusal, such as that of a new owner, the file is copied. */
         item->same = version_copy_attributes (&file->source, file->to, dest, &file->key,
@@ -373,13 +375,12 @@ static void adapt_attributes (dfs_t *to, transfer_t *files, size_t n)
         version_t *source = &files[i].source;
         if (item->code < 0 || item->same)
             continue;
-        if (has_acls && !files[i].diffed && !files[i].options->inherit_acls)
+        if (has_acls && !files[i].diffed && !item->inherit_acls)
             xattr_set_ensure (&source->xattrs, XATTR_ACL_ACCESS, NULL, 0);
         item->code = remote_xattrs_adapt (to, &support, &source->xattrs, &item->error);
         if (item->code == 0)
             item->code = adapt_mode (to, &source->mode, &item->error);
-        if (item->code == 0 && has_acls && files[i].options->inherit_acls &&
-            sets_mode (source))
+        if (item->code == 0 && has_acls && item->inherit_acls && sets_mode (source))
             item->code = remote_acl_inherit (to, item->dest, source, &item->error);
     }
 }

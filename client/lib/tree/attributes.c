@@ -205,9 +205,11 @@ static uint32_t mode_without_acl (const tree_job_t *self, const tree_entry_t *fr
         memcmp (ours->value.data, theirs->value.data, ours->value.len) == 0)
         return from->mode;
     /* TO keeps its mask, and other users get no further permission. A file that its
-     * owner has made private must not stay readable in the cluster. */
+     * owner has made private must not stay readable in the cluster, nor such a
+     * directory anywhere. */
     const uint32_t current = self->options.to.dfs ? to->mode & from->mode : to->mode;
-    return (mode & 07700) | (current & 0070) | (mode & current & 0007);
+    const bool closed = from->type == DFS_DIRECTORY && !(mode & S_IXGRP);
+    return (mode & 07700) | (closed ? 0 : current & 0070) | (mode & current & 0007);
 }
 
 /* Returns the bits of the mode that are copied with the IDs in SET. */
@@ -302,7 +304,7 @@ static void adapt_to_clusters (const tree_job_t *self, const tree_entry_t *from,
     if (exists && from->implicit != to->implicit)
         change->differs |= KEEP_MODE;
     *mode |= from->implicit ? MODE_IMPLICIT : 0;
-    if (!self->inherits)
+    if (!job_inherits (self, from))
         return;
     if (exists && !self->options.compare) {
         /* The directory receives the entries, and closes to those whom the source

@@ -32,10 +32,11 @@ typedef struct tree_dir {
     /* For a new directory, TO has the type DFS_NONE and the settings that it will
      * get. */
     tree_entry_t from, to;
-    bool modified;    /* the plan adds, replaces or removes one of its entries */
-    bool keeps_extra; /* the plan removes none of its entries */
-    bool unenforced;  /* only the source enforces modes */
-    bool resumed;     /* an earlier job has created it */
+    bool modified;     /* the plan adds, replaces or removes one of its entries */
+    bool keeps_extra;  /* the plan removes none of its entries */
+    bool unenforced;   /* only the source enforces modes */
+    bool same_default; /* its default ACL comes from an earlier copy of the source */
+    bool resumed;      /* an earlier job has created it */
 } tree_dir_t;
 
 typedef struct tree_cursor tree_cursor_t;
@@ -78,6 +79,11 @@ struct tree_job {
     spool_t blocked;  /* the paths at and below which nothing may be stored */
     spool_t deferred; /* the directories that a shallow comparison must descend into */
 };
+
+static inline bool job_inherits (const tree_job_t *self, const tree_entry_t *from)
+{
+    return self->inherits && !from->exact;
+}
 
 /* A step that is being applied. */
 typedef struct tree_item {

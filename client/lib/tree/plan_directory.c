@@ -167,7 +167,9 @@ static unsigned early_attributes (const tree_job_t *self, const tree_dir_t *dir)
         return (acl ? change.differs & KEEP_XATTRS : 0) |
                (dir->to.mode & ~change.set.mode & 0055 ? KEEP_MODE : 0);
     return (change.differs & (KEEP_XATTRS | KEEP_IDS)) |
-           (inherited && !self->inherits && !dir->from.denied ? KEEP_XATTRS : 0);
+           ((dir->from.exact || (inherited && !self->inherits)) && !dir->from.denied
+                ? KEEP_XATTRS
+                : 0);
 }
 
 static bool plan_settings (tree_job_t *self, tree_dir_t *dir)
@@ -204,6 +206,18 @@ static bool plan_settings (tree_job_t *self, tree_dir_t *dir)
     return true;
 }
 
+static bool has_same_default_acl (const tree_entry_t *from, const tree_entry_t *to)
+{
+    const Dfs__Xattr *a = xattr_set_find (&from->xattrs, XATTR_ACL_DEFAULT);
+    const Dfs__Xattr *b = xattr_set_find (&to->xattrs, XATTR_ACL_DEFAULT);
+
+    if (!a || !b)
+        return false;
+    const posix_acl_t acl = {a->value.data, a->value.len};
+    return !posix_acl_is_minimal (acl) &&
+           posix_acl_equal (acl, (posix_acl_t){b->value.data, b->value.len});
+}
+
 bool plan_enter (tree_job_t *self, const tree_entry_t *from, const tree_entry_t *to)
 {
     const tree_options_t *options = &self->options;
@@ -215,6 +229,9 @@ bool plan_enter (tree_job_t *self, const tree_entry_t *from, const tree_entry_t 
         .unenforced = parent->unenforced && !to->modes_apply,
         .resumed = options->after && path_is_within (options->after, from->path)};
 
+    dir.same_default = to->type == DFS_NONE || dir.resumed
+                           ? parent->same_default
+                           : !self->dest && has_same_default_acl (from, to);
     dir.to.own_key = to->key_id != parent->to.key_id;
     if ((*from->path || !options->sources) && !plan_settings (self, &dir))
         return false;

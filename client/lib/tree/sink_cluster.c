@@ -33,8 +33,9 @@ static int copy_xattrs (const tree_job_t *self, tree_item_t *item)
         .base_path = base_path,
         .follow = !*step->from.path && options->follow_from,
         .same_cluster = options->same_cluster,
-        .inherit = self->inherits,
-        .no_default_acl = self->inherits && step->phase == TREE_DIRECTORY};
+        .inherit = job_inherits (self, &step->from),
+        .no_default_acl =
+            job_inherits (self, &step->from) && step->phase == TREE_DIRECTORY};
     const int rc = remote_copy_xattrs (options->from.dfs, item->source, options->to.dfs,
                                        item->dest, &how, &item->error);
 
@@ -63,10 +64,11 @@ static int set_attributes (const tree_job_t *self, tree_item_t *item)
     const bool xattrs =
         step->phase == TREE_NODE
             ? step->from.xattrs_hash || step->from.special
-            : (step->phase != TREE_FINISH || self->inherits) && step->set & KEEP_XATTRS;
+            : (step->phase != TREE_FINISH || job_inherits (self, &step->from)) &&
+                  step->set & KEEP_XATTRS;
     int rc = self->between && xattrs ? copy_xattrs (self, item) : 0;
 
-    if (rc == 0 && self->inherits && set.mode != UINT32_MAX)
+    if (rc == 0 && job_inherits (self, &step->from) && set.mode != UINT32_MAX)
         rc = keep_inherited_mode (self, item, &set.mode);
     if (step->phase == TREE_DIRECTORY) /* the user must be able to fill it */
         set.mode |= S_IRWXU;
@@ -130,7 +132,8 @@ static int make_node (const tree_job_t *self, tree_item_t *item)
     else { /* it stays closed until it has its owner and its ACL */
         const uint32_t mode =
             from->special |
-            (self->inherits && !from->xattrs_hash ? from->mode & 0777 : 0600);
+            (job_inherits (self, from) && !from->xattrs_hash ? from->mode & 0777
+                                                             : 0600);
         rc = archive_make_special (dfs, item->dest, mode, from->rdev, &item->error);
         if (rc == DFS_EEXIST && replace && !self->options.compare &&
             (rc = dfs_unlink (dfs, item->dest, false, &item->error)) == 0)
@@ -203,7 +206,7 @@ static void transfer (tree_job_t *self, tree_item_t **items, size_t n, dfs_error
     const tree_options_t *options = &self->options;
     const remote_copy_options_t how = {
         .allow_plaintext = options->same_cluster && !(options->required & KEEP_KEY),
-        .inherit_acls = self->inherits,
+
         .cancel = &self->cancel,
         .pace = pace,
         .arg = self,
@@ -218,6 +221,7 @@ static void transfer (tree_job_t *self, tree_item_t **items, size_t n, dfs_error
             .source = items[i]->source,
             .dest = items[i]->dest,
             .maybe_same = step->unsure,
+            .inherit_acls = job_inherits (self, &step->from),
             .exists = exists || !options->compare,
             .if_version = options->guarded && exists ? step->to.version : 0,
             .no_replace = options->no_replace || (options->guarded && !exists)};
@@ -307,15 +311,15 @@ static bool is_change (const tree_job_t *self, const tree_item_t *item,
          * owner. */
         *change = (dfs_change_t){DFS_CHANGE_CLONE, self->options.no_replace,
                                  item->source, .other = item->dest};
-        return self->options.same_cluster && self->inherits &&
+        return self->options.same_cluster && job_inherits (self, &step->from) &&
                !(self->kept & KEEP_IDS) && !(step->from.mode & MODE_SET_ID);
     case TREE_ATTRIBUTES:
     case TREE_FINISH: {
         archive_attributes_t set =
             tree_attributes (self, &step->from, &step->to, false).set;
-        const bool simple = has_only_mode_and_time (&set) &&
-                            !(step->set & KEEP_XATTRS) &&
-                            (!self->inherits || set.mode == UINT32_MAX);
+        const bool simple =
+            has_only_mode_and_time (&set) && !(step->set & KEEP_XATTRS) &&
+            (!job_inherits (self, &step->from) || set.mode == UINT32_MAX);
         *change = (dfs_change_t){DFS_CHANGE_SETATTR, .path = item->dest,
                                  .mode = set.mode, .mtime_ns = set.mtime_ns};
         xattr_set_clear (&set.xattrs);
