@@ -154,16 +154,6 @@ void xattr_set_drop_content_attrs (xattr_set_t *self)
     xattr_set_drop (self, is_of_content);
 }
 
-static bool is_not_acl (const Dfs__Xattr *xattr)
-{
-    return !xattr_is_acl (xattr);
-}
-
-void xattr_set_keep_acls (xattr_set_t *self)
-{
-    xattr_set_drop (self, is_not_acl);
-}
-
 static bool same_data (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
 {
     return a->len == b->len && memcmp (a->data, b->data, a->len) == 0;

@@ -37,7 +37,6 @@ void xattr_set_ensure (xattr_set_t *self, const char *name, const void *value,
                        size_t size);
 /* Removes the attributes for which MATCHES returns true. */
 void xattr_set_drop (xattr_set_t *self, bool (*matches) (const Dfs__Xattr *xattr));
-void xattr_set_keep_acls (xattr_set_t *self);
 /* Removes the attribute at index I. */
 void xattr_set_remove (xattr_set_t *self, size_t i);
 void xattr_set_clear (xattr_set_t *self);

@@ -90,7 +90,7 @@ test_expect_success 'that check finds an unused function, and accepts an inlined
 # compile_with SED-SCRIPT: checks the table of properties against edited records.
 compile_with () {
     edited=$SHARNESS_TRASH_DIRECTORY/edited && mkdir -p "$edited/msgs" && cp msgs/*.proto "$edited/msgs" &&
-        (cd "$edited" && sed -i "$1" msgs/*.proto && protoc-c -Imsgs --c_out=msgs msgs/record.proto msgs/entry.proto) &&
+        (cd "$edited" && sed -i "$1" msgs/*.proto && protoc-c -Imsgs --c_out=msgs msgs/*.proto) &&
         ${CC:-gcc} -fsyntax-only -D_GNU_SOURCE -I"$edited" -I"$builddir" -I"$builddir/msgs" -I. -Icommon -Iclient/lib \
             client/lib/tree/properties.c 2>"$edited/errors"
 }

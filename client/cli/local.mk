@@ -193,7 +193,7 @@ t_unit_client_cli_cli_output_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
 check_PROGRAMS += t/lib/client_faults
 t_lib_client_faults_SOURCES = t/lib/client_faults.c
 t_lib_client_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dfs__envelope__unpack,--wrap=dfs_programs,--wrap=dfs_upgrade \
-	-Wl,--wrap=dfs_census,--wrap=dfs_restore,--wrap=dfs_layout,--wrap=locate_version,--wrap=list_with_xattrs
+	-Wl,--wrap=dfs_census,--wrap=dfs_restore,--wrap=dfs_layout,--wrap=locate_version,--wrap=listing_read_entry
 t_lib_client_faults_LDADD = $(client_dfs_client_LDADD)
 
 # Linked whole, so that an installation runs from anywhere (DESTDIR, another prefix).

@@ -301,11 +301,6 @@ const struct sock_identity *client_identity (const dfs_t *dfs)
     return &dfs->id;
 }
 
-const char *client_user (const dfs_t *dfs)
-{
-    return dfs->user;
-}
-
 bool client_lists_settings (dfs_t *dfs)
 {
     return client_facts (dfs).level_max >= FEATURE_LISTED_SETTINGS;

@@ -357,7 +357,7 @@ typedef struct remote_xattrs_options {
     /* DEST loses no attribute, gets no setting, and its inherited ACL limits new ones.
      */
     bool inherit;
-    bool no_default_acl;
+    bool no_default_acl, no_limit;
 } remote_xattrs_options_t;
 
 /* Makes the extended attributes of DEST in TO equal to those of SOURCE in FROM. DEST

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/link/check.h"
 #include "client/link/mirror_sync_private.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -263,21 +262,13 @@ static void note_locked (mirror_sync_t *self, const link_buckets_t *buckets)
 
 static tree_job_t *new_job (link_buckets_t *buckets, const tree_scope_t *dirs, size_t n)
 {
-    tree_options_t options = link_comparison (buckets->from, buckets->to);
-
-    options.dry_run = false;
-    options.requested = KEEP_FOR_MIRROR;
-    options.top_private = mirror_of (buckets)->source_private;
-    options.scopes = dirs;
-    options.n_scopes = n;
-    options.visit = on_entry;
-    options.drop = link_buckets_drop;
-    options.before = link_buckets_before;
-    options.recover = link_buckets_recover;
-    options.progress = on_progress;
-    options.pace = on_fetch;
-    options.arg = buckets;
-    return tree_job_new (&options);
+    return tree_job_new (&(tree_options_t){
+        *buckets->from, *buckets->to, .requested = KEEP_FOR_MIRROR, .exact = true,
+        .mirror = true, .top_private = mirror_of (buckets)->source_private,
+        .compare = true, .delete_extra = true, .scopes = dirs, .n_scopes = n,
+        .visit = on_entry, .drop = link_buckets_drop, .before = link_buckets_before,
+        .recover = link_buckets_recover, .progress = on_progress, .pace = on_fetch,
+        .arg = buckets});
 }
 
 /* Compares and copies the N directories DIRS, or the whole tree if DIRS is NULL. */

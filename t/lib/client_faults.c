@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "client/cli/verbs.h"
-#include "client/lib/internal.h"
+#include "client/lib/namespace/listing.h"
 #include "common/units.h"
 #include "msgs/control.pb-c.h"
 
@@ -31,7 +31,7 @@ WRAPPED (dfs_census);
 WRAPPED (dfs_restore);
 WRAPPED (dfs_layout);
 WRAPPED (locate_version);
-WRAPPED (list_with_xattrs);
+WRAPPED (listing_read_entry);
 /* NOLINTEND(*-reserved-identifier) */
 
 static const char *fault;
@@ -134,13 +134,11 @@ int __wrap_dfs_restore (dfs_t *dfs, const char *path,
     return rc;
 }
 
-int __wrap_list_with_xattrs (dfs_t *dfs, const char *path,
-                             const dfs_list_options_t *options, const char *name,
-                             list_with_extra_f *each, void *arg, dfs_error_t *err)
+int __wrap_listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err)
 {
-    return is ("unlisted")
+    return is ("unlisted") && self->query.recursive
                ? fail (err, DFS_EUNAVAIL, "injected failure")
-               : __real_list_with_xattrs (dfs, path, options, name, each, arg, err);
+               : __real_listing_read_entry (self, entry, err);
 }
 
 typedef struct receiver {

@@ -143,7 +143,7 @@ static void select_xattrs (xattr_set_t *source, const xattr_set_t *dest, bool di
             (options->inherit &&
              path_xattr_is_setting (xattr->name.data, xattr->name.len)))
             xattr_set_remove (source, i);
-        else if (options->inherit && xattr_is_acl (xattr))
+        else if (options->inherit && !options->no_limit && xattr_is_acl (xattr))
             limit_acl (xattr, limit);
     }
     for (size_t i = 0; i < dest->n; i++) {

@@ -4,6 +4,7 @@
  * warnings belong to one thread. */
 #include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/xattr_cache.h"
 #include "msgs/operation.h"
@@ -123,4 +124,9 @@ void client_adapt_reply (dfs_t *dfs, const Dfs__Envelope *env)
     default:
         break;
     }
+}
+
+const char *client_user (const dfs_t *dfs)
+{
+    return dfs->user;
 }

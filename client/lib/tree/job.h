@@ -35,7 +35,8 @@ typedef struct tree_dir {
     bool modified;     /* the plan adds, replaces or removes one of its entries */
     bool keeps_extra;  /* the plan removes none of its entries */
     bool unenforced;   /* only the source enforces modes */
-    bool same_default; /* its default ACL comes from an earlier copy of the source */
+    bool governed;     /* the destination has a default ACL of its own here */
+    bool same_default; /* its default ACL comes from the source */
     bool resumed;      /* an earlier job has created it */
 } tree_dir_t;
 

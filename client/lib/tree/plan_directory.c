@@ -200,6 +200,11 @@ static bool plan_settings (tree_job_t *self, tree_dir_t *dir)
         plan_add (self, TREE_SETTINGS, &dir->from, &dir->to, set & KEEP_LATE);
     set &= ~(unsigned)KEEP_LATE;
     set |= early_attributes (self, dir) | (self->between ? 0 : lost & KEEP_PRIVATE);
+    if (set & KEEP_XATTRS && dir->governed) /* see copy_xattrs in sink_cluster.c */
+        set |= KEEP_DEFAULT_ACL |
+               (self->depth > 1 && (parent->to.type == DFS_NONE || parent->resumed)
+                    ? KEEP_ACL
+                    : 0);
     if (is_new || set)
         plan_add (self, TREE_DIRECTORY, &dir->from, &dir->to, set);
     dir->to.modes_apply |= (set & KEEP_ENFORCED_MODES) != 0;
@@ -229,9 +234,14 @@ bool plan_enter (tree_job_t *self, const tree_entry_t *from, const tree_entry_t 
         .unenforced = parent->unenforced && !to->modes_apply,
         .resumed = options->after && path_is_within (options->after, from->path)};
 
-    dir.same_default = to->type == DFS_NONE || dir.resumed
-                           ? parent->same_default
-                           : !self->dest && has_same_default_acl (from, to);
+    const bool is_new = to->type == DFS_NONE || dir.resumed;
+    dir.governed = self->inherits &&
+                   (is_new ? parent->governed
+                           : self->dest || tree_properties_of (to) & KEEP_DEFAULT_ACL);
+    dir.same_default =
+        dir.governed &&
+        (is_new ? parent->same_default || has_same_default_acl (from, from)
+                : has_same_default_acl (from, self->dest ? from : to));
     dir.to.own_key = to->key_id != parent->to.key_id;
     if ((*from->path || !options->sources) && !plan_settings (self, &dir))
         return false;
@@ -253,6 +263,8 @@ void plan_leave (tree_job_t *self)
     if (!job_stopped (self) && (*dir->from.path || !self->keeps_top)) {
         tree_change_t change = tree_attributes (self, &dir->from, &dir->to, false);
         job_lose (self, &dir->from, change.lost);
+        if (dir->governed) /* they were all set before the entries */
+            change.differs &= ~(unsigned)KEEP_XATTRS;
         if (dir->modified || dir->to.type == DFS_NONE)
             plan_add (self, TREE_FINISH, &dir->from, &dir->to, change.differs);
         else if (change.differs &&

@@ -291,7 +291,7 @@ bool plan_entry (tree_job_t *self, tree_entry_t *from, const tree_entry_t *top)
         if (xattr_is_privileged (from->xattrs.list[i])) /* the user may lose it */
             job_examine (self);
     /* An entry that is older than the default ACL must not gain its readers. */
-    from->exact = parent->same_default && found.type == DFS_NONE &&
+    from->exact = parent->same_default && (!to || to->type == DFS_NONE) &&
                   !xattr_set_find (&from->xattrs, XATTR_ACL_ACCESS);
     planned = planned && plan_pair (self, from, to);
     if (!planned)

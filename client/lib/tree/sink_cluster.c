@@ -20,7 +20,9 @@ static bool has_only_mode_and_time (const archive_attributes_t *set)
     return set->uid == ID_NONE && set->gid == ID_NONE && set->xattrs.n == 0;
 }
 
-/* The entries of a directory must not inherit the default ACL of its source. */
+/* A directory gets its default ACL after its entries, unless it must replace an
+ * inherited one (KEEP_DEFAULT_ACL). An inherited ACL limits only the topmost new
+ * directory, which guards the others (KEEP_ACL). */
 static int copy_xattrs (const tree_job_t *self, tree_item_t *item)
 {
     const tree_options_t *options = &self->options;
@@ -34,8 +36,10 @@ static int copy_xattrs (const tree_job_t *self, tree_item_t *item)
         .follow = !*step->from.path && options->follow_from,
         .same_cluster = options->same_cluster,
         .inherit = job_inherits (self, &step->from),
-        .no_default_acl =
-            job_inherits (self, &step->from) && step->phase == TREE_DIRECTORY};
+        .no_default_acl = job_inherits (self, &step->from) &&
+                          step->phase == TREE_DIRECTORY &&
+                          !(step->set & KEEP_DEFAULT_ACL),
+        .no_limit = step->set & KEEP_ACL};
     const int rc = remote_copy_xattrs (options->from.dfs, item->source, options->to.dfs,
                                        item->dest, &how, &item->error);
 

@@ -82,6 +82,7 @@ static void note_top (tree_job_t *self, tree_dir_t *top, bool followed)
     self->enforces = self->dirs->to.modes_apply || top->to.modes_apply;
     self->inherits = self->between && !options->exact &&
                      (!options->compare || has_own_default_acl (self->dirs, top));
+    self->dirs->governed = tree_properties_of (&self->dirs->to) & KEEP_DEFAULT_ACL;
     self->dest_inode = top->to.inode;
 }
 
