@@ -148,7 +148,9 @@ int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, s
  * the same cluster is kept, and its key directory is used. *PATH and *USER, if not
  * NULL, receive the path of the file and the user name. The caller frees both. The
  * function returns DFS_EEXIST if the token was used before or CONFIG belongs to another
- * cluster, and DFS_EAUTH if the broker rejects the token. */
+ * cluster, and DFS_EAUTH if the broker rejects the token. If that other cluster had the
+ * same name and addresses, a file from an earlier call is replaced instead, and kept
+ * with the suffix ".previous". */
 int dfs_join (const char *invitation, const char *config, char **path, char **user,
               dfs_error_t *err);
 
