@@ -89,7 +89,7 @@ t_lib_rotate_crash_LDADD = client/tool/libdfstool.a $(libdfs_libs) \
 	$(JANSSON_LIBS) -lm
 
 check_PROGRAMS += t/lib/report_backup
-t_lib_report_backup_SOURCES = t/lib/report_backup.c
+t_lib_report_backup_SOURCES = t/health/report_backup.c
 t_lib_report_backup_LDADD = $(t_lib_rotate_crash_LDADD)
 
 # Replaces automake's rule, so that the summary also follows a run with failures. Most tests

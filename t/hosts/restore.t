@@ -49,7 +49,7 @@ s3_key_works () {
 }
 permissions () {
     for path in private/letter mode acl; do
-        dfs-client share --who /office/files/$path >who && sort who || return
+        dfs-client share --who /office/files/$path >people && sort people || return
     done && root_on files 'cd /srv/office/files && getfacl . private private/letter mode acl'
 }
 
