@@ -137,7 +137,7 @@ class Case:
         if (name == "vault" and self.name.startswith("web")
                 or name in NOT_IN_BUCKETS and self.above_dest == "versioning"
                 or name in ("dir-acl", "default-acl", "dir-xattr") and column == "cp" and self.existing
-                or name in KEYS and self.existing == "files"):
+                or name in KEYS and self.existing):
             return "told"
         if name in PROTECTIONS and self.command.moves and self.leaves == "versioning" and (column != "by-name" or self.name == "mount-mv"):
             return "told"  # The directory has to stay, because it protects old versions.
