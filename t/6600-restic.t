@@ -6,7 +6,7 @@ test_description="A backup and its password bring back the files, the people and
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/restic.sh"
 . "$srcdir/t/sweep/lib.sh"
-skip_all_without setfacl,getfattr
+skip_all_without setfacl,getfattr,fincore
 fuse_prereq
 
 odd=$(printf 'a\377\n\\x41 *')
@@ -50,7 +50,7 @@ test_expect_success 'an office has files of every kind' '
 test_expect_success 'a backup is scheduled with a password file from Windows, and names what it omits' '
     printf "\357\273\277correct horse\r\n" >windows && mkdir samba && echo hashes >samba/passdb && cheap_repository repo &&
     schedule --password-file windows --include samba repo/ && dfs-client backup run 2>err && cat err &&
-    grep "/locked.1.: not included" err && grep -i history err && states_are complete &&
+    grep "/locked.1.: not included" err && grep "/vault: .* the token" err && grep -i history err && states_are complete &&
     dfs-client snapshot list >snapshots && ! grep backup- snapshots && test "$(stat -c %a schedules)" = 700 &&
     files_lack "$AWS_SECRET_ACCESS_KEY" schedules repo
 '
@@ -64,6 +64,25 @@ test_expect_success 'new content with the old size and time is backed up, and ol
     mount_at mnt && touch -r mnt/office/second time && echo 9 1<>mnt/office/second && touch -r time mnt/office/second &&
     umount mnt && schedule --keep none --include samba repo && dfs-client backup run && states_are "complete complete" &&
     test "$(restic -r repo -p password --no-cache dump latest /dfs/files/office/second)" = 9
+'
+
+test_expect_success 'the mount forgets its files during a large backup' '
+    mkdir counting && cat >counting/restic <<-EOF && chmod +x counting/restic &&
+	#!/bin/sh -e
+	is_cached () { test \$(fincore -no PAGES dfs/files/bucket/a/key) -gt 0; }
+	if test \$1 = backup; then
+	    cat dfs/files/bucket/a/key >/dev/null
+	    is_cached
+	    for i in \$(seq 100); do
+	        echo "{\"message_type\": \"status\", \"files_done\": \${i}00000}"
+	        sleep 0.2
+	        is_cached || exec "$(command -v restic)" "\$@"
+	    done
+	    exit 1
+	fi
+	exec "$(command -v restic)" "\$@"
+	EOF
+    PATH=$PWD/counting:$PATH dfs-client backup run
 '
 
 test_expect_success 'changes during a backup do not reach it' '
@@ -88,7 +107,7 @@ test_expect_success 'the configuration and the local files are available without
     cluster_down old && mv old/cluster.cfg old.cfg && rm -r old schedules &&
     dfs-client backup extract --password-file password repo out && test "$(stat -c %a out)" = 700 &&
     cmp old.cfg out/dfs/settings/cluster.cfg && cmp samba/passdb "out$(pwd -P)/samba/passdb" && test ! -e out/dfs/files &&
-    chmod 755 samba && fails_with "other users" dfs-client backup extract --password-file password repo samba
+    test ! -e out/dfs/settings/vaults.json && chmod 755 samba && fails_with "other users" dfs-client backup extract --password-file password repo samba
 '
 
 test_expect_success 'without a master key, no file is restored' '

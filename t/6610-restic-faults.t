@@ -27,6 +27,7 @@ test_expect_success 'mistakes in a schedule are named' '
     fails_with "is empty" schedule --password-file empty disk/repo && fails_with "dsik: No such" schedule dsik/repo &&
     fails_with --time schedule --time 25:00 disk/repo && fails_with --keep schedule --keep dayly=3 disk/repo &&
     fails_with --include schedule --include missing disk/repo && fails_with "name of a schedule" schedule --name ../x disk/repo &&
+    fails_with "working directory" schedule --include / disk/repo &&
     fails_with --env-file schedule "s3:$s3/bucket" && test ! -e schedules/nightly.json &&
     mkdir unplugged && echo "none $(pwd -P | sed "s/ /\\\\040/g")/unplugged tmpfs noauto" >fstab && mount --bind fstab /etc/fstab &&
     fails_with "no disk is mounted" schedule unplugged/repo && umount /etc/fstab && rmdir unplugged &&
@@ -40,6 +41,17 @@ test_expect_success 'a second run is refused, and a killed one leaves no process
     dfs-client backup run && states_are complete && ! has_lock && dfs-client snapshot list >list && ! grep backup- list
 '
 
+test_expect_success 'a stopped run and a killed restic reach the health' '
+    mkdir killing && cat >killing/restic <<-EOF && chmod +x killing/restic &&
+	#!/bin/sh
+	test \$1 != backup || eval "kill \$TARGET"
+	exec "$(command -v restic)" "\$@"
+	EOF
+    run_fails "restic was killed" env PATH="$PWD/killing:$PATH" TARGET="-KILL \$\$" &&
+    ! PATH=$PWD/killing:$PATH TARGET="\$PPID \$\$" dfs-client backup run && wait_until 60 status_says interrupted &&
+    dfs-client snapshot list >list && ! grep backup- list
+'
+
 test_expect_success 'a missing disk, a missing restic and a full disk reach the health' '
     mount -t tmpfs none disk && run_fails "its disk is mounted" && test ! -e disk/repo && umount disk &&
     run_fails "restic: it is not installed" env PATH=/nonexistent &&
@@ -47,9 +59,9 @@ test_expect_success 'a missing disk, a missing restic and a full disk reach the 
     mount -o remount,size=64m disk && states_are complete
 '
 
-test_expect_success 'damaged and missing files fail the run, and displace no backup' '
-    flip_bits w1 && run_fails "could not be read" && grep "/new: not included" err &&
-    dfs-client rm /new && rm local && run_fails "incomplete: .*local" && : >local &&
+test_expect_success 'damaged and missing files fail the run, and displace only incomplete backups' '
+    flip_bits w1 && run_fails "could not be read" && run_fails "could not be read" && grep "/new: not included" err &&
+    dfs-client rm /new && rm local && run_fails "incomplete: .*local" && : >local && states_are "complete incomplete incomplete" &&
     dfs-client rm -r /tree && dfs-client backup run && states_are "complete incomplete incomplete empty" &&
     wait_until 60 has_recovered && incomplete=$(json 1.id list.json)
 '

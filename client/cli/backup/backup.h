@@ -9,6 +9,8 @@
 
 #include "client/tool/tool.h"
 
+#define BACKUP_WORKSPACES "/var/cache/dfs-backup"
+
 /* These paths are the same in the workspace and in a backup. */
 #define BACKUP_FILES    "dfs/files"
 #define BACKUP_MANIFEST "dfs/lists/manifest.jsonl"
@@ -59,6 +61,8 @@ pid_t child_start (const char *const *words, const json_t *more, int out, int er
 int child_wait (pid_t pid);
 /* Starts a program that serves a mount on BACKUP_FILES, and waits for the mount. */
 pid_t workspace_mount (const char *const *words, dfs_error_t *err);
+/* Limits the memory of that program. VISITED counts the files that it has shown. */
+void workspace_trim_mount (uint64_t visited);
 /* Ends that program. Returns false if the mount had already ended. */
 bool workspace_unmount (pid_t pid);
 

@@ -4,14 +4,21 @@
 #include <string.h>
 
 #include "client/cli/backup/backup.h"
+#include "msgs/path.h"
 
 static void add_include (const tool_value_t *value)
 {
     backup_args_t *args = value->args;
+    const char *own = getenv ("DFS_BACKUP_DIR");
     char *path = realpath (value->text, NULL);
 
     if (!path)
         tool_usage ("--include: %s: %s", value->text, strerror (errno));
+    /* "backup extract" would then write all files of the cluster as plaintext. */
+    if (path_is_within (own ? own : BACKUP_WORKSPACES, path))
+        tool_usage ("--include: %s contains the working directory of the backup: name "
+                    "the subdirectories that you need",
+                    path);
     if (!args->include)
         args->include = json_array ();
     if (json_array_append_new (args->include, json_string (path)) < 0)

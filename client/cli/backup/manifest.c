@@ -80,6 +80,8 @@ static int check_key (manifest_t *self, const char *path, uint64_t id, dfs_error
     char *token = dfs_vault_export (self->dfs, path, err);
     if (!token)
         return wrap (err, "%s", path);
+    tool_error (path,
+                "note: the backup includes the content and the token of this vault");
     json_array_append_new (self->tokens, json_pack ("{s:o, s:s}", "path",
                                                     out_text (path), "token", token));
     free (token);

@@ -113,12 +113,15 @@ static void read_message (char *line, json_t **result, dfs_error_t *fatal)
     json_t *message = json_loads (line, 0, NULL);
     const char *type = member_text (message, "message_type");
 
-    if (strcmp (type, "status") == 0)
-        progress_update (
-            &(dfs_progress_t){.files = (uint64_t)member_number (message, "files_done"),
-                              .bytes = (uint64_t)member_number (message, "bytes_done")},
-            NULL);
-    else if (strcmp (type, "error") == 0) {
+    if (strcmp (type, "status") == 0) {
+        const dfs_progress_t done = {
+            .files = (uint64_t)member_number (message, "files_done"),
+            .bytes = (uint64_t)member_number (message, "bytes_done")};
+        progress_update (&done, NULL);
+        /* restic counts the total in a second walk. */
+        workspace_trim_mount (done.files +
+                              (uint64_t)member_number (message, "total_files"));
+    } else if (strcmp (type, "error") == 0) {
         const char *item = member_text (message, "item"),
                    *in = strstr (item, BACKUP_FILES "/");
         const json_t *error = json_object_get (message, "error");
@@ -167,6 +170,8 @@ int restic_call (const char *const *words, const json_t *more, json_t **result,
         return status;
     if (progress_interrupted ())
         return fail (err, DFS_ECANCELED, "the command was interrupted");
+    if (status == 128 + SIGKILL)
+        return fail (err, DFS_ESYS, "restic was killed, perhaps for lack of memory");
     fatal.text[strcspn (fatal.text, "\n")] = 0;
     return status == 3
                ? fail (err, DFS_EIO,

@@ -145,10 +145,11 @@ static int extract (const char *id, const char *dir, dfs_error_t *err)
     if (st.st_mode & 077 || st.st_uid != geteuid ())
         return fail (err, DFS_EPERM,
                      "%s: other users can access the directory: name a new one", dir);
-    int rc = restic_call (WORDS ("restic", "restore", "--no-lock", "--no-cache",
-                                 "--exclude=/dfs/files", "--exclude=/dfs/lists",
-                                 "--target", dir, id),
-                          NULL, NULL, err);
+    int rc =
+        restic_call (WORDS ("restic", "restore", "--no-lock", "--no-cache",
+                            "--exclude=/dfs/files", "--exclude=/dfs/lists",
+                            "--exclude=/dfs/settings/vaults.json", "--target", dir, id),
+                     NULL, NULL, err);
     const int fd = open (dir, O_RDONLY | O_CLOEXEC);
     if (rc == 0 && syncfs (fd) < 0)
         rc = fail_errno (err, "%s", dir);

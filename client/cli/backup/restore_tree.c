@@ -186,6 +186,7 @@ static int finish_batch (dfs_t *dfs, batch_t *self, enum restore_step step, int 
         free (entry->path);
         free (entry->source);
     }
+    workspace_trim_mount (self->done.files);
     return rc;
 }
 

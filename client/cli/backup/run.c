@@ -132,21 +132,23 @@ static int store_files (backup_t *self, dfs_error_t *err)
     return rc;
 }
 
-static int apply_retention (const backup_t *self, dfs_error_t *err)
+/* Deletes the cluster's expired backups that also have MORE_TAGS. */
+static int apply_retention (const backup_t *self, const char *more_tags,
+                            dfs_error_t *err)
 {
     dfs_policy_past_t keep;
 
     retention_parse_keep (member_text (self->schedule, "keep"), &keep);
-    json_t *options =
-        json_pack ("[ooooo]", json_sprintf ("--keep-hourly=%u", keep.hourly),
-                   json_sprintf ("--keep-daily=%u", keep.daily),
-                   json_sprintf ("--keep-weekly=%u", keep.weekly),
-                   json_sprintf ("--keep-monthly=%u", keep.monthly),
-                   json_sprintf ("--keep-yearly=%" PRIu64, keep.yearly));
-    const int rc =
-        restic_call (WORDS ("restic", "forget", "--prune", "--tag", self->cluster_tag,
-                            "--group-by=tags", "--keep-last=2"),
-                     options, NULL, err);
+    json_t *options = json_pack (
+        "[oooooo]", json_sprintf ("--tag=%s%s", self->cluster_tag, more_tags),
+        json_sprintf ("--keep-hourly=%u", keep.hourly),
+        json_sprintf ("--keep-daily=%u", keep.daily),
+        json_sprintf ("--keep-weekly=%u", keep.weekly),
+        json_sprintf ("--keep-monthly=%u", keep.monthly),
+        json_sprintf ("--keep-yearly=%" PRIu64, keep.yearly));
+    const int rc = restic_call (
+        WORDS ("restic", "forget", "--prune", "--group-by=tags", "--keep-last=2"),
+        options, NULL, err);
     json_decref (options);
     return rc < 0 ? wrap (err, "cannot delete old backups") : 0;
 }
@@ -178,13 +180,17 @@ static int back_up (backup_t *self, dfs_error_t *err)
             NULL, NULL, err);
     unlink (BACKUP_MANIFEST);
     unlink (BACKUP_ENTRIES);
-    if (remove_snapshot (self, rc == 0 ? err : NULL) < 0 || rc < 0)
+    if (remove_snapshot (self, rc == 0 ? err : NULL) < 0 || rc < 0) {
+        /* One damaged file must not fill the repository with incomplete backups. */
+        if (self->summary && !progress_interrupted ())
+            apply_retention (self, "," TAG_STATE "incomplete", &(dfs_error_t){0});
         return err->code;
+    }
     tool_say (
         "the backup is complete, with %s of new data\n",
         units_format_size (size, sizeof size,
                            (uint64_t)member_number (self->summary, "data_added")));
-    return apply_retention (self, err);
+    return apply_retention (self, "", err);
 }
 
 int backup_run (tool_call_t *call)

@@ -4,6 +4,7 @@
  * cleans up after any kind of exit. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sched.h>
 #include <signal.h>
 #include <string.h>
@@ -16,6 +17,10 @@
 #include "client/cli/backup/backup.h"
 #include "common/io.h"
 #include "common/memory.h"
+
+enum { FILES_PER_TRIM = 50000 };
+
+static char mount_point[PATH_MAX];
 
 static bool write_proc (const char *path, const char *text)
 {
@@ -42,7 +47,7 @@ int workspace_enter (const char *name, dfs_error_t *err)
     const char *const *path = own ? WORDS (own, name)
                               : geteuid () != 0 && home
                                   ? WORDS (home, ".cache", "dfs-backup", name)
-                                  : WORDS ("/var/cache/dfs-backup", name);
+                                  : WORDS (BACKUP_WORKSPACES, name);
 
     for (; *path; path++)
         if ((mkdir (*path, 0700) < 0 && errno != EEXIST) || chdir (*path) < 0)
@@ -53,6 +58,8 @@ int workspace_enter (const char *name, dfs_error_t *err)
     for (path = WORDS ("dfs", "dfs/lists", BACKUP_FILES, BACKUP_SECRETS); *path; path++)
         if (mkdir (*path, 0700) < 0 && errno != EEXIST)
             return fail_errno (err, "cannot create the working directory %s", *path);
+    if (!realpath (BACKUP_FILES, mount_point))
+        return fail_errno (err, "cannot find the working directory");
     if ((geteuid () != 0 && !enter_user_namespace ()) || unshare (CLONE_NEWNS) < 0 ||
         mount (NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0 ||
         mount ("tmpfs", BACKUP_SECRETS, "tmpfs", 0, "mode=700") < 0)
@@ -125,6 +132,18 @@ pid_t workspace_mount (const char *const *words, dfs_error_t *err)
         if (waitpid (pid, NULL, WNOHANG) != 0)
             return fail (err, DFS_ESYS, "%s could not mount the files", words[0]);
     return pid;
+}
+
+/* A remount makes the kernel forget all files that are not in use. */
+void workspace_trim_mount (uint64_t visited)
+{
+    static uint64_t trimmed_at;
+
+    if (visited < trimmed_at + FILES_PER_TRIM)
+        return;
+    trimmed_at = visited;
+    mount (NULL, mount_point, NULL, MS_REMOUNT | MS_RDONLY | MS_NOSUID | MS_NODEV,
+           NULL);
 }
 
 bool workspace_unmount (pid_t pid)
