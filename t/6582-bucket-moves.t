@@ -77,6 +77,21 @@ test_expect_success 'a full quota or an unreadable directory refuses the move be
     rename u v && denied anna cat $top/v/sub/b && ben cat $top/v/sub/b
 '
 
+test_expect_success 'so does a name that would have no object key' '
+    long=$(printf "%0250d" 0) && folder l && echo one | anna put -p - $top/l/$long/$long/$long/$long &&
+    test_must_fail anna mv $top/l $top/$long 2>err && grep key err && is_gone $long && anna mv $top/l $top/l2
+'
+
+test_expect_success 'the same command finishes a move that was killed' '
+    folder y && anna mkdir $(seq -f $top/y/%g 40) && describe y >before && dfs-client admin limit anna --ops 5 &&
+    { dfs-client --user anna mv $top/y $top/z & } && wait_until 60 dfs-client stat $top/z/10 && kill -KILL $! && test_expect_code 137 wait $! &&
+    dfs-client admin limit anna --ops 100000 && anna mv $top/y $top/z && is_gone y && describe z >after && test_cmp before after
+'
+
+test_expect_success 'a file moves into a directory that its user may not list' '
+    ben mkdir -m 733 $top/box && anna mv $top/z/a $top/box && ben cat $top/box/a
+'
+
 test_expect_success 'a signal does not split the tree on a mount' '
     folder w && anna mkdir $(seq -f $top/w/%g 12) && dfs-client admin limit it --ops 10 &&
     { mv m/files/w m/files/x & } && wait_until 60 dfs-client stat $top/x && { kill $! || :; } && { wait $! || :; } &&
@@ -116,6 +131,11 @@ test_expect_success OLD 'a cluster of release 4 gets a copy instead' '
     release 4 cluster_up old --workers 1 --replicas 1 && export DFS_CONFIG="$PWD/old/cluster.cfg" && dfs-client mkdir /b &&
     dfs-client bucket set --versioning enabled /b && dfs-client put -r linked /b/x && dfs-client mv /b/x /b/y &&
     test "$(dfs-client ls /b)" = y/ && test "$(dfs-client cat /b/y/a)" = one && release 4 cluster_down old
+'
+
+test_expect_success OLD 'so does a new broker at format level 4' '
+    dfs-cluster start "$PWD/old" && dfs-client status --json >out && test "$(json level out)" = 4 && dfs-client mv /b/y /b/z &&
+    test "$(dfs-client ls /b)" = z/ && test "$(dfs-client cat /b/z/a)" = one && cluster_down old
 '
 
 test_done

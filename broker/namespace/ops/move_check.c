@@ -16,7 +16,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/lock.h"
-#include "broker/namespace/ops/tree_walk.h"
+#include "broker/namespace/ops/twin.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
@@ -315,6 +315,9 @@ static int check_inode (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
 
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = check_directory (self, rec, err);
+    if (rc == 0 && self->by_names && self->dest_bucket.dir)
+        rc = twin_check_key (self->op, self->entry->op->rename, self->to, &self->walk,
+                             rec->type, err);
     if (rc == 0 && self->by_names) /* only a copy can split hard links */
         return self->dest_bucket.dir && rec->nlink > 1 ? refuse (err, DFS_EXDEV) : 0;
     if (rc == 0)

@@ -4,6 +4,7 @@
 #include "broker/namespace/ops/twin.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/db/principal.h"
@@ -26,12 +27,47 @@ static int check_protection (op_t *op, uint64_t source, uint64_t id,
         return rc;
     const posix_acl_t old = xattrs_acl (op->view, rec, XATTR_ACL_ACCESS),
                       new = xattrs_acl (op->view, twin, XATTR_ACL_ACCESS);
-    rc = twin->mode & ~rec->mode & 0777 || twin->uid != rec->uid ||
-         inode_owner (twin) != inode_owner (rec) || twin->gid != rec->gid ||
-         old.len != new.len || (old.len && memcmp (old.data, new.data, old.len) != 0);
+    rc = twin->mode & ~rec->mode & 0777 || rec->mode & ~twin->mode & S_ISVTX ||
+         twin->uid != rec->uid || inode_owner (twin) != inode_owner (rec) ||
+         twin->gid != rec->gid || old.len != new.len ||
+         (old.len && memcmp (old.data, new.data, old.len) != 0);
     if (rc == 0 && acl.closed)
         rc = access_exposes (op->view, op->scratch, source, id, err);
     return rc > 0 ? fail_reason (err, DFS_ECONFLICT, REASON_MOVE_NOT_TWIN) : rc;
+}
+
+/* A name enters the twin DEST of SOURCE without a write mode, so the modes must still
+ * allow this user to rename the top of the tree. */
+static int check_top (op_t *op, uint64_t source, uint64_t dest, dfs_error_t *err)
+{
+    place_t top = {.parent = source, .type = DFS__FILE_TYPE__FILE_DIRECTORY};
+    const size_t mark = arena_mark (op->scratch);
+    Dfs__RecInode *twin;
+    Dfs__RecAcl acl;
+    int rc;
+
+    while ((rc = inode_must (op->view, op->scratch, dest, &twin, err)) == 0 &&
+           twin->twin_of == top.parent) {
+        top.inode = top.parent;
+        dest = twin->parent;
+        if ((rc = acl_read (op, top.inode, &acl, err)) < 0 ||
+            (rc = inode_to_parent (op->view, op->scratch, INODE_MUST, &top.parent,
+                                   err)) < 0)
+            return rc;
+        if (acl.enforce_modes && !principal_is_admin (op->view->catalog, op->user))
+            return refuse (err, DFS_EPERM);
+        arena_rewind (op->scratch, mark);
+    }
+    if (rc == 0)
+        rc = access_require (op->view, op->scratch, SUBJECT_OF (op), &top,
+                             ACCESS_REMOVE | ACCESS_ONLY_MODES, err);
+    if (rc < 0 || dest == top.parent ||
+        (rc = access_require (op->view, op->scratch, SUBJECT_OF (op), &top,
+                              ACCESS_MODE_WRITE, err)) < 0)
+        return rc;
+    return access_require (op->view, op->scratch, SUBJECT_OF (op),
+                           &(place_t){.parent = dest}, ACCESS_ADD | ACCESS_ONLY_MODES,
+                           err);
 }
 
 int twin_check (op_t *op, const Dfs__OpRename *rename, const place_t *from,
@@ -60,7 +96,7 @@ int twin_check (op_t *op, const Dfs__OpRename *rename, const place_t *from,
         (rename->inner &&
          (parent->twin_of != from->parent || !same_name || !rename->no_replace)))
         return fail_reason (err, DFS_ECONFLICT, REASON_MOVE_NOT_TWIN);
-    if (rename->inner)
+    if (rename->inner && (rc = check_top (op, from->parent, to->parent, err)) == 0)
         rc = check_protection (op, from->parent, to->parent, parent, err);
     return rc < 0 ? rc : paired;
 }
@@ -85,6 +121,21 @@ static int check_settings (op_t *op, const place_t *from, const place_t *to,
     return rc < 0 ? rc
                   : access_require (op->view, op->scratch, SUBJECT_OF (op), from,
                                     ACCESS_MANAGE | ACCESS_NO_MODES, err);
+}
+
+int twin_check_key (op_t *op, const Dfs__OpRename *rename, place_t to,
+                    const tree_walk_t *walk, Dfs__FileType type, dfs_error_t *err)
+{
+    version_change_t change = {.type = type, .hint = WHERE_TO (rename)};
+    const size_t mark = arena_mark (op->scratch);
+
+    to.inode = 0;
+    to.type = DFS__FILE_TYPE__FILE_NONE;
+    to.rest = walk->path;
+    to.rest_len = walk->len ? walk->len - tree_walk_enters (walk) : 0;
+    const int rc = version_plan (op, &to, &change, err);
+    arena_rewind (op->scratch, mark);
+    return rc;
 }
 
 int twin_begin (op_t *op, const place_t *from, const Dfs__RecInode *rec,

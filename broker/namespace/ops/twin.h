@@ -6,6 +6,7 @@
 #ifndef BROKER_NAMESPACE_OPS_TWIN_H
 #define BROKER_NAMESPACE_OPS_TWIN_H
 
+#include "broker/namespace/ops/tree_walk.h"
 #include "broker/namespace/records/dentry.h"
 
 /* Checks that RENAME fits the twins at and above TO. Returns 1 if TO is the twin of
@@ -17,5 +18,8 @@ int twin_begin (op_t *op, const place_t *from, const Dfs__RecInode *rec,
                 const place_t *to, dfs_error_t *err);
 /* Removes FROM, unless it has names or protects old versions. */
 int twin_end (op_t *op, const place_t *from, const place_t *to, dfs_error_t *err);
+/* Refuses the current name of WALK if it would have no object key below TO. */
+int twin_check_key (op_t *op, const Dfs__OpRename *rename, place_t to,
+                    const tree_walk_t *walk, Dfs__FileType type, dfs_error_t *err);
 
 #endif

@@ -12,7 +12,7 @@
 
 #include "broker/namespace/history/planted.h"
 #include "t/lib/skip.h"
-#include "t/sim/access/world.h"
+#include "t/sim/access/draw.h"
 
 enum {
     DRAWS = 40,
@@ -53,6 +53,8 @@ static const char *run (uint64_t seed, tally_t *tally, bool script)
     running->exhaustive = setting ("SIM_EXHAUSTIVE", seed % EXHAUSTIVE_EVERY == 200);
     setup (running);
     draw_steps (running, DRAWS);
+    if (!script)
+        draw_move_by_names (running);
     return running->failure;
 }
 

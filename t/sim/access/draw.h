@@ -55,6 +55,10 @@ typedef void *(draw_f)(world_t *w);
 /* --- draw_files.c --- */
 
 Dfs__OpCommit *new_file (world_t *w, const char *path);
+Dfs__OpRename *new_move_step (world_t *w, const char *from, const char *to,
+                              Dfs__RenameStep step, bool inner);
+/* Moves a directory name by name, while other operations and users interfere. */
+void draw_move_by_names (world_t *w);
 draw_f draw_commit, draw_stage, draw_write, draw_make, draw_mkdir, draw_symlink,
     draw_link, draw_clone, draw_rename, draw_rmdir, draw_unlink, draw_release,
     draw_lock, draw_dir_key, draw_bucket, draw_version_delete, draw_object_lock,

@@ -169,6 +169,54 @@ void *draw_rename (world_t *w)
     return body;
 }
 
+Dfs__OpRename *new_move_step (world_t *w, const char *from, const char *to,
+                              Dfs__RenameStep step, bool inner)
+{
+    Dfs__OpRename *body = NEW (op_rename);
+
+    ns_text (&body->from, from);
+    ns_text (&body->to, to);
+    message_tell (body, step, step);
+    message_tell (body, inner, inner);
+    message_tell (body, no_replace, inner);
+    return body;
+}
+
+static bool move_name (world_t *w, unsigned actor, const name_t *from, const char *to,
+                       bool inner)
+{
+    const state_t *s = w->now;
+    const bool tree = s->nodes[from->inode].kind == DIRECTORY;
+    const Dfs__RenameStep step =
+        tree ? DFS__RENAME_STEP__RENAME_BEGIN : DFS__RENAME_STEP__RENAME_WHOLE;
+
+    if (world_apply (w, actor, new_move_step (w, from->path, to, step, inner)) < 0 ||
+        !tree)
+        return false;
+    w->focus = from->path;
+    if (!inner)
+        draw_steps (w, 2);
+    for (const name_t *name = s->names; name < s->names + s->n_names && !*w->failure;
+         name++)
+        if (name->dir == from->inode)
+            move_name (w, chance (w, 80) ? actor : pick_member (w, PEOPLE), name,
+                       world_text (w, "%s/%s", to, name->text), true);
+    world_apply (
+        w, actor,
+        new_move_step (w, from->path, to, DFS__RENAME_STEP__RENAME_END, inner));
+    return true;
+}
+
+void draw_move_by_names (world_t *w)
+{
+    for (int i = 0; i < 4 && !*w->failure; i++) {
+        w->actor = pick_member (w, PEOPLE);
+        const name_t *from = pick_name (w, w->now, DIRS, REMOVE);
+        if (move_name (w, w->actor, from, pick_target (w, DIRS), false))
+            return;
+    }
+}
+
 void *draw_rmdir (world_t *w)
 {
     Dfs__OpRmdir *body = NEW (op_rmdir);

@@ -215,6 +215,30 @@ static void restore_a_directory_that_stays (world_t *w)
     world_apply (w, ANNA, restore);
 }
 
+static int enter_twin (world_t *w)
+{
+    return world_apply (w, ANNA,
+                        new_move_step (w, "/o/a/b/f", "/o/a/c/f",
+                                       DFS__RENAME_STEP__RENAME_WHOLE, true));
+}
+
+static void use_an_abandoned_twin (world_t *w)
+{
+    make_dir (w, "/o/a");
+    make_dir (w, "/o/a/b");
+    must (w, ADMIN, new_file (w, "/o/a/b/f"));
+    set_mode (w, "/o/a", 0755);
+    set_mode (w, "/o/a/b", 0755);
+    must (w, ADMIN,
+          new_move_step (w, "/o/a/b", "/o/a/c", DFS__RENAME_STEP__RENAME_BEGIN, false));
+    assert_code (enter_twin (w), DFS_EPERM);
+    set_mode (w, "/o/a", 0777);
+    set_mode (w, "/o/a/b", 01755);
+    assert_code (enter_twin (w), DFS_ECONFLICT);
+    set_mode (w, "/o/a/b", 0755);
+    assert_ok (enter_twin (w));
+}
+
 #define SEQUENCE(run)                                                                  \
     {                                                                                  \
 #run, run                                                                      \
@@ -233,4 +257,5 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (publish_an_unreadable_file),
     SEQUENCE (close_the_old_place),
     SEQUENCE (restore_a_directory_that_stays),
+    SEQUENCE (use_an_abandoned_twin),
 };

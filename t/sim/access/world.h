@@ -96,7 +96,7 @@ typedef struct sequence {
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 13 };
+enum { SEQUENCES = 14 };
 extern const sequence_t sequences[SEQUENCES];
 
 /* --- script.c --- */
