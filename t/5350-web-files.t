@@ -15,7 +15,9 @@ steps () {
         done
     return 1
 }
-move_in_steps () { # FROM TO
+# move_in_steps FROM TO: a rate limit forces the first step to pause.
+move_in_steps () {
+    dfs-client admin limit anna --ops 150 && api_is 202 POST "rename?path=$1&to=$2&steps=yes" && dfs-client admin limit anna --ops 100000 || return
     while code=$(api POST "rename?path=$1&to=$2&steps=yes" -o out -w "%{http_code}") && test "$code" = 202; do :; done
     cat out && test "$code" = 204 && test_expect_code 3 dfs-client stat "$1"
 }

@@ -16,7 +16,7 @@
 typedef struct step {
     api_call_t *call;   /* of a copy */
     request_t *request; /* of a move */
-    uint64_t deadline, copied;
+    uint64_t start, deadline, copied;
     bool is_file; /* the copy is a single file */
 } step_t;
 
@@ -149,6 +149,17 @@ int files_copy (api_call_t *call)
     return call->err.code;
 }
 
+/* The brokers check the whole tree before each step of a move that copies. The step
+ * then works for at least as long, so that the total time stays linear. */
+static bool is_move_over (void *arg)
+{
+    step_t *self = arg;
+
+    if (!self->deadline)
+        self->deadline = 2 * clock_mono () - self->start;
+    return is_over (self) && clock_mono () > self->start + FILES_STEP_NS;
+}
+
 static void warn_of_leftover (const char *path, void *arg)
 {
     (void)path;
@@ -158,7 +169,7 @@ static void warn_of_leftover (const char *path, void *arg)
 
 void files_rename (const gateway_t *gateway, request_t *request, const char *path)
 {
-    step_t self = {.request = request, .deadline = clock_mono () + FILES_STEP_NS};
+    step_t self = {.request = request, .start = clock_mono ()};
     dfs_error_t err = {0};
     char *to = api_path (request, "to");
 
@@ -167,8 +178,8 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
     char *steps = api_query (request, "steps");
     const move_options_t options = {.no_replace = true,
                                     .stays = warn_of_leftover,
-                                    .pause =
-                                        strcmp (steps, "yes") == 0 ? is_over : NULL,
+                                    .pause = strcmp (steps, "yes") == 0 ? is_move_over
+                                                                        : NULL,
                                     .arg = &self};
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     api_pass_warnings (NULL);
