@@ -303,7 +303,7 @@ static int detect_repetition (dfs_t *dfs, const char *operand, target_t *target,
                               dfs_error_t *err)
 {
     char *from = path_remote (operand);
-    const int rc = move_is_unfinished (dfs, from, target->path, err);
+    const int rc = dfs_tree_is_moving (dfs, from, target->path, err);
 
     target->into = rc == 0;
     free (from);

@@ -4,8 +4,8 @@
  * copy is renamed, and only then is the source deleted. A bucket with settings allows
  * no such rename, so there the copy gets its final name while it is still empty.
  *
- * Until the source is gone, the copy has the attribute MARKER. Its value is the inode
- * of the source, followed by the members of move_marker_t. */
+ * Until the source is gone, the copy has the attribute MOVE_XATTR. Its value is the
+ * inode of the source, followed by the members of move_marker_t. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,12 +17,10 @@
 #include "msgs/path.h"
 #include "msgs/reason.h"
 
-#define MARKER  "dfs.move"
 #define COPYING UINT64_MAX
 
 typedef struct move_marker {
-    uint64_t
-        state; /* the version of the complete copy, COPYING, or 0 without a marker */
+    uint64_t state; /* the version of the complete copy, COPYING, or 0: no marker */
     bool keeps_policies;
     uint64_t paused_at; /* the version of a paused copy, or 0 */
     char *after;        /* its position, which points into TEXT */
@@ -35,7 +33,7 @@ static int read_marker (dfs_t *dfs, const char *from, const char *copy,
     dfs_attr_t attr;
 
     *out = (move_marker_t){0};
-    ssize_t rc = dfs_xattr_get (dfs, (dfs_at_t){0, copy}, MARKER, out->text,
+    ssize_t rc = dfs_xattr_get (dfs, (dfs_at_t){0, copy}, MOVE_XATTR, out->text,
                                 sizeof out->text - 2, err);
     if (rc < 0 || (rc = dfs_at_stat (dfs, (dfs_at_t){0, from}, false, &attr, err)) < 0)
         return rc == DFS_ENOATTR || rc == DFS_ENOENT || rc == DFS_ENOTDIR ||
@@ -60,14 +58,14 @@ static int write_marker (const mover_t *self, const char *copy, uint64_t version
         memory_printf ("%" PRIu64 " %" PRIu64 " %d %" PRIu64 " %s", self->top.inode,
                        after ? COPYING : version, self->keeps_policies,
                        after ? version : 0, after ? after : "");
-    const int rc = dfs_xattr_set (self->dfs, (dfs_at_t){0, copy}, MARKER, text,
+    const int rc = dfs_xattr_set (self->dfs, (dfs_at_t){0, copy}, MOVE_XATTR, text,
                                   strlen (text), 0, err);
 
     free (text);
     return rc;
 }
 
-int move_is_unfinished (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err)
+int dfs_tree_is_moving (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err)
 {
     move_marker_t marker;
     const int rc = read_marker (dfs, from, to, &marker, err);
@@ -250,8 +248,8 @@ static int copy_and_delete (mover_t *self, move_marker_t *marker, dfs_error_t *e
         rc = copy_tree (self, temporary, marker, err);
     if (rc == 0 && !self->first.code && (rc = mover_delete_source (self, err)) == 0 &&
         then)
-        rc =
-            dfs_xattr_set (self->dfs, (dfs_at_t){0, self->to}, MARKER, NULL, 0, 0, err);
+        rc = dfs_xattr_set (self->dfs, (dfs_at_t){0, self->to}, MOVE_XATTR, NULL, 0, 0,
+                            err);
     self->dfs->hooks->close (&then);
     tree_entry_clear (&self->top);
     free (temporary);

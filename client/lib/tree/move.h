@@ -7,7 +7,7 @@
 #ifndef CLIENT_LIB_TREE_MOVE_H
 #define CLIENT_LIB_TREE_MOVE_H
 
-#include "client/lib/dfs.h"
+#include "client/lib/dfs_tree.h"
 
 enum { MOVE_PAUSED = 1 };
 
@@ -21,8 +21,7 @@ typedef struct move_options {
     /* Receives the source if its empty directories stay to protect old versions.
      * Without this callback, such a move is refused. */
     void (*stays) (const char *path, void *arg);
-    /* If this returns true, the call ends with MOVE_PAUSED once it has made progress.
-     */
+    /* If this returns true, a call that has made progress ends with MOVE_PAUSED. */
     bool (*pause) (void *arg);
     /* Reports that the directory with the inode NEW has taken the place of OLD. */
     void (*replaced) (uint64_t old, uint64_t new, void *arg);
@@ -40,8 +39,5 @@ int move_after_rename (dfs_t *dfs, const char *from, const char *to,
  * TO must be the directory of the refused destination. */
 int move_by_names (dfs_t *dfs, dfs_at_t from, dfs_at_t to,
                    const move_options_t *options, dfs_error_t *err);
-/* Returns 1 if the directory TO is the copy of an unfinished move of FROM, else 0 or a
- * negative code. A command must then repeat that move, and not move FROM into TO. */
-int move_is_unfinished (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err);
 
 #endif

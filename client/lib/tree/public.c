@@ -104,8 +104,3 @@ int dfs_tree_move (dfs_t *dfs, const char *from, const char *to,
         return fail (err, DFS_EINVAL, "a path is missing, or the flags are invalid");
     return move_path (dfs, from, to, &job, err);
 }
-
-int dfs_tree_is_moving (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err)
-{
-    return move_is_unfinished (dfs, from, to, err);
-}

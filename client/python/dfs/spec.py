@@ -461,7 +461,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
 
     def _transfer(self, method: str, source: Any, target: Any, callback: Any = None, **options: Any) -> None:
         """Perform fsspec's `method` with libdfs."""
-        up, down, plaintext = method == "put", method == "get", options.pop("allow_plaintext", False)
+        up, down, plaintext = method == "put", method == "get", bool(options.pop("allow_plaintext", False))
         flags = up * library.TREE_UPLOAD | down * library.TREE_DOWNLOAD | plaintext * library.TREE_PLAINTEXT
         flags |= (options.pop("mode", None) == "create") * library.TREE_NO_REPLACE
         source, target = (os.fspath(one) if isinstance(one, os.PathLike) else one for one in (source, target))
@@ -527,7 +527,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
         self._copy_tree(source, target, library.TREE_FOLLOW | library.TREE_PLAINTEXT, {source})
 
     def _move(self, source: str, target: str, allow_plaintext: bool) -> None:
-        self.client._tree("dfs_tree_move", source, target, allow_plaintext * library.TREE_PLAINTEXT)
+        self.client._tree("dfs_tree_move", source, target, bool(allow_plaintext) * library.TREE_PLAINTEXT)
 
     def _is_moving(self, source: str, target: str) -> bool:
         return bool(self.client._connections.get().call("dfs_tree_is_moving", _encode(source), _encode(target), path=source))
