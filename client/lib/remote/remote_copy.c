@@ -230,8 +230,7 @@ static void reconcile (transfer_t *file, version_t *dest, version_t *base)
         diff_xattrs (file, dest, base);
 }
 
-/* Determines which of the MAYBE_SAME items are equal in both clusters. For the other
- * existing destinations, it only compares the extended attributes. */
+/* Compares the MAYBE_SAME items, and the attributes of other existing files. */
 static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t n,
                               dfs_error_t *err)
 {

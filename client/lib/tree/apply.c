@@ -6,7 +6,7 @@
 #include "common/units.h"
 
 #define BATCH_BYTES (16 * MIB)
-#define LOCAL_FILES 512 /* in one upload or download */
+#define LOCAL_FILES 1024 /* in one upload or download */
 
 /* --- results --- */
 
@@ -118,8 +118,9 @@ static bool prepare (tree_job_t *self, tree_item_t *item)
         return false;
     item->source = step->from.path ? job_source_path (self, step->from.path) : NULL;
     item->dest = tree_join (options->to.path, step->to.path);
-    item->event = (tree_event_t){
-        TREE_DONE, step, .size = step->phase == TREE_FILE ? step->from.size : 0};
+    item->event =
+        (tree_event_t){TREE_DONE, step, item->source, item->dest,
+                       .size = step->phase == TREE_FILE ? step->from.size : 0};
     if (step->phase == TREE_REPLACE && self->result.unreadable && !self->between)
         rc = step->from.path ? fail (&item->error, DFS_ESYS, TREE_INCOMPLETE)
                              : TREE_SKIP;

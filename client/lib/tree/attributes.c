@@ -278,6 +278,24 @@ static uint32_t convert_xattrs (const tree_job_t *self, const tree_entry_t *from
     return mode;
 }
 
+/* Returns true if both have an ACL, and TO has no reader that FROM lacks. */
+static bool has_narrower_acl (const tree_entry_t *to, const tree_entry_t *from)
+{
+    const Dfs__Xattr *a = xattr_set_find (&to->xattrs, XATTR_ACL_ACCESS);
+    const Dfs__Xattr *b = xattr_set_find (&from->xattrs, XATTR_ACL_ACCESS);
+    uint8_t data[POSIX_ACL_SIZE_MAX];
+
+    if (!a || !b || a->value.len > sizeof data)
+        return false;
+    memcpy (data, a->value.data, a->value.len);
+    const posix_file_t file = {ID_NONE, ID_NONE, to->mode, {data, a->value.len}};
+    const posix_file_t limit = {
+        ID_NONE, ID_NONE, from->mode, {b->value.data, b->value.len}};
+    return posix_acl_is_valid (file.acl) && posix_acl_is_valid (limit.acl) &&
+           posix_acl_intersect (file, data, limit) == to->mode &&
+           memcmp (data, a->value.data, a->value.len) == 0;
+}
+
 /* Completes CHANGE between clusters, where the sink reads the extended attributes. */
 static void adapt_to_clusters (const tree_job_t *self, const tree_entry_t *from,
                                const tree_entry_t *to, tree_change_t *change)
@@ -310,7 +328,7 @@ static void adapt_to_clusters (const tree_job_t *self, const tree_entry_t *from,
         /* The directory receives the entries, and closes to those whom the source
          * denies. */
         const uint32_t open =
-            xattr_set_find (&to->xattrs, XATTR_ACL_ACCESS)
+            has_narrower_acl (to, from)
                 ? from->mode
                 : xattr_set_mode_without_acl (&from->xattrs, from->mode);
         const uint32_t closed = (open & S_IXGRP ? 0u : S_IRWXG) |
@@ -346,6 +364,8 @@ tree_change_t tree_attributes (const tree_job_t *self, const tree_entry_t *from,
         adapt_to_clusters (self, from, to, &change);
     else if (self->enforces && !(self->kept & KEEP_ACLS)) {
         /* Enforced modes are the permissions of the destination. */
+        if (to->type == from->type && to->mode & ~set->mode & 0044)
+            change.lost |= KEEP_MODE;
         if (to->type == from->type)
             set->mode = directory ? to->mode : to->mode & bits;
         else if (directory)
@@ -368,7 +388,7 @@ tree_change_t tree_attributes (const tree_job_t *self, const tree_entry_t *from,
     if (from->type == DFS_SYMLINK)
         set->mode = UINT32_MAX;
     if (!fresh && self->options.compare) /* only a new copy gets the other warnings */
-        change.lost &= self->options.requested |
+        change.lost &= KEEP_MODE | self->options.requested |
                        (self->options.requested & KEEP_IDS ? KEEP_SET_ID : 0);
     return change;
 }

@@ -133,17 +133,19 @@ int job_progress (const dfs_progress_t *running, void *arg)
 void job_emit (tree_job_t *self, tree_event_t event)
 {
     const tree_step_t *step = event.step;
-    char *source =
-        job_source_path (self, step->from.path ? step->from.path : step->to.path);
-    char *dest = tree_join (self->options.to.path, step->to.path);
+    char *source = NULL, *dest = NULL;
     const bool fails =
         event.kind == TREE_FAILED || (event.kind == TREE_UNREADABLE && !self->between);
 
-    event.source = source;
-    event.dest = dest;
+    if (!event.source)
+        event.source = source =
+            job_source_path (self, step->from.path ? step->from.path : step->to.path);
+    if (!event.dest)
+        event.dest = dest = tree_join (self->options.to.path, step->to.path);
     if (!event.path)
-        event.path =
-            event.kind == TREE_LOST || event.kind == TREE_VANISHED ? source : dest;
+        event.path = event.kind == TREE_LOST || event.kind == TREE_VANISHED
+                         ? event.source
+                         : event.dest;
     self->result.changes += event.kind == TREE_DONE;
     self->result.unreadable += event.kind == TREE_UNREADABLE;
     self->result.lost |= event.kind == TREE_LOST ? event.properties : 0;

@@ -258,6 +258,9 @@ void plan_leave (tree_job_t *self)
 {
     tree_dir_t *dir = &self->dirs[--self->depth];
 
+    /* The brokers list only the shared parts of such a top, or refuse the listing. */
+    if (dir->from.denied && !*dir->from.path && !job_stopped (self))
+        job_unreadable (self, &dir->from, true, NULL);
     if (dir->resumed)
         dir->to.type = DFS_NONE;
     if (!job_stopped (self) && (*dir->from.path || !self->keeps_top)) {

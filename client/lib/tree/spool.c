@@ -176,9 +176,10 @@ static void parse_entry (uint8_t **at, tree_entry_t *entry)
     uint64_t present;
 
     parse (at, &present, sizeof present);
-    for (size_t i = 0; i < WORDS; i++)
-        if (present >> i & 1)
-            parse (at, (uint8_t *)entry + i * sizeof present, sizeof present);
+    for (; present; present &= present - 1)
+        parse (at,
+               (uint8_t *)entry + (size_t)__builtin_ctzll (present) * sizeof present,
+               sizeof present);
     entry->path = parse_text (at);
     entry->target = parse_text (at);
     while ((xattr.name = parse_bytes (at)).len > 0) {
