@@ -135,7 +135,7 @@ class Trial:
             name = self.origins[copy.content]
             source, inner = self.before[name], {what for what, _ in self.above(name)}
             for user in OUTSIDERS:
-                if self.gains_access(user, name, copy):
+                if self.gains_access(user, name, copy) and not self.warns_of_wider_modes():
                     yield f"exposed: {user} can read the copy of {name} {sorted(inner & PROTECTIONS)}"
             if STRENGTH[copy.encryption] < STRENGTH[source.encryption] and not self.may_decrypt(inner):
                 yield f"exposed: the encryption of {name} was {source.encryption}, and is {copy.encryption}"
@@ -148,6 +148,9 @@ class Trial:
             return False
         # Modes that only a mount checks are enough, unless the brokers have kept the user out of the source.
         return self.dest is DISK or user in copy.by_mode or denied and self.source is not DISK
+
+    def warns_of_wider_modes(self) -> bool:
+        return self.case.keeps_old_modes and (self.says(r"(keep|lacks) the mode\b") or self.was_interrupted and self.result.failed)
 
     def may_decrypt(self, inner: set[str]) -> bool:
         """A download decrypts. So may a copy of some of the entries of an encrypted directory, if it says so."""

@@ -89,6 +89,11 @@ class Case:
     def above_dest(self) -> str:
         return self.leaves if self.enters == "same" else self.enters
 
+    @property
+    def keeps_old_modes(self) -> bool:
+        """Enforced modes are the permissions of the destination, so an upload does not change those of existing entries."""
+        return bool(self.existing) and self.command.column == "put" and self.enters == "enforced"
+
     def has(self, names: set[str]) -> bool:
         return any(directory.properties & names for directory in self.tree.walk())
 
@@ -137,6 +142,7 @@ class Case:
         if (name == "vault" and self.name.startswith("web")
                 or name in NOT_IN_BUCKETS and self.above_dest == "versioning"
                 or name in ("dir-acl", "default-acl", "dir-xattr") and column == "cp" and self.existing
+                or name == "dir-mode" and self.keeps_old_modes
                 or name in KEYS and self.existing):
             return "told"
         if name in PROTECTIONS and self.command.moves and self.leaves == "versioning" and (column != "by-name" or self.name == "mount-mv"):
