@@ -224,7 +224,9 @@ const char *script_describe (world_t *w, unsigned actor, const Dfs__Op *op)
     case DFS__OP__OP_LINK:
         return describe_pair (w, "link", op->link->from, op->link->to);
     case DFS__OP__OP_RENAME:
-        return describe_pair (w, "rename", op->rename->from, op->rename->to);
+        return op->rename->step || op->rename->inner
+                   ? NULL
+                   : describe_pair (w, "rename", op->rename->from, op->rename->to);
     case DFS__OP__OP_CLONE:
         return op->clone->at
                    ? NULL
