@@ -56,6 +56,26 @@ int local_xattrs_read (int fd, const char *path, const char *name, xattr_set_t *
     return error;
 }
 
+int local_xattrs_list (int fd, const char *path, xattr_set_t *set)
+{
+    char names[4096] = "";
+    const ssize_t size = query (fd, path, "", names, sizeof names - 1);
+    bool acls = size < 0 && errno != ENOTSUP;
+
+    for (const char *name = names; name - names < size && *name;
+         name += strlen (name) + 1)
+        if (strcmp (name, XATTR_ACL_ACCESS) == 0 ||
+            strcmp (name, XATTR_ACL_DEFAULT) == 0)
+            acls = true;
+        else
+            xattr_set_ensure (set, name, "", 0);
+    if (size < 0 && errno == ERANGE)
+        local_xattrs_read (fd, path, "", set);
+    const int error = acls ? local_xattrs_read (fd, path, XATTR_ACL_ACCESS, set) : 0;
+    return acls && !error ? local_xattrs_read (fd, path, XATTR_ACL_DEFAULT, set)
+                          : error;
+}
+
 uint32_t local_mode_without_acl (int fd, const char *path, uint32_t mode)
 {
     xattr_set_t set = {0};

@@ -11,6 +11,9 @@
  * errno value. After EACCES, SET has all readable attributes, which include the ACLs.
  */
 int local_xattrs_read (int fd, const char *path, const char *name, xattr_set_t *set);
+/* Adds the ACLs to SET, and the other attributes with empty values. Returns an errno
+ * value only if an ACL is unreadable. */
+int local_xattrs_list (int fd, const char *path, xattr_set_t *set);
 /* Works like xattr_set_mode_without_acl. If the ACL is unreadable, only the owner keeps
  * access. */
 uint32_t local_mode_without_acl (int fd, const char *path, uint32_t mode);

@@ -11,6 +11,9 @@ umask 022
 anna () {
     dfs-client --user anna "$@"
 }
+unprivileged () {
+    setpriv --bounding-set=-dac_override,-dac_read_search dfs-client --user anna "$@"
+}
 store () { # PATH…: each file contains its own path
     for path; do echo "$path" | anna put -p - "$path" || return 1; done
 }
@@ -55,6 +58,13 @@ test_expect_success FUSE,MOUNTS,mount.exfat-fuse,mkfs.exfat 'sync and get keep t
     mkdir -p dated/sub && echo old >dated/sub/file && touch -d "2020-02-02 02:02:02" dated/sub/file dated/sub &&
     anna sync dated/ :/u/dated/ && anna sync :/u/dated/ disk/synced && anna get -r /u/dated disk/got &&
     test "$(stat -c %Y disk/synced/sub/file disk/got/sub/file disk/got/sub | uniq)" = "$(stat -c %Y dated/sub/file)"
+'
+
+test_expect_success FUSE,MOUNTS,mount.exfat-fuse,mkfs.exfat 'a repeated sync does not merge two sources whose names collide' '
+    store /u/two/D/one /u/two/d/two && for run in 1 2; do
+        test_expect_code 1 anna sync --delete :/u/two/D :/u/two/d disk/two 2>err && grep "does not distinguish" err &&
+        test "$(ls disk/two/D)" = one || return 1
+    done
 '
 
 test_expect_success FUSE,MOUNTS,mount.exfat-fuse,mkfs.exfat 'sync and get report colliding names in every run, and copy the rest' '
@@ -121,6 +131,38 @@ test_expect_success OTHER_USER,ACL 'a user who cannot keep the owner still repla
 test_expect_success OTHER_USER,ACL 'a download is not given to a stranger in a public directory' '
     mkdir -m 1777 public && touch public/f && chown 1001 public/f && anna get /u/o/acl public/f &&
     test "$(stat -c %u public/f)" = 0
+'
+
+test_expect_success OTHER_USER 'get -r can be repeated below a directory without the search permission' '
+    store /u/shut/d/e/f && anna chmod 600 /u/shut/d && unprivileged get -r /u/shut shut && rm shut/d/e/f &&
+    unprivileged get -r /u/shut/. shut && test -f shut/d/e/f && test "$(stat -c %a shut/d)" = 600
+'
+
+test_expect_success OTHER_USER,ACL,setfattr 'sync reads only the extended attributes that it copies' '
+    mkdir tagged && touch tagged/f && setfattr -n user.tag -v 1 tagged/f && chmod 200 tagged/f &&
+    anna sync tagged/ :/u/tagged 2>err && grep "extended attributes" err && unprivileged sync tagged/ :/u/tagged &&
+    test_expect_code 1 unprivileged sync -X tagged/ :/u/tagged
+'
+
+test_expect_success OTHER_USER 'sync does not take an unreadable local directory for an empty one' '
+    store /u/blind/d/f && mkdir -p blind/d && echo mine >blind/d/f && for mode in 0 600; do
+        chmod $mode blind/d && test_expect_code 1 unprivileged sync --ignore-existing :/u/blind/ blind &&
+        grep mine blind/d/f || return 1
+    done
+'
+
+test_expect_success 'a download of several ordinary directories reports no lost policy' '
+    anna sync :/u/q :/u/s2 several 2>err && ! grep policy err
+'
+
+test_expect_success 'put -r exits with status 1 if files or a symlink fail' '
+    test_expect_code 1 anna put -r s/. / && ln -s f link && test_expect_code 1 anna put -r link /u/missing/link
+'
+
+test_expect_success 'put -r visits each name of a directory that exceeds a batch' '
+    mkdir wide && (cd wide && mkfifo $(seq 8200) && mkdir -p $(seq -f d%g/e 20)) &&
+    test_expect_code 1 anna put -r wide /u/wide 2>err && test "$(grep FIFO err | sort | uniq -u | wc -l)" = 8200 &&
+    anna stat $(seq -f /u/wide/d%g/e 20) >out
 '
 
 test_expect_success 'get keeps a replaced file private, and sync lists the change of its mode' '

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "client/lib/dfs_fs.h"
+#include "client/lib/tree/tree.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
@@ -110,17 +111,7 @@ int path_check (dfs_t *dfs, const char *operand, const char *path, bool follow,
 
 char *path_join (const char *dir, const char *name)
 {
-    size_t len = strlen (dir);
-    bool slash = len && dir[len - 1] == '/';
-    char *path = malloc (len + strlen (name) + 2);
-    assert (path);
-    strcpy (path, dir);
-    if (*name) {
-        if (!slash)
-            strcat (path, "/");
-        strcat (path, name);
-    }
-    return path;
+    return tree_join (*dir || !*name ? dir : "/", name);
 }
 
 const char *path_last (const char *path)

@@ -147,8 +147,8 @@ static void copy_directory (copy_t *copy, const char *from, const char *name,
 
     copy_files (copy, target);
     if (*name && target->into && !copy->tree.dry_run)
-        resume_hint_if_repeated ("cp", &(resume_hint_location_t){copy->source, from},
-                                 &(resume_hint_location_t){copy->dfs, target->path});
+        resume_hint_if_repeated ("cp", &(tree_root_t){copy->source, from},
+                                 &(tree_root_t){copy->dfs, target->path});
     copy->tree.follow_from = true; /* the operand may be a symlink with a final slash */
     if (path_is_within (to, from)) {
         tool_error (from, "cannot copy a directory into itself");

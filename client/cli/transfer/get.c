@@ -166,8 +166,8 @@ static void get_directory (get_batch_t *batch, const char *operand, const char *
                            const char *name, const target_t *target, const char *dest)
 {
     if (*name && target->into)
-        resume_hint_if_repeated ("get", &(resume_hint_location_t){batch->dfs, source},
-                                 &(resume_hint_location_t){NULL, target->path});
+        resume_hint_if_repeated ("get", &(tree_root_t){batch->dfs, source},
+                                 &(tree_root_t){NULL, target->path});
     else if (*name && !target->exists)
         batch->first_copy = operand;
     if (!tool_common.quiet && isatty (STDERR_FILENO))
@@ -176,8 +176,8 @@ static void get_directory (get_batch_t *batch, const char *operand, const char *
     get_tree (batch, source, dest, !target->into || !*name, false);
 }
 
-/* SOURCE itself, also when it is a symlink; but a name that leads to another cluster is what
- * is there. */
+/* SOURCE itself, also when it is a symlink; but a name that leads to another cluster is
+ * what is there. */
 static int look_at (dfs_t *dfs, const char *source, dfs_stat_t *st, dfs_error_t *err)
 {
     char *cluster = NULL, *there = NULL;

@@ -88,6 +88,7 @@ static void say_sum (const put_batch_t *batch)
 typedef struct upload {
     tree_options_t options;
     put_batch_t *batch;
+    int status; /* of directories and symlinks; a failed file takes precedence */
 } upload_t;
 
 static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg,
@@ -124,7 +125,8 @@ static const char *kind_of (mode_t mode)
  */
 static int on_event (const tree_event_t *event, void *arg)
 {
-    put_batch_t *batch = ((upload_t *)arg)->batch;
+    upload_t *self = arg;
+    put_batch_t *batch = self->batch;
 
     if (event->put)
         put_batch_report (batch, event->put);
@@ -133,8 +135,8 @@ static int on_event (const tree_event_t *event, void *arg)
             error_path_report (batch->dfs, NULL, event->dest, event->error);
         const bool misleading =
             status == TOOL_EXIT_USAGE || status == dfs_error_status (DFS_ENOENT);
-        tool_worst (&batch->status,
-                    misleading && *event->step->to.path ? TOOL_EXIT_FAILED : status);
+        const bool top = !*event->step->to.path && event->step->phase != TREE_NODE;
+        tool_worst (&self->status, misleading && !top ? TOOL_EXIT_FAILED : status);
     } else if (event->error || event->properties & KEEP_SPECIALS) {
         if (event->error)
             tool_fail (event->path, event->error);
@@ -169,7 +171,7 @@ static void put_tree (put_batch_t *batch, const char *source, const char *dest,
                       .event = on_event,
                       .progress = progress_update,
                       .arg = &self},
-                     batch};
+                     .batch = batch};
     tree_result_t result;
 
     put_batch_flush (batch);
@@ -181,6 +183,7 @@ static void put_tree (put_batch_t *batch, const char *source, const char *dest,
                     "stopping the upload, because the remaining files would fail for "
                     "the same reason; a new attempt sends only the missing data");
     batch->tree = false;
+    tool_worst (&batch->status, self.status);
     batch->sent += result.progress.bytes_sent;
     batch->canceled |= result.stopped;
 }
@@ -201,8 +204,8 @@ static void put_directory (put_batch_t *batch, const char *source, const char *n
                            const target_t *target, const char *dest)
 {
     if (*name && target->into)
-        resume_hint_if_repeated ("put", &(resume_hint_location_t){NULL, source},
-                                 &(resume_hint_location_t){batch->dfs, target->path});
+        resume_hint_if_repeated ("put", &(tree_root_t){NULL, source},
+                                 &(tree_root_t){batch->dfs, target->path});
     else if (*name && !target->exists)
         batch->first_copy = source;
     dfs_error_t err = {0};

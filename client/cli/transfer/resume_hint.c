@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "client/cli/util/error_path.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -15,33 +15,23 @@
 #define SAMPLE_SIZE 16 /* this many matching entries identify a copy */
 
 typedef struct sample {
-    const resume_hint_location_t *source;
+    const tree_root_t *source;
     size_t same;
     bool other;
 } sample_t;
-
-static bool has (const resume_hint_location_t *location, const char *name)
-{
-    char *path = path_join (location->path, name);
-    struct stat local;
-    dfs_stat_t remote = {0};
-    bool exists = location->dfs
-                      ? dfs_stat (location->dfs, path, false, &remote, NULL) == 0
-                      : lstat (path, &local) == 0;
-    dfs_stat_clear (&remote);
-    free (path);
-    return exists;
-}
 
 /* Checks one entry of the destination. Returns nonzero to stop the listing. */
 static int compare (const char *name, const dfs_stat_t *st, void *arg)
 {
     sample_t *sample = arg;
+    char *path = path_join (sample->source->path, name);
+
     (void)st;
-    if (has (sample->source, name))
+    if (path_is_directory (sample->source->dfs, path, false, NULL) >= 0)
         sample->same++;
     else
         sample->other = true;
+    free (path);
     return sample->other || sample->same == SAMPLE_SIZE;
 }
 
@@ -79,8 +69,8 @@ static char *format_command (const char *command, const char *source, const char
     return line;
 }
 
-void resume_hint_if_repeated (const char *command, const resume_hint_location_t *source,
-                              const resume_hint_location_t *dir)
+void resume_hint_if_repeated (const char *command, const tree_root_t *source,
+                              const tree_root_t *dir)
 {
     dfs_list_options_t options = {.brief = true};
     sample_t sample = {.source = source};

@@ -5,19 +5,14 @@
 #ifndef CLIENT_CLI_TRANSFER_RESUME_HINT_H
 #define CLIENT_CLI_TRANSFER_RESUME_HINT_H
 
-#include "client/lib/dfs.h"
-
-typedef struct resume_hint_location {
-    dfs_t *dfs; /* NULL if PATH is local */
-    const char *path;
-} resume_hint_location_t;
+#include "client/lib/tree/tree.h"
 
 /* Prints a hint if the existing directory DIR, which is about to receive SOURCE as a
  * subdirectory, looks like an earlier copy of SOURCE. That is the case if DIR has only
  * entries that SOURCE has too, or is empty and has the same name. COMMAND is the
  * command to suggest. */
-void resume_hint_if_repeated (const char *command, const resume_hint_location_t *source,
-                              const resume_hint_location_t *dir);
+void resume_hint_if_repeated (const char *command, const tree_root_t *source,
+                              const tree_root_t *dir);
 /* Prints how to resume the first copy of SOURCE to DEST, which stopped early. */
 void resume_hint_after_stop (const char *command, const char *source, const char *dest);
 

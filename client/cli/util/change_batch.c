@@ -46,13 +46,6 @@ static void record_path (change_batch_t *self, const char *path)
     idset_add (&self->paths, id);
 }
 
-static char *copy (const char *text)
-{
-    size_t size = text ? strlen (text) + 1 : 0;
-
-    return text ? memcpy (memory_zalloc (size), text, size) : NULL;
-}
-
 void change_batch_flush_overlap (change_batch_t *self, const char *path,
                                  const char *other)
 {
@@ -62,16 +55,15 @@ void change_batch_flush_overlap (change_batch_t *self, const char *path,
 
 void change_batch_add (change_batch_t *self, const dfs_change_t *change)
 {
-    /* OTHER is a path in the cluster, unless it is the target of a symlink. */
-    const char *other = change->kind == DFS_CHANGE_SYMLINK ? NULL : change->other;
+    const char *other = change->other;
 
     change_batch_flush_overlap (self, change->path, other);
     if (!self->changes)
         self->changes = memory_zalloc (CHANGE_BATCH_MAX * sizeof *self->changes);
     dfs_change_t *queued = &self->changes[self->n++];
     *queued = *change;
-    queued->path = copy (change->path);
-    queued->other = copy (change->other);
+    queued->path = memory_strdup (change->path);
+    queued->other = other ? memory_strdup (other) : NULL;
     record_path (self, change->path);
     if (other)
         record_path (self, other);

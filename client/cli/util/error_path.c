@@ -9,30 +9,19 @@
 #include "client/tool/tool.h"
 #include "common/memory.h"
 
-bool error_path_is_target (int code)
-{
-    return code == DFS_EEXIST || code == DFS_ENOTEMPTY || code == DFS_EISDIR;
-}
-
-static bool path_exists (dfs_t *dfs, const char *path)
+int path_is_directory (dfs_t *dfs, const char *path, bool follow, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    int rc = dfs_stat (dfs, path, false, &st, NULL);
-    dfs_stat_clear (&st);
-    return rc == 0;
-}
-
-/* PATH is a local path if DFS is NULL. */
-static bool is_directory (dfs_t *dfs, const char *path, bool *exists)
-{
     struct stat local;
-    dfs_stat_t st = {0};
-    *exists =
-        dfs ? dfs_stat (dfs, path, true, &st, NULL) == 0 : stat (path, &local) == 0;
-    bool directory =
-        *exists && (dfs ? st.type == DFS_DIRECTORY : S_ISDIR (local.st_mode));
+
+    if (!dfs)
+        return (follow ? stat : lstat) (path, &local) < 0 ? fail_errno (err, "%s", path)
+                                                          : S_ISDIR (local.st_mode);
+    int rc = dfs_stat (dfs, path, follow, &st, err);
+    if (rc == 0)
+        rc = st.type == DFS_DIRECTORY;
     dfs_stat_clear (&st);
-    return directory;
+    return rc;
 }
 
 /* Truncates PATH to its first ancestor that is missing or is not a directory, and sets
@@ -40,11 +29,11 @@ static bool is_directory (dfs_t *dfs, const char *path, bool *exists)
 static bool find_bad_ancestor (dfs_t *dfs, char *path, dfs_error_t *err)
 {
     for (char *end = path; (end = strchr (end + 1, '/'));) {
-        bool exists;
         *end = 0;
-        if (!is_directory (dfs, path, &exists)) {
-            fail (err, exists ? DFS_ENOTDIR : DFS_ENOENT, "%s",
-                  exists ? "not a directory" : "no such directory");
+        const int rc = path_is_directory (dfs, path, true, NULL);
+        if (rc <= 0) {
+            fail (err, rc == 0 ? DFS_ENOTDIR : DFS_ENOENT, "%s",
+                  rc == 0 ? "not a directory" : "no such directory");
             return true;
         }
         *end = '/';
@@ -56,12 +45,13 @@ int error_path_report (dfs_t *dfs, const char *from, const char *to,
                        const dfs_error_t *err)
 {
     dfs_error_t why = {.code = err->code};
-    if (error_path_is_target (err->code))
+    if (err->code == DFS_EEXIST || err->code == DFS_ENOTEMPTY ||
+        err->code == DFS_EISDIR)
         return tool_fail (to, &why);
     if (err->code == DFS_EQUOTA)
         return tool_fail (to, err);
     if ((err->code != DFS_ENOENT && err->code != DFS_ENOTDIR) ||
-        (from && !path_exists (dfs, from)))
+        (from && path_is_directory (dfs, from, false, NULL) < 0))
         return tool_fail (from ? from : to, err);
     char *path = memory_strdup (to);
     if (find_bad_ancestor (dfs, path, &why) || (from && err->code == DFS_ENOTDIR))

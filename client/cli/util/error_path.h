@@ -6,9 +6,9 @@
 
 #include "client/lib/dfs.h"
 
-/* Returns whether CODE concerns an entry that exists at the destination, and not the
- * source. */
-bool error_path_is_target (int code);
+/* Returns 1 for a directory, 0 for any other entry, or a negative code. PATH is local
+ * if DFS is NULL. */
+int path_is_directory (dfs_t *dfs, const char *path, bool follow, dfs_error_t *err);
 /* Works like tool_fail for a copy or move from FROM to TO. FROM is NULL for a new
  * entry. The message names FROM, TO, or the ancestor of TO that is missing or is not a
  * directory. If DFS is NULL, TO is a local path and FROM must be NULL. */

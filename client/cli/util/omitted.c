@@ -7,15 +7,6 @@
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 
-void omitted_report (const char *top, const char *rel, int *status)
-{
-    char *path = path_join (top, rel);
-
-    tool_error (path, "omitted: no permission to read this directory");
-    tool_worst (status, dfs_error_status (DFS_EPERM));
-    free (path);
-}
-
 typedef struct lister {
     const char *top;
     list_with_extra_f *each;
@@ -28,8 +19,12 @@ static int visit (const char *rel, const dfs_stat_t *st, const tree_entry_t *ext
 {
     const lister_t *self = arg;
 
-    if (extra->denied && *rel)
-        omitted_report (self->top, rel, self->status);
+    if (extra->denied && *rel) {
+        char *path = path_join (self->top, rel);
+        tool_error (path, "omitted: no permission to read this directory");
+        tool_worst (self->status, dfs_error_status (DFS_EPERM));
+        free (path);
+    }
     return self->each (rel, st, extra, self->arg);
 }
 
@@ -39,5 +34,5 @@ int omitted_list (dfs_t *dfs, const char *path, list_with_extra_f *each, void *a
     const dfs_list_options_t options = {.recursive = true};
     lister_t self = {path, each, arg, status};
 
-    return list_with_xattrs (dfs, path, &options, XATTR_ACL_ACCESS, visit, &self, err);
+    return list_with_extra (dfs, path, &options, visit, &self, err);
 }

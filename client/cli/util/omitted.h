@@ -7,11 +7,7 @@
 
 #include "client/lib/internal.h"
 
-/* Reports that the content of the directory REL below TOP is omitted, and notes that in
- * *STATUS. */
-void omitted_report (const char *top, const char *rel, int *status);
-/* As list_with_extra, but it also reports each unreadable directory below PATH,
- * recursively. The entries include their access ACLs. */
+/* Lists PATH recursively, and notes each unreadable directory in *STATUS. */
 int omitted_list (dfs_t *dfs, const char *path, list_with_extra_f *each, void *arg,
                   int *status, dfs_error_t *err);
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "client/cli/util/error_path.h"
 #include "client/cli/util/omitted.h"
 #include "client/tool/buckets.h"
 #include "client/tool/paths.h"
@@ -15,11 +16,6 @@
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/memory.h"
-
-typedef struct tree {
-    const preview_t *preview;
-    const char *top;
-} tree_t;
 
 void preview_line (const char *action, const char *path)
 {
@@ -30,9 +26,9 @@ void preview_line (const char *action, const char *path)
     free (shown);
 }
 
-static int print_below (const tree_t *tree, const char *action, const char *rel)
+static int print_below (const char *top, const char *action, const char *rel)
 {
-    char *path = path_join (tree->top, rel);
+    char *path = path_join (top, rel);
 
     preview_line (action, path);
     free (path);
@@ -44,29 +40,13 @@ static int refuse (dfs_error_t *err, int code)
     return fail (err, code, "%s", dfs_error_text (code));
 }
 
-/* Returns 1 for a directory, 0 for any other entry, or a negative code. */
-static int is_directory (dfs_t *dfs, const char *path, bool follow, dfs_error_t *err)
-{
-    dfs_stat_t st = {0};
-    struct stat local;
-
-    if (!dfs)
-        return (follow ? stat : lstat) (path, &local) < 0 ? fail_errno (err, "%s", path)
-                                                          : S_ISDIR (local.st_mode);
-    int rc = dfs_stat (dfs, path, follow, &st, err);
-    if (rc == 0)
-        rc = st.type == DFS_DIRECTORY;
-    dfs_stat_clear (&st);
-    return rc;
-}
-
 /* --- writes --- */
 
 /* Returns 1 if the entry to write exists, 0 if it is new, or a negative code. */
 static int check_dest (const preview_t *self, const char *path, bool directory,
                        dfs_error_t *err)
 {
-    int rc = is_directory (self->dfs, path, directory, err);
+    int rc = path_is_directory (self->dfs, path, directory, err);
 
     if (rc < 0)
         return rc == DFS_ENOENT && self->flags & DFS_PUT_CREATE ? 0 : rc;
@@ -109,7 +89,7 @@ static int check_empty (dfs_t *dfs, const char *path, dfs_error_t *err)
 void preview_move (const preview_t *self, const char *from, const char *to)
 {
     dfs_error_t err = {0};
-    int directory = is_directory (self->dfs, from, false, &err);
+    int directory = path_is_directory (self->dfs, from, false, &err);
     int exists = directory < 0 ? directory : check_dest (self, to, directory, &err);
 
     if (exists < 0 || (exists && directory && check_empty (self->dfs, to, &err) < 0))
@@ -131,20 +111,20 @@ static int on_deleted (const char *rel, const dfs_stat_t *st, const tree_entry_t
 int preview_unlink (const preview_t *self, const char *path, bool recursive,
                     dfs_error_t *err)
 {
-    int rc = is_directory (self->dfs, path, false, err);
+    int rc = path_is_directory (self->dfs, path, false, err);
 
     if (rc > 0 && !recursive)
         return refuse (err, DFS_EISDIR);
     if (rc >= 0)
         preview_line ("delete", path);
     return rc <= 0 ? rc
-                   : omitted_list (self->dfs, path, on_deleted, &(tree_t){self, path},
+                   : omitted_list (self->dfs, path, on_deleted, (void *)(uintptr_t)path,
                                    self->status, err);
 }
 
 int preview_rmdir (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    int rc = is_directory (dfs, path, false, err);
+    int rc = path_is_directory (dfs, path, false, err);
 
     if (rc >= 0)
         rc = rc ? check_empty (dfs, path, err) : refuse (err, DFS_ENOTDIR);
@@ -167,7 +147,7 @@ static int on_event (const dfs_event_t *event, void *arg)
 
 int preview_erase (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    int rc = is_directory (dfs, path, false, err);
+    int rc = path_is_directory (dfs, path, false, err);
     bool found = rc >= 0;
 
     if (rc == DFS_ENOENT)
@@ -175,7 +155,7 @@ int preview_erase (dfs_t *dfs, const char *path, dfs_error_t *err)
     if (rc < 0 || !found)
         return rc < 0 ? rc : refuse (err, DFS_ENOENT);
     preview_line ("erase", path);
-    return rc ? dfs_removed (dfs, path, true, on_removed, &(tree_t){.top = path}, err)
+    return rc ? dfs_removed (dfs, path, true, on_removed, (void *)(uintptr_t)path, err)
               : 0;
 }
 

@@ -2,10 +2,6 @@
 /* Decides which mode, owner and extended attributes the copy of an entry gets. The
  * planner and the sinks use this one decision, so a second run finds nothing to
  * change. */
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -238,6 +234,9 @@ uint32_t tree_initial_mode (const tree_job_t *self, const tree_step_t *step)
     /* A directory stays closed until it has its group and its ACL. */
     if (self->kept & (KEEP_GROUP | KEEP_ACLS) || from->is_private)
         mode = 0;
+    /* Nobody else may put a symlink into the path of a running download. */
+    if (!self->options.to.dfs && !self->options.compare)
+        mode &= ~0022u;
     return (mode & 01777) | step->to.mode | S_IRWXU;
 }
 

@@ -24,6 +24,7 @@ typedef struct level {
     spool_t listed; /* replaces a listing that was read in advance */
     uint64_t listed_at;
     DIR *dir;
+    bool partial; /* DIR may have further names */
     uint64_t device;
     name_t *names;
     size_t n, cap, next;
@@ -213,6 +214,26 @@ static void follow_case (tree_cursor_t *self, level_t *level)
 
 /* --- opening a directory --- */
 
+/* Reads the next names of a local directory, and returns an errno value. Only a
+ * comparison needs all of them at once. */
+static int read_names (const tree_cursor_t *self, level_t *level)
+{
+    const char *name;
+    int rc = 0;
+
+    for (level->next = 0; level->n > 0;)
+        free (level->names[--level->n].stored);
+    while ((self->job->options.compare || level->n < TREE_BATCH) &&
+           (rc = io_next_name (level->dir, &name, NULL)) > 0)
+        if (strcmp (name, ".") != 0 && strcmp (name, "..") != 0)
+            add_name (level, name);
+    const int error = rc < 0 ? errno : 0;
+    level->partial = rc > 0;
+    if (level->n > 0)
+        qsort (level->names, level->n, sizeof *level->names, by_name);
+    return error;
+}
+
 /* Below the top, a directory may have become a symlink. */
 static void read_directory (tree_cursor_t *self, level_t *level)
 {
@@ -220,19 +241,13 @@ static void read_directory (tree_cursor_t *self, level_t *level)
     const int fd = openat (
         outer ? dirfd (outer) : AT_FDCWD, outer ? tree_name (level->path) : level->path,
         O_RDONLY | O_DIRECTORY | O_CLOEXEC | (level->outer ? O_NOFOLLOW : 0));
-    const char *name;
-    int rc = -1;
 
     level->dir = fd < 0 ? NULL : fdopendir (fd);
-    while (level->dir && (rc = io_next_name (level->dir, &name, NULL)) > 0)
-        if (strcmp (name, ".") != 0 && strcmp (name, "..") != 0)
-            add_name (level, name);
-    if (rc < 0)
-        self->entry.error = errno;
+    const int error = level->dir ? read_names (self, level) : errno;
+    if (error)
+        self->entry.error = error;
     if (fd >= 0 && !level->dir)
         close (fd);
-    if (level->n > 0)
-        qsort (level->names, level->n, sizeof *level->names, by_name);
     if (level->n > 0 && !self->is_source && may_ignore_case (level))
         follow_case (self, level);
 }
@@ -356,6 +371,8 @@ static void stat_in_cluster (tree_cursor_t *self, level_t *level, const char *pa
     tree_stat (&(tree_root_t){self->tree->dfs, path}, "",
                TREE_XATTRS | (follow ? TREE_FOLLOW : 0), entry, &self->job->fatal);
     free ((char *)(uintptr_t)entry->path);
+    if (entry->type == DFS_NONE && self->is_source) /* its copy must not be deleted */
+        entry->error = ENOENT;
 }
 
 static void read_name (tree_cursor_t *self, level_t *level)
@@ -367,9 +384,9 @@ static void read_name (tree_cursor_t *self, level_t *level)
     if (self->tree->dfs)
         stat_in_cluster (self, level, path);
     else {
-        const int error =
-            level->dir ? local_stat (dirfd (level->dir), name->stored, path, entry)
-                       : local_stat (AT_FDCWD, path, path, entry);
+        const int error = local_stat (level->dir ? dirfd (level->dir) : AT_FDCWD,
+                                      level->dir ? name->stored : path, path,
+                                      self->job->kept & KEEP_XATTRS, entry);
         if (error || !self->is_source) /* an unreadable file can still be replaced */
             entry->error = error;
         entry->mount_point = self->job->options.one_file_system && *level->path &&
@@ -420,7 +437,10 @@ tree_entry_t *cursor_peek (tree_cursor_t *self)
             break;
         if (level->next < level->n)
             read_name (self, level);
-        else if (!read_listed (self, level))
+        else if (level->partial) {
+            if ((errno = read_names (self, level)) != 0)
+                fail_errno (&self->job->fatal, "%.400s", level->path);
+        } else if (!read_listed (self, level))
             pop_level (self);
     }
     return NULL;

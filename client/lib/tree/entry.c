@@ -59,7 +59,8 @@ enum dfs_type local_type (mode_t mode)
     return S_ISLNK (mode) ? DFS_SYMLINK : DFS_SPECIAL;
 }
 
-int local_stat (int dir, const char *name, const char *path, tree_entry_t *entry)
+int local_stat (int dir, const char *name, const char *path, bool values,
+                tree_entry_t *entry)
 {
     char target[PATH_MAX_LEN];
     struct stat st;
@@ -72,7 +73,8 @@ int local_stat (int dir, const char *name, const char *path, tree_entry_t *entry
             return errno;
         entry->target = memory_strndup (target, (size_t)len);
     }
-    entry->error = local_xattrs_read (dir, path, "", &entry->xattrs);
+    entry->error = values ? local_xattrs_read (dir, path, "", &entry->xattrs)
+                          : local_xattrs_list (dir, path, &entry->xattrs);
     if (entry->error && entry->error != EACCES)
         return entry->error;
     entry->type = local_type (st.st_mode);
@@ -106,7 +108,8 @@ int tree_stat (const tree_root_t *tree, const char *rel, int flags, tree_entry_t
         if (rc == 0 && flags & TREE_XATTRS && entry->xattrs_hash && !entry->denied)
             rc = archive_read_xattrs (tree->dfs, path, follow, &entry->xattrs, &cause);
     } else if (!(real = follow ? realpath (path, NULL) : memory_strdup (path)) ||
-               (errno = local_stat (AT_FDCWD, real, real, entry)) != 0)
+               (errno =
+                    local_stat (AT_FDCWD, real, real, flags & TREE_XATTRS, entry)) != 0)
         rc = fail_errno (&cause, "%s", path);
     if (rc < 0)
         tree_entry_clear (entry);

@@ -136,9 +136,10 @@ void cursor_close (tree_cursor_t **self_p);
 const char *tree_name (const char *path);
 enum dfs_type local_type (mode_t mode);
 /* Fills ENTRY, except for its path, from NAME in the directory DIR, or from the file
- * DIR if NAME is "". PATH is its full path, or NULL for that file. Returns an errno
- * value. */
-int local_stat (int dir, const char *name, const char *path, tree_entry_t *entry);
+ * DIR if NAME is "". PATH is its full path, or NULL for that file. Without VALUES,
+ * it uses local_xattrs_list. Returns an errno value. */
+int local_stat (int dir, const char *name, const char *path, bool values,
+                tree_entry_t *entry);
 
 /* --- plan_entry.c, plan_leaf.c and plan_directory.c --- */
 

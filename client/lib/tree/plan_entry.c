@@ -30,8 +30,9 @@ static void next_dest (tree_job_t *self)
         return;
     if ((entry->error || entry->denied) && !entry->excluded && !self->between)
         job_unreadable (self, entry, false, NULL);
-    self->result.dest_entries++;
     cursor_next (self->dest, false);
+    if (++self->result.dest_entries % 256 == 0)
+        job_progress (NULL, self);
 }
 
 static const tree_entry_t *dest_within (const tree_job_t *self, const char *dir)
@@ -159,16 +160,20 @@ static bool is_skipped (const tree_job_t *self, const tree_entry_t *from,
             !tree_same_time (self, from, to));
 }
 
-/* Returns false after reporting that FROM, which the listing of the local destination
- * lacks, would overwrite another entry. */
-static bool check_new_name (tree_job_t *self, const tree_entry_t *from)
+/* Returns false after reporting that the local copy of FROM would overwrite another
+ * entry. UNLISTED says that the listing of the destination lacks the name. */
+static bool check_new_name (tree_job_t *self, const tree_entry_t *from, bool unlisted)
 {
     const tree_entry_t *parent = &self->dirs[self->depth - 1].to;
     char *path = tree_join (self->options.to.path, from->path);
     dfs_error_t err = {0};
+    int error = ENOENT;
 
-    if (self->dest && parent->type != DFS_NONE && lstat (path, &(struct stat){0}) == 0)
-        fail (&err, DFS_ESYS, parent->error ? TREE_INCOMPLETE : NAME_CASE_COLLISION);
+    if (unlisted && parent->type != DFS_NONE)
+        error = lstat (path, &(struct stat){0}) < 0 ? errno : 0;
+    if (error == 0 || error == EACCES)
+        fail (&err, DFS_ESYS,
+              error || parent->error ? TREE_INCOMPLETE : NAME_CASE_COLLISION);
     else if (!self->options.dry_run) /* the check may create a temporary file */
         name_case_claim (&self->new_names, path, &err);
     free (path);
@@ -187,8 +192,10 @@ static bool is_accepted (tree_job_t *self, const tree_entry_t *from,
     if (to->remote_link && self->dest && !self->between)
         return job_refuse (self, from, 0, DFS_ESYS,
                            "is a remote link; run sync for this directory separately");
-    if (!self->options.to.dfs && *from->path && (to->type == DFS_NONE || !self->dest) &&
-        !check_new_name (self, from))
+    /* Unlike a listing, a lookup also finds another spelling of the name. */
+    const bool listed = self->dest && !(self->options.sources && self->depth == 2);
+    if (!self->options.to.dfs && *from->path && (to->type == DFS_NONE || !listed) &&
+        !check_new_name (self, from, listed))
         return false;
     return plan_is_protected (self, from, to);
 }
@@ -263,6 +270,24 @@ static bool plan_pair (tree_job_t *self, const tree_entry_t *from,
     return false;
 }
 
+/* Looks up PATH in the destination. A local parent may have to be unlocked first. */
+static int stat_dest (tree_job_t *self, const char *path, tree_entry_t *found,
+                      dfs_error_t *err)
+{
+    const tree_options_t *options = &self->options;
+    const tree_entry_t *parent = &self->dirs[self->depth - 1].to;
+    const int flags = options->to.dfs ? TREE_XATTRS : 0;
+    const int rc = tree_stat (&options->to, path, flags, found, err);
+
+    if (rc != DFS_EPERM || options->to.dfs || options->dry_run ||
+        parent->mode & S_IXUSR)
+        return rc;
+    tree_entry_clear (found);
+    modify_parent (self);
+    sink_local_step (self, &(tree_item_t){.step = {TREE_UNLOCK, .to = *parent}});
+    return tree_stat (&options->to, path, flags, found, err);
+}
+
 /* Without a listing of the destination, only its directories are looked up. */
 bool plan_entry (tree_job_t *self, tree_entry_t *from, const tree_entry_t *top)
 {
@@ -282,7 +307,7 @@ bool plan_entry (tree_job_t *self, tree_entry_t *from, const tree_entry_t *top)
     if (planned && directory && !self->dest) {
         to = top ? top : &found;
         if (!top && parent->to.type != DFS_NONE &&
-            tree_stat (&self->options.to, from->path, TREE_XATTRS, &found, &err) < 0) {
+            stat_dest (self, from->path, &found, &err) < 0) {
             planned = job_refuse (self, from, 0, err.code, err.text);
             self->result.stopped |= tree_is_outage (err.code);
         }

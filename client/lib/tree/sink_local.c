@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies steps to a local file system. Root may copy into a tree that
  * other users can write, so a change never follows a symlink below the top. */
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -225,9 +221,9 @@ int sink_local_finish (const tree_job_t *self, tree_item_t *item, int fd,
 
     if (open_place (self, item->step.to.path, &at, err) < 0)
         return err->code;
-    if (!(self->kept &
-          KEEP_ACLS)) /* the file has got the ACL of the one that it replaces */
-        local_stat (at.dir, at.name, item->dest, &to);
+    /* The file has received the ACL of the one that it replaces. */
+    if (!(self->kept & KEEP_ACLS))
+        local_stat (at.dir, at.name, item->dest, false, &to);
     close_place (&at);
     archive_attributes_t set = tree_attributes (self, &from, &to, true).set;
     const int rc =

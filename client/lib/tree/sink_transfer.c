@@ -42,7 +42,7 @@ static int describe_upload (size_t i, int fd, archive_attributes_t *out, void *a
     struct stat named;
     int rc = 0;
 
-    if ((errno = local_stat (fd, "", NULL, &from)) != 0)
+    if ((errno = local_stat (fd, "", NULL, self->job->kept & KEEP_XATTRS, &from)) != 0)
         rc = fail_errno (err, "%s", path);
     else if (from.type != DFS_FILE ||
              ((*self->items[i]->step.from.path || !self->job->options.follow_from) &&

@@ -62,8 +62,8 @@ enum tree_stat_flags { TREE_FOLLOW = 1, TREE_XATTRS = 2 };
  * type is DFS_NONE and the result is 0. */
 int tree_stat (const tree_root_t *tree, const char *rel, int flags, tree_entry_t *entry,
                dfs_error_t *err);
-/* Calls EACH for REL and everything below it, in path_order. A nonzero result of EACH
- * ends the walk, and is returned. */
+/* Calls EACH for REL and everything below it, in path_order for a cluster. A nonzero
+ * result of EACH ends the walk, and is returned. */
 int tree_each (const tree_root_t *tree, const char *rel,
                int (*each) (const tree_entry_t *entry, void *arg), void *arg,
                dfs_error_t *err);

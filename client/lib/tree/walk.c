@@ -36,7 +36,8 @@ static void stat_above (tree_job_t *self, const tree_root_t *tree, const char *r
 static bool stat_top (tree_job_t *self, const tree_root_t *tree, const char *rel,
                       bool follow, tree_entry_t *top)
 {
-    const int flags = self->options.mirror ? 0 : TREE_XATTRS;
+    const bool xattrs = tree->dfs ? !self->options.mirror : self->kept & KEEP_XATTRS;
+    const int flags = xattrs ? TREE_XATTRS : 0;
     dfs_error_t err = {0};
 
     tree_stat (tree, rel, flags, top, &err);
@@ -96,7 +97,9 @@ static tree_dir_t find_top (tree_job_t *self, const char *rel, bool is_new)
     ARRAY_GROW (self->dirs, self->cap, 0);
     self->dirs[self->depth++] = (tree_dir_t){.from.policy = DEFAULT_POLICY};
     if (options->sources)
-        top.from = (tree_entry_t){.type = DFS_DIRECTORY, .path = memory_strdup ("")};
+        top.from = (tree_entry_t){.type = DFS_DIRECTORY,
+                                  .policy = DEFAULT_POLICY,
+                                  .path = memory_strdup ("")};
     else
         stat_top (self, &options->from, rel, options->follow_from, &top.from);
     const bool directory = top.from.type == DFS_DIRECTORY;
