@@ -91,6 +91,12 @@ test_expect_success 'a source that vanishes entirely deletes nothing' '
     store /u/w/extra && sync_around "mv v gone && mkdir v" v/ :/u/w && grep -x 1 status && anna stat /u/w/extra
 '
 
+test_expect_success 'a plan that cannot be stored deletes nothing' '
+    (cd "gone/${deep#v/}" && touch $(seq -f f%g 1000)) &&
+    test_expect_code 1 env TMPDIR="$PWD/status" dfs-client sync --delete gone/ :/u/w 2>err && grep TMPDIR err &&
+    anna stat /u/w/extra
+'
+
 test_expect_success 'uploads do not copy set-ID bits, and a directory keeps its own' '
     mkdir -p s/d && echo x >s/f && chmod 6755 s/f && chmod 2770 s/d && anna put -r s /u/s1 && anna sync s/ :/u/s2 && anna put - /u/s3 <s/f &&
     mode_is 0755 /u/s1/f /u/s2/f /u/s3 && mode_is 0770 /u/s1/d /u/s2/d && anna sync s/ :/u/s2 >out && grep "(0 B), 1 unchanged$" out &&

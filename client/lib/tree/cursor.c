@@ -321,7 +321,7 @@ tree_cursor_t *cursor_open (tree_job_t *job, bool is_source, const tree_entry_t 
         push_level (self, path);
         for (size_t i = 0; i < scope->n; i++)
             add_name (self->level, scope->names[i]);
-    } else if (!options->only_top)
+    } else
         descend (self, path);
     free (path);
     return self;
@@ -469,24 +469,4 @@ void cursor_close (tree_cursor_t **self_p)
     free (self->pruned);
     free (self);
     *self_p = NULL;
-}
-
-int tree_each (const tree_root_t *tree, const char *rel,
-               int (*each) (const tree_entry_t *entry, void *arg), void *arg,
-               dfs_error_t *err)
-{
-    tree_job_t job = {
-        .options.from = *tree, .between = tree->dfs != NULL, .privileged = true};
-    tree_entry_t top;
-    int rc = 0;
-
-    if (tree_stat (tree, rel, 0, &top, &job.fatal) == 0 && top.type == DFS_NONE)
-        fail (&job.fatal, DFS_ENOENT, "no such file or directory");
-    tree_cursor_t *cursor = cursor_open (&job, true, &top, NULL);
-    for (const tree_entry_t *entry; rc == 0 && (entry = cursor_peek (cursor));
-         cursor_next (cursor, false))
-        rc = each (entry, arg);
-    cursor_close (&cursor);
-    tree_entry_clear (&top);
-    return job.fatal.code ? fail_from (err, job.fatal.code, &job.fatal) : rc;
 }

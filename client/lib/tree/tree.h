@@ -146,7 +146,6 @@ typedef struct tree_options {
     bool exact;       /* the default ACLs of a destination in a cluster do not apply */
     bool mirror;      /* also replace a directory that has the wrong key */
     bool top_private; /* the source's top counts as private */
-    bool only_top;    /* copy a directory without its entries */
     bool no_replace;  /* an existing file fails with DFS_EEXIST */
     bool guarded;     /* a file replaces only the version in its step */
     bool dry_run, one_file_system;

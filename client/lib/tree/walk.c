@@ -281,3 +281,23 @@ int tree_copy (const tree_options_t *options, tree_result_t *result, dfs_error_t
     call_end (&call);
     return rc;
 }
+
+int tree_each (const tree_root_t *tree, const char *rel,
+               int (*each) (const tree_entry_t *entry, void *arg), void *arg,
+               dfs_error_t *err)
+{
+    tree_job_t job = {
+        .options.from = *tree, .between = tree->dfs != NULL, .privileged = true};
+    tree_entry_t top;
+    int rc = 0;
+
+    if (tree_stat (tree, rel, 0, &top, &job.fatal) == 0 && top.type == DFS_NONE)
+        fail (&job.fatal, DFS_ENOENT, "no such file or directory");
+    tree_cursor_t *cursor = cursor_open (&job, true, &top, NULL);
+    for (const tree_entry_t *entry; rc == 0 && (entry = cursor_peek (cursor));
+         cursor_next (cursor, false))
+        rc = each (entry, arg);
+    cursor_close (&cursor);
+    tree_entry_clear (&top);
+    return job.fatal.code ? fail_from (err, job.fatal.code, &job.fatal) : rc;
+}
