@@ -26,7 +26,8 @@ bool xattr_is_acl (const Dfs__Xattr *xattr)
 
 bool xattr_is_import_record (const Dfs__Xattr *xattr)
 {
-    return xattr_has_name (xattr, IMPORT_XATTR);
+    return xattr_has_name (xattr, IMPORT_XATTR) ||
+           xattr_has_name (xattr, "setting.restore"); /* see doc/format/restic.md */
 }
 
 bool xattr_is_privileged (const Dfs__Xattr *xattr)

@@ -40,9 +40,9 @@ sets_record () {
     sets_library=$builddir/client/.libs/libdfs.so.0
     LD_PRELOAD=$(ldd "$sets_library" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p') ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 \
         DFS_LIBRARY=$sets_library PYTHONPATH=$srcdir/client/python /usr/bin/python3 -B -c '
-import ctypes, sys, dfs, dfs.library
+import ctypes, os, sys, dfs, dfs.library
 client, path = dfs.Client(user=sys.argv[1]), sys.argv[2].encode()
-record = b"setting.import", b"legal-hold=1", ctypes.c_size_t(12)
+record = os.environb.get(b"RECORD", b"setting.import"), b"legal-hold=1", ctypes.c_size_t(12)
 try:
     if sys.argv[3:]:
         client._connections.get().call("dfs_version_set_xattr", path, sys.argv[3].encode(), *record, None)
@@ -186,6 +186,7 @@ test_expect_success 'a lock of the cluster stays after the source had an equal o
 test_expect_success 'only a manager can change the record of an import' '
     test "$(sets_record s3-user /equal/k 1)" = set && test "$(sets_record writer /own/k 1)" = denied &&
     test "$(sets_record writer /own/k)" = denied && test "$(sets_record writer /own)" = denied &&
+    test "$(RECORD=setting.restore sets_record writer /own)" = denied &&
     imports 0 --delete "$mock/own" && has "own/k?legal-hold" ON
 '
 

@@ -6,7 +6,8 @@ test_description="A backup and its password bring back the files, the people and
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/restic.sh"
 . "$srcdir/t/sweep/lib.sh"
-skip_all_without setfacl,getfattr,fincore
+skip_all_without setfacl,getfattr
+command -v fincore >/dev/null && test_set_prereq FINCORE
 fuse_prereq
 
 odd=$(printf 'a\377\n\\x41 *')
@@ -66,19 +67,14 @@ test_expect_success 'new content with the old size and time is backed up, and ol
     test "$(restic -r repo -p password --no-cache dump latest /dfs/files/office/second)" = 9
 '
 
-test_expect_success 'the mount forgets its files during a large backup' '
+test_expect_success FINCORE 'the mount forgets its files during a large backup' '
     mkdir counting && cat >counting/restic <<-EOF && chmod +x counting/restic &&
-	#!/bin/sh -e
+	#!/bin/bash
+	. "$srcdir/t/lib/wait.sh"
 	is_cached () { test \$(fincore -no PAGES dfs/files/bucket/a/key) -gt 0; }
+	is_forgotten () { ! is_cached || ! echo "{\"message_type\": \"status\", \"files_done\": \$((SECONDS + 1))00000}" >&9; }
 	if test \$1 = backup; then
-	    cat dfs/files/bucket/a/key >/dev/null
-	    is_cached
-	    for i in \$(seq 100); do
-	        echo "{\"message_type\": \"status\", \"files_done\": \${i}00000}"
-	        sleep 0.2
-	        is_cached || exec "$(command -v restic)" "\$@"
-	    done
-	    exit 1
+	    cat dfs/files/bucket/a/key >/dev/null && is_cached && wait_until 60 is_forgotten 9>&1 || exit 1
 	fi
 	exec "$(command -v restic)" "\$@"
 	EOF

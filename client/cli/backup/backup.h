@@ -61,6 +61,8 @@ pid_t child_start (const char *const *words, const json_t *more, int out, int er
 int child_wait (pid_t pid);
 /* Starts a program that serves a mount on BACKUP_FILES, and waits for the mount. */
 pid_t workspace_mount (const char *const *words, dfs_error_t *err);
+/* Returns true while that program answers. */
+bool workspace_mount_is_alive (void);
 /* Limits the memory of that program. VISITED counts the files that it has shown. */
 void workspace_trim_mount (uint64_t visited);
 /* Ends that program. Returns false if the mount had already ended. */

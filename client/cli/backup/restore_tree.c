@@ -171,11 +171,14 @@ static int finish_batch (dfs_t *dfs, batch_t *self, enum restore_step step, int 
 {
     if (rc == 0 && step == RESTORE_FILES)
         upload_files (dfs, self);
+    if (rc == 0 && !workspace_mount_is_alive ())
+        rc = fail (err, DFS_ESYS, "restic has ended early: repeat the command");
     if (rc == 0)
         for_each_entry (dfs, self, apply_entry);
     for (restored_t *entry = self->entries; self->n > 0; entry++, self->n--) {
         const int code = entry->error.code;
-        if (code == DFS_ENOENT || code == DFS_EIO || code == DFS_EDAMAGED) {
+        if (rc == 0 &&
+            (code == DFS_ENOENT || code == DFS_EIO || code == DFS_EDAMAGED)) {
             tool_error (entry->path, "not restored: %s", entry->error.text);
             ++*failed;
         } else if (code < 0 && rc == 0)

@@ -11,6 +11,7 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,7 +19,7 @@
 #include "common/io.h"
 #include "common/memory.h"
 
-enum { FILES_PER_TRIM = 50000 };
+enum { FILES_PER_TRIM = 50000, FUSE_MAGIC = 0x65735546 };
 
 static char mount_point[PATH_MAX];
 
@@ -132,6 +133,13 @@ pid_t workspace_mount (const char *const *words, dfs_error_t *err)
         if (waitpid (pid, NULL, WNOHANG) != 0)
             return fail (err, DFS_ESYS, "%s could not mount the files", words[0]);
     return pid;
+}
+
+bool workspace_mount_is_alive (void)
+{
+    struct statfs st;
+
+    return statfs (mount_point, &st) == 0 && st.f_type == FUSE_MAGIC;
 }
 
 /* A remount makes the kernel forget all files that are not in use. */
