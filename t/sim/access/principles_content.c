@@ -84,6 +84,19 @@ static set_t version_holders (const review_t *r, unsigned content)
     return holders;
 }
 
+/* Returns the owners of the version INODE who lacked only the mode bit for listings, if
+ * its key has just got a deeper directory. */
+static set_t unhidden_owners (const review_t *r, unsigned inode)
+{
+    const node_t *node = old_node (r, inode);
+
+    if (node->kind != VERSION || !IS (r, MKDIR))
+        return 0;
+    const node_t *dir =
+        old_node (r, model_deepest (r->before, node->parent, node->name));
+    return node->shared[READ] & dir->enters & model_owners (r->before, node);
+}
+
 static void check_source (const review_t *r, const source_t *source,
                           set_t readers[CONTENTS_MAX])
 {
@@ -99,6 +112,8 @@ static void check_source (const review_t *r, const source_t *source,
             known ? source->readers & ~(known | readers[content] | CALLERS) : 0;
 
         readers[content] |= source->readers;
+        if (gain)
+            gain &= ~unhidden_owners (r, source->inode);
         if (gain && r->in_place)
             gain &= r->actor | ~resumed_content (r, source, known);
         if (gain && heir_has_returned (r, source->heirs))
