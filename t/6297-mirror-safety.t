@@ -16,6 +16,13 @@ lacks () {
 mode_is () { # MODE PATH
     dfs-client stat "$2" | grep "mode.*$1"
 }
+same_file () { # PATH PATH
+    dfs-client stat --json "$1" >1.json && dfs-client stat --json "$2" >2.json && test "$(json inode 1.json)" = "$(json inode 2.json)"
+}
+# Waits for a whole round of the mirror /live.
+await_round () {
+    away dfs-client put mine "/live/round$((++rounds))" && wait_until 60 has --at /live "/live/round$rounds"
+}
 link_down () {
     kill "$link" && wait "$link"
 }
@@ -40,6 +47,11 @@ test_expect_success 'cp does not write through a symlink, and -n keeps a file fr
     test_must_fail dfs-client cp -r away:/docs /copy && dfs-client cat /outside/f | cmp - mine
 '
 
+test_expect_success 'cp -n keeps the mode of a file with the same content' '
+    dfs-client cp away:/docs/sub/f /same && dfs-client chmod 400 /same && test_expect_code 4 dfs-client cp -n away:/docs/sub/f /same &&
+    mode_is 0400 /same && test_expect_code 4 dfs-client cp -n --dry-run away:/docs/sub/f /same
+'
+
 test_expect_success 'cp --delete has a preview' '
     dfs-client cp -r --delete --dry-run away:/docs /outside >out && grep "^delete  */outside/f$" out &&
     grep "^create  */outside/sub/f$" out && has /outside/f && lacks /outside/sub
@@ -58,6 +70,19 @@ test_expect_success 'follow refuses to overwrite a file that has only the size a
     touch -r docs/sub/f mine && dfs-client put -p mine /alike/f && test_expect_code 4 dfs-client admin tree follow away:/docs/sub /alike &&
     test_expect_code 4 dfs-client admin tree follow --dry-run away:/docs/sub /alike >out && grep "^replace  */alike/f" out &&
     dfs-client admin tree follow --dry-run away:/docs && test -z "$(dfs-client trees)"
+'
+
+test_expect_success 'a running mirror follows hard links that are added, changed and split' '
+    mkdir -p live/a/deep live/b live/c && echo one >live/b/f && away dfs-client sync -a live :/ && dfs-client mirror create away:/live &&
+    link_up && await_round && ln live/b/f live/c/g && away dfs-client sync -a live :/ && await_round && same_file /live/b/f /live/c/g &&
+    away dfs-client append mine /live/c/g && await_round && same_file /live/b/f /live/c/g && dfs-client cat /live/b/f | grep mine &&
+    away dfs-client put mine /live/b/f && await_round && dfs-client cat /live/b/f | cmp - mine && dfs-client cat /live/c/g | grep one
+'
+
+test_expect_success 'it does not write through the symlink that replaces a moved directory' '
+    dfs-client put -p mine /archive/deep/own && ln -s /archive a && away dfs-client mv /live/a /archive && away dfs-client put -r a /live/ &&
+    await_round && away dfs-client put mine /archive/deep/new && await_round && link_down && dfs-client mirror remove /live &&
+    has /archive/deep/own && lacks /archive/deep/new
 '
 
 test_expect_success 'dfs-link keeps the files that were written before it started' '

@@ -117,7 +117,7 @@ static char *conflict_name (const merge_t *self, const tree_entry_t *entry, int 
     const char *path = entry->path, *slash = strrchr (path, '/');
     const char *name = slash ? slash + 1 : path, *dot = strrchr (name, '.');
     time_t second = (time_t)(entry->mtime_ns / SEC);
-    char suffix[128], when[32] = "", count[16] = "", *out = NULL;
+    char suffix[128], when[32] = "", count[16] = "";
     struct tm tm;
 
     if (!dot || dot == name || entry->type == DFS_DIRECTORY || strlen (dot) > 16)
@@ -133,9 +133,8 @@ static char *conflict_name (const merge_t *self, const tree_entry_t *entry, int 
     if (stem > stem_max)
         for (stem = stem_max; stem > 0 && ((unsigned char)name[stem] & 0xc0) == 0x80;)
             stem--; /* do not split a UTF-8 character */
-    out = memory_printf ("%.*s%.*s%s%s", (int)(name - path), path, (int)stem, name,
-                         suffix, dot);
-    return out;
+    return memory_printf ("%.*s%.*s%s%s", (int)(name - path), path, (int)stem, name,
+                          suffix, dot);
 }
 
 /* Under different keys, only the extents can show that two files are equal. */

@@ -158,7 +158,12 @@ static void copy_one (copying_t *self, const char *operand, const char *dest, bo
         tool_worst (&self->status, tool_fail (dest, &err));
     else {
         to = target_for (&target, name);
-        copy (self, from, to, false);
+        const int flags =
+            DFS_PUT_CREATE | (self->options->no_clobber ? 0 : DFS_PUT_REPLACE);
+        if (self->options->dry_run)
+            preview_write (&(preview_t){self->to, flags, &self->status}, to, false);
+        else
+            copy (self, from, to, false);
         free (to);
     }
     target_clear (&target);

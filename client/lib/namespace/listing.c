@@ -9,7 +9,6 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define PAGE_ENTRIES 8192
 #define RESTARTS_MAX 8
 
 listing_t *listing_open (dfs_t *dfs)
@@ -36,7 +35,7 @@ listing_t *listing_open_path (dfs_t *dfs, const char *path,
     query->has_recursive = query->has_brief = query->has_limit = true;
     query->recursive = options->recursive;
     query->brief = options->brief && !options->lost; /* for Attr.object */
-    query->limit = PAGE_ENTRIES;
+    query->limit = LISTING_PAGE;
     query->pattern = (char *)(uintptr_t)options->pattern;
     query->cursor = self->after = at_path ((dfs_at_t){0, after ? after : ""});
     query->has_xattrs = query->xattrs = xattr != NULL;

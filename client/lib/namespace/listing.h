@@ -10,6 +10,8 @@
 #include "msgs/listing_entry.h"
 #include "msgs/path.h"
 
+#define LISTING_PAGE 8192 /* the most entries in a page of listing_open_path */
+
 typedef struct listing {
     /* The user completes QUERY before the first request, and keeps its texts valid. */
     Dfs__List query;

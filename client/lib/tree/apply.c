@@ -52,6 +52,16 @@ static bool is_tolerated (tree_job_t *self, const tree_item_t *item)
     return code == DFS_ENOENT && tree_step_deletes (step);
 }
 
+/* Returns true if the cluster does not answer, or has pruned the version being read. */
+static bool is_unavailable (const tree_root_t *tree)
+{
+    tree_entry_t top;
+    const int rc = tree_stat (tree, "", 0, &top, NULL);
+
+    tree_entry_clear (&top);
+    return tree_is_outage (rc) || rc == DFS_EPRUNED;
+}
+
 static void report_failure (tree_job_t *self, tree_item_t *item)
 {
     const tree_step_t *step = &item->step;
@@ -74,6 +84,10 @@ static void report_failure (tree_job_t *self, tree_item_t *item)
     if (tree_is_outage (item->error.code) &&
         (step->phase != TREE_FILE || item->event.cloned))
         self->result.stopped = true;
+    /* One failed transfer may concern only its own chunks or history. */
+    else if (self->between && self->result.failed % REMOTE_COPY_MAX_FILES == 0)
+        self->result.stopped |=
+            is_unavailable (&self->options.from) || is_unavailable (&self->options.to);
 }
 
 void tree_complete (tree_job_t *self, tree_item_t *item)

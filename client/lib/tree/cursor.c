@@ -8,9 +8,13 @@
 
 #include "client/lib/namespace/listing.h"
 #include "client/lib/tree/job.h"
+#include "common/clock.h"
 #include "common/io.h"
+#include "common/units.h"
 
-#define STAT_BATCH 2048
+#define STAT_BATCH    2048
+#define PAGE_INTERVAL (15 * SEC) /* the brokers forget a listing after an idle minute  \
+                                  */
 
 typedef struct name {
     char *stored;  /* relative to the path of its level */
@@ -21,8 +25,9 @@ typedef struct level {
     struct level *outer;
     char *rel, *path; /* of the directory; PATH is "" for several sources */
     listing_t *listing;
-    spool_t listed; /* replaces a listing that was read in advance */
+    spool_t listed; /* its entries that were read in advance */
     uint64_t listed_at;
+    uint64_t page_due, page_read; /* see cursor_keep_alive */
     DIR *dir;
     bool partial; /* DIR may have further names */
     uint64_t device;
@@ -261,7 +266,22 @@ static bool read_listing (tree_cursor_t *self, level_t *level, tree_entry_t *ent
         wrap (&err, self->job->options.compare ? "cannot list %.200s" : "%.200s",
               level->path))
         self->job->fatal = err;
+    level->page_read++;
     return rc > 0;
+}
+
+void cursor_keep_alive (tree_cursor_t *self)
+{
+    level_t *level = self ? self->level : NULL;
+    tree_step_t step = {0};
+
+    if (!level || !level->listing || clock_mono () < level->page_due)
+        return;
+    while (level->page_read < LISTING_PAGE && !job_stopped (self->job) &&
+           read_listing (self, level, &step.from))
+        spool_add (&level->listed, &step);
+    level->page_read = 0;
+    level->page_due = clock_mono () + PAGE_INTERVAL;
 }
 
 /* The hashes of extended attributes suffice for a copy between clusters that keeps
@@ -276,6 +296,7 @@ static void open_listing (tree_cursor_t *self, level_t *level)
     level->listing = listing_open_path (
         self->tree->dfs, level->path, &(dfs_list_options_t){.recursive = !job->shallow},
         hashes ? NULL : "", job->options.after);
+    level->page_due = clock_mono () + PAGE_INTERVAL;
     if (!job->options.checksum)
         return;
     /* The brokers may not keep the listed version for as long as the comparison
@@ -410,9 +431,9 @@ static void read_name (tree_cursor_t *self, level_t *level)
 static bool read_listed (tree_cursor_t *self, level_t *level)
 {
     tree_step_t step = {0};
+    const bool spooled = spool_read (&level->listed, &level->listed_at, &step);
 
-    if (level->listing ? !read_listing (self, level, &step.from)
-                       : !spool_read (&level->listed, &level->listed_at, &step))
+    if (!spooled && !(level->listing && read_listing (self, level, &step.from)))
         return false;
     tree_entry_t entry = step.from;
     char *rel = tree_join (level->rel, entry.path);
@@ -421,7 +442,7 @@ static bool read_listed (tree_cursor_t *self, level_t *level)
         entry.excluded = is_excluded (self, &entry);
         self->entry = tree_entry_copy (&entry);
     }
-    if (!level->listing)
+    if (spooled)
         tree_step_clear (&step);
     free (rel);
     return true;

@@ -63,6 +63,9 @@ void tree_add (tree_job_t *self, const tree_step_t *step)
     if (self->options.drop && self->options.drop (step, self->options.arg))
         return;
     spool_add (steps, step);
+    if (self->shallow && step->phase == TREE_REPLACE && step->to.type == DFS_DIRECTORY)
+        spool_put (&self->deferred, step->to.path,
+                   step); /* hides the scopes below it */
     self->pending += 1 + (size_t)(steps->filed + steps->used - before) / 768;
     if (step->phase == TREE_FILE) {
         self->result.progress.files_total++;
@@ -120,6 +123,8 @@ int job_progress (const dfs_progress_t *running, void *arg)
 {
     tree_job_t *self = arg;
 
+    cursor_keep_alive (self->source);
+    cursor_keep_alive (self->dest);
     self->result.progress.bytes_sent = self->sent + (running ? running->bytes_sent : 0);
     dfs_progress_t now = self->result.progress;
     now.files += running ? running->files : 0;

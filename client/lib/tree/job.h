@@ -68,6 +68,7 @@ struct tree_job {
     /* The state of the planner. DIRS starts with the directories above both tops. */
     tree_dir_t *dirs;
     size_t depth, cap;
+    tree_cursor_t *source;
     tree_cursor_t *dest; /* NULL without COMPARE */
     bool shallow;        /* subdirectories are not listed */
     bool at_root;        /* one top is the root of a cluster */
@@ -129,6 +130,8 @@ tree_cursor_t *cursor_open (tree_job_t *job, bool is_source, const tree_entry_t 
 tree_entry_t *cursor_peek (tree_cursor_t *self);
 /* Consumes that entry, and with PRUNE everything below it. */
 void cursor_next (tree_cursor_t *self, bool prune);
+/* Reads a page in advance if the listing would otherwise expire. SELF may be NULL. */
+void cursor_keep_alive (tree_cursor_t *self);
 void cursor_close (tree_cursor_t **self_p);
 
 /* --- entry.c --- */

@@ -115,6 +115,8 @@ static bool plan_attributes (tree_job_t *self, const tree_entry_t *from,
 {
     const tree_change_t change = compare_attributes (self, from, to, false);
 
+    if (change.differs && self->options.no_replace) /* the copy then fails */
+        return false;
     if (change.differs && from->type == DFS_FILE && !self->between &&
         (change.set.mode & MODE_SET_ID ||
          (self->stores_security && xattr_set_find (&from->xattrs, XATTR_CAPABILITY))))

@@ -202,13 +202,12 @@ static void plan_tree (tree_job_t *self, const char *rel, const tree_scope_t *sc
               exists ? self->options.from.path : self->options.to.path);
     if (!job_stopped (self) && (!*rel || directories)) {
         self->shallow = scope && exists;
-        tree_cursor_t *source =
-            cursor_open (self, true, &top.from, exists ? scope : NULL);
+        self->source = cursor_open (self, true, &top.from, exists ? scope : NULL);
         if (self->options.compare)
             self->dest = cursor_open (self, false, &top.to, scope);
-        plan_entries (self, source, &top.to);
+        plan_entries (self, self->source, &top.to);
         cursor_close (&self->dest);
-        cursor_close (&source);
+        cursor_close (&self->source);
     }
     for (; self->depth > 0; self->depth--) {
         tree_entry_clear (&self->dirs[self->depth - 1].from);
@@ -216,6 +215,25 @@ static void plan_tree (tree_job_t *self, const char *rel, const tree_scope_t *sc
     }
     tree_entry_clear (&top.from);
     tree_entry_clear (&top.to);
+}
+
+/* A scope may have the former path of a moved directory. A symlink in that path could
+ * lead out of the destination. */
+static bool is_behind_symlink (tree_job_t *self, const char *rel)
+{
+    char *parent = tree_parent (rel);
+    tree_entry_t entry = {0};
+    dfs_error_t err = {0};
+    bool behind = *parent && is_behind_symlink (self, parent);
+
+    if (*parent && !behind &&
+        tree_stat (&self->options.to, parent, 0, &entry, &err) < 0 &&
+        err.code != DFS_ENOTDIR)
+        self->fatal = err;
+    behind |= entry.type == DFS_SYMLINK || self->fatal.code;
+    tree_entry_clear (&entry);
+    free (parent);
+    return behind;
 }
 
 int tree_plan (tree_job_t *self, dfs_error_t *err)
@@ -227,7 +245,8 @@ int tree_plan (tree_job_t *self, dfs_error_t *err)
         plan_tree (self, "", NULL, false);
     for (size_t i = 0; options->scopes && i < options->n_scopes && !job_stopped (self);
          i++)
-        if (!spool_covers (&self->deferred, options->scopes[i].path))
+        if (!spool_covers (&self->deferred, options->scopes[i].path) &&
+            !is_behind_symlink (self, options->scopes[i].path))
             plan_tree (self, options->scopes[i].path, &options->scopes[i], false);
     for (uint64_t at = 0; spool_read (&self->deferred, &at, &step);)
         plan_tree (self, step.to.path, NULL, step.to.type == DFS_NONE);

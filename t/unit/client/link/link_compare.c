@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "client/link/change_tracker.h"
 #include "msgs/path.h"
@@ -65,6 +66,27 @@ static void a_large_plan_takes_one_pass (void **state)
     assert_int_equal (tree_apply (plan, 0, TREE_FINISH, NULL), DFS_ESYS);
     tree_job_destroy (&plan);
     unsetenv ("TMPDIR");
+}
+
+int clock_gettime (clockid_t id, struct timespec *now)
+{
+    (void)id;
+    *now = (struct timespec){.tv_sec = (time_t)(model_ms / 1000)};
+    return 0;
+}
+
+static void a_listing_survives_many_new_files_on_the_other_side (void **state)
+{
+    dfs_t from = {.many = 140000}, to = {.many = 140000, .gap = 100, .gap_end = 70100};
+
+    (void)state;
+    model_set (&from, &(node_t){.type = DFS_DIRECTORY});
+    model_set (&to, &(node_t){.type = DFS_DIRECTORY});
+    model_ms = 1;
+    tree_job_t *plan = model_plan (model_options (&from, &to));
+    assert_int_equal (tree_result (plan)->progress.files_total, 70000);
+    assert_int_equal (tree_result (plan)->deletions, 0);
+    tree_job_destroy (&plan);
 }
 
 /* --- incremental comparisons --- */
@@ -235,6 +257,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (a_copy_becomes_like_its_source),
         cmocka_unit_test (a_large_plan_takes_one_pass),
+        cmocka_unit_test (a_listing_survives_many_new_files_on_the_other_side),
         cmocka_unit_test (directories_that_changed_are_enough),
         cmocka_unit_test (names_that_changed_are_enough),
         cmocka_unit_test (without_a_source_nothing_is_said),

@@ -98,9 +98,12 @@ typedef struct listing {
     const dfs_t *dfs;
     const char *top;
     bool recursive;
-    size_t next;
+    size_t next, count;
+    uint64_t page_ms;
     char path[24];
 } listing_t;
+
+uint64_t model_ms;
 
 listing_t *listing_open_path (dfs_t *dfs, const char *path,
                               const dfs_list_options_t *options, const char *xattr,
@@ -124,7 +127,12 @@ int listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err)
     const dfs_t *dfs = self->dfs;
     const size_t len = strlen (self->top);
 
-    (void)err;
+    model_ms += model_ms > 0;
+    if (self->count++ % 8192 == 0) {
+        if (self->page_ms && model_ms > self->page_ms + 60000)
+            return err->code = DFS_ESTALE;
+        self->page_ms = model_ms;
+    }
     while (++self->next < dfs->n) {
         const node_t *node = &dfs->nodes[self->next];
         if (!path_is_within (node->path, self->top) || !node->path[len])

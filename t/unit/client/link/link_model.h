@@ -24,6 +24,10 @@ struct dfs {
     size_t many, gap, gap_end;
 };
 
+/* If this clock is not 0, each listed entry takes 1 ms, and a listing expires after a
+ * minute on one page. */
+extern uint64_t model_ms;
+
 /* These seed the generator, return a random number below N, and create a random tree.
  * Without THERE, the tree does not exist. */
 void model_seed (uint64_t seed);
