@@ -66,6 +66,12 @@ test_expect_success 'cp copies set-ID bits only together with their owner' '
     done
 '
 
+test_expect_success 'cp reports the wider mode that a replaced file keeps under enforced modes' '
+    dfs-client put -p mine /bin/strict/open && dfs-client chmod 777 /bin/strict /bin/strict/open && dfs-client share --enforce-modes /bin/strict &&
+    dfs-client --user anna put mine /bin/secret && dfs-client chmod 600 /bin/secret && dfs-client --user anna cp /bin/secret /bin/strict/open 2>err &&
+    grep "cannot keep the mode" err && dfs-client --user anna cp /bin/secret /bin/strict/new 2>err && ! grep "the mode" err
+'
+
 test_expect_success 'follow refuses to overwrite a file that has only the size and time of the primary' '
     touch -r docs/sub/f mine && dfs-client put -p mine /alike/f && test_expect_code 4 dfs-client admin tree follow away:/docs/sub /alike &&
     test_expect_code 4 dfs-client admin tree follow --dry-run away:/docs/sub /alike >out && grep "^replace  */alike/f" out &&

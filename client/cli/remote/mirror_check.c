@@ -128,7 +128,7 @@ int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
                        tree.cluster, tree.source);
     }
     dfs_error_t why; /* only administrators see the settings */
-    if (!tree.is_primary && tree.local_version &&
+    if (!tree.is_primary && tree.local_version && checked.differences == 0 &&
         mirror_settings_adopt (dfs, &tree, false, &why) < 0 && why.code != DFS_EPERM &&
         rc == 0)
         rc = fail (err, why.code, "cannot check the settings: %.400s", why.text);

@@ -149,6 +149,36 @@ static bool prepare (tree_job_t *self, tree_item_t *item)
     return rc == 0 && !options->dry_run;
 }
 
+/* Where modes are enforced, the brokers may keep the wider mode of a replaced file. */
+static void report_wider_modes (tree_job_t *self, const tree_item_t *items,
+                                size_t count)
+{
+    const tree_entry_t **from = memory_calloc (count, sizeof (tree_entry_t *));
+    const char **paths = memory_calloc (count, sizeof *paths);
+    size_t n = 0;
+
+    for (const tree_item_t *item = items; item < items + count; item++)
+        if (item->dest && !item->error.code && item->step.to.modes_apply &&
+            ~item->step.from.mode & 0044) {
+            from[n] = &item->step.from;
+            paths[n++] = item->dest;
+        }
+    dfs_stat_t *st = memory_calloc (n + 1, sizeof *st);
+    int *codes = memory_calloc (n + 1, sizeof *codes);
+    dfs_error_t err;
+    if (n > 0 && tree_is_outage (dfs_stat_many (self->options.to.dfs, paths, n, false,
+                                                st, codes, &err)))
+        self->fatal = err;
+    for (size_t i = 0; i < n; i++) {
+        job_lose (self, from[i], st[i].mode & ~from[i]->mode & 0044 ? KEEP_MODE : 0);
+        dfs_stat_clear (&st[i]);
+    }
+    free (codes);
+    free (st);
+    free (paths);
+    free (from);
+}
+
 static void run_wave (tree_job_t *self, tree_item_t **items, size_t count)
 {
     const bool files = (*items)->step.phase == TREE_FILE;
@@ -221,6 +251,9 @@ static bool run_batch (tree_job_t *self, const spool_t *steps, uint64_t *at)
             run_wave (self, order + first, i - first);
             first = i;
         }
+    if (self->between && items->step.phase == TREE_FILE && self->options.event &&
+        !self->options.dry_run && !job_stopped (self))
+        report_wider_modes (self, items, n);
     for (tree_item_t *item = items; item < items + n; item++) {
         tree_step_clear (&item->step);
         if (item->token)

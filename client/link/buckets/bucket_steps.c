@@ -29,6 +29,8 @@ int link_buckets_visit (const tree_entry_t *from, const tree_entry_t *to, void *
 /* A new directory takes an object in, and otherwise its versions decide. */
 bool link_buckets_drop (const tree_step_t *step, void *buckets)
 {
+    if (step->phase == TREE_LINK && is_object (buckets, &step->from))
+        ((link_buckets_t *)buckets)->split_links++;
     if (!tree_step_deletes (step))
         return is_object (buckets, &step->from);
     return is_object (buckets, &step->to) &&

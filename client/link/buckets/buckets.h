@@ -25,10 +25,11 @@ typedef struct link_buckets {
     const tree_job_t *job; /* no version is stored at the paths that it blocks */
     /* The results. */
     version_totals_t totals;
-    size_t compared;     /* buckets whose versions were all compared */
-    bool again;          /* compare the trees again */
-    uint64_t locked;     /* versions that a lock has kept from changing */
-    dfs_error_t refusal; /* describes the first of them */
+    size_t compared;      /* buckets whose versions were all compared */
+    bool again;           /* compare the trees again */
+    uint64_t locked;      /* versions that a lock has kept from changing */
+    dfs_error_t refusal;  /* describes the first of them */
+    uint64_t split_links; /* further names of files that become separate objects */
 } link_buckets_t;
 
 /* Returns true if the deletion of N of TOTAL entries needs a confirmation. */
