@@ -15,6 +15,7 @@
 #include "msgs/auth/names.h"
 #include "msgs/features.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,6 +3,7 @@
  * other users can write, so a change never follows a symlink below the top. */
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
