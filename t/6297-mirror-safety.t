@@ -85,6 +85,12 @@ test_expect_success 'a running mirror follows hard links that are added, changed
     away dfs-client put mine /live/b/f && await_round && dfs-client cat /live/b/f | cmp - mine && dfs-client cat /live/c/g | grep one
 '
 
+test_expect_success 'it logs the hard links that a bucket splits' '
+    away dfs-client sync -a live/ :/linked && dfs-client mkdir /bucket && dfs-client bucket set --versioning enabled /bucket &&
+    dfs-client mirror create away:/linked /bucket/linked && wait_until 60 grep "property_lost.*property=hard_links" home/logs/l1.log &&
+    dfs-client mirror remove /bucket/linked
+'
+
 test_expect_success 'it does not write through the symlink that replaces a moved directory' '
     dfs-client put -p mine /archive/deep/own && ln -s /archive a && away dfs-client mv /live/a /archive && away dfs-client put -r a /live/ &&
     await_round && away dfs-client put mine /archive/deep/new && await_round && link_down && dfs-client mirror remove /live &&

@@ -315,3 +315,11 @@ bool mirror_sync_has_ended (const mirror_sync_t *self)
 {
     return atomic_load (&self->ended);
 }
+
+void mirror_sync_log_losses (const mirror_sync_t *self, unsigned lost)
+{
+    for (int row = 0; row < TREE_ROWS; row++)
+        if ((lost & KEEP_FOR_MIRROR) >> row & 1)
+            log_warn ("property_lost", "path=%s property=%s", self->quoted_path,
+                      tree_properties[row].key);
+}

@@ -80,5 +80,7 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err);
 /* Adds the number of entries below the local directory PATH to *NAMES. */
 int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *names,
                        dfs_error_t *err);
+/* Logs those LOST properties (enum tree_keep) that a mirror normally keeps. */
+void mirror_sync_log_losses (const mirror_sync_t *self, unsigned lost);
 
 #endif

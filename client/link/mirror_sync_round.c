@@ -307,9 +307,8 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
         const dfs_progress_t done = link_buckets_progress (&buckets);
         self->partial = buckets.again;
         note_locked (self, &buckets);
-        if (buckets.split_links)
-            log_warn ("hard_links_split", "path=%s names=%" PRIu64, self->quoted_path,
-                      buckets.split_links);
+        mirror_sync_log_losses (self, tree_result (job)->lost |
+                                          (buckets.split_links ? KEEP_LINKS : 0));
         link_settings_end (self->settings, job, !dirs);
         rc = link_settings_save (self->settings, self->local, err);
         if (tree_result (job)->changes || buckets.compared || buckets.totals.copied ||
