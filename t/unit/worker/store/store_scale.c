@@ -57,7 +57,7 @@ static size_t cached_pages (const storetest_t *t, int disk, bool evict_first)
     return count;
 }
 
-static void reopen_cold (storetest_t *t)
+static void close_cold (storetest_t *t)
 {
     storetest_close (t);
     for (size_t i = 0; i < t->config.n_dirs; i++)
@@ -65,6 +65,11 @@ static void reopen_cold (storetest_t *t)
             storetest_end (t);
             skip_because ("the file system keeps its files in memory");
         }
+}
+
+static void reopen_cold (storetest_t *t)
+{
+    close_cold (t);
     reset_counts ();
     storetest_open (t);
 }
@@ -264,8 +269,7 @@ static void listing_the_quarantine_reads_only_its_replicas (void **state)
     put_many (&t, 1);
     for (uint64_t seed = 1; seed <= 3; seed++)
         storetest_drop (&t, seed, TINY);
-    reopen_cold (&t);
-    storetest_close (&t);
+    close_cold (&t);
     FILE *out = open_memstream (&text, &len);
     assert_int_equal (store_quarantine (t.dirs[0], NULL, out, &(dfs_error_t){0}), 0);
     fclose (out);
