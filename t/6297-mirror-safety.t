@@ -21,7 +21,8 @@ same_file () { # PATH PATH
 }
 # Waits for a whole round of the mirror /live.
 await_round () {
-    away dfs-client put mine "/live/round$((++rounds))" && wait_until 60 has --at /live "/live/round$rounds"
+    rounds=$((rounds + 1))
+    away dfs-client put mine "/live/round$rounds" && wait_until 60 has --at /live "/live/round$rounds"
 }
 link_down () {
     kill "$link" && wait "$link"
