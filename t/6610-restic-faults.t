@@ -87,13 +87,14 @@ test_expect_success 'the new cluster keeps the backups of the old one' '
     fails_with "no such backup" dfs-client backup unschedule "$(uname -n):nightly"
 '
 
+# The stopped worker blocks only the first restore: a later one finds the chunk already stored.
 test_expect_success 'an incomplete backup is restored only on request' '
     small_cluster s --gateways 1 && fails_with "several clusters" restore disk/repo &&
-    fails_with "no backup 1234" restore --id 1234 disk/repo && fails_with --partial restore --id $incomplete disk/repo &&
-    dfs-client rm /tree/a /tree/large && kill -STOP $(cluster_pid s w1) &&
-    { dfs-client backup restore --partial --password-file password disk/repo 2>ended & } && job=$! &&
+    fails_with "no backup 1234" restore --id 1234 disk/repo && kill -STOP $(cluster_pid s w1) &&
+    { dfs-client backup restore --id $incomplete --partial --password-file password disk/repo 2>ended & } && job=$! &&
     wait_until 60 dfs-client stat /tree/a && kill -KILL $(pgrep -P $job) && kill -CONT $(cluster_pid s w1) &&
     ! wait $job && grep "restic has ended early" ended && ! grep "not restored" ended &&
+    fails_with --partial restore disk/repo &&
     fails_with "finished without 1 " restore --partial disk/repo && grep "/new: not restored" err &&
     dfs-client cat /tree/large | cmp - tree/large && dfs-client share --who /tree | grep anna
 '
