@@ -201,6 +201,7 @@ static int read_head (const char *path, head_t *out)
     *out = (head_t){0};
     if (fd < 0)
         return errno == ENOENT ? 0 : errno;
+    posix_fadvise (fd, 0, 0, POSIX_FADV_RANDOM); /* the two reads look sequential */
     const bool failed =
         pread (fd, &metas[0], sizeof *metas, sizeof (db_page_t)) < 0 ||
         pread (fd, &metas[1], sizeof *metas,
