@@ -90,6 +90,21 @@ test_expect_success SAMBA,SMB 'a listing of 500 files takes at most 20 requests'
     done
 '
 
+test_expect_success SAMBA,SMB 'a slow listing adds about one request for each second' '
+    started=$(date +%s) && before=$(broker_requests) && python3 -c "
+import os, time
+os.chdir(\"$share/many\")
+os.setuid(1002)
+names, end = os.listdir(), time.monotonic() + 4
+while time.monotonic() < end:
+    for name in names:
+        assert \"user.DOSATTRIB\" in os.listxattr(name)
+    time.sleep(0.001)
+" &&
+    used=$(($(broker_requests) - before)) && seconds=$(($(date +%s) - started + 1)) &&
+    echo "$used requests in $seconds s" && test $used -le $((8 + seconds * 8 / 7))
+'
+
 test_expect_success SAMBA,SMB 'one connection keeps saving while the leader and a worker are killed' '
     victim=$(who_leads) && head -c 30000000 /dev/urandom >large &&
     { smb anna "put owner started; $(for name in two one two large; do save_commands $name report.docx; done | tr -d "\n")" & } &&

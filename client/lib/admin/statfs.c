@@ -4,7 +4,7 @@
  * limited by its quotas. Any thread may call the function. */
 #include <string.h>
 
-#include "client/lib/session/client.h"
+#include "client/lib/namespace/quota.h"
 
 static bool accepts_chunks (const dfs_worker_info_t *worker)
 {
@@ -12,6 +12,8 @@ static bool accepts_chunks (const dfs_worker_info_t *worker)
 }
 
 typedef struct limits {
+    int code;
+    uint32_t replicas;
     bool has_byte_quota;
     uint64_t used;                   /* bytes counted by the nearest byte quota */
     uint64_t left_bytes, left_files; /* the minimum over all quotas */
@@ -24,11 +26,8 @@ static uint64_t min_remaining (uint64_t before, uint64_t limit, uint64_t used)
     return limit && left < before ? left : before;
 }
 
-static int apply_quota (const dfs_quota_t *quota, void *arg)
+static void apply_quota (limits_t *limits, const Dfs__Below *usage)
 {
-    const dfs_usage_t *usage = &quota->usage;
-    limits_t *limits = arg;
-
     if (usage->quota_bytes && !limits->has_byte_quota) {
         limits->has_byte_quota = true;
         limits->used = usage->bytes;
@@ -38,18 +37,29 @@ static int apply_quota (const dfs_quota_t *quota, void *arg)
     limits->left_files =
         min_remaining (limits->left_files, usage->quota_files,
                        usage->files + usage->directories + usage->others);
-    return 0;
+}
+
+static void use_attr (size_t i, int code, const Dfs__Attr *attr, void *arg)
+{
+    limits_t *limits = arg;
+
+    (void)i;
+    limits->code = code;
+    if (!attr)
+        return;
+    limits->replicas = attr->replicas;
+    for (size_t k = 0; k < attr->n_quotas; k++)
+        apply_quota (limits, attr->quotas[k]->below);
 }
 
 int dfs_statfs (dfs_t *dfs, dfs_at_t at, dfs_space_t *space, dfs_error_t *err)
 {
     dfs_status_t status;
-    dfs_attr_t attr;
     limits_t limits = {.left_bytes = UINT64_MAX, .left_files = UINT64_MAX};
-    int rc = dfs_at_stat (dfs, at, true, &attr, err);
+    int rc = quota_query_one (dfs, at, use_attr, &limits, err);
 
-    if (rc == 0)
-        rc = dfs_quotas (dfs, at, apply_quota, &limits, err);
+    if (rc == 0 && limits.code < 0)
+        rc = fail (err, limits.code, "%s", dfs_error_text (limits.code));
     if (rc == 0)
         rc = dfs_status (dfs, &status, err);
     if (rc < 0)
@@ -62,7 +72,7 @@ int dfs_statfs (dfs_t *dfs, dfs_at_t at, dfs_space_t *space, dfs_error_t *err)
         space->bytes += worker->bytes_used + worker->bytes_free;
         space->bytes_free += accepts_chunks (worker) ? worker->bytes_free : 0;
     }
-    uint64_t replicas = attr.replicas ? attr.replicas : 1;
+    uint64_t replicas = limits.replicas ? limits.replicas : 1;
     space->bytes /= replicas;
     space->bytes_free /= replicas;
     if (limits.left_bytes < space->bytes_free)

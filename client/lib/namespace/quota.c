@@ -147,8 +147,8 @@ static void use_below (size_t i, int code, const Dfs__Attr *attr, void *arg)
         copy_usage (attr->below, usage->out);
 }
 
-static int query_one (dfs_t *dfs, dfs_at_t at, quota_result_f on_result, void *arg,
-                      dfs_error_t *err)
+int quota_query_one (dfs_t *dfs, dfs_at_t at, quota_result_f on_result, void *arg,
+                     dfs_error_t *err)
 {
     const ProtobufCBinaryData path = at_path (at);
     batch_t batch = {.n = 1, .on_result = on_result, .arg = arg};
@@ -159,7 +159,7 @@ static int query_one (dfs_t *dfs, dfs_at_t at, quota_result_f on_result, void *a
 static int usage_local (dfs_t *dfs, dfs_at_t at, dfs_usage_t *out, dfs_error_t *err)
 {
     usage_t usage = {.out = out};
-    int rc = query_one (dfs, at, use_below, &usage, err);
+    int rc = quota_query_one (dfs, at, use_below, &usage, err);
 
     if (rc == 0 && usage.code < 0)
         rc = fail (err, usage.code, "%s", dfs_error_text (usage.code));
@@ -208,7 +208,7 @@ int dfs_quotas (dfs_t *dfs, dfs_at_t at,
                 dfs_error_t *err)
 {
     quotas_t quotas = {.n = 0};
-    int rc = query_one (dfs, at, use_quotas, &quotas, err);
+    int rc = quota_query_one (dfs, at, use_quotas, &quotas, err);
 
     if (rc == 0 && quotas.code < 0)
         rc = fail (err, quotas.code, "%s", dfs_error_text (quotas.code));
@@ -267,7 +267,7 @@ int quota_of_file (dfs_t *dfs, dfs_at_t at, uint64_t *max_size, uint64_t *left,
     if (rc < 0)
         return rc;
     limit.has_owner = client_facts (dfs).level_max >= FEATURE_OWNER_QUOTA;
-    rc = query_one (dfs, at, use_limit, &limit, err);
+    rc = quota_query_one (dfs, at, use_limit, &limit, err);
     if (rc == 0 && limit.code < 0)
         rc = fail (err, limit.code, "%s", dfs_error_text (limit.code));
     *max_size = limit.max_size;

@@ -11,6 +11,8 @@
 typedef void (*quota_result_f) (size_t i, int code, const Dfs__Attr *attr, void *arg);
 int quota_query (dfs_t *dfs, const char *const *paths, size_t n,
                  quota_result_f on_result, void *arg, dfs_error_t *err);
+int quota_query_one (dfs_t *dfs, dfs_at_t at, quota_result_f on_result, void *arg,
+                     dfs_error_t *err);
 /* Implements dfs_file_quota for the file AT. */
 int quota_of_file (dfs_t *dfs, dfs_at_t at, uint64_t *max_size, uint64_t *left,
                    dfs_error_t *err);

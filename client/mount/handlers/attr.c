@@ -51,27 +51,6 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
         fuse_reply_attr (request->req, &st, seconds (lifetime));
 }
 
-/* The kernel sends a statx even if it has just received all attributes but the birth
- * time. Returns their age, or UINT64_MAX if the name cache no longer has them. */
-static uint64_t recall_lookup (const request_t *request, dfs_attr_t *attr)
-{
-    mount_t *mount = request->mount;
-    char name[NAME_MAX + 1];
-    dfs_attr_t last;
-    node_t *parent = node_table_parent (mount->nodes, request->node, name);
-
-    if (!parent)
-        return UINT64_MAX;
-    const uint64_t age =
-        name_cache_find (mount->name_cache, at_name (parent, name), attr);
-    node_table_put (mount->nodes, parent, 1);
-    node_table_last_attr (mount->nodes, request->node, &last);
-    return age != UINT64_MAX && attr->inode == last.inode &&
-                   attr->version == last.version && attr->ctime_ns == last.ctime_ns
-               ? age
-               : UINT64_MAX;
-}
-
 /* The kernel requests the attributes of a directory before each name that it creates
  * there, so the attributes of directories are cached. */
 static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validated_at)
@@ -82,8 +61,13 @@ static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validate
     uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, request->node->inode,
                                         attr, &changes);
 
-    if (age >= max_age && (statx_is_pending () || request->node->checks_walks))
-        age = recall_lookup (request, attr);
+    /* The kernel sends a statx even if it has just received all attributes but the
+     * birth time. It caches the attributes of an enforced directory only briefly. */
+    if (age >= max_age &&
+        (statx_is_pending () ||
+         (request->node->enforced &&
+          node_table_directory (mount->nodes, request->node) == request->node->inode)))
+        age = entry_recall (mount, request->node, attr);
     if (age < max_age) {
         *validated_at -= age;
         return 0;

@@ -140,6 +140,24 @@ bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_
     return renamed.needs_retry;
 }
 
+uint64_t entry_recall (mount_t *mount, node_t *node, dfs_attr_t *attr)
+{
+    char name[NAME_MAX + 1];
+    dfs_attr_t last;
+    node_t *parent = node_table_parent (mount->nodes, node, name);
+
+    if (!parent)
+        return UINT64_MAX;
+    const uint64_t age =
+        name_cache_find (mount->name_cache, at_name (parent, name), attr);
+    node_table_put (mount->nodes, parent, 1);
+    node_table_last_attr (mount->nodes, node, &last);
+    return age != UINT64_MAX && attr->inode == last.inode &&
+                   attr->version == last.version && attr->ctime_ns == last.ctime_ns
+               ? age
+               : UINT64_MAX;
+}
+
 void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
                               const dfs_attr_t *attr, struct stat *st)
 {

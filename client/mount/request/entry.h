@@ -25,6 +25,9 @@ void entry_fill_node (mount_t *mount, node_t *node, dfs_attr_t attr, uint64_t ca
  * may cache the entry for CACHE_NS. Returns rename_effect_t.needs_retry. */
 bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,
                  struct fuse_entry_param *entry);
+/* Gets the attributes that the kernel last received for NODE from the name cache.
+ * Returns their age, or UINT64_MAX if they are not cached or may have changed. */
+uint64_t entry_recall (mount_t *mount, node_t *node, dfs_attr_t *attr);
 
 /* Fills ENTRY for ATTR at ORIGIN, which has NAME in PARENT. Returns a reference to its
  * node. */

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "client/lib/dfs_fs.h"
+#include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
+#include "client/mount/request/verdicts.h"
 #include "common/clock.h"
 #include "common/map.h"
 
@@ -35,11 +37,15 @@ static ssize_t read_live (request_t *request, const open_file_t *open, const cha
     node_t *node = request->node;
     /* The kernel asks for the capability before a write, which must not wait. */
     const bool before_write = open && name && strcmp (name, XATTR_CAPABILITY) == 0;
-    const bool refresh =
-        !before_write && request->started_at >= node->xattrs_valid_until;
+    dfs_attr_t attr;
+    /* The kernel keeps an entry slightly longer than its lifetime, so a lookup does not
+     * always renew the lifetime first. */
+    const bool refresh = !before_write &&
+                         request->started_at >= node->xattrs_valid_until &&
+                         (open || entry_recall (mount, node, &attr) >=
+                                      verdicts_attr_max_age (mount, node));
     ssize_t n = dfs_xattr_cached (mount->dfs, node->inode, refresh, name, buf, size,
                                   &request->err);
-    dfs_attr_t attr;
 
     if (refresh && (n >= 0 || n == DFS_ENOATTR))
         node->xattrs_valid_until = request->started_at + mount->cache_ns;

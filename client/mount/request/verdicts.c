@@ -45,14 +45,16 @@ static void store (const request_t *request, uint32_t uid, uint64_t key, int bit
     pthread_mutex_unlock (&lock);
 }
 
-/* Returns a current verdict that includes NEEDED, or 0. */
+/* Returns a current verdict that includes NEEDED, or 0. A verdict expires shortly
+ * before the name cache does, so that one request renews both. */
 static int recall (const request_t *request, uint32_t uid, uint64_t key, int needed)
 {
     pthread_mutex_lock (&lock);
     const slot_t slot = slots[map_hash (map_hash (key) + uid) % SLOTS];
     pthread_mutex_unlock (&lock);
     return slot.key == key && slot.uid == uid && (slot.bits & needed) == needed &&
-                   request->started_at <= slot.asked_at + max_age (request->mount)
+                   request->started_at <=
+                       slot.asked_at + max_age (request->mount) / 8 * 7
                ? slot.bits
                : 0;
 }
@@ -87,6 +89,8 @@ static int ask (request_t *request, dfs_t *dfs, uint32_t uid, dfs_at_t at,
     }
     const int bits = dfs_caller_access (dfs, at, &caller, access_class, &request->err);
     free (gids);
+    if (bits >= 0 && dfs == request->mount->dfs)
+        name_cache_note_reply (request->mount->name_cache, request->started_at);
     return bits;
 }
 

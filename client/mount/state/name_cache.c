@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The cache is direct-mapped, so its size is fixed and a new entry evicts the entry in
- * its slot. A counter orders all changes. An entry is valid if its stamp is not older
+/* The cache is set-associative, so its size is fixed and a new entry evicts the oldest
+ * of its set. A counter orders all changes. An entry is valid if its stamp is not older
  * than the last change of its inode and of its parent. Inodes that share a slot
  * invalidate each other's entries. */
 #include "client/mount/state/name_cache.h"
@@ -16,16 +16,14 @@
 #include "common/units.h"
 
 #define SLOTS       32768
+#define WAYS        8
 #define MAX_AGE     (60 * SEC) /* even an unchanged entry expires at this age */
 #define EVENT_DELAY (50 * MS)  /* the cluster reports a change within this time */
 
-/* A slot holds the most recently stored of the names that hash to it. */
 typedef struct slot {
     uint64_t parent;
     char *name; /* NULL if the slot is empty */
     name_cache_stamp_t stamp;
-    /* change counter at the last local change of a name in this slot */
-    uint64_t changed;
     dfs_attr_t attr;
 } slot_t;
 
@@ -39,6 +37,7 @@ struct name_cache {
     /* The last change of the inodes that hash to each slot. */
     uint64_t attr_changed[SLOTS];  /* of their attributes */
     uint64_t names_changed[SLOTS]; /* by another client, possibly of their entries */
+    uint64_t set_changed[SLOTS / WAYS]; /* the last local change of a name in a set */
     slot_t slots[SLOTS];
 };
 
@@ -47,10 +46,29 @@ static size_t slot_of (uint64_t inode)
     return map_hash (inode) % SLOTS;
 }
 
-static slot_t *find_slot (name_cache_t *self, dfs_at_t at)
+static size_t set_of (dfs_at_t at)
 {
     uint64_t name = map_hash_bytes (at.path, strlen (at.path));
-    return &self->slots[map_hash (at.inode ^ name) % SLOTS];
+    return map_hash (at.inode ^ name) % (SLOTS / WAYS);
+}
+
+static bool holds (const slot_t *slot, dfs_at_t at)
+{
+    return slot->name && slot->parent == at.inode && strcmp (slot->name, at.path) == 0;
+}
+
+/* Returns the slot that holds AT, or else the oldest slot of its set. */
+static slot_t *find_slot (name_cache_t *self, dfs_at_t at)
+{
+    slot_t *const set = &self->slots[set_of (at) * WAYS], *oldest = set;
+
+    for (slot_t *slot = set; slot < set + WAYS; slot++) {
+        if (holds (slot, at))
+            return slot;
+        if (slot->stamp.at < oldest->stamp.at)
+            oldest = slot;
+    }
+    return oldest;
 }
 
 /* --- changes by other clients --- */
@@ -113,8 +131,7 @@ uint64_t name_cache_find (name_cache_t *self, dfs_at_t at, dfs_attr_t *attr)
 
     pthread_mutex_lock (&self->lock);
     const slot_t *slot = find_slot (self, at);
-    if (slot->name && slot->parent == at.inode && strcmp (slot->name, at.path) == 0 &&
-        is_valid (self, slot, now)) {
+    if (holds (slot, at) && is_valid (self, slot, now)) {
         *attr = slot->attr;
         age = now - self->current_at;
     }
@@ -146,14 +163,22 @@ static bool has_one_name (const dfs_attr_t *attr)
     return S_ISDIR (attr->mode) || attr->nlink == 1;
 }
 
+void name_cache_note_reply (name_cache_t *self, uint64_t sent_at)
+{
+    pthread_mutex_lock (&self->lock);
+    if (sent_at > self->current_at + EVENT_DELAY)
+        self->current_at = sent_at - EVENT_DELAY;
+    pthread_mutex_unlock (&self->lock);
+}
+
 void name_cache_add (name_cache_t *self, const name_cache_stamp_t *stamp, dfs_at_t at,
                      const dfs_attr_t *attr)
 {
+    name_cache_note_reply (self, stamp->at);
     pthread_mutex_lock (&self->lock);
     slot_t *slot = find_slot (self, at);
-    if (stamp->at > EVENT_DELAY && stamp->at - EVENT_DELAY > self->current_at)
-        self->current_at = stamp->at - EVENT_DELAY;
-    if (self->live && attr && has_one_name (attr) && stamp->changes >= slot->changed) {
+    if (self->live && attr && has_one_name (attr) &&
+        stamp->changes >= self->set_changed[set_of (at)]) {
         free (slot->name);
         slot->name = memory_strdup (at.path);
         slot->parent = at.inode;
@@ -174,9 +199,11 @@ void name_cache_invalidate_name (name_cache_t *self, dfs_at_t at)
 {
     pthread_mutex_lock (&self->lock);
     slot_t *slot = find_slot (self, at);
-    slot->changed = ++self->changes;
-    free (slot->name);
-    slot->name = NULL;
+    self->set_changed[set_of (at)] = ++self->changes;
+    if (holds (slot, at)) {
+        free (slot->name);
+        *slot = (slot_t){0};
+    }
     pthread_mutex_unlock (&self->lock);
 }
 

@@ -34,6 +34,9 @@ name_cache_stamp_t name_cache_stamp (name_cache_t *self);
  * since STAMP. The result is meaningful only while the cluster keeps replying. */
 bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *stamp,
                               uint64_t parent, uint64_t inode);
+/* Records a reply to a read of the live tree that was sent at the monotonic time
+ * SENT_AT. It shows that the feed has reported the earlier changes. */
+void name_cache_note_reply (name_cache_t *self, uint64_t sent_at);
 /* Stores the reply to a lookup of AT that was sent at STAMP. ATTR is NULL if the name
  * does not exist; such a reply only shows that the cluster is reachable. */
 void name_cache_add (name_cache_t *self, const name_cache_stamp_t *stamp, dfs_at_t at,
