@@ -163,16 +163,24 @@ class Sweep:
         return wrong and [f"the task reported: {outcome}"] + wrong
 
     def check(self, case):
-        """Performs one run, prints its violations, and returns True if there are any."""
+        """Performs one run, prints its violations, and returns True if there are any.
+
+        Caches and resent requests make the number of requests vary. If the run ends before the drawn request,
+        another run fails its last request, so that no case of the sample passes without a fault.
+        """
         place = self.prepare()
         outcome = self.run_with_fault(case, place)
-        request = self.injector.failed_request()
+        request, count = self.injector.failed_request(), self.injector.count()
         self.injected += bool(request)
         wrong = self.violations(outcome, place)
         self.finish(place)
         if wrong:
             print(f"VIOLATION: SWEEP_TASKS={self.task.name} SWEEP_CASE={case} ({request})", *wrong[:12], sep="\n    ", flush=True)
-        return bool(wrong)
+            return True
+        drawn = case.rstrip("+").split(":")[1]
+        if 0 < count < int(drawn) and not os.environ.get("SWEEP_CASE"):
+            return self.check(case.replace(f":{drawn}", f":{count}"))
+        return False
 
 
 def main(tasks):
