@@ -11,6 +11,9 @@ test_expect_success 'two clusters start' '
     sweep_cluster home --workers 1 --replicas 1 && dfs-client remote add invitation && dfs-client share / anna --manage
 '
 sweep_cases python3 mirror
+test_expect_success python3 'a mirror keeps an encrypted directory if the lookup of its parent is denied' '
+    (SWEEP_CASE=$(seq -f denial:%g 8 15) && export SWEEP_CASE && sweep mirror encrypted-round)
+'
 test_expect_success 'the clusters stop cleanly' 'cluster_down home && cluster_down away'
 
 test_done

@@ -9,8 +9,9 @@
 
 /* --- the tops --- */
 
-/* Reads the nearest existing directory above REL. The user needs no permission on
- * it. */
+/* Reads the nearest existing directory above REL. The user needs no permission above
+ * the top. Inside the tree, a denial is an error: without its parent, a directory would
+ * seem to have its own key, and a mirror would replace it. */
 static void stat_above (tree_job_t *self, const tree_root_t *tree, const char *rel,
                         tree_entry_t *dir)
 {
@@ -27,7 +28,7 @@ static void stat_above (tree_job_t *self, const tree_root_t *tree, const char *r
                        (self->between && !self->options.exact ? TREE_XATTRS : 0),
                    dir, &err);
     }
-    if (err.code && err.code != DFS_EPERM && err.code != DFS_ENOTDIR)
+    if (err.code && (err.code != DFS_EPERM || *rel) && err.code != DFS_ENOTDIR)
         self->fatal = err;
     free (path);
 }
