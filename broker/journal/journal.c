@@ -280,7 +280,7 @@ int journal_read (journal_t *self, uint64_t from, uint64_t to, size_t max,
         const wal_entry_t *e = &read.entries[i];
         bool command = e->type == RECORD_COMMAND;
         each (&(journal_entry_t){e->index, e->term, command ? e->data : NULL,
-                                 command ? e->len : 0, 0},
+                                 command ? e->len : 0, 0, JOURNAL_COMMITTED},
               arg);
     }
     wal_entries_free (&read);

@@ -27,18 +27,32 @@ typedef struct journal journal_t;
 
 enum journal_role { JOURNAL_FOLLOWER, JOURNAL_CANDIDATE, JOURNAL_LEADER };
 
+/* When the leader may deliver an entry (doc/design/early-replies.md). An entry that is
+ * delivered before its commit is tentative until it is settled, which means committed
+ * and durable on this broker. */
+enum journal_delivery {
+    JOURNAL_COMMITTED, /* only after its commit */
+    JOURNAL_PASSABLE,  /* also tentatively, if an early entry follows it */
+    JOURNAL_EARLY,     /* as soon as a quorum plus one of the voters holds it */
+};
+#define JOURNAL_TENTATIVE_MAX 4096
+
 typedef struct journal_entry {
     uint64_t index;
     uint64_t term;
     const void *data; /* borrowed during the callback */
     size_t len;
     uint64_t cookie; /* of the proposal when made here in this run, else 0 */
+    enum journal_delivery delivery; /* JOURNAL_COMMITTED unless it is tentative */
 } journal_entry_t;
 
 typedef struct journal_events {
     /* Committed entries in order, each exactly once in a run, starting behind `applied`
-     * of the config. A batch is what one fsync covered. */
+     * of the config. A batch is what one fsync covered. It is tentative as a whole or not
+     * at all. The journal fails with DFS_ESTALE if a tentative entry is replaced. */
     void (*committed) (const journal_entry_t *entries, size_t n, void *arg);
+    /* The tentative entries up to INDEX are settled. */
+    void (*settled) (uint64_t index, void *arg);
     /* Proposals that will never commit (lost leadership). */
     void (*dropped) (const uint64_t *cookies, size_t n, int code, void *arg);
     /* At each change of role, term or leader, whose name it is ("": not known). LEADER
@@ -136,6 +150,7 @@ typedef struct journal_proposal {
     const void *data; /* copied */
     size_t len;       /* at most 1 MiB */
     uint64_t cookie;
+    enum journal_delivery delivery;
 } journal_proposal_t;
 
 /* Proposes N entries as one batch, in order. DFS_EAGAIN when too much is in flight (64

@@ -30,6 +30,7 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/raft/raft_private.h \
 	broker/journal/raft/raft_follower_reads.c \
 	broker/journal/raft/raft_reads.c \
+	broker/journal/raft/raft_receipts.c \
 	broker/journal/raft/raft_send.c \
 	broker/journal/raft/raft_start.c \
 	broker/journal/raft/raft_tail.c broker/journal/raft/raft_tail.h \
@@ -121,8 +122,9 @@ t_unit_broker_journal_raft_wire_SOURCES = t/unit/broker/journal/raft_wire.c $(ra
 t_unit_broker_journal_raft_wire_LDADD = $(raft_hand_libs)
 t_sim_raft_raft_sim_SOURCES = t/sim/raft/raft_sim.c t/sim/raft/raft_orders.c \
 	t/sim/raft/raft_faults.c t/sim/raft/raft_events.c t/sim/raft/raft_plants.c \
+	t/sim/raft/raft_early.c \
 	t/sim/raft/raft_world.c t/sim/raft/raft_world.h t/sim/raft/raft_world_private.h
-t_sim_raft_raft_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=raft_step \
+t_sim_raft_raft_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=raft_step -Wl,--wrap=driver_held \
 	-Wl,--wrap=guard_write_begin -Wl,--wrap=guard_sole_voter \
 	-Wl,--wrap=driver_send_ping -Wl,--wrap=driver_floor_vote
 t_sim_raft_raft_sim_LDADD = $(journal_libs) $(CMOCKA_LIBS)

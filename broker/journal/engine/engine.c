@@ -123,9 +123,9 @@ static void submit (journal_t *self, const queue_t *queue, uint64_t now)
         if (!proposals)
             abort ();
         for (size_t i = 0; i < queue->n; i++)
-            proposals[i] =
-                (journal_proposal_t){queue->bytes + queue->items[i].offset,
-                                     queue->items[i].len, queue->items[i].cookie};
+            proposals[i] = (journal_proposal_t){
+                queue->bytes + queue->items[i].offset, queue->items[i].len,
+                queue->items[i].cookie, queue->items[i].delivery};
         /* When the core has failed, they may be on their way to others, and commit:
          * whoever leads next is asked again, and knows. */
         if (raft_driver_submit (self->driver, now, proposals, queue->n, &err) &&

@@ -48,14 +48,15 @@ void engine_listen (journal_t *self, uint64_t now)
 
 /* Returns true if the packet confirms reads, and a datagram is enough for it. A
  * repeated request uses the connection, and so does a request to a leader that may be
- * idle. A reply takes the same path as the packet that caused it. */
+ * idle. A reply takes the same path as the packet that caused it. A lost receipt only
+ * makes the leader wait for the commit. */
 static bool send_confirmation (journal_t *self, const char *name, const void *bytes,
                                size_t len)
 {
     const uint32_t kind = wire_kind (bytes, len);
     bool suitable = kind == WIRE_PING || kind == WIRE_READ
                         ? !raft_driver_reads_late (self->driver)
-                        : kind > WIRE_PING && self->answers;
+                        : kind == WIRE_RECEIPT || (kind > WIRE_PING && self->answers);
 
     if (kind == WIRE_READ) {
         suitable &= self->clock < self->read_sent_at + IDLE_MS / 2;

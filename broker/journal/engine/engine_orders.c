@@ -90,6 +90,12 @@ static void committed (const journal_entry_t *entries, size_t n, void *arg)
     self->events.committed (entries, n, self->events.arg);
 }
 
+static void settled (uint64_t index, void *arg)
+{
+    journal_t *self = arg;
+    self->events.settled (index, self->events.arg);
+}
+
 static void dropped (const uint64_t *cookies, size_t n, int code, void *arg)
 {
     journal_t *self = arg;
@@ -265,6 +271,7 @@ bool engine_start (journal_t *self, uint64_t now)
                 .send = send,
                 .install = install,
                 .committed = committed,
+                .settled = settled,
                 .dropped = dropped,
                 .role = role,
                 .read_point = read_point,

@@ -36,7 +36,8 @@ static int take_entry (const wal_entry_t *e, journal_visit_f *visit, void *arg,
                        journal_tail_t *out, dfs_error_t *err)
 {
     const journal_entry_t entry = {e->index, e->term, e->data,
-                                   e->type == RECORD_COMMAND ? e->len : 0, 0};
+                                   e->type == RECORD_COMMAND ? e->len : 0, 0,
+                                   JOURNAL_COMMITTED};
 
     out->index = e->index;
     out->term = e->term;

@@ -25,8 +25,8 @@ void queue_push (queue_t *self, const journal_proposal_t *proposal)
     self->items = grown (self->items, &self->n_cap, self->n + 1, sizeof *self->items);
     if (proposal->len)
         memcpy (self->bytes + self->len, proposal->data, proposal->len);
-    self->items[self->n++] =
-        (queue_item_t){self->len, (uint32_t)proposal->len, proposal->cookie};
+    self->items[self->n++] = (queue_item_t){self->len, (uint32_t)proposal->len,
+                                            proposal->delivery, proposal->cookie};
     self->len += proposal->len;
 }
 

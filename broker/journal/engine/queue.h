@@ -16,6 +16,7 @@
 typedef struct queue_item {
     size_t offset;
     uint32_t len;
+    enum journal_delivery delivery;
     uint64_t cookie;
 } queue_item_t;
 

@@ -4,9 +4,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/journal/raft/raft_private.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/metrics/histogram.h"
 
 /* Proposals from INDEX on will not commit. */
@@ -158,8 +160,11 @@ static void deliver (raft_driver_t *self, const wal_entry_t *entries, size_t n)
             continue;
         bytes += e->len + PROPOSAL_OVERHEAD;
         bool command = e->type == RECORD_COMMAND;
-        out[k++] = (journal_entry_t){e->index, e->term, command ? e->data : NULL,
-                                     command ? e->len : 0, cookie};
+        out[k++] = (journal_entry_t){.index = e->index,
+                                     .term = e->term,
+                                     .data = command ? e->data : NULL,
+                                     .len = command ? e->len : 0,
+                                     .cookie = cookie};
     }
     if (k) {
         self->applied = out[k - 1].index;
@@ -216,8 +221,44 @@ static int fetch (raft_driver_t *self, uint64_t from, uint64_t to, size_t max,
     return self->config.ops.read (from, to, max, false, out, self->config.ops.arg);
 }
 
+/* The proposals stay in the list, so that they count as in flight until they settle. */
+static void deliver_tentatively (raft_driver_t *self)
+{
+    if (self->early <= self->applied || self->failed.code || raft_driver_full (self))
+        return;
+    const size_t n = driver_early_end (self, driver_held (self)) - self->applied;
+    if (n == 0)
+        return;
+    journal_entry_t *out = memory_zalloc (n * sizeof *out);
+    size_t bytes = 0;
+    for (size_t i = 0; i < n; i++) {
+        const wal_entry_t *e = raft_tail_get (&self->tail, ++self->applied);
+        const raft_cookie_t *proposal = driver_proposal (self, e->index);
+        bytes += proposal->weight;
+        out[i] = (journal_entry_t){e->index, e->term,          e->data,
+                                   e->len,   proposal->cookie, proposal->delivery};
+    }
+    self->tentative = self->applied;
+    hand_over (self, self->applied, bytes);
+    self->config.ops.committed (out, n, self->config.ops.arg);
+    free (out);
+}
+
+/* This needs no allowance, because the state machine may wait for it before it frees
+ * the window. */
+static void settle (raft_driver_t *self, uint64_t to)
+{
+    if (self->seen >= MIN (to, self->tentative))
+        return;
+    while (self->seen < MIN (to, self->tentative)) {
+        self->seen++;
+        take_cookie (self, self->seen, driver_term_of (self, self->seen));
+    }
+    self->config.ops.settled (self->seen, self->config.ops.arg);
+}
+
 /* Delivers what is committed and durable here. Durable too: the state machine must
- * never know an entry that this broker's own log may have lost after a crash. */
+ * never save an entry that this broker's own log may have lost after a crash. */
 void driver_advance (raft_driver_t *self)
 {
     if (self->advancing)
@@ -228,6 +269,7 @@ void driver_advance (raft_driver_t *self)
     while (!self->failed.code && !self->r.snapshot.installing) {
         uint64_t to = self->r.commit_index < self->r.last_stored ? self->r.commit_index
                                                                  : self->r.last_stored;
+        settle (self, to);
         size_t max = self->seen < to ? allowance (self) : 0;
         if (max == 0)
             break;
@@ -252,6 +294,8 @@ void driver_advance (raft_driver_t *self)
         wal_entries_free (&read);
         begin_term (self);
     }
+    deliver_tentatively (self);
+    driver_reads_committed (self);
     raft_tail_evict (&self->tail, self->r.last_stored, self->config.cache_bytes);
     self->advancing = false;
 }

@@ -86,6 +86,8 @@ static int take_entries (raft_driver_t *self, struct raft_event *event,
         return driver_fail (
             self, DFS_EDAMAGED,
             "refusing to overwrite log entry %llu, which is already committed", index);
+    if (driver_keep_tentative (self, index) < 0)
+        return self->failed.code;
     driver_drop_cookies (self, index, DFS_ENOTLEADER);
     raft_tail_truncate (&self->tail, index);
     wal_entry_t *entries = calloc (n, sizeof *entries);
@@ -148,6 +150,8 @@ static int take_snapshot (raft_driver_t *self, const struct raft_message *m,
     if (keep_conf (&md->configuration, self->pending.conf, &self->pending.conf_len))
         return driver_fail (self, DFS_EPROTO, "a Raft snapshot lists too many brokers");
     raft_configuration_close (&u->snapshot.metadata.configuration);
+    if (driver_keep_tentative (self, self->seen + 1) < 0)
+        return self->failed.code;
     guard_write_void (&self->writes);
     self->config.ops.install (&self->pending, m->server_id, self->config.ops.arg);
     return DFS_OK;
@@ -347,9 +351,13 @@ int raft_driver_receive (raft_driver_t *self, uint64_t now, uint64_t from,
         driver_reads_request (self, now, from, &packet.ping);
     } else if (packet.kind == WIRE_READ_INDEX) {
         driver_follower_reply (self, now, &packet.ping);
+    } else if (packet.kind == WIRE_RECEIPT) {
+        driver_receipt_take (self, now, peer, &packet.ping);
     } else if (m->type == RAFT_APPEND_ENTRIES) {
         follow_log (self, &packet);
         receive_entries (self, now, m);
+        if (packet.wants_receipt)
+            driver_receipt_send (self, from);
     } else if (m->type == RAFT_INSTALL_SNAPSHOT &&
                driver_ignores_snapshot (self, now, &m->install_snapshot)) {
         rc = DFS_OK;
@@ -421,6 +429,9 @@ int raft_driver_submit (raft_driver_t *self, uint64_t now,
      * in behind what take_entries drops. */
     size_t before = self->n_cookies;
     uint64_t proposed = clock_mono ();
+    for (size_t i = 0; i < n; i++)
+        if (proposals[i].delivery == JOURNAL_EARLY)
+            self->early = first + i;
     int rv = driver_step (self, &event, NULL);
     free (entries);
     if (rv != 0)
@@ -431,7 +442,8 @@ int raft_driver_submit (raft_driver_t *self, uint64_t now,
         size_t weight = proposals[i].len + PROPOSAL_OVERHEAD;
         self->in_flight += weight;
         self->cookies[self->n_cookies++] =
-            (raft_cookie_t){first + i, term, proposals[i].cookie, weight, proposed};
+            (raft_cookie_t){first + i, term, proposals[i].cookie,  weight,
+                            proposed,  now,  proposals[i].delivery};
     }
     return DFS_OK;
 }

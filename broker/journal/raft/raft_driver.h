@@ -41,6 +41,7 @@ typedef struct raft_driver_ops {
      * behind it durable, then call raft_driver_installed. */
     void (*install) (const raft_point_t *point, uint64_t from, void *arg);
     void (*committed) (const journal_entry_t *entries, size_t n, void *arg);
+    void (*settled) (uint64_t index, void *arg);
     void (*dropped) (const uint64_t *cookies, size_t n, int code, void *arg);
     void (*role) (enum journal_role role, uint64_t term, uint64_t leader,
                   const char *address, void *arg);

@@ -100,7 +100,8 @@ size_t raft_driver_servers (const raft_driver_t *self, raft_server_info_t *out,
 
 bool raft_driver_members (const raft_driver_t *self, uint64_t after, raft_point_t *out)
 {
-    if (self->conf_index <= after || self->seen < self->applied)
+    if (self->conf_index <= after ||
+        (self->seen < self->applied && self->applied != self->tentative))
         return false;
     *out = (raft_point_t){.founding = self->founding,
                           .conf_index = self->conf_index,

@@ -12,6 +12,7 @@
 #include "broker/journal/raft/raft_wire.h"
 
 #define PEERS_MAX  32
+#define DEFERRED_MAX 64
 #define READ_BYTES (1024u * 1024) /* from the log at once */
 
 /* Entries sent and not yet confirmed. */
@@ -26,6 +27,7 @@ typedef struct raft_peer {
     guard_peer_t in;        /* G1 */
     uint64_t pong;          /* last round of pings it answered in this term */
     bool fast;              /* it was part of the last majority of pongs */
+    uint64_t received;      /* the index of its last receipt in this term */
     raft_flight_t *flights; /* in order */
     size_t n_flights;
     size_t flights_cap;
@@ -49,6 +51,8 @@ typedef struct raft_cookie {
     uint64_t cookie;
     size_t weight;
     uint64_t proposed; /* when */
+    uint64_t at;       /* the same on the driver's clock */
+    enum journal_delivery delivery;
 } raft_cookie_t;
 
 /* Entries that were delivered and are not known to be applied. */
@@ -85,6 +89,8 @@ struct raft_driver {
     uint8_t conf[POINT_CONF_MAX];
     uint64_t applied;   /* delivered up to */
     uint64_t seen;      /* committed and durable entries looked at up to */
+    uint64_t tentative; /* the last entry that was delivered before its commit */
+    uint64_t early;     /* the last JOURNAL_EARLY proposal of this term */
     uint64_t lead_term; /* this term began with our barrier at... */
     uint64_t lead_index;
     uint64_t founding; /* of the log, or of the leader that a newcomer follows */
@@ -107,6 +113,8 @@ struct raft_driver {
     raft_read_t *reads;
     size_t n_reads;
     size_t reads_cap;
+    raft_read_t deferred[DEFERRED_MAX]; /* of followers, until their index commits */
+    size_t n_deferred;
     uint64_t round;
     uint64_t round_due;      /* when the last round must be repeated */
     bool round_repeated;     /* the last round repeats a late one */
@@ -152,6 +160,19 @@ void driver_floor_vote (raft_driver_t *self, struct raft_message *m);
 
 /* Delivers what is committed and durable here; begins a leader's term. */
 void driver_advance (raft_driver_t *self);
+/* raft_receipts.c. Sends a receipt to LEADER, whose entries have just been processed. */
+void driver_receipt_send (raft_driver_t *self, uint64_t leader);
+void driver_receipt_take (raft_driver_t *self, uint64_t now, raft_peer_t *peer,
+                          const wire_ping_t *receipt);
+/* Returns the last entry that a quorum plus one of the voters holds, or 0. */
+uint64_t driver_held (raft_driver_t *self);
+/* Returns the proposal of the entry INDEX in the current term, or NULL. */
+const raft_cookie_t *driver_proposal (const raft_driver_t *self, uint64_t index);
+/* Returns the index up to which the entries up to HELD may be delivered tentatively. */
+uint64_t driver_early_end (const raft_driver_t *self, uint64_t held);
+/* Fails the driver if the log is replaced from INDEX on, and tentative entries with it. */
+int driver_keep_tentative (raft_driver_t *self, uint64_t index);
+
 /* Proposals from INDEX on will not commit. */
 void driver_drop_cookies (raft_driver_t *self, uint64_t index, int code);
 /* Nothing that was delivered waits to be applied any more, up to INDEX. */
@@ -184,8 +205,11 @@ void driver_reads_sent (raft_driver_t *self, uint64_t now, bool repeated);
 /* Handles a follower's WIRE_READ. */
 void driver_reads_request (raft_driver_t *self, uint64_t now, uint64_t from,
                            const wire_ping_t *request);
-void driver_send_read_index (raft_driver_t *self, uint64_t to, uint64_t round,
-                             uint64_t index);
+/* Sends the deferred read indexes that are committed by now. */
+void driver_reads_committed (raft_driver_t *self);
+/* Sends a WIRE_READ_INDEX or a WIRE_RECEIPT. */
+void driver_send_index (raft_driver_t *self, uint64_t to, unsigned kind, uint64_t round,
+                        uint64_t index);
 
 /* The reads of a follower (raft_follower_reads.c). driver_follower_read returns false
  * if there is no leader to ask. */

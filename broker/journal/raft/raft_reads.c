@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/journal/raft/raft_private.h"
 
@@ -64,6 +65,31 @@ bool raft_driver_reads_late (const raft_driver_t *self)
     return self->round_repeated;
 }
 
+/* A read must also see the entries that have got an early reply. */
+static uint64_t read_index (const raft_driver_t *self)
+{
+    return MAX (MAX (self->r.commit_index, self->lead_index), self->tentative);
+}
+
+/* A follower takes a read index for a commit index, so its reply waits for the commit.
+ * If the list is full, the follower repeats its request. */
+static void reply_to_follower (raft_driver_t *self, raft_read_t read)
+{
+    if (read.index <= self->r.commit_index)
+        driver_send_index (self, read.from, WIRE_READ_INDEX, read.cookie, read.index);
+    else if (self->n_deferred < DEFERRED_MAX)
+        self->deferred[self->n_deferred++] = read;
+}
+
+void driver_reads_committed (raft_driver_t *self)
+{
+    const size_t n = self->n_deferred;
+
+    self->n_deferred = 0;
+    for (size_t i = 0; i < n; i++)
+        reply_to_follower (self, self->deferred[i]);
+}
+
 static void answer (raft_driver_t *self)
 {
     unsigned need = majority (self);
@@ -75,7 +101,7 @@ static void answer (raft_driver_t *self)
             self->r.commit_index < self->lead_index)
             break;
         if (read->from)
-            driver_send_read_index (self, read->from, read->cookie, read->index);
+            reply_to_follower (self, *read);
         else
             self->config.ops.read_point (read->cookie, DFS_OK, read->index,
                                          self->config.ops.arg);
@@ -98,8 +124,7 @@ void driver_reads_add (raft_driver_t *self, raft_read_t read)
 
 static void confirm (raft_driver_t *self, uint64_t now, uint64_t from, uint64_t cookie)
 {
-    uint64_t index = self->r.commit_index;
-    index = index > self->lead_index ? index : self->lead_index;
+    uint64_t index = read_index (self);
     bool idle = self->n_reads == 0;
     driver_reads_add (self, (raft_read_t){cookie, index, self->round + 1, from, now});
     if (idle)
@@ -132,7 +157,9 @@ void driver_reads_request (raft_driver_t *self, uint64_t now, uint64_t from,
                  (server->id == self->config.id || server->id == from);
     }
     if (votes >= majority (self) && self->r.commit_index >= self->lead_index)
-        driver_send_read_index (self, from, request->round, self->r.commit_index);
+        reply_to_follower (self, (raft_read_t){.cookie = request->round,
+                                               .index = read_index (self),
+                                               .from = from});
     else if (self->n_reads < QUEUED_MAX)
         confirm (self, now, from, request->round);
 }
@@ -173,7 +200,7 @@ void driver_reads_drop (raft_driver_t *self)
         if (!self->reads[i].from)
             self->config.ops.read_point (self->reads[i].cookie, DFS_ENOTLEADER, 0,
                                          self->config.ops.arg);
-    self->n_reads = 0;
+    self->n_reads = self->n_deferred = 0;
     for (size_t i = 0; i < self->n_peers; i++)
         self->peers[i].pong = 0;
     self->round = self->full_round_due = 0;

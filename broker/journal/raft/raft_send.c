@@ -93,7 +93,9 @@ void driver_ground (raft_driver_t *self)
     for (size_t i = 0; i < self->n_peers; i++) {
         ground (&self->peers[i]);
         self->peers[i].resend.active = false;
+        self->peers[i].received = 0;
     }
+    self->early = 0;
 }
 
 void driver_landed (raft_driver_t *self, uint64_t from,
@@ -160,6 +162,7 @@ static void send_entries (raft_driver_t *self, const struct raft_message *m)
         if (n) {
             a->entries = entries;
             a->n_entries = n;
+            packet.wants_receipt = self->early > a->prev_log_index;
             take_off (self, peer, a->prev_log_index + n, bytes_of (entries, n));
             send_packet (self, &packet);
             a->prev_log_index += n;
@@ -292,11 +295,10 @@ void driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind, uint64_t
     send_packet (self, &packet);
 }
 
-void driver_send_read_index (raft_driver_t *self, uint64_t to, uint64_t round,
-                             uint64_t index)
+void driver_send_index (raft_driver_t *self, uint64_t to, unsigned kind, uint64_t round,
+                        uint64_t index)
 {
-    wire_packet_t packet = {.to = to,
-                            .kind = WIRE_READ_INDEX,
-                            .ping = {self->r.current_term, round, index}};
+    wire_packet_t packet = {
+        .to = to, .kind = kind, .ping = {self->r.current_term, round, index}};
     send_packet (self, &packet);
 }

@@ -121,6 +121,8 @@ uint8_t *wire_encode (const wire_packet_t *packet, size_t *len)
     switch (packet->kind) {
     case RAFT_APPEND_ENTRIES:
         put_append (&c, &m->append_entries);
+        if (packet->wants_receipt)
+            put_u32 (&c, WIRE_RECEIPT);
         break;
     case RAFT_APPEND_ENTRIES_RESULT:
         put_u64 (&c, m->append_entries_result.term);
@@ -157,10 +159,10 @@ uint8_t *wire_encode (const wire_packet_t *packet, size_t *len)
         put_u64 (&c, m->timeout_now.last_log_term);
         break;
     default:
-        assert (packet->kind >= WIRE_PING && packet->kind <= WIRE_READ_INDEX);
+        assert (packet->kind >= WIRE_PING && packet->kind <= WIRE_RECEIPT);
         put_u64 (&c, packet->ping.term);
         put_u64 (&c, packet->ping.round);
-        if (packet->kind == WIRE_READ_INDEX)
+        if (packet->kind >= WIRE_READ_INDEX)
             put_u64 (&c, packet->ping.index);
     }
     *len = size - c.left;
@@ -227,6 +229,9 @@ static void take_body (wire_cursor_t *c, wire_packet_t *packet, void *batch)
     switch (packet->kind) {
     case RAFT_APPEND_ENTRIES:
         take_append (c, packet, batch);
+        packet->wants_receipt = c->left > 0;
+        if (packet->wants_receipt && take_u32 (c) != WIRE_RECEIPT)
+            c->bad = true;
         break;
     case RAFT_APPEND_ENTRIES_RESULT:
         m->append_entries_result.version = 1;
@@ -271,9 +276,10 @@ static void take_body (wire_cursor_t *c, wire_packet_t *packet, void *batch)
     case WIRE_PONG:
     case WIRE_READ:
     case WIRE_READ_INDEX:
+    case WIRE_RECEIPT:
         packet->ping.term = take_u64 (c);
         packet->ping.round = take_u64 (c);
-        if (packet->kind == WIRE_READ_INDEX)
+        if (packet->kind >= WIRE_READ_INDEX)
             packet->ping.index = take_u64 (c);
         c->bad |= packet->ping.term == 0;
         break;

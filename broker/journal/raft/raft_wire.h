@@ -20,11 +20,13 @@
 /* A follower requests the index for a linearizable read, and the leader replies. */
 #define WIRE_READ       103
 #define WIRE_READ_INDEX 104
+/* A follower holds the leader's log up to an index, at least in memory. */
+#define WIRE_RECEIPT 105
 
 typedef struct wire_ping {
     uint64_t term;
     uint64_t round;
-    uint64_t index; /* only of WIRE_READ_INDEX */
+    uint64_t index; /* only of WIRE_READ_INDEX and WIRE_RECEIPT */
 } wire_ping_t;
 
 typedef struct wire_packet {
@@ -35,6 +37,7 @@ typedef struct wire_packet {
     uint64_t founding; /* of the sender's log; 0: it has none */
     unsigned kind;     /* enum raft_message_type, or above */
     struct raft_message message; /* entries and configuration point into OWNED */
+    bool wants_receipt;          /* of an AppendEntries; needs format level 5 */
     wire_ping_t ping;
     struct raft_buffer conf; /* of a snapshot, encoded */
     void *owned;

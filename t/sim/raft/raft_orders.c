@@ -320,6 +320,10 @@ static void do_committed (const journal_entry_t *entries, size_t n, void *arg)
     broker_t *b = arg;
     for (size_t i = 0; i < n; i++) {
         const journal_entry_t *e = &entries[i];
+        if (e->delivery != JOURNAL_COMMITTED) {
+            early_delivered (b, e);
+            continue;
+        }
         if (e->index != b->applied + 1)
             violated ("broker %" PRIu64 " is given %" PRIu64 " after %" PRIu64, b->id,
                       e->index, b->applied);
@@ -332,6 +336,7 @@ static void do_committed (const journal_entry_t *entries, size_t n, void *arg)
             }
             if (!world.config->churn && !world.config->replace)
                 check_durable (e->index, e->term);
+            early_committed (e->index, e->term);
             world.last = e->index;
             world.terms[e->index - world.base] = e->term;
             world.hashes[e->index - world.base] = b->hash;
@@ -351,6 +356,23 @@ static void do_committed (const journal_entry_t *entries, size_t n, void *arg)
             if (e->index > world.acked)
                 world.acked = e->index;
         }
+    }
+}
+
+/* Settled entries must be on this broker's disk, and pass the checks of a commit. */
+static void do_settled (uint64_t index, void *arg)
+{
+    broker_t *b = arg;
+    while (b->applied < index && !world.bad) {
+        const stored_t *s = entry_of (b, b->applied + 1);
+        if (!s || s->term != b->tentative_term || index > b->tentative) {
+            violated ("broker %" PRIu64 " settles %" PRIu64 " wrongly", b->id, index);
+            return;
+        }
+        journal_entry_t e = {
+            .index = b->applied + 1, .term = s->term, .data = s->data, .len = s->len};
+        memcpy (&e.cookie, s->data, sizeof e.cookie);
+        do_committed (&e, 1, b);
     }
 }
 
@@ -398,6 +420,6 @@ raft_driver_ops_t orders_of (broker_t *b)
 {
     return (raft_driver_ops_t){
         do_save_vote,   do_append,     do_read,    do_look,      do_save_point,
-        do_trim,        do_send,       do_install, do_committed, do_dropped,
-        do_role,        do_read_point, b};
+        do_trim,        do_send,       do_install, do_committed, do_settled,
+        do_dropped,     do_role,       do_read_point, b};
 }

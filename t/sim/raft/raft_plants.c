@@ -19,6 +19,8 @@ void __wrap_driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind,
                               uint64_t term, uint64_t round);
 void __real_driver_floor_vote (raft_driver_t *self, struct raft_message *m);
 void __wrap_driver_floor_vote (raft_driver_t *self, struct raft_message *m);
+uint64_t __real_driver_held (raft_driver_t *self);
+uint64_t __wrap_driver_held (raft_driver_t *self);
 
 static bool planted (enum plant plant)
 {
@@ -119,6 +121,21 @@ void __wrap_driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind,
 
 void __wrap_driver_floor_vote (raft_driver_t *self, struct raft_message *m)
 {
+    struct raft_request_vote *request = &m->request_vote;
+    if (planted (PLANT_SYNCED_VOTES) && m->type == RAFT_REQUEST_VOTE &&
+        request->last_log_term == driver_term_of (self, self->r.last_stored) &&
+        request->last_log_index >= self->r.last_stored)
+        request->last_log_index = raft_driver_last (self);
     if (!planted (PLANT_NO_FLOOR))
         __real_driver_floor_vote (self, m);
+}
+
+/* With three voters, the leader and any follower are a quorum. */
+uint64_t __wrap_driver_held (raft_driver_t *self)
+{
+    uint64_t held = __real_driver_held (self);
+    for (size_t i = 0; planted (PLANT_PLAIN_QUORUM) && i < self->n_peers; i++)
+        if (self->peers[i].received > held)
+            held = self->peers[i].received;
+    return held;
 }

@@ -74,6 +74,8 @@ static uint64_t play (const char *what, world_config_t config, uint64_t seeds)
             assert_true (count.jumps && count.pauses);
         if (config.damage)
             assert_true (count.repairs > count.floors && count.floors > n / 2);
+        if (config.early)
+            assert_true (count.tentative > 20 * n && count.survived && count.reopened);
         if (config.replace)
             assert_true (count.flips && count.lost_brokers && count.replaced_brokers);
     }
@@ -217,6 +219,35 @@ static void test_lost_states (void **state)
     expect_violation (config);
 }
 
+static void test_early_replies (void **state)
+{
+    (void)state;
+    world_config_t config = {.brokers = 3,
+                             .voters = 3,
+                             .commits = 400,
+                             .disks = true,
+                             .clocks = true,
+                             .follower_reads = true,
+                             .early = true};
+    assert_int_equal (play ("early on three", config, 150), 0);
+    config.brokers = config.voters = 5;
+    assert_int_equal (play ("early on five", config, 60), 0);
+    config = (world_config_t){
+        .brokers = 6, .voters = 4, .commits = 400, .churn = true, .early = true};
+    play ("early with churn", config, 60); /* test_churn explains its stalls */
+}
+
+static void test_finds_unsafe_early_replies (void **state)
+{
+    (void)state;
+    world_config_t config = {
+        .brokers = 3, .voters = 3, .commits = 400, .disks = true, .early = true};
+    config.plant = PLANT_PLAIN_QUORUM;
+    expect_violation (config);
+    config.plant = PLANT_SYNCED_VOTES;
+    expect_violation (config);
+}
+
 static void test_finds_forgotten_votes (void **state)
 {
     (void)state;
@@ -271,6 +302,8 @@ int main (void)
         cmocka_unit_test (test_growth),
         cmocka_unit_test (test_lost_states),
         cmocka_unit_test (test_follower_reads),
+        cmocka_unit_test (test_early_replies),
+        cmocka_unit_test (test_finds_unsafe_early_replies),
         cmocka_unit_test (test_finds_a_lying_disk),
         cmocka_unit_test (test_finds_forgotten_votes),
         cmocka_unit_test (test_finds_planted),

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "t/sim/raft/raft_world_private.h"
 
@@ -44,6 +45,10 @@ static void check_failed (broker_t *b)
     if (err && err->code == DFS_EDAMAGED && has_flipped (b)) {
         crash (b);
         lose (b);
+    } else if (err && err->code == DFS_ESTALE && b->tentative > b->applied) {
+        world.count->reopened++;
+        crash (b);
+        later (between (5, 100), RESTART, b);
     } else if (err)
         violated ("broker %" PRIu64 " stopped: %.200s", b->id, err->text);
 }
@@ -58,6 +63,7 @@ void start_broker (broker_t *b)
     b->up = true;
     b->run++;
     b->group = 0;
+    b->tentative = 0;
     discard_state (b);
     b->applied = b->saved_applied;
     b->hash = b->saved_hash;
@@ -112,8 +118,9 @@ void crash (broker_t *b)
         disk_op_t *op = b->ops;
         b->ops = op->next;
         bool whole = !cut && chance (600);
+        size_t n = 0;
         if (!cut && op->kind == OP_ENTRIES) {
-            size_t n = whole ? op->n : rng_below (&world.rng, op->n + 1);
+            n = whole ? op->n : rng_below (&world.rng, op->n + 1);
             if (n)
                 store (b, op->from, op->entries, n);
             world.count->torn += n && n < op->n;
@@ -122,6 +129,7 @@ void crash (broker_t *b)
         } else if (whole && !op->fails) {
             install (b, &op->point, op->state);
         }
+        early_forgotten (b, op, n);
         cut |= !whole;
         free_op (op);
     }
@@ -226,7 +234,7 @@ static void client (void)
             exchange (b);
         if ((leads || world.config->follower_reads) && chance (300)) {
             uint64_t cookie = ++world.n_reads;
-            world.floors[cookie & 0xffff] = world.acked;
+            world.floors[cookie & 0xffff] = MAX (world.acked, early_promised ());
             raft_driver_read (b->driver, time_of (b), cookie);
         }
         if (!leads)
@@ -242,8 +250,10 @@ static void client (void)
         for (unsigned k = 0; k < n; k++) {
             data[k][0] = ++world.value;
             data[k][1] = rng_next (&world.rng);
-            proposals[k] =
-                (journal_proposal_t){data[k], 8 + between (0, 8), data[k][0]};
+            proposals[k] = (journal_proposal_t){
+                .data = data[k], .len = 8 + between (0, 8), .cookie = data[k][0]};
+            if (world.config->early && chance (980))
+                proposals[k].delivery = chance (700) ? JOURNAL_EARLY : JOURNAL_PASSABLE;
         }
         raft_driver_submit (b->driver, time_of (b), proposals, n, NULL);
     }
@@ -298,6 +308,10 @@ static void handle_here (broker_t *b, enum event_kind kind)
         break;
     case EARLY:
         raft_driver_persisted (b->driver, time_of (b));
+        break;
+    case CRASH:
+        crash (b);
+        later (between (5, 300), RESTART, b);
         break;
     case WATCH:
         watch_disk (b);
@@ -498,6 +512,7 @@ static void clean_up (void)
 int world_run (const world_config_t *config, world_count_t *count, char *why)
 {
     memset (&world, 0, sizeof world);
+    early_reset ();
     world.config = config;
     world.count = count;
     world.why = why;

@@ -29,6 +29,8 @@ enum plant {
     PLANT_NO_PINGS,    /* reads are not confirmed by a majority */
     PLANT_OWN_INDEX,   /* a follower reads at its own commit index */
     PLANT_NO_FLOOR,    /* a broker votes as if it never had the entries that it lost */
+    PLANT_PLAIN_QUORUM, /* a quorum of receipts is enough for an early reply */
+    PLANT_SYNCED_VOTES, /* a vote ignores the entries that are not synced yet */
 };
 
 typedef struct world_config {
@@ -45,6 +47,7 @@ typedef struct world_config {
     bool rollback; /* finally, a follower starts from an old copy of its disk */
     bool damage;   /* logs lose their ends, and are repaired at the next start */
     bool follower_reads; /* clients read at every broker */
+    bool early;          /* clients want early replies, and brokers crash after them */
     /* Faults that the checks must notice. */
     enum plant plant;
     bool lying_disk; /* says "durable" before it is so */
@@ -57,7 +60,8 @@ typedef struct world_count {
     uint64_t commits, elections, crashes, cuts, packets, lost, doubled, late, replaced,
         snapshots, installs, failed_installs, transfers, changes, reads, stalls,
         late_reads, hangs, fulls, disk_errors, flips, torn, jumps, pauses, one_way,
-        lost_brokers, replaced_brokers, skips, stands, follower_reads, repairs, floors;
+        lost_brokers, replaced_brokers, skips, stands, follower_reads, repairs, floors,
+        tentative, survived, reopened;
 } world_count_t;
 
 /* 0; or -1 and WHY (at least 400 bytes). 1: safe, but not all had caught up a minute

@@ -56,7 +56,8 @@ typedef struct broker {
     /* Not: */
     disk_op_t *ops, **ops_end;
     unsigned group; /* of the ops, how many are being written */
-    uint64_t applied, hash;
+    uint64_t applied, hash; /* without the tentative entries */
+    uint64_t tentative, tentative_term; /* of the last such entry */
     uint64_t skew;         /* of its clock */
     uint64_t paused_until; /* it stands still */
     uint64_t full_until;   /* its disk has no room */
@@ -67,7 +68,7 @@ typedef struct broker {
     bool lost;             /* its data is; it does not come back */
 } broker_t;
 
-enum event_kind { PACKET, DISK, SAVE, FAULT, CLIENT, RESTART, GO_ON, WATCH, EARLY };
+enum event_kind { PACKET, DISK, SAVE, FAULT, CLIENT, RESTART, GO_ON, WATCH, EARLY, CRASH };
 
 typedef struct event {
     uint64_t at, order;
@@ -148,6 +149,16 @@ void keep_witness (broker_t *b);
 void copy_disk (broker_t *to, const broker_t *from);
 /* Stops a follower, which later starts from the copy of its disk. */
 void roll_back (void);
+/* raft_early.c. Forgets the previous run. */
+void early_reset (void);
+/* Broker B has delivered ENTRY before its commit. */
+void early_delivered (broker_t *b, const journal_entry_t *entry);
+/* Broker B crashes, and has written only the first KEPT entries of OP. */
+void early_forgotten (const broker_t *b, const disk_op_t *op, size_t kept);
+/* Checks that the commit of INDEX and TERM breaks no early reply. */
+void early_committed (uint64_t index, uint64_t term);
+/* Returns the highest index with an early reply that is still binding. */
+uint64_t early_promised (void);
 /* The callbacks of broker B. */
 raft_driver_ops_t orders_of (broker_t *b);
 
