@@ -111,36 +111,39 @@ static void on_dropped (const uint64_t *cookies, size_t n, int code, void *arg)
     mailbox_push (((broker_t *)arg)->mail, mail_dropped_new (cookies, n, code));
 }
 
-static void tell (broker_t *self, mail_journal_t news, const char *text)
+static void tell (broker_t *self, enum mail_kind kind, mail_journal_t news,
+                  const char *text)
 {
+    news.head.kind = kind;
     mailbox_push (self->mail, mail_journal_new (news, text));
+}
+
+static void on_settled (uint64_t index, void *arg)
+{
+    tell (arg, MAIL_SETTLED, (mail_journal_t){.index = index}, NULL);
+    storage_settled (((broker_t *)arg)->storage, index);
 }
 
 static void on_role (enum journal_role role, uint64_t term, const char *leader,
                      void *arg)
 {
-    tell (arg, (mail_journal_t){.head = {MAIL_ROLE}, .role = role, .index = term},
-          leader);
+    tell (arg, MAIL_ROLE, (mail_journal_t){.role = role, .index = term}, leader);
 }
 
-static void on_read_point (uint64_t cookie, int code, uint64_t index, void *arg)
+static void on_read_point (uint64_t id, int code, uint64_t index, void *arg)
 {
-    tell (arg,
-          (mail_journal_t){
-              .head = {MAIL_READ}, .cookie = cookie, .code = code, .index = index},
+    tell (arg, MAIL_READ, (mail_journal_t){.cookie = id, .code = code, .index = index},
           NULL);
 }
 
 static void on_answered (uint64_t cookie, int code, const char *text, void *arg)
 {
-    tell (arg,
-          (mail_journal_t){.head = {MAIL_ANSWERED}, .cookie = cookie, .code = code},
-          text);
+    tell (arg, MAIL_ANSWERED, (mail_journal_t){.cookie = cookie, .code = code}, text);
 }
 
 static void on_members (void *arg)
 {
-    tell (arg, (mail_journal_t){.head = {MAIL_MEMBERS}}, NULL);
+    tell (arg, MAIL_MEMBERS, (mail_journal_t){0}, NULL);
 }
 
 static int on_copy_state (const char *path, uint64_t *index, void *arg,
@@ -207,8 +210,6 @@ static int on_address (const char *name, char *host, size_t cap, uint16_t *port,
 {
     return peerlist_address (((broker_t *)arg)->peers, name, host, cap, port, err);
 }
-
-/* --- modules --- */
 
 static int start_node (void *ctx, dfs_error_t *err)
 {
@@ -361,6 +362,7 @@ static int start_journal (void *ctx, dfs_error_t *err)
                                .level = LEVEL_MAX,
                                .memory_durability = self->cluster->memory_durability,
                                .events = {.committed = on_committed,
+                                          .settled = on_settled,
                                           .dropped = on_dropped,
                                           .role = on_role,
                                           .read_point = on_read_point,

@@ -127,3 +127,26 @@ operation_cost_t operation_cost (const Dfs__Op *op)
         return cost_request (NULL);
     }
 }
+
+bool operation_may_be_tentative (const Dfs__Op *op)
+{
+    switch (op->op_case) {
+    case DFS__OP__OP_COMMIT:
+    case DFS__OP__OP_STAGE:
+    case DFS__OP__OP_WRITE:
+    case DFS__OP__OP_MAKE:
+    case DFS__OP__OP_MKDIR:
+    case DFS__OP__OP_SYMLINK:
+    case DFS__OP__OP_LINK:
+    case DFS__OP__OP_CLONE:
+    case DFS__OP__OP_RENAME:
+    case DFS__OP__OP_RMDIR:
+    case DFS__OP__OP_UNLINK:
+    case DFS__OP__OP_SETATTR:
+    case DFS__OP__OP_RELEASE:
+    case DFS__OP__OP_LOCK:
+        return true;
+    default:
+        return false;
+    }
+}

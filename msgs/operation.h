@@ -67,6 +67,10 @@ extern const size_t n_operations;
 /* Returns the row of OP, or NULL if OP is empty or comes from a later release. */
 const operation_t *operation_of (const Dfs__Op *op);
 
+/* Returns true for the plain file and lock operations, which a leader may apply before
+ * their commit. None of them changes the catalog or makes a worker delete data. */
+bool operation_may_be_tentative (const Dfs__Op *op);
+
 /* The file data that an operation refers to. The lists are borrowed from it. */
 typedef struct operation_content {
     Dfs__Extent *const *extents;

@@ -172,7 +172,7 @@ test_expect_success FUSE 'with close=behind a tree is unpacked without waiting, 
     mkdir fast tree && mount_at fast close=behind && (cd tree && for i in $(seq $unpacked); do seq "$i" >"$i"; done) &&
     tar cf tree.tar tree && tar xf tree.tar -C fast && sync fast/tree && diff -r tree b/tree && diff -r tree fast/tree &&
     echo last >fast/last && umount fast && wait_until 60 grep last b/last && rm -r b/tree b/last &&
-    test_must_fail dfs-mount -o close=never "$PWD/fast" 2>err && grep "wait or behind" err
+    test_must_fail dfs-mount -o close=never "$PWD/fast" 2>err && grep "wait or replicated" err
 '
 
 helper_prereq

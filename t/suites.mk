@@ -59,6 +59,10 @@ EXTENDED_TESTS += t/4020-chaos.t t/4030-replace.t t/4040-partition.t t/4047-hand
 	t/4055-majority.t t/4075-journal-damage.t t/4080-namespace-hangs.t t/4085-frozen.t
 EXTRA_DIST += t/lib/clocks.sh
 
+# Early replies
+EXTENDED_TESTS += t/4090-early-model.t t/4091-early-replies.t
+EXTRA_DIST += t/sim/raft/early_replies.pml
+
 # Backups with restic
 SHELL_TESTS += t/6600-restic.t
 EXTENDED_TESTS += t/6610-restic-faults.t

@@ -196,6 +196,9 @@ void links_destroy (links_t **self_p)
     map_destroy (&self->faults, free);
     network_destroy (&self->network);
     node_reports_destroy (self);
+    for (size_t i = 0; i < self->n_parked; i++)
+        mailbox_push (self->config.mail, self->parked[i]);
+    free (self->parked);
     reads_destroy (&self->reads);
     throttle_destroy (&self->throttle);
     frontend_broker_ops_clear (self);

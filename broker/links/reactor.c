@@ -28,6 +28,7 @@
 #include "broker/links/workers/backend.h"
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
+#include "common/memory.h"
 #include "msgs/transport/sock.h"
 
 #define ASKED_MAX  1024 /* look-ups at storage */
@@ -239,6 +240,35 @@ static void take_mail (links_t *self, mail_t *mail)
     mail_free (mail);
 }
 
+/* Keeps tentative entries from everybody but their own sessions: mail that depends on
+ * them waits here. Only the early results in it are sent at once. */
+static void park (links_t *self, mail_t *mail)
+{
+    ARRAY_GROW (self->parked, self->cap_parked, self->n_parked);
+    self->parked[self->n_parked++] = mail;
+    if (mail->kind != MAIL_APPLIED)
+        return;
+    arena_reset (self->scratch);
+    self->tentative = mail->needs;
+    if (pending_applied (self, (mail_applied_t *)mail))
+        maintenance_scan (self);
+    reads_applied (self);
+}
+
+static void settle (links_t *self, mail_journal_t *mail)
+{
+    size_t kept = 0;
+
+    self->settled = mail->index;
+    mail_free (mail);
+    for (size_t i = 0; i < self->n_parked; i++)
+        if (self->parked[i]->needs > self->settled)
+            self->parked[kept++] = self->parked[i];
+        else
+            take_mail (self, self->parked[i]);
+    self->n_parked = kept;
+}
+
 /* Returns false once the storage has failed. Its mail may then come from damaged data,
  * so the reactor ends without another reply, and clients fail over as after a crash. */
 static bool drain_mail (links_t *self)
@@ -252,7 +282,12 @@ static bool drain_mail (links_t *self)
         }
         if (!mail)
             break;
-        take_mail (self, mail);
+        if (mail->kind == MAIL_SETTLED)
+            settle (self, (mail_journal_t *)mail);
+        else if (mail->needs > self->settled)
+            park (self, mail);
+        else
+            take_mail (self, mail);
         look_at_fitness (self);
     }
     return true;

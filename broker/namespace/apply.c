@@ -302,6 +302,9 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
         if (entry->has_hash_index && entry->has_hash && entry->hash.len == 16)
             state_hash_said (ns, entry->hash_index, entry->hash.data);
         uint64_t before = ns->counters[C_TIME];
+        const uint64_t ways_epoch = ns->view.ways_epoch;
+        if (ns->view.observer)
+            tentative_begin_entry (ns->view.observer, entry->session, index);
         const int corrected = leap_apply (&op, entry, err);
         op.session = ns->touched.session = entry->session;
         op.user = op.asker = entry->user;
@@ -313,6 +316,9 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
             rc = time_index_add (&op, before, err);
         if (rc == 0)
             rc = review_move (&op, entry, *result, err);
+        /* A moved directory changes the permissions of inodes that were not written. */
+        if (ns->view.observer && ways_epoch != ns->view.ways_epoch)
+            tentative_write_all (ns->view.observer);
         format_level_clear_counters (ns);
         view_follow (&ns->view, namespace_level (ns), ns->counters, C_COUNT);
     }

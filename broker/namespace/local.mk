@@ -18,6 +18,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/db/principal.c broker/namespace/db/principal.h \
 	broker/namespace/db/readers.c broker/namespace/db/readers.h \
 	broker/namespace/db/record_scan.c broker/namespace/db/record_scan.h \
+	broker/namespace/db/tentative.c broker/namespace/db/tentative.h \
 	broker/namespace/db/uncommitted.c broker/namespace/db/uncommitted.h \
 	broker/namespace/db/undo.c broker/namespace/db/undo.h \
 	broker/namespace/db/verify.c broker/namespace/db/verify.h \

@@ -141,6 +141,10 @@ typedef struct where {
 /* Whose questions the next look-ups are: what they may not see is DFS_EPERM. 0: the
  * broker's own. */
 void namespace_ask_as (namespace_t *self, uint32_t user);
+/* Reports the following reads and writes to OBSERVER, which may be NULL. The entries
+ * that are applied meanwhile count as tentative. */
+struct tentative;
+void namespace_observe (namespace_t *self, struct tentative *observer);
 
 enum stat_how {
     STAT_FOLLOW = 1,         /* a symlink at the end */

@@ -228,6 +228,8 @@ static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
                        .version = r->attr->layout ? r->attr->layout : r->attr->version,
                        .expiry_ns = job->log_time + HANDLE_LIFE,
                        .since = namespace_applied (tables->ns)};
+    if (tentative_any (tables->tentative))
+        handle.term = handle_term (namespace_term (tables->ns));
     r->handle.data = arena_need (job->out, HANDLE_LEN);
     r->handle.len = HANDLE_LEN;
     r->has_handle = true;
@@ -290,7 +292,7 @@ static int take_handle (tables_t *tables, job_t *job, const ProtobufCBinaryData 
         return rc;
     if (handle->user != job->user)
         return fail (err, DFS_EPERM, "the file handle belongs to another user");
-    if (handle->expiry_ns < job->log_time ||
+    if (handle_expired (handle, job->log_time, namespace_term (tables->ns)) ||
         (handle->since < namespace_rights_lost (tables->ns) &&
          !namespace_reads_all (tables->ns, job->user)))
         return fail (err, DFS_ESTALE,
@@ -443,8 +445,6 @@ static int do_verify (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     return DFS_OK;
 }
 
-/* --- dispatch --- */
-
 static const struct {
     Dfs__Envelope__BodyCase body;
     lookup_f *run;
@@ -465,6 +465,7 @@ static const struct {
      &dfs__snapshots_reply__descriptor},
     {DFS__ENVELOPE__BODY_JOB_STATE, lookup_job_state,
      &dfs__job_state_reply__descriptor},
+    {DFS__ENVELOPE__BODY_SETTLE, lookup_settle, &dfs__settle__descriptor},
     {DFS__ENVELOPE__BODY_USERS, lookup_users, &dfs__users_reply__descriptor},
     {DFS__ENVELOPE__BODY_RIGHTS, lookup_rights, &dfs__rights_reply__descriptor},
     {DFS__ENVELOPE__BODY_AUDIT, lookup_audit, &dfs__audit_reply__descriptor},

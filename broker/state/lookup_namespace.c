@@ -21,6 +21,18 @@ int lookup_job_state (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
                                 job->out, out, err);
 }
 
+int lookup_settle (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    Dfs__Settle *reply = out;
+    Dfs__OpResult *result;
+
+    reply->request = job->env->settle->request;
+    const int found = namespace_remembered (tables->ns, job->session, reply->request,
+                                            job->out, &result, err);
+    message_set (reply, committed, found > 0);
+    return found < 0 ? found : DFS_OK;
+}
+
 int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Users *ask = job->env->users;

@@ -34,6 +34,7 @@ enum mail_kind {
     MAIL_CHECKED,   /* storage → reactor: what the namespace is like on the disk */
     MAIL_DIRECTORY, /* storage → reactor; empty the other way: asks for one */
     MAIL_ROLE,      /* journal → reactor */
+    MAIL_SETTLED,   /* journal → reactor */
     MAIL_DROPPED,   /* journal → reactor */
     MAIL_READ,      /* journal → reactor: a read point */
     MAIL_ANSWERED,  /* journal → reactor: an errand with brokers has ended */
@@ -47,6 +48,7 @@ enum mail_kind {
 
 typedef struct mail {
     enum mail_kind kind;
+    uint64_t needs; /* the reactor parks the mail until this entry is settled */
 } mail_t;
 
 /* --- committed entries, with their bytes behind the rows --- */
@@ -62,6 +64,7 @@ typedef struct applied_row {
     uint64_t cookie;
     uint64_t index;
     Dfs__OpResult *result;
+    bool early; /* the result may be sent before the entry is settled */
 } applied_row_t;
 
 typedef struct touched_row {

@@ -20,6 +20,8 @@
 #define RECOUNT_EVERY   (2 * MS)           /* under load; a slice takes a quarter of it */
 #define RESULT_ARENA    (64 * 1024 * 1024) /* results of one batch of entries */
 
+static_assert (TENTATIVE_ENTRIES >= JOURNAL_TENTATIVE_MAX, "each entry needs an owner");
+
 static bool is_due (uint64_t since, uint64_t interval)
 {
     return since && clock_mono () - since >= interval;
@@ -87,9 +89,10 @@ void storage_push_directory (storage_t *self, uint64_t asked)
                                  : lookup_directory (&self->tables, asked, &err);
 
     storage_check_reads (self);
-    if (mail)
+    if (mail) {
+        mail->head.needs = self->tables.tentative->last;
         mailbox_push (self->config.out, mail);
-    else
+    } else
         storage_give_up (self, &err);
 }
 
@@ -129,12 +132,22 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
 {
     for (size_t i = 0; i < mail->n; i++) {
         const journal_entry_t *e = &mail->rows[i];
+        tentative_t *observer =
+            e->delivery == JOURNAL_COMMITTED ? NULL : self->tables.tentative;
         Dfs__OpResult *result = NULL;
 
         storage_begins (self);
-        if (namespace_apply (self->tables.ns, e->index, e->term, e->data, e->len,
-                             out->arena, &result, err) < 0)
+        namespace_observe (self->tables.ns, observer);
+        const int rc = namespace_apply (self->tables.ns, e->index, e->term, e->data,
+                                        e->len, out->arena, &result, err);
+        namespace_observe (self->tables.ns, NULL);
+        if (rc < 0)
             return namespace_entry_failed (e->index, err);
+        if (observer) {
+            tentative_end_entry (observer, e->delivery == JOURNAL_EARLY);
+            out->head.needs = e->index;
+        }
+        const bool early = observer && !observer->needs;
         self->growth += storage_growth (e->len);
         steps_follow_entry (self, e->index);
         add_touched (self, mail->n, out);
@@ -145,10 +158,7 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
         }
         if (namespace_directory_asked (self->tables.ns))
             *changed |= CHANGED_BY_CLIENTS;
-        out->rows[out->n].cookie = e->cookie;
-        out->rows[out->n].index = e->index;
-        out->rows[out->n].result = result;
-        out->n++;
+        out->rows[out->n++] = (applied_row_t){e->cookie, e->index, result, early};
     }
     return DFS_OK;
 }
@@ -193,36 +203,6 @@ static void apply (storage_t *self, mail_entries_t *mail)
     mailbox_push (self->config.out, out);
     if (changed == CHANGED_BY_OTHERS)
         storage_push_directory (self, 0);
-}
-
-static void do_change (storage_t *self, mail_change_t *mail)
-{
-    const bool for_reader = mail->shred || mail->erase;
-
-    if (for_reader)
-        storage_commit (self); /* the reader sees only committed records */
-    else
-        lookup_change (&self->tables, mail);
-    storage_check_reads (self);
-    mailbox_push (for_reader ? self->reader_in : self->config.out, mail);
-}
-
-static void do_touched (storage_t *self, mail_touched_t *mail)
-{
-    mail->n =
-        namespace_filter_touched (self->tables.ns, mail->user, mail->inodes, mail->n);
-    storage_check_reads (self);
-    mailbox_push (self->config.out, mail);
-}
-
-static void do_totals (storage_t *self, mail_totals_t *mail)
-{
-    storage_check_cache (self);
-    if (mail->use.policy)
-        storage_commit (self); /* the reader sees no more */
-    else
-        lookup_totals (&self->tables, mail);
-    mailbox_push (mail->use.policy ? self->reader_in : self->config.out, mail);
 }
 
 /* Pages of listings wait. */
@@ -278,10 +258,10 @@ static bool do_mail (storage_t *self, mail_t *mail)
         steps_take (self, (mail_event_t *)mail);
         break;
     case MAIL_TOTALS:
-        do_totals (self, (mail_totals_t *)mail);
+        storage_do_totals (self, (mail_totals_t *)mail);
         break;
     case MAIL_TOUCHED:
-        do_touched (self, (mail_touched_t *)mail);
+        storage_do_touched (self, (mail_touched_t *)mail);
         break;
     case MAIL_CHORES:
         lookup_chores (&self->tables, (mail_chores_t *)mail);
@@ -289,7 +269,7 @@ static bool do_mail (storage_t *self, mail_t *mail)
         mailbox_push (self->config.out, mail);
         break;
     case MAIL_CHANGE:
-        do_change (self, (mail_change_t *)mail);
+        storage_do_change (self, (mail_change_t *)mail);
         break;
     case MAIL_INSTALL:
         waits (self);
@@ -334,6 +314,8 @@ static int open_tables (storage_t *self)
 static void close_tables (storage_t *self)
 {
     storage_close_readers (self);
+    if (tentative_any (self->tables.tentative))
+        locations_abandon (&self->tables.locations);
     locations_close (&self->tables.locations);
     storage_lock_swap (self); /* a backup may be copying it */
     storage_close_namespace (self, true);
@@ -410,6 +392,8 @@ storage_t *storage_open (const storage_config_t *config, dfs_error_t *err)
     self->in = mailbox_new ();
     self->lookups = mailbox_new ();
     self->reader_in = mailbox_new ();
+    self->tables.tentative = memory_zalloc (sizeof *self->tables.tentative);
+    sem_init (&self->settling, 0, 0);
     sem_init (&self->opened, 0, 0);
     pthread_mutex_init (&self->swap, NULL);
     pthread_rwlock_init (&self->watch_lock, NULL);
@@ -465,6 +449,8 @@ void storage_close (storage_t **self_p)
         mail_free (&self->first->head);
     core_destroy (&self->tables.core);
     actions_destroy (&self->actions);
+    free (self->tables.tentative);
+    sem_destroy (&self->settling);
     sem_destroy (&self->opened);
     pthread_mutex_destroy (&self->swap);
     pthread_rwlock_destroy (&self->watch_lock);

@@ -71,6 +71,8 @@ bool storage_lacks_cache (const storage_t *self);
 uint64_t storage_growth (size_t len);
 /* Any thread: for how much growth entries may be on their way, so that each has room. */
 uint64_t storage_window (const storage_t *self);
+/* Any thread: the tentative entries up to INDEX are settled. */
+void storage_settled (storage_t *self, uint64_t index);
 /* Any thread; takes the mail. */
 void storage_push (storage_t *self, mail_t *mail);
 /* Like storage_push, but JOB overtakes other mail, such as the reports of a repair. It

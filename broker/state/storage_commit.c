@@ -10,6 +10,7 @@
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 
 #define INTERVAL       (5 * SEC)  /* from the first change to its commit */
@@ -23,6 +24,29 @@
 /* The journal stops delivering when 64 MiB of entries are not durable. The estimate of
  * growth counts each byte twice, so it reaches this limit first. */
 #define GROWTH_MAX (64 * MIB)
+/* A deposed leader must not wait for long, because a broker that hangs is no candidate,
+ * and its log may be the only one that can win. */
+#define SETTLE_TIMEOUT SEC
+
+void storage_settled (storage_t *self, uint64_t index)
+{
+    self->tables.tentative->settled = index;
+    if (self->awaits)
+        sem_post (&self->settling);
+}
+
+bool storage_settle (storage_t *self)
+{
+    const tentative_t *tentative = self->tables.tentative;
+
+    self->awaits = true;
+    while (tentative_any (tentative) && self->awaited <= tentative->settled &&
+           !self->stopping)
+        if (!thread_sem_wait (&self->settling, SETTLE_TIMEOUT))
+            self->awaited = tentative->last;
+    self->awaits = false;
+    return !tentative_any (tentative);
+}
 
 static uint64_t dirty_bytes (const storage_t *self)
 {
@@ -108,16 +132,20 @@ static void commit_both (storage_t *self)
     mailbox_push (self->config.out, mail);
 }
 
-void storage_commit (storage_t *self)
+bool storage_commit (storage_t *self)
 {
+    if (!storage_settle (self)) {
+        self->dirty_since = self->tables.locations_since = clock_mono ();
+        return false;
+    }
     self->dirty_since = self->growth = 0;
     self->catalog_changed = false;
     if (self->broken || !self->tables.ns || storage_failed (self)) {
         self->tables.locations_since = 0;
-        return;
+        return true;
     }
     if (!namespace_dirty (self->tables.ns) && !self->tables.locations_since)
-        return;
+        return true;
     steps_tell (self);
     storage_begins (self);
     const uint64_t bytes = dirty_bytes (self), start = clock_mono ();
@@ -128,6 +156,7 @@ void storage_commit (storage_t *self)
     self->dirty_limit =
         storage_next_limit (dirty_limit (self), bytes, clock_mono () - start);
     self->pressure = PRESSURE_NONE;
+    return true;
 }
 
 void storage_commit_if_due (storage_t *self)

@@ -45,6 +45,49 @@ static int check_gateway (namespace_t *ns, job_t *job, dfs_error_t *err)
     }
 }
 
+/* Commits the databases for JOB. Returns false if it had to refuse JOB instead. */
+static bool commit_for (storage_t *self, job_t *job)
+{
+    if (storage_commit (self))
+        return true;
+    job_refuse (job, DFS_EAGAIN, "recent changes are not committed yet: try again");
+    return false;
+}
+
+/* Returns true if the reply to ENV can show a tentative entry only through the inodes
+ * that the lookup reads, or through totals. */
+static bool is_observable (const Dfs__Envelope *env)
+{
+    switch (env->body_case) {
+    case DFS__ENVELOPE__BODY_STAT:
+        return !env->stat->at && !env->stat->has_changed_after;
+    case DFS__ENVELOPE__BODY_OPEN:
+        return !env->open->at;
+    case DFS__ENVELOPE__BODY_EXTENTS:
+    case DFS__ENVELOPE__BODY_KEY_LOOKUP:
+    case DFS__ENVELOPE__BODY_USERS:
+    case DFS__ENVELOPE__BODY_ACCOUNT:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Answers JOB, and notes the tentative entry for which its reply must wait. */
+static void look_up (tables_t *tables, job_t *job)
+{
+    tentative_t *tentative = tables->tentative;
+    const bool settles = job->env->body_case == DFS__ENVELOPE__BODY_SETTLE;
+
+    tentative_begin_lookup (tentative, settles ? 0 : job->session);
+    if (!is_observable (job->env))
+        tentative_read_all (tentative);
+    namespace_observe (tables->ns, tentative_any (tentative) ? tentative : NULL);
+    lookup_job (tables, job);
+    namespace_observe (tables->ns, NULL);
+    job->head.needs = tentative->needs;
+}
+
 /* Returns true if JOB has an answer whose pages the caller must confirm. Otherwise it
  * has passed JOB on. */
 static bool answer (storage_t *self, job_t *job)
@@ -70,8 +113,8 @@ static bool answer (storage_t *self, job_t *job)
         return false;
     }
     if (list || job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
-        if (!known)
-            storage_commit (self);
+        if (!known && !commit_for (self, job))
+            return true;
         atomic_fetch_add (&self->listings, 1);
         if (list && job->env->list->lost)
             lookup_lost_begin (&self->tables, job);
@@ -85,13 +128,15 @@ static bool answer (storage_t *self, job_t *job)
     }
     if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
         job->in_force = lookup_keys_in_force (&self->tables);
-        if (namespace_durable (self->tables.ns) < job->in_force.changed ||
-            backups_will_copy (self->backups, job->env->backup))
-            storage_commit (self); /* a backup copies only what is durable */
+        /* A backup copies only what is durable. */
+        if ((namespace_durable (self->tables.ns) < job->in_force.changed ||
+             backups_will_copy (self->backups, job->env->backup)) &&
+            !commit_for (self, job))
+            return true;
         backups_push (self->backups, job);
         return false;
     }
-    lookup_job (&self->tables, job);
+    look_up (&self->tables, job);
     steps_prefetch (self, job);
     return true;
 }
@@ -102,6 +147,41 @@ void storage_do_job (storage_t *self, job_t *job)
         return;
     storage_check_reads (self);
     mailbox_push (self->config.out, job);
+}
+
+void storage_do_change (storage_t *self, mail_change_t *mail)
+{
+    const bool scans = mail->shred || mail->erase;
+    const bool for_reader = scans && storage_commit (self);
+
+    if (!scans)
+        lookup_change (&self->tables, mail);
+    else if (!for_reader)
+        mail->commit.code = DFS_EAGAIN;
+    if (mail->result)
+        mail->head.needs = self->tables.tentative->last;
+    storage_check_reads (self);
+    mailbox_push (for_reader ? self->reader_in : self->config.out, mail);
+}
+
+void storage_do_touched (storage_t *self, mail_touched_t *mail)
+{
+    mail->n =
+        namespace_filter_touched (self->tables.ns, mail->user, mail->inodes, mail->n);
+    storage_check_reads (self);
+    mailbox_push (self->config.out, mail);
+}
+
+void storage_do_totals (storage_t *self, mail_totals_t *mail)
+{
+    const bool for_reader = mail->use.policy && storage_commit (self);
+
+    storage_check_cache (self);
+    if (!mail->use.policy)
+        lookup_totals (&self->tables, mail);
+    else if (!for_reader)
+        mail->code = DFS_EAGAIN;
+    mailbox_push (for_reader ? self->reader_in : self->config.out, mail);
 }
 
 /* Waiting lookups share most of their pages, so they are confirmed together. */

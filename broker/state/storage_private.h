@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 #include <stddef.h>
 
+#include "broker/namespace/db/tentative.h"
 #include "broker/state/storage.h"
 
 /* The state of groups_recount.c. Times are monotonic. */
@@ -27,6 +28,7 @@ typedef struct tables {
     uint64_t hmac_id; /* as in storage_config_t */
     master_keys_t *master_keys;
     core_t *core;
+    tentative_t *tentative; /* NULL on the reader thread */
     uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */
     uint64_t locations_retry_at; /* when to replace a failed table again; 0: it works */
     bool locations_fail;         /* their disk has failed, and no commit has followed */
@@ -70,6 +72,9 @@ struct storage {
     namespace_t *watched;        /* the namespace while it is open */
     _Atomic enum storage_fault fault;
     atomic_bool failed;
+    sem_t settling;          /* is posted when entries settle while AWAITS is true */
+    atomic_bool awaits;
+    uint64_t awaited;        /* the last tentative entry that has not settled in time */
     uint64_t dirty_since;    /* monotonic; 0: clean */
     uint64_t dirty_limit;    /* bytes that force a commit; 0 before the first one */
     bool catalog_changed;    /* members, users or policies are not committed */
@@ -133,16 +138,23 @@ void steps_tell (storage_t *self);
  */
 void steps_prefetch (storage_t *self, job_t *job);
 
-/* storage_jobs.c. Takes JOB. */
+/* storage_jobs.c. These functions take their mail. */
 void storage_do_job (storage_t *self, job_t *job);
+void storage_do_change (storage_t *self, mail_change_t *mail);
+void storage_do_touched (storage_t *self, mail_touched_t *mail);
+void storage_do_totals (storage_t *self, mail_totals_t *mail);
 /* Answers the oldest jobs in the queue of lookups, if there are any. */
 void storage_answer_lookup (storage_t *self);
 /* Lets lookups interrupt work that reads the records of many chunks. It does nothing
  * unless TABLES->pausing is set. */
 void tables_pause (tables_t *tables);
 
-/* storage_commit.c. Commits both databases, if they have changed. */
-void storage_commit (storage_t *self);
+/* storage_commit.c. Commits both databases, if they have changed. Returns false if that
+ * is postponed, because storage_settle has failed. */
+bool storage_commit (storage_t *self);
+/* Waits briefly for the tentative entries, and returns true if all are settled. No
+ * database may be committed before that. */
+bool storage_settle (storage_t *self);
 void storage_commit_if_due (storage_t *self);
 /* Returns the monotonic time of the next commit, or 0 if nothing has changed. */
 uint64_t storage_commit_due (const storage_t *self);
@@ -200,7 +212,7 @@ core_facts_t lookup_facts (tables_t *tables);
 typedef int (lookup_f) (tables_t *tables, job_t *job, void *out, dfs_error_t *err);
 lookup_f lookup_explain;
 lookup_f lookup_census;
-lookup_f lookup_moment, lookup_snapshots, lookup_job_state;
+lookup_f lookup_moment, lookup_snapshots, lookup_job_state, lookup_settle;
 /* Packed bytes of the variable parts in one reply. */
 #define ANSWER_ROOM (900 * 1024)
 /* lookup_lost.c. Prepares JOB, a listing of lost files, for the reader. */

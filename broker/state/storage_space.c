@@ -157,7 +157,7 @@ static int catch_up (storage_t *self, dfs_error_t *err)
 
 bool storage_wait_for_room (storage_t *self, dfs_error_t *err)
 {
-    if (!error_full (err->code))
+    if (!error_full (err->code) || !storage_settle (self))
         return false;
     log_error ("namespace_waits", "dir=%s err=\"%s\"", self->config.dir, err->text);
     set_space_state (self, STORAGE_FULL);

@@ -65,7 +65,7 @@ void storage_close_namespace (storage_t *self, bool commit)
     const bool failed = storage_failed (self);
 
     watch (self, NULL);
-    if (commit && !failed)
+    if (commit && !failed && !tentative_any (self->tables.tentative))
         namespace_close (&self->tables.ns);
     else
         namespace_abandon (&self->tables.ns);

@@ -158,6 +158,14 @@ int dfs_file_start_retention (dfs_file_t *file, dfs_error_t *err);
 void dfs_file_abandon (dfs_file_t **file_p, const char *path,
                        const dfs_error_t *reason);
 
+/* Lets lock requests return before their commit, once a quorum plus one of the brokers
+ * holds them in memory. With FILES, that also applies to changes of files and
+ * directories. If several brokers then fail together and lose such a change, all later
+ * requests of the handle fail with DFS_EIO. */
+void dfs_accept_early_replies (dfs_t *dfs, bool files);
+/* Waits until all changes of files and directories that have returned are durable. */
+int dfs_settle (dfs_t *dfs, dfs_error_t *err);
+
 #ifdef __cplusplus
 }
 #endif

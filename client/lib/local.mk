@@ -123,6 +123,7 @@ libdfs_sources = \
 	client/lib/session/async.c client/lib/session/async.h \
 	client/lib/session/at.c client/lib/session/at.h \
 	client/lib/session/call.c \
+	client/lib/session/early.c client/lib/session/early.h \
 	client/lib/session/change.c client/lib/session/change.h \
 	client/lib/session/client.h \
 	client/lib/session/coalesce.c client/lib/session/coalesce.h \

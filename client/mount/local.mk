@@ -13,7 +13,6 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/readdir_index.c client/mount/state/readdir_index.h \
 	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
 	client/mount/background/async_tasks.c client/mount/background/async_tasks.h \
-	client/mount/background/close_behind.c client/mount/background/close_behind.h \
 	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
 	client/mount/background/periodic_task.c client/mount/background/periodic_task.h \
 	client/mount/background/shutdown.c client/mount/background/shutdown.h \

@@ -212,16 +212,13 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     mount->merge = extent_merge_new (mount->dfs, mount->nodes, mount->open_files,
                                      options->merge_ns);
     mount->writeback = writeback_start (mount->dfs, mount->open_files);
-    if (options->close_behind)
-        mount->close_behind = close_behind_new (mount->dfs, mount->open_files);
+    dfs_accept_early_replies (mount->dfs, options->replicated && !options->ganesha);
     mount->watchdog = watchdog_new (mount);
-    shutdown_t *shutdown = shutdown_new (mount->dfs, mount->open_files,
-                                         mount->close_behind, options->target);
+    shutdown_t *shutdown = shutdown_new (mount->dfs, mount->open_files, options->target);
     int rc = run (mount);
     close_session (mount);
     shutdown_detach (shutdown);
     watchdog_destroy (&mount->watchdog);
-    close_behind_destroy (&mount->close_behind);
     periodic_task_destroy (&mount->writeback);
     extent_merge_destroy (&mount->merge);
     history_reader_destroy (&mount->history);
@@ -234,6 +231,9 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     walk_retry_destroy (&mount->walk_retry);
     offset_names_destroy (&mount->offset_names);
     node_table_destroy (&mount->nodes);
+    dfs_error_t err;
+    if (dfs_settle (mount->dfs, &err) < 0)
+        log_error ("changes_unconfirmed", "err=\"%s\"", err.text);
     shutdown_destroy (&shutdown);
     dfs_close (&mount->dfs);
     return rc;

@@ -13,7 +13,6 @@
 
 #include "client/lib/dfs.h"
 #include "client/mount/background/async_tasks.h"
-#include "client/mount/background/close_behind.h"
 #include "client/mount/background/extent_merge.h"
 #include "client/mount/background/statfs_cache.h"
 #include "client/mount/background/writeback.h"
@@ -63,7 +62,6 @@ typedef struct mount {
     name_cache_t *name_cache;
     mount_counters_t counters;
     history_reader_t *history;
-    close_behind_t *close_behind; /* NULL if close(2) waits for the commit */
     extent_merge_t *merge;
     async_tasks_t *tasks;
     lock_waiters_t *waiters;

@@ -56,8 +56,9 @@ static const char help[] =
     "                for TIME (default: 10m); 0s disables merging\n"
     "  retain=TIME   start the default retention of a file that stays open\n"
     "                TIME after a write (default: 1h)\n"
-    "  close=behind  return from close(2) before the data is committed, to unpack\n"
-    "                archives faster; errors go to the log and to fsync(2)\n";
+    "  close=replicated\n"
+    "                finish a change when the brokers hold it in memory, so that\n"
+    "                only fsync(2) waits for their disks (default: close=wait)\n";
 
 #define PREFIX "dfs:" /* optional in the source, as in other network file systems */
 
@@ -282,9 +283,10 @@ static void parse_mount_option (options_t *self, char *option)
         if (!self->backup || *value)
             usage_error ("%s: must be a version number", option);
     } else if (match_option (option, "close", &value)) {
-        self->close_behind = strcmp (value, "behind") == 0;
-        if (!self->close_behind && strcmp (value, "wait") != 0)
-            usage_error ("close=%s: must be wait or behind", value);
+        self->replicated =
+            strcmp (value, "replicated") == 0 || strcmp (value, "behind") == 0;
+        if (!self->replicated && strcmp (value, "wait") != 0)
+            usage_error ("close=%s: must be wait or replicated", value);
     } else if (match_option (option, "snapshots", &value)) {
         self->gmt_names = strcmp (value, "gmt") == 0;
         if (!self->gmt_names && strcmp (value, "name") != 0)

@@ -195,7 +195,7 @@ static bool restart_helps (int code)
 {
     if (code == DFS_EDAMAGED)
         return !state.systemd && ++state.counters[FAILED_STARTS] <= FAILED_STARTS_MAX;
-    if (code == DFS_ENOENT)
+    if (code == DFS_ENOENT || code == DFS_ESTALE)
         return state.ready_at;
     if (code == DFS_EROFS)
         return state.ready_at || state.counters[RESTARTS];

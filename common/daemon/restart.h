@@ -20,7 +20,8 @@ void restart_note_ready (void);
 /* daemon_run reports that another process has asked the daemon to stop. */
 void restart_note_stopping (void);
 /* Call it with the error that has stopped the daemon or its start. It does not return
- * if the disk fails or is full, or if a file is damaged. It returns for other errors,
+ * if the disk fails or is full, if a file is damaged, or if the state in memory is
+ * stale. It returns for other errors,
  * and for damage that several starts in a row have not repaired. */
 void restart_after (const dfs_error_t *err);
 /* Starts a thread for the life of the process, which restarts the daemon if a damaged

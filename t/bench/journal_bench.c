@@ -124,7 +124,7 @@ static void measure (bench_t *self, journal_t *journal, size_t outstanding,
         if (now >= end)
             break;
         for (size_t i = 0; i < n; i++)
-            batch[i] = (journal_proposal_t){data, bytes, now};
+            batch[i] = (journal_proposal_t){data, bytes, now, JOURNAL_COMMITTED};
         dfs_error_t err;
         if (journal_propose (journal, batch, n, &err)) {
             fprintf (stderr, "propose: %s\n", err.text);

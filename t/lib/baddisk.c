@@ -3,6 +3,7 @@
  * $BADDISK. While the file $BADDISK_SAYS exists, its two words select the fault:
  *
  * - "sync hang": syncs do not return.
+ * - "write hang": writes do not begin.
  * - "sync EAGAIN": syncs take 1.5 seconds.
  * - "read ERROR", such as EIO: reads fail, except through a memory mapping.
  * - "list ERROR": reading a directory fails.
@@ -73,6 +74,8 @@ static int said_of (const char *what, int fd)
     if (n < 0)
         return 0;
     path[n] = 0;
+    while (strstr (what, "write") && said ("write", path) < 0)
+        usleep (20000);
     return said (what, path);
 }
 

@@ -254,6 +254,8 @@ static void settle (raft_driver_t *self, uint64_t to)
         self->seen++;
         take_cookie (self, self->seen, driver_term_of (self, self->seen));
     }
+    if (self->seen == self->tentative)
+        self->tentative = 0; /* a failed installation can lower SEEN again */
     self->config.ops.settled (self->seen, self->config.ops.arg);
 }
 

@@ -89,7 +89,7 @@ struct raft_driver {
     uint8_t conf[POINT_CONF_MAX];
     uint64_t applied;   /* delivered up to */
     uint64_t seen;      /* committed and durable entries looked at up to */
-    uint64_t tentative; /* the last entry that was delivered before its commit */
+    uint64_t tentative; /* the last delivered entry if it is not settled, or 0 */
     uint64_t early;     /* the last JOURNAL_EARLY proposal of this term */
     uint64_t lead_term; /* this term began with our barrier at... */
     uint64_t lead_index;

@@ -67,6 +67,7 @@ static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_MOMENT] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_SNAPSHOTS] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_JOB_STATE] = {frontend_query, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_SETTLE] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_USERS] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_RIGHTS] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_AUDIT] = {frontend_query, LINK_AUTHENTICATED, false},

@@ -207,7 +207,7 @@ static int parse_handles (links_t *self, const job_t *job, handle_t *out,
             return rc;
         if (out[i].user != job->user)
             return fail (err, DFS_EPERM, "the file handle belongs to another user");
-        if (out[i].expiry_ns < links_log_time (self) ||
+        if (handle_expired (&out[i], links_log_time (self), self->term) ||
             registry_permissions_revoked (self->registry, job->user, out[i].since))
             return fail (err, DFS_ESTALE,
                          "the file handle has expired: open the file again");

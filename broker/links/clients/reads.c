@@ -3,6 +3,7 @@
 #include "broker/links/clients/reads.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "broker/links/transport/reply.h"
 #include "common/memory.h"
@@ -149,7 +150,7 @@ static void finish_on_follower (links_t *links, job_t *job, int code)
 /* Users and their keys are checked in the registry, so it must be current too. */
 static bool is_applied (const links_t *links, uint64_t index)
 {
-    return links->log_index >= index && !links->directory_due;
+    return MAX (links->log_index, links->tentative) >= index && !links->directory_due;
 }
 
 /* Frees BATCH. Its reads go to the storage thread if CODE is DFS_OK, and are refused
@@ -164,7 +165,7 @@ static void finish_batch (links_t *links, read_batch_t *batch, int code)
         else if (code == DFS_OK) {
             if (job->env->body_case == DFS__ENVELOPE__BODY_LIST ||
                 job->env->body_case == DFS__ENVELOPE__BODY_HISTORY)
-                job->index = links->log_index;
+                job->index = MAX (links->log_index, links->tentative);
             reads_submit (links, job);
         } else if (code == DFS_ENOTLEADER)
             reply_error (links, job, reply_not_leader (links, job), job->err.text);

@@ -13,6 +13,7 @@
 #include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/level.h"
+#include "msgs/operation.h"
 
 #define BYTES_MAX   (128 * 1024 * 1024) /* limit of the requests that await a check */
 #define HELD_FACTOR 8                   /* estimated ratio of unpacked to packed size */
@@ -241,6 +242,9 @@ void change_propose (links_t *links, pending_change_t *change)
     p->data = NULL;
     p->len = len;
     p->cookie = change->cookie;
+    p->delivery = change->early ? JOURNAL_EARLY : JOURNAL_PASSABLE;
+    if (!operation_may_be_tentative (change->op))
+        p->delivery = JOURNAL_COMMITTED;
     self->n_bytes += len;
     if (change->op->op_case == DFS__OP__OP_RESTORE &&
         links->level < FEATURE_RESTORE_READERS)
@@ -291,6 +295,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->seq = job->env->seq;
     change->done_below = done_below;
     change->attr = request->attr;
+    change->early = request->early && links->level >= FEATURE_EARLY_REPLIES;
     change->caller_uid = request->caller_uid;
     change->author_only =
         request->author_only || is_old_personal_mount (links, session, request);
@@ -410,14 +415,16 @@ bool pending_applied (links_t *links, const mail_applied_t *mail)
 {
     pending_t *self = links->pending;
     static char few_text[] = "stored with fewer replicas than its policy requires";
+    const bool tentative = mail->head.needs > links->settled;
     bool more_work = false;
     bool directory = false;
 
     for (size_t i = 0; i < mail->n; i++) {
         pending_change_t *change = map_get (self->by_cookie, mail->rows[i].cookie);
         Dfs__OpResult *result = mail->rows[i].result;
-        if (!change)
+        if (!change || (tentative && !mail->rows[i].early))
             continue;
+        change->tentative = tentative;
         bool refused = result->has_code && result->code < 0;
         more_work |= result->job;
         if (change->session) {

@@ -68,8 +68,8 @@ void pending_checked (links_t *links, const mail_change_t *mail);
  * preview. The preview starts when all earlier changes are applied, and later changes
  * wait for it, so it sees exactly the state to which the entry will be applied. */
 void pending_flush (links_t *links);
-/* Completes the changes whose entries were applied. Returns true if maintenance may
- * have more work. */
+/* Completes the changes whose entries were applied, but only the early ones while the
+ * entries are tentative. Returns true if maintenance may have more work. */
 bool pending_applied (links_t *links, const mail_applied_t *mail);
 void pending_dropped (links_t *links, const mail_dropped_t *mail);
 /* Refuses all changes that are not proposed yet, after this broker has lost the

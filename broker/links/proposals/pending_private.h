@@ -32,6 +32,8 @@ typedef struct pending_change {
     bool seed;                 /* initializes the cluster */
     bool directory;            /* the registry must be refreshed afterward */
     bool member;               /* changes members, users or policies */
+    bool early;                /* the client accepts a reply before the commit */
+    bool tentative;            /* it gets such a reply */
     bool attr;                 /* the client wants the resulting attributes */
     enum preview preview;      /* see pending_flush */
     bool submitted;            /* counts in pending_t.submitted */

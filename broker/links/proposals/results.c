@@ -22,6 +22,7 @@ static void send_results (links_t *links, session_t *session)
         dfs__change_result__init (&rows[i]);
         rows[i].request = session->results[i].request;
         rows[i].result = session->results[i].result;
+        message_tell (&rows[i], tentative, session->results[i].tentative);
         list[changed.n_results++] = &rows[i];
     }
     session->n_results = 0;
@@ -52,6 +53,7 @@ void results_add (links_t *links, const pending_change_t *change, Dfs__OpResult 
         session->results_seq = 0;
     session->results[session->n_results].request = change->request;
     session->results[session->n_results].result = result;
+    session->results[session->n_results].tentative = change->tentative;
     session->n_results++;
     session->results_bytes += bytes;
 }

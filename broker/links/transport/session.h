@@ -114,6 +114,7 @@ struct session {
     struct {
         uint64_t request;
         Dfs__OpResult *result;
+        bool tentative;
     } results[SESSION_RESULTS];
     size_t n_results;
     size_t results_bytes;

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "broker/namespace/db/record_scan.h"
+#include "broker/namespace/db/tentative.h"
 #include "broker/namespace/db/uncommitted.h"
 #include "broker/namespace/namespace.h"
 #include "common/hash/digest.h"
@@ -194,6 +195,7 @@ typedef struct view {
     uint64_t ways_epoch; /* another one when they may have changed */
     catalog_t *catalog;
     const struct checked_path *checked; /* op->checked, while OP is applied (walk.h) */
+    tentative_t *observer; /* see namespace_observe */
 } view_t;
 
 typedef struct hash_slot {

@@ -119,6 +119,12 @@ static kv_cursor_t *kept_cursor (view_t *view, enum table table, dfs_error_t *er
     return view->cursors[table];
 }
 
+static void note_read (view_t *view, enum table table, const void *key, size_t key_len)
+{
+    if (view->observer)
+        tentative_read (view->observer, table, key, key_len);
+}
+
 int table_fetch (view_t *view, enum table table, const void *key, size_t key_len,
                  const void **value, size_t *len, dfs_error_t *err)
 {
@@ -127,6 +133,7 @@ int table_fetch (view_t *view, enum table table, const void *key, size_t key_len
     int rc;
     if (!table_exists (view, table))
         return 0;
+    note_read (view, table, key, key_len);
     if (!view->cursors) {
         rc = kv_get (view->kv, view->txn, table, key, key_len, value, len, err);
         view->broken |= rc < 0;
@@ -176,6 +183,7 @@ int table_seek (view_t *view, enum table table, const void *key, size_t key_len,
     kv_cursor_t *cursor = borrow_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
+    note_read (view, table, key, key_len);
     *found = borrow (key, key_len);
     int rc = kv_cursor_get (cursor, found, value, key_len ? MDB_SET_RANGE : MDB_FIRST);
     if (!view->cursors)
@@ -193,6 +201,7 @@ int table_before (view_t *view, enum table table, const void *key, size_t key_le
     kv_cursor_t *cursor = borrow_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
+    note_read (view, table, key, key_len);
     *found = borrow (key, key_len);
     int rc = kv_cursor_get (cursor, found, value, MDB_SET_RANGE);
     if (rc == 0 || rc == MDB_NOTFOUND)
@@ -241,6 +250,8 @@ static void note_write (namespace_t *ns, enum table table, const void *key,
     ns->sum += delta;
     record_scan_adjust (&ns->scan, table, key, key_len, delta);
     uncommitted_note (&ns->uncommitted, table, key);
+    if (ns->view.observer)
+        tentative_write (ns->view.observer, table, key, key_len);
 }
 
 int table_store (op_t *op, enum table table, const void *key, size_t key_len,

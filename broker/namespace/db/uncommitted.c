@@ -34,8 +34,7 @@ unsigned uncommitted_mark (uncommitted_t *self, uint64_t inode, unsigned marks)
     return old;
 }
 
-/* Returns true for the tables that no listing of current names reads. */
-static bool is_never_listed (enum table table)
+bool uncommitted_never_listed (int table)
 {
     static const bool never[T_COUNT] = {
         [T_PAGE] = true,     [T_PAGE_REFS] = true,  [T_REAP] = true,
@@ -53,7 +52,7 @@ static bool is_never_listed (enum table table)
 
 void uncommitted_note (uncommitted_t *self, int table, const void *key)
 {
-    if (self->all || is_never_listed ((enum table)table))
+    if (self->all || uncommitted_never_listed (table))
         return;
     if (table != T_INODE && table != T_DENTRY && table != T_DIRSTAT) {
         self->all = true;

@@ -25,6 +25,8 @@ typedef struct uncommitted {
     size_t n_written, cap_written;
 } uncommitted_t;
 
+/* Returns true for the tables that no listing of current names reads. */
+bool uncommitted_never_listed (int table);
 /* Notes that the record with KEY in TABLE is written or deleted. */
 void uncommitted_note (uncommitted_t *self, int table, const void *key);
 unsigned uncommitted_marks (const uncommitted_t *self, uint64_t inode);

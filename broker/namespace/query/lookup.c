@@ -42,6 +42,11 @@ void namespace_ask_as (namespace_t *self, uint32_t user)
     self->asker = user;
 }
 
+void namespace_observe (namespace_t *self, tentative_t *observer)
+{
+    self->view.observer = observer;
+}
+
 /* Whether the asker may see it. */
 static int check (namespace_t *self, view_t *view, const where_t *where, unsigned how,
                   place_t *at, dfs_error_t *err)

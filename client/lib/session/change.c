@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/session/client.h"
 #include "client/lib/session/coalesce.h"
@@ -206,9 +207,12 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
     Dfs__Request *requests[MESSAGE_OPS];
     change_t *change, *took[MESSAGE_OPS];
     size_t n = 0, len = 0;
-    uint64_t oldest = TAILQ_FIRST (&self->live)->id;
+    const early_t *early = &TAILQ_FIRST (&self->live)->op->dfs->early;
+    uint64_t oldest = MIN (TAILQ_FIRST (&self->live)->id, early_oldest (early));
     dfs_error_t err;
 
+    if (early->reconnected)
+        return false;
     arena_reset (self->arena);
     TAILQ_FOREACH (change, &self->wait, wait)
     {
@@ -225,8 +229,12 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
         message_tell (request, caller_uid, change->caller.uid);
         message_tell (request, author_only, change->caller.author_only);
         change->build (change, self->arena, op);
+        change->is_lock = op->op_case == DFS__OP__OP_LOCK;
+        /* The stored result of a repetition may precede other tentative results. */
+        message_tell (request, early, !change->sent && early_accepts (early, op));
         /* A broker of an older release would pass over what it does not know. */
-        if (level_check_program (conn_facts (self->conn)->level_max, &request->base,
+        if (early_check (early, &err) < 0 ||
+            level_check_program (conn_facts (self->conn)->level_max, &request->base,
                                  &err) < 0) {
             if (n > 0) /* those before it go first */
                 break;
@@ -244,7 +252,7 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
     body.requests = requests;
     body.n_requests = n;
     body.has_done_below = true;
-    body.done_below = TAILQ_FIRST (&self->live)->id;
+    body.done_below = oldest;
     env.body_case = DFS__ENVELOPE__BODY_CHANGE;
     env.change = &body;
     env.version = ENVELOPE_VERSION;
@@ -420,6 +428,8 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
                 conn_renew (self->conn);
                 continue;
             }
+            if (r->tentative && code == 0)
+                early_note (&change->op->dfs->early, change->id, change->is_lock, now);
             self->busy = BUSY_MIN;
             fail (&err, code, "%.400s",
                   r->result->text ? r->result->text : dfs_error_text (code));

@@ -33,6 +33,7 @@ typedef struct change {
     uint64_t id;      /* 0: not added */
     uint64_t message; /* seq it went with; 0: waits */
     uint64_t welcome; /* the connection it was first sent on */
+    bool is_lock;
     bool sent;        /* once at least: it may be done */
     TAILQ_ENTRY (change) live, wait;
 } change_t;

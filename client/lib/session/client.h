@@ -14,6 +14,7 @@
 #include "client/lib/dfs.h"
 #include "client/lib/session/change.h"
 #include "client/lib/session/conn.h"
+#include "client/lib/session/early.h"
 #include "client/lib/session/op.h"
 #include "client/lib/session/prefetch.h"
 #include "client/lib/session/request.h"
@@ -104,6 +105,7 @@ struct dfs {
     uint64_t down_since; /* of CONN; 0 while it is up */
     requests_t *requests;
     changes_t *changes;
+    early_t early;
     streams_t *streams;
     prefetch_table_t prefetches;
     uplinks_t *uplinks;

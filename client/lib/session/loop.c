@@ -47,6 +47,7 @@ static void on_connect (dfs_t *dfs)
     if (new_session)
         dfs->hooks->session_lost (dfs);
     dfs->session = facts->session;
+    dfs->early.reconnected = early_pending (&dfs->early);
     follower_reset (dfs->follower);
     client_set_facts (dfs, facts);
     TAILQ_FOREACH (op, &dfs->loop->ops, link)
@@ -230,20 +231,21 @@ static void abort_all (dfs_t *dfs)
     }
 }
 
+static uint64_t earlier (uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
 /* Sends the messages that are due, waits for events, and handles them. */
 static void step (dfs_t *dfs)
 {
     uint64_t now = clock_mono ();
-    uint64_t deadline = conn_next (dfs->conn);
-    uint64_t next = requests_tick (dfs->requests, now);
+    uint64_t deadline = earlier (conn_next (dfs->conn), early_tick (dfs, now));
 
-    deadline = next < deadline ? next : deadline;
-    next = changes_flush (dfs->changes, now);
-    deadline = next < deadline ? next : deadline;
-    next = lookup_batch_flush (dfs, now);
-    deadline = next < deadline ? next : deadline;
-    next = dfs->hooks->submit_due_jobs (dfs, now);
-    deadline = next < deadline ? next : deadline;
+    deadline = earlier (deadline, requests_tick (dfs->requests, now));
+    deadline = earlier (deadline, changes_flush (dfs->changes, now));
+    deadline = earlier (deadline, lookup_batch_flush (dfs, now));
+    deadline = earlier (deadline, dfs->hooks->submit_due_jobs (dfs, now));
     uplinks_flush (dfs->uplinks);
     ready_sockets_t ready = sleep_until (dfs, dfs->loop->skip_wait ? 0 : deadline);
     dfs->loop->skip_wait = false;
@@ -406,7 +408,8 @@ static void *io_thread_main (void *arg)
         if (stopping && dfs->loop->releases == 0)
             break;
         turn (dfs, check_cancel);
-        if (!TAILQ_EMPTY (&dfs->loop->ops) || atomic_load (&dfs->loop->holds)) {
+        if (!TAILQ_EMPTY (&dfs->loop->ops) || atomic_load (&dfs->loop->holds) ||
+            early_pending (&dfs->early)) {
             step (dfs);
             continue;
         }
@@ -423,6 +426,13 @@ static void *io_thread_main (void *arg)
 
 /* --- start and stop --- */
 
+static bool has_unconfirmed_changes (void *arg)
+{
+    const dfs_t *dfs = arg;
+
+    return changes_unsure (dfs->changes, NULL) || early_pending (&dfs->early);
+}
+
 static bool session_is_idle (void *arg)
 {
     const dfs_t *dfs = arg;
@@ -430,12 +440,7 @@ static bool session_is_idle (void *arg)
         loop_transfers (dfs, TRANSFER_PUT) + loop_transfers (dfs, TRANSFER_GET);
 
     return !(transfers > 0 && conn_used (dfs->conn)) &&
-           !atomic_load (&dfs->loop->holds) && !changes_unsure (dfs->changes, NULL);
-}
-
-static bool has_unconfirmed_changes (void *arg)
-{
-    return changes_unsure (((const dfs_t *)arg)->changes, NULL);
+           !atomic_load (&dfs->loop->holds) && !has_unconfirmed_changes (arg);
 }
 
 int loop_start (dfs_t *dfs, dfs_error_t *err)

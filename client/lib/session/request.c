@@ -9,6 +9,7 @@
 #include "client/lib/session/history_hold.h"
 #include "client/lib/session/read_version.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/level.h"
 #include "msgs/transport/envelope.h"
@@ -37,10 +38,11 @@ typedef struct request {
     uint64_t at;      /* version that it is about; 0: now */
     const char *kind; /* static */
     enum request_way way;
+    bool names_inodes; /* it is wrong after the loss of tentative changes */
     op_t *op;
     request_done_f *done;
     void *arg;
-    dfs_error_t *early; /* owned: its broker is too old for it; NULL: it is not */
+    dfs_error_t *refusal; /* owned: why it fails without being sent, or NULL */
     zmq_msg_t msg;      /* packed; sent as copies that share its bytes */
 } request_t;
 
@@ -77,7 +79,7 @@ static request_t *unlink_at (requests_t *self, request_t **at)
 static void request_free (request_t *request)
 {
     zmq_msg_close (&request->msg);
-    free (request->early);
+    free (request->refusal);
     free (request);
 }
 
@@ -161,11 +163,11 @@ static bool is_known (const requests_t *self, request_t *request)
     assert (env); /* we packed it */
     bool known = level_check_program (level, &env->base, &err) == DFS_OK;
     dfs__envelope__free_unpacked (env, NULL);
-    free (request->early);
-    request->early = known ? NULL : malloc (sizeof err);
-    assert (known || request->early);
+    free (request->refusal);
+    request->refusal = known ? NULL : malloc (sizeof err);
+    assert (known || request->refusal);
     if (!known)
-        *request->early = err;
+        *request->refusal = err;
     return known;
 }
 
@@ -176,11 +178,16 @@ static void send_now (requests_t *self, request_t *request, uint64_t now)
     zmq_msg_t copy;
 
     request->way = REQUEST_LEADER;
-    if (!conn_up (self->conn)) {
+    const early_t *early = &request->op->dfs->early;
+    if (!conn_up (self->conn) || (request->names_inodes && early->reconnected)) {
         request->due = UINT64_MAX; /* requests_resend does it */
         return;
     }
-    if (!is_known (self, request)) {
+    if (request->names_inodes && early->lost && !request->refusal) {
+        request->refusal = memory_zalloc (sizeof *request->refusal);
+        early_check (early, request->refusal);
+    }
+    if (!is_known (self, request) || (request->names_inodes && early->lost)) {
         request->due = now;
         return;
     }
@@ -240,6 +247,8 @@ uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
     if (follower_suits (env) && !request->at &&
         !(self->watched && env->body_case == DFS__ENVELOPE__BODY_STAT))
         request->way = REQUEST_ANY;
+    request->names_inodes = env->body_case != DFS__ENVELOPE__BODY_SETTLE &&
+                            env->body_case != DFS__ENVELOPE__BODY_MOUNT_STATE;
     request->op = op;
     request->kind = envelope_kind (env);
     request->asked_at = clock_mono ();
@@ -322,7 +331,7 @@ static bool answer_early (requests_t *self)
 {
     request_t **at = &self->head;
 
-    while (*at && !(*at)->early)
+    while (*at && !(*at)->refusal)
         at = &(*at)->next;
     if (!*at)
         return false;
@@ -330,7 +339,7 @@ static bool answer_early (requests_t *self)
     Dfs__Envelope reply = DFS__ENVELOPE__INIT;
     reply.has_seq = true;
     reply.seq = request->seq;
-    request->done (request->arg, request->early->code, &reply, request->early);
+    request->done (request->arg, request->refusal->code, &reply, request->refusal);
     request_free (request);
     return true;
 }

@@ -21,7 +21,6 @@ struct shutdown {
     dfs_t *dfs;
     pthread_mutex_t lock;     /* held while the next two members are in use */
     open_files_t *open_files; /* NULL after shutdown_detach */
-    close_behind_t *close_behind;
     const char *target;
     uint64_t flushed;     /* the last completed round */
     unsigned uncommitted; /* the files that it has left */
@@ -79,13 +78,12 @@ static uint64_t serve_flush (void *arg)
     const bool busy = programs_may_write (self);
     pthread_mutex_lock (&self->lock);
     const bool exiting = !self->open_files;
-    if (!exiting && self->close_behind)
-        close_behind_drain (self->close_behind);
     if (!exiting)
         self->uncommitted = open_files_flush (self->open_files);
     pthread_mutex_unlock (&self->lock);
     if (exiting || busy)
         return SEC;
+    self->uncommitted += dfs_settle (self->dfs, NULL) < 0;
     self->flushed = round;
     return 0;
 }
@@ -99,15 +97,13 @@ static uint64_t check_stall (void *arg)
     return CHECK_INTERVAL;
 }
 
-shutdown_t *shutdown_new (dfs_t *dfs, open_files_t *open_files,
-                          close_behind_t *close_behind, const char *target)
+shutdown_t *shutdown_new (dfs_t *dfs, open_files_t *open_files, const char *target)
 {
     shutdown_t *self = memory_zalloc (sizeof *self);
 
     self->dfs = dfs;
     pthread_mutex_init (&self->lock, NULL);
     self->open_files = open_files;
-    self->close_behind = close_behind;
     self->target = target;
     self->listener = periodic_task_new (dfs, serve_flush, self);
     self->stall_check = periodic_task_new (dfs, check_stall, self);

@@ -7,13 +7,13 @@
 #ifndef CLIENT_MOUNT_BACKGROUND_SHUTDOWN_H
 #define CLIENT_MOUNT_BACKGROUND_SHUTDOWN_H
 
-#include "client/mount/background/close_behind.h"
+#include "client/mount/state/open_files.h"
 
 typedef struct shutdown shutdown_t;
 
 /* TARGET is the borrowed absolute path of the mount point. CLOSE_BEHIND may be NULL. */
 shutdown_t *shutdown_new (dfs_t *dfs, open_files_t *open_files,
-                          close_behind_t *close_behind, const char *target);
+                          const char *target);
 /* Stops using the open files, because the mount is about to commit them and exit. */
 void shutdown_detach (shutdown_t *self);
 void shutdown_destroy (shutdown_t **self_p);

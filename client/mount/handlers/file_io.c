@@ -134,18 +134,6 @@ int file_io_commit (request_t *request, handle_t *handle)
     return rc;
 }
 
-/* Commits the file for a close. With close=behind, the commit runs in the
- * background. */
-static int commit_closed (request_t *request, handle_t *handle)
-{
-    if (!request->mount->close_behind || !handle->file->written)
-        return file_io_commit (request, handle);
-    handle->wrote = false;
-    if (!open_file_rewrite_error (handle->file))
-        close_behind_add (request->mount->close_behind, handle->file);
-    return 0;
-}
-
 /* The kernel sends a flush for each close(2), which releases the fcntl locks of the
  * process. */
 static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
@@ -162,7 +150,7 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     if (lock_owners_abandon (&handle->file->owners, &process, NULL))
         rc = locks_release (&request, handle);
     else if (handle_commits (handle))
-        rc = commit_closed (&request, handle);
+        rc = file_io_commit (&request, handle);
     request_reply (&request, rc < 0 ? rc : handle->error);
 }
 
@@ -181,10 +169,10 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         lock_owners_any_abandoned (owners))
         locks_release (&request, handle);
     else if (handle->wrote)
-        commit_closed (&request, handle);
+        file_io_commit (&request, handle);
     /* Readers must not keep the version open. After a failure, the last close retries.
      */
-    if (handle->writable && !request.mount->close_behind)
+    if (handle->writable)
         dfs_file_end_version (handle->file->file, NULL);
     open_files_put (request.mount->open_files, handle->file);
     free (handle);
@@ -203,8 +191,8 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
     if (!handle_rewrites (handle))
         rewrite_settle (request.mount, handle->file, false);
     int rc = handle->error ? handle->error : file_io_commit (&request, handle);
-    if (request.mount->close_behind)
-        close_behind_drain (request.mount->close_behind);
+    if (rc == 0)
+        rc = dfs_settle (request.mount->dfs, &request.err);
     if (rc == 0)
         rc = incomplete_files_check (request.mount->incomplete, request.node->inode,
                                      FILE_USE_SYNC, &request.err);
@@ -212,22 +200,16 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
 }
 
 /* A directory entry is durable on a quorum of the brokers when the call that created it
- * returns. Only the commits of close=behind can still be pending. */
+ * returns, except with close=replicated. */
 static void do_fsyncdir (fuse_req_t req, fuse_ino_t id, int datasync,
                          struct fuse_file_info *fi)
 {
     request_t request;
-    int rc = 0;
 
     (void)datasync;
     (void)fi;
     request_begin (&request, req, id);
-    if (request.mount->close_behind && !request.node->origin.time_id) {
-        close_behind_drain (request.mount->close_behind);
-        rc = open_files_check_below (request.mount->open_files, request.node->inode,
-                                     FILE_USE_SYNC, &request.err);
-    }
-    request_reply (&request, rc);
+    request_reply (&request, dfs_settle (request.mount->dfs, &request.err));
 }
 
 /* Extends the file and punches holes. A cluster cannot reserve space for later writes,

@@ -13,19 +13,11 @@
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/request.h"
 
-/* The next holder of the lock may open any file that the current holder has closed. */
-static void wait_for_closed_files (const mount_t *mount)
-{
-    if (mount->close_behind)
-        close_behind_drain (mount->close_behind);
-}
-
 int locks_release (request_t *request, handle_t *handle)
 {
     open_file_t *file = handle->file;
     bool commit = handle_commits (handle);
 
-    wait_for_closed_files (request->mount);
     int rc = request_lock (request, &file->releasing);
     if (rc < 0)
         return rc;
@@ -47,10 +39,8 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
     bool releases = unlocks || (lock->type == DFS_LOCK_READ && owner->exclusive);
     int committed = 0;
 
-    if (releases && (owner->exclusive || handle_commits (handle))) {
-        wait_for_closed_files (request->mount);
+    if (releases && (owner->exclusive || handle_commits (handle)))
         committed = file_io_commit (request, handle);
-    }
     /* After DFS_ESTALE the changes can never be committed. */
     if (committed < 0 && !(committed == DFS_ESTALE && unlocks))
         return committed;

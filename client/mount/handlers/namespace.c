@@ -144,13 +144,9 @@ static int check_complete (request_t *request, dfs_at_t at, enum file_use use)
     if (!S_ISDIR (attr.mode))
         return open_files_check_complete (mount->open_files, attr.inode, use,
                                           &request->err);
-    if (mount->close_behind)
-        close_behind_drain (mount->close_behind);
-    else if (use == FILE_USE_NAME)
+    if (use == FILE_USE_NAME)
         return 0;
-    return open_files_check_below (mount->open_files, attr.inode,
-                                   use == FILE_USE_NAME ? FILE_USE_SYNC : use,
-                                   &request->err);
+    return open_files_check_below (mount->open_files, attr.inode, use, &request->err);
 }
 
 static int exchange_complete (request_t *request, dfs_at_t a, dfs_at_t b)

@@ -143,9 +143,6 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
         return refusal;
     rewrite_settle (request->mount, file,
                     truncate || (fi->flags & O_ACCMODE) != O_RDONLY);
-    /* The pending commit of an earlier writer would publish the truncation. */
-    if (truncate && file->changes && request->mount->close_behind)
-        close_behind_drain (request->mount->close_behind);
     /* The kernel does not wait for a release, so the last writer's may come later. */
     if ((fi->flags & O_ACCMODE) != O_RDONLY && !created) {
         int rc = dfs_file_end_version (file->file, &request->err);

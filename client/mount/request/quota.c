@@ -66,9 +66,7 @@ int quota_check_write (request_t *request, open_file_t *file, uint64_t offset,
     }
     if (wanted <= file->size_limit)
         return 0;
-    /* Pending commits may free space, and another machine may have cut the file. */
-    if (mount->close_behind)
-        close_behind_drain (mount->close_behind);
+    /* Another machine may have cut the file. */
     open_files_refresh (mount->open_files, file, 0, NULL);
     fetch_limit (request, file);
     return size_after (file, offset, size) <= file->size_limit ? 0 : DFS_EQUOTA;

@@ -268,7 +268,8 @@ static void do_send (uint64_t to, const void *bytes, size_t len, void *arg)
         memcpy (copy, bytes, len);
         /* In good times a link keeps the order, as TCP does. */
         uint64_t at = world.now + ms, *last = &world.arrival[b->id][to];
-        if (!world.faulty && at < *last)
+        if ((!world.faulty || (world.config->early && ms <= 8 && *last <= world.now + 8)) &&
+            at < *last)
             at = *last;
         *last = at;
         add_event ((event_t){.at = at,

@@ -61,6 +61,9 @@ static uint64_t play (const char *what, world_config_t config, uint64_t seeds)
                     why);
     }
     report (what, n, &count);
+    if (config.early)
+        printf ("#   tentative=%" PRIu64 " survived=%" PRIu64 " reopened=%" PRIu64 "\n",
+                count.tentative, count.survived, count.reopened);
     if (!only && n >= 20) {
         assert_true (count.crashes && count.cuts && count.lost && count.doubled);
         assert_true (count.late && count.replaced && count.snapshots && count.reads);
@@ -234,7 +237,7 @@ static void test_early_replies (void **state)
     assert_int_equal (play ("early on five", config, 60), 0);
     config = (world_config_t){
         .brokers = 6, .voters = 4, .commits = 400, .churn = true, .early = true};
-    play ("early with churn", config, 60); /* test_churn explains its stalls */
+    play ("early with churn", config, 150); /* test_churn explains its stalls */
 }
 
 static void test_finds_unsafe_early_replies (void **state)

@@ -85,7 +85,7 @@ void start_broker (broker_t *b)
         .in_flight = in_flight[rng_below (&world.rng, 4)],
         .flight_bytes = chance (500) ? between (100, 3000) : 0,
         .cache_bytes = chance (500) ? 1 : 100000,
-        .window_bytes = chance (500) ? between (100, 3000) : 0,
+        .window_bytes = chance (world.config->early ? 100 : 500) ? between (100, 3000) : 0,
         .step_bytes = chance (500) ? between (1, 500) : 0,
         .backlog = chance (300) ? between (1, 50) : 0,
         .no_pre_vote = chance (300),
@@ -99,6 +99,8 @@ void start_broker (broker_t *b)
         .lacks_state = b->lacks_state && !world.config->hides_loss,
         .ops = orders_of (b),
     };
+    if (world.config->early && chance (900))
+        config.flight_bytes = config.in_flight = 0;
     dfs_error_t err;
     b->driver = raft_driver_new (&config, time_of (b), &err);
     if (!b->driver) {
@@ -524,6 +526,12 @@ int world_run (const world_config_t *config, world_count_t *count, char *why)
     world.twice = between (0, 150);
     world.slow = between (0, 150);
     world.disk_ms = chance (300) ? 80 : 10;
+    /* Receipts overtake a commit only with slow disks and a good network. */
+    if (config->early && chance (800)) {
+        world.disk_ms = 80;
+        world.lose /= 20;
+        world.slow /= 20;
+    }
     int rc = play ();
     if (world.bad)
         rc = -1;

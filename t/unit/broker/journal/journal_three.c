@@ -49,7 +49,7 @@ static void test_elect_and_commit (void **state)
     do {
         node = &trio.nodes[(trio_leader () + 1) % 3];
         assert_true (tries++ < 100);
-    } while (journal_propose (node->journal, &(journal_proposal_t){"x", 1, 9}, 1,
+    } while (journal_propose (node->journal, &(journal_proposal_t){"x", 1, 9, JOURNAL_COMMITTED}, 1,
                               &err) != DFS_ENOTLEADER ||
              read_at (node) != DFS_OK);
     assert_in_range (node->read_index, 501, 2000);
@@ -138,7 +138,7 @@ static int slow_log (enum io_op op, int fd, const char *path, const char *path2,
 static void *propose_on (void *arg)
 {
     uint64_t value[20] = {0};
-    journal_proposal_t proposal = {value, sizeof value, UINT64_MAX};
+    journal_proposal_t proposal = {value, sizeof value, UINT64_MAX, JOURNAL_COMMITTED};
     (void)arg;
     while (proposing) {
         for (size_t i = 0; i < 3; i++)
@@ -411,7 +411,7 @@ static void test_foreign_log (void **state)
     uint64_t values[20] = {77};
     for (uint64_t i = 1; i <= 10; i++)
         assert_int_equal (journal_propose (foreign->journal,
-                                           &(journal_proposal_t){values, 160, i}, 1,
+                                           &(journal_proposal_t){values, 160, i, JOURNAL_COMMITTED}, 1,
                                            &err),
                           DFS_OK);
     TRIO_WAIT (foreign->acked == 10);

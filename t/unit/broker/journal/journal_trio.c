@@ -376,7 +376,7 @@ static bool commit_some (uint64_t n)
     pthread_mutex_unlock (&trio.lock);
     for (; n > 0; n--) {
         uint64_t cookie = ++trio.cookie, value[20] = {cookie};
-        journal_proposal_t proposal = {value, sizeof value, cookie};
+        journal_proposal_t proposal = {value, sizeof value, cookie, JOURNAL_COMMITTED};
         dfs_error_t err;
         if (journal_propose (node->journal, &proposal, 1, &err))
             return false;

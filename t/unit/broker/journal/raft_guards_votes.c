@@ -178,10 +178,30 @@ static void test_g13 (void **state)
     hand_end ();
 }
 
+/* Early replies are safe only because the library behaves like this. */
+static void test_unsynced_entries_count (void **state)
+{
+    (void)state;
+    hand_begin (3, 2, (const raft_term[]){2, 0});
+    struct raft_entry entry = hand_command (2);
+    struct raft_message m = hand_append (2, 2, 2, 1, &entry, 1);
+    assert_int_equal (hand_receive (&m, 3), 0);
+    assert_int_equal (hand.r.last_stored, 2);
+    for (raft_index last = 2; last <= 3; last++) {
+        m = hand_vote (last + 1, last, 2, false);
+        m.request_vote.disrupt_leader = true;
+        assert_int_equal (hand_receive (&m, 2), 0);
+        assert_int_equal (hand.u.messages.batch[0].request_vote_result.vote_granted,
+                          last == 3);
+    }
+    hand_end ();
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_g6_vote),    cmocka_unit_test (test_g6_removed),
+        cmocka_unit_test (test_unsynced_entries_count),
         cmocka_unit_test (test_g6_nothing), cmocka_unit_test (test_g6_slow_disk),
         cmocka_unit_test (test_g10),        cmocka_unit_test (test_g11),
         cmocka_unit_test (test_g13),

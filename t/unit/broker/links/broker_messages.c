@@ -39,6 +39,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_SNAPSHOTS:
     case DFS__ENVELOPE__BODY_USERS:
     case DFS__ENVELOPE__BODY_ACCOUNT:
+    case DFS__ENVELOPE__BODY_SETTLE:
     case DFS__ENVELOPE__BODY_WATCH:
     case DFS__ENVELOPE__BODY_MOUNT_STATE:
     case DFS__ENVELOPE__BODY_CANCEL:

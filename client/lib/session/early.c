@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* After a loss, the brokers may have given the inode numbers of the lost files to other
+ * files. The handle therefore refuses all further work, and replays nothing. */
+#include "client/lib/session/early.h"
+
+#include <sys/param.h>
+
+#include "client/lib/dfs_fs.h"
+#include "client/lib/session/client.h"
+#include "common/clock.h"
+#include "msgs/transport/envelope.h"
+
+#define CHECK_DELAY (100 * MS) /* one check covers all results of this period */
+
+bool early_accepts (const early_t *self, const Dfs__Op *op)
+{
+    return op->op_case == DFS__OP__OP_LOCK ? self->locks : self->files;
+}
+
+void early_note (early_t *self, uint64_t request, bool is_lock, uint64_t now)
+{
+    if (!self->latest.request)
+        self->due = now + CHECK_DELAY;
+    self->changes += !is_lock;
+    self->latest = (early_mark_t){request, self->changes};
+}
+
+uint64_t early_oldest (const early_t *self)
+{
+    return MIN (self->latest.request ? self->latest.request : UINT64_MAX,
+                self->checked.request ? self->checked.request : UINT64_MAX);
+}
+
+int early_check (const early_t *self, dfs_error_t *err)
+{
+    return self->lost ? fail (err, DFS_EIO,
+                              "recent changes may be lost, because the brokers cannot "
+                              "confirm them after a failure: mount again")
+                      : 0;
+}
+
+/* The brokers may still hold locks whose release was lost, so the session ends. */
+static void give_up (dfs_t *dfs)
+{
+    early_t *self = &dfs->early;
+
+    self->latest.request = 0;
+    self->lost = self->changes > self->settled;
+    if (self->lost)
+        client_log (dfs, LOG_ERROR, "changes_lost at_most=%llu",
+                    (unsigned long long)(self->changes - self->settled));
+    dfs->hooks->session_lost (dfs);
+    changes_expire (dfs->changes);
+    conn_renew (dfs->conn);
+}
+
+static void on_checked (void *arg, int code, const Dfs__Envelope *reply,
+                        const dfs_error_t *err)
+{
+    dfs_t *dfs = ((op_t *)arg)->dfs;
+    early_t *self = &dfs->early;
+    const early_mark_t checked = self->checked;
+
+    (void)err;
+    self->checked.request = 0;
+    if (code < 0 || reply->body_case != DFS__ENVELOPE__BODY_SETTLE) {
+        /* A failed check proves nothing. */
+        if (!self->latest.request)
+            self->latest = checked;
+        self->retry_at = clock_mono () + CHECK_DELAY;
+    } else if (reply->settle->committed)
+        self->settled = checked.changes;
+    else
+        give_up (dfs);
+}
+
+uint64_t early_tick (dfs_t *dfs, uint64_t now)
+{
+    early_t *self = &dfs->early;
+    const uint64_t due = MAX (self->retry_at, self->reconnected ? 0 : self->due);
+
+    if (self->reconnected && !early_pending (self)) {
+        self->reconnected = false;
+        requests_resend (dfs->requests);
+    }
+    if (!self->latest.request || self->checked.request)
+        return UINT64_MAX;
+    if (now < due)
+        return due;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Settle body = DFS__SETTLE__INIT;
+    self->checked = self->latest;
+    self->latest.request = 0;
+    self->op.dfs = dfs;
+    body.request = self->checked.request;
+    envelope_put (&env, &body.base);
+    requests_send (dfs->requests, &self->op, &env, 0, on_checked, &self->op);
+    return UINT64_MAX;
+}
+
+/* --- the public calls --- */
+
+typedef struct settle_op {
+    op_t op;
+    uint64_t changes; /* that must have settled */
+} settle_op_t;
+
+static void settle_begin (op_t *op)
+{
+    op->dfs->early.due = 0;
+}
+
+static void settle_turn (op_t *op, uint64_t now)
+{
+    const early_t *self = &op->dfs->early;
+    dfs_error_t err = {0};
+
+    (void)now;
+    if (self->lost || self->settled >= ((settle_op_t *)op)->changes)
+        op_end_with (op, early_check (self, &err), &err);
+}
+
+static void settle_abort (op_t *op, int code, const char *text)
+{
+    op_end (op, code, text, NULL, 0);
+}
+
+int dfs_settle (dfs_t *dfs, dfs_error_t *err)
+{
+    static const op_kind_t kind = {
+        .begin = settle_begin, .turn = settle_turn, .abort = settle_abort};
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    settle_op_t wait = {.changes = dfs->early.changes};
+    if (dfs->early.settled < wait.changes)
+        rc = call_run (&call, &wait.op, &kind, err);
+    call_end (&call);
+    return rc;
+}
+
+void dfs_accept_early_replies (dfs_t *dfs, bool files)
+{
+    dfs->early.locks = true;
+    dfs->early.files = files;
+}

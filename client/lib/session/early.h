@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Follows the changes that were answered before their commit, until the leader confirms
+ * or denies that commit (doc/design/early-replies.md). A log keeps a prefix of its
+ * entries, so only the last such change needs a check. The I/O thread calls these
+ * functions, except where noted. */
+#ifndef CLIENT_LIB_SESSION_EARLY_H
+#define CLIENT_LIB_SESSION_EARLY_H
+
+#include <stdatomic.h>
+
+#include "client/lib/session/op.h"
+#include "msgs/control.pb-c.h"
+
+/* A tentative result. */
+typedef struct early_mark {
+    uint64_t request; /* 0: none */
+    uint64_t changes; /* the value of early_t.changes after it */
+} early_mark_t;
+
+typedef struct early {
+    atomic_bool locks, files; /* the kinds of requests that accept an early reply */
+    atomic_bool lost;         /* a change of a file was lost; this is final */
+    /* The numbers of tentative and of settled changes, without locks. */
+    atomic_uint_fast64_t changes, settled;
+    early_mark_t latest;  /* has not been checked yet */
+    early_mark_t checked; /* is being checked */
+    uint64_t due;         /* when LATEST is checked */
+    uint64_t retry_at;    /* after a failed check */
+    bool reconnected;     /* all other requests wait for the checks */
+    op_t op;              /* of the checks; it is not in the loop, and never times out */
+} early_t;
+
+/* Returns true if the request for OP may get an early reply. */
+bool early_accepts (const early_t *self, const Dfs__Op *op);
+/* Records the successful, tentative result of REQUEST. */
+void early_note (early_t *self, uint64_t request, bool is_lock, uint64_t now);
+/* Returns the lowest request whose result the brokers must keep, or UINT64_MAX. */
+uint64_t early_oldest (const early_t *self);
+static inline bool early_pending (const early_t *self)
+{
+    return self->latest.request || self->checked.request;
+}
+/* Starts a check if one is due. Returns the time of the next one. */
+uint64_t early_tick (dfs_t *dfs, uint64_t now);
+/* Returns DFS_EIO if changes were lost. Any thread may call it. */
+int early_check (const early_t *self, dfs_error_t *err);
+
+#endif
