@@ -52,6 +52,7 @@ const level_field_t level_fields[] = {
     {&dfs__request__descriptor, "early", LEVEL_FIRST},
     {&dfs__change_result__descriptor, "tentative", LEVEL_FIRST},
     {&dfs__envelope__descriptor, "settle", 5},
+    {&dfs__mount_state__descriptor, "lost", LEVEL_FIRST},
     {&dfs__stat__descriptor, "caller", 5},
     {&dfs__caller__descriptor, "*", LEVEL_FIRST},
     {&dfs__rights_reply__descriptor, "open_to_mounts", LEVEL_FIRST},

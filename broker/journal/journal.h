@@ -48,8 +48,9 @@ typedef struct journal_entry {
 
 typedef struct journal_events {
     /* Committed entries in order, each exactly once in a run, starting behind `applied`
-     * of the config. A batch is what one fsync covered. It is tentative as a whole or not
-     * at all. The journal fails with DFS_ESTALE if a tentative entry is replaced. */
+     * of the config. A batch is what one fsync covered. It is tentative as a whole or
+     * not at all. The journal fails with DFS_ESTALE if a tentative entry is replaced.
+     */
     void (*committed) (const journal_entry_t *entries, size_t n, void *arg);
     /* The tentative entries up to INDEX are settled. */
     void (*settled) (uint64_t index, void *arg);

@@ -60,10 +60,10 @@ struct links {
     uint64_t started;    /* monotonic */
     uint64_t tick_at;    /* monotonic: next tick of the one-second timer */
     timekeeper_t time;
-    uint64_t log_index;   /* last applied entry that is not tentative */
-    uint64_t tentative;   /* last entry that was applied before its commit */
-    uint64_t settled;     /* last tentative entry that has settled */
-    mail_t **parked;      /* mail that needs a later one, in order of arrival */
+    uint64_t log_index; /* last applied entry that is not tentative */
+    uint64_t tentative; /* last entry that was applied before its commit */
+    uint64_t settled;   /* last tentative entry that has settled */
+    mail_t **parked;    /* mail that needs a later one, in order of arrival */
     size_t n_parked, cap_parked;
     bool directory_due;   /* the registry lacks changes of applied entries */
     bounds_t bounds;      /* current limits of the namespace */

@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "broker/journal/snapshot/copier.h"

@@ -28,7 +28,7 @@ typedef struct tables {
     uint64_t hmac_id; /* as in storage_config_t */
     master_keys_t *master_keys;
     core_t *core;
-    tentative_t *tentative; /* NULL on the reader thread */
+    tentative_t *tentative;   /* NULL on the reader thread */
     uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */
     uint64_t locations_retry_at; /* when to replace a failed table again; 0: it works */
     bool locations_fail;         /* their disk has failed, and no commit has followed */
@@ -72,7 +72,7 @@ struct storage {
     namespace_t *watched;        /* the namespace while it is open */
     _Atomic enum storage_fault fault;
     atomic_bool failed;
-    sem_t settling;          /* is posted when entries settle while AWAITS is true */
+    sem_t settling; /* is posted when entries settle while AWAITS is true */
     atomic_bool awaits;
     uint64_t awaited;        /* the last tentative entry that has not settled in time */
     uint64_t dirty_since;    /* monotonic; 0: clean */

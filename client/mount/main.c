@@ -214,7 +214,8 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     mount->writeback = writeback_start (mount->dfs, mount->open_files);
     dfs_accept_early_replies (mount->dfs, options->replicated && !options->ganesha);
     mount->watchdog = watchdog_new (mount);
-    shutdown_t *shutdown = shutdown_new (mount->dfs, mount->open_files, options->target);
+    shutdown_t *shutdown =
+        shutdown_new (mount->dfs, mount->open_files, options->target);
     int rc = run (mount);
     close_session (mount);
     shutdown_detach (shutdown);

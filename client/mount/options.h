@@ -54,7 +54,7 @@ typedef struct options {
     bool foreground;
     uint64_t merge_ns; /* idle time before extents are merged; 0: never */
     uint64_t retain_ns; /* until the default retention of an open file starts */
-    bool replicated;   /* only fsync(2) waits for the disks of the brokers */
+    bool replicated;    /* only fsync(2) waits for the disks of the brokers */
     char list[8192];   /* all options of -o, each preceded by a comma */
     char fuse[8192];   /* options for libfuse, each preceded by a comma */
 } options_t;

@@ -249,8 +249,13 @@ X (WORKER_DUPLICATE, WARNING, BLOCKS, 0,
    "Stop the process that does not run on the host of worker NAME, and disable its "
    "service.")
 
-/* --- gateways and mirrors --- */
+/* --- mounts, gateways and mirrors --- */
 
+X (MOUNT_LOST_CHANGES, WARNING, NONE, 0,
+   "A mount with close=replicated refuses all work, because the brokers cannot confirm "
+   "its last unsynced changes after a failure.",
+   "Unmount the file system and mount it again. Then check the files that the log of "
+   "the mount lists as change_unconfirmed.")
 X (GATEWAY_DOWN, WARNING, NONE, 15, "A gateway is down, or cannot reach the leader.",
    "Start the gateway with 'dfs-cluster start DIR NAME'. If it runs, check its log.")
 X (CERTIFICATE_EXPIRING, WARNING, NONE, 0,

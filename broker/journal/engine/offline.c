@@ -35,9 +35,9 @@ static int list_voters (const void *data, size_t len, journal_tail_t *out,
 static int take_entry (const wal_entry_t *e, journal_visit_f *visit, void *arg,
                        journal_tail_t *out, dfs_error_t *err)
 {
-    const journal_entry_t entry = {e->index, e->term, e->data,
-                                   e->type == RECORD_COMMAND ? e->len : 0, 0,
-                                   JOURNAL_COMMITTED};
+    const journal_entry_t entry = {e->index, e->term,
+                                   e->data,  e->type == RECORD_COMMAND ? e->len : 0,
+                                   0,        JOURNAL_COMMITTED};
 
     out->index = e->index;
     out->term = e->term;

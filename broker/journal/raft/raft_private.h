@@ -160,7 +160,8 @@ void driver_floor_vote (raft_driver_t *self, struct raft_message *m);
 
 /* Delivers what is committed and durable here; begins a leader's term. */
 void driver_advance (raft_driver_t *self);
-/* raft_receipts.c. Sends a receipt to LEADER, whose entries have just been processed. */
+/* raft_receipts.c. Sends a receipt to LEADER, whose entries have just been processed.
+ */
 void driver_receipt_send (raft_driver_t *self, uint64_t leader);
 void driver_receipt_take (raft_driver_t *self, uint64_t now, raft_peer_t *peer,
                           const wire_ping_t *receipt);
@@ -170,7 +171,8 @@ uint64_t driver_held (raft_driver_t *self);
 const raft_cookie_t *driver_proposal (const raft_driver_t *self, uint64_t index);
 /* Returns the index up to which the entries up to HELD may be delivered tentatively. */
 uint64_t driver_early_end (const raft_driver_t *self, uint64_t held);
-/* Fails the driver if the log is replaced from INDEX on, and tentative entries with it. */
+/* Fails the driver if the log is replaced from INDEX on, and tentative entries with it.
+ */
 int driver_keep_tentative (raft_driver_t *self, uint64_t index);
 
 /* Proposals from INDEX on will not commit. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Decides which entries the leader may deliver before their commit. An entry is held
- * when a quorum plus one of the voters has it in memory. After one of them has forgotten
- * it, a quorum still refuses every candidate that lacks it. The commit rule, the
- * elections and the journal are those of plain Raft (doc/design/early-replies.md). */
+ * when a quorum plus one of the voters has it in memory. After one of them has
+ * forgotten it, a quorum still refuses every candidate that lacks it. The commit rule,
+ * the elections and the journal are those of plain Raft (doc/design/early-replies.md).
+ */
 #include <inttypes.h>
 
 #include "broker/journal/raft/raft_private.h"

@@ -195,7 +195,7 @@ typedef struct view {
     uint64_t ways_epoch; /* another one when they may have changed */
     catalog_t *catalog;
     const struct checked_path *checked; /* op->checked, while OP is applied (walk.h) */
-    tentative_t *observer; /* see namespace_observe */
+    tentative_t *observer;              /* see namespace_observe */
 } view_t;
 
 typedef struct hash_slot {

@@ -27,7 +27,7 @@ typedef struct early {
     uint64_t due;         /* when LATEST is checked */
     uint64_t retry_at;    /* after a failed check */
     bool reconnected;     /* all other requests wait for the checks */
-    op_t op;              /* of the checks; it is not in the loop, and never times out */
+    op_t op; /* of the checks; it is not in the loop, and never times out */
 } early_t;
 
 /* Returns true if the request for OP may get an early reply. */

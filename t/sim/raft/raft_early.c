@@ -50,7 +50,8 @@ void early_committed (uint64_t index, uint64_t term)
             world.count->survived += is_binding (&fates[i]) && fates[i].forgotten;
             fates[i] = fates[--n_fates];
         } else if (is_binding (&fates[i]))
-            violated ("entry %" PRIu64 " of term %" PRIu64 " is lost after an early reply",
+            violated ("entry %" PRIu64 " of term %" PRIu64
+                      " is lost after an early reply",
                       index, fates[i].id.term);
     }
 }

@@ -268,7 +268,8 @@ static void do_send (uint64_t to, const void *bytes, size_t len, void *arg)
         memcpy (copy, bytes, len);
         /* In good times a link keeps the order, as TCP does. */
         uint64_t at = world.now + ms, *last = &world.arrival[b->id][to];
-        if ((!world.faulty || (world.config->early && ms <= 8 && *last <= world.now + 8)) &&
+        if ((!world.faulty ||
+             (world.config->early && ms <= 8 && *last <= world.now + 8)) &&
             at < *last)
             at = *last;
         *last = at;
@@ -419,8 +420,8 @@ static void do_read_point (uint64_t cookie, int code, uint64_t index, void *arg)
 
 raft_driver_ops_t orders_of (broker_t *b)
 {
-    return (raft_driver_ops_t){
-        do_save_vote,   do_append,     do_read,    do_look,      do_save_point,
-        do_trim,        do_send,       do_install, do_committed, do_settled,
-        do_dropped,     do_role,       do_read_point, b};
+    return (raft_driver_ops_t){do_save_vote,  do_append,  do_read,    do_look,
+                               do_save_point, do_trim,    do_send,    do_install,
+                               do_committed,  do_settled, do_dropped, do_role,
+                               do_read_point, b};
 }

@@ -85,7 +85,8 @@ void start_broker (broker_t *b)
         .in_flight = in_flight[rng_below (&world.rng, 4)],
         .flight_bytes = chance (500) ? between (100, 3000) : 0,
         .cache_bytes = chance (500) ? 1 : 100000,
-        .window_bytes = chance (world.config->early ? 100 : 500) ? between (100, 3000) : 0,
+        .window_bytes =
+            chance (world.config->early ? 100 : 500) ? between (100, 3000) : 0,
         .step_bytes = chance (500) ? between (1, 500) : 0,
         .backlog = chance (300) ? between (1, 50) : 0,
         .no_pre_vote = chance (300),

@@ -56,7 +56,7 @@ typedef struct broker {
     /* Not: */
     disk_op_t *ops, **ops_end;
     unsigned group; /* of the ops, how many are being written */
-    uint64_t applied, hash; /* without the tentative entries */
+    uint64_t applied, hash;             /* without the tentative entries */
     uint64_t tentative, tentative_term; /* of the last such entry */
     uint64_t skew;         /* of its clock */
     uint64_t paused_until; /* it stands still */
@@ -68,7 +68,18 @@ typedef struct broker {
     bool lost;             /* its data is; it does not come back */
 } broker_t;
 
-enum event_kind { PACKET, DISK, SAVE, FAULT, CLIENT, RESTART, GO_ON, WATCH, EARLY, CRASH };
+enum event_kind {
+    PACKET,
+    DISK,
+    SAVE,
+    FAULT,
+    CLIENT,
+    RESTART,
+    GO_ON,
+    WATCH,
+    EARLY,
+    CRASH
+};
 
 typedef struct event {
     uint64_t at, order;

@@ -42,7 +42,8 @@ static void propose (uint64_t n)
     static uint8_t data[LARGE];
     dfs_error_t err;
     for (uint64_t i = 0; i < n; i++) {
-        journal_proposal_t proposal = {data, sizeof data, ++trio.cookie, JOURNAL_COMMITTED};
+        journal_proposal_t proposal = {data, sizeof data, ++trio.cookie,
+                                       JOURNAL_COMMITTED};
         int rc = DFS_EAGAIN;
         for (int k = 0; k < 120000 && rc == DFS_EAGAIN; k++) {
             rc = journal_propose (trio.nodes[0].journal, &proposal, 1, &err);
@@ -243,8 +244,9 @@ static void test_leader_hangs (void **state)
     node_t *node = &trio.nodes[hung];
     uint64_t cookie = ++trio.cookie, value[20] = {cookie};
     dfs_error_t err;
-    journal_propose (node->journal, &(journal_proposal_t){value, sizeof value, cookie, JOURNAL_COMMITTED},
-                     1, &err);
+    journal_propose (
+        node->journal,
+        &(journal_proposal_t){value, sizeof value, cookie, JOURNAL_COMMITTED}, 1, &err);
     TRIO_WAIT (node->role != JOURNAL_LEADER);
     TRIO_UNTIL (faults_hanging () > 0);
     assert_int_not_equal (trio_leader (), hung);

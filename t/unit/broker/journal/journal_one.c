@@ -170,7 +170,9 @@ static int propose (journal_t *journal, uint64_t cookie, size_t len, dfs_error_t
     uint8_t *data = calloc (1, len < 8 ? 8 : len);
     memcpy (data, &cookie, 8);
     int rc = journal_propose (
-        journal, &(journal_proposal_t){data, len < 8 ? 8 : len, cookie, JOURNAL_COMMITTED}, 1, err);
+        journal,
+        &(journal_proposal_t){data, len < 8 ? 8 : len, cookie, JOURNAL_COMMITTED}, 1,
+        err);
     free (data);
     return rc;
 }

@@ -49,7 +49,8 @@ static void test_elect_and_commit (void **state)
     do {
         node = &trio.nodes[(trio_leader () + 1) % 3];
         assert_true (tries++ < 100);
-    } while (journal_propose (node->journal, &(journal_proposal_t){"x", 1, 9, JOURNAL_COMMITTED}, 1,
+    } while (journal_propose (node->journal,
+                              &(journal_proposal_t){"x", 1, 9, JOURNAL_COMMITTED}, 1,
                               &err) != DFS_ENOTLEADER ||
              read_at (node) != DFS_OK);
     assert_in_range (node->read_index, 501, 2000);
@@ -410,10 +411,11 @@ static void test_foreign_log (void **state)
     dfs_error_t err;
     uint64_t values[20] = {77};
     for (uint64_t i = 1; i <= 10; i++)
-        assert_int_equal (journal_propose (foreign->journal,
-                                           &(journal_proposal_t){values, 160, i, JOURNAL_COMMITTED}, 1,
-                                           &err),
-                          DFS_OK);
+        assert_int_equal (
+            journal_propose (foreign->journal,
+                             &(journal_proposal_t){values, 160, i, JOURNAL_COMMITTED},
+                             1, &err),
+            DFS_OK);
     TRIO_WAIT (foreign->acked == 10);
     trio_stop (2);
     state_t before = foreign->state;

@@ -200,10 +200,13 @@ static void test_unsynced_entries_count (void **state)
 int main (void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test (test_g6_vote),    cmocka_unit_test (test_g6_removed),
+        cmocka_unit_test (test_g6_vote),
+        cmocka_unit_test (test_g6_removed),
         cmocka_unit_test (test_unsynced_entries_count),
-        cmocka_unit_test (test_g6_nothing), cmocka_unit_test (test_g6_slow_disk),
-        cmocka_unit_test (test_g10),        cmocka_unit_test (test_g11),
+        cmocka_unit_test (test_g6_nothing),
+        cmocka_unit_test (test_g6_slow_disk),
+        cmocka_unit_test (test_g10),
+        cmocka_unit_test (test_g11),
         cmocka_unit_test (test_g13),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
