@@ -81,6 +81,7 @@ enum {
     FEATURE_CREDENTIALS = 5,     /* imported credentials, and remote groups */
     FEATURE_CLOCK_LEAPS = 5,     /* log time follows a corrected clock back */
     FEATURE_LOCKED_DRAFTS = 5,   /* object lock protects the synced data of a draft */
+    FEATURE_LOCK_READS = 5,      /* of a program: it answers Stat.lock */
     FEATURE_EARLY_REPLIES = 5,   /* followers send receipts for unsynced entries */
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */
 };

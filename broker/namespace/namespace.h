@@ -459,6 +459,10 @@ void namespace_totals (const namespace_t *self, namespace_totals_t *out);
  * changes nothing. Returns 0 if the entry may be the next one in the log. */
 int namespace_preview (namespace_t *self, const void *data, size_t len,
                        dfs_error_t *err);
+/* Decides the lock test ENTRY, which is not in the log. *CONFLICT becomes the
+ * conflicting lock, and stays unchanged if there is none. */
+int namespace_test_lock (namespace_t *self, const Dfs__Entry *entry,
+                         Dfs__Lock *conflict, dfs_error_t *err);
 /* What was decided for REQUEST of SESSION and is remembered: 1 and *RESULT in ARENA, 0
  * none, negative. */
 int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,

@@ -285,6 +285,7 @@ typedef struct op {
     uint32_t user;    /* who does it */
     uint32_t asker;   /* whose session it is: the same, or who speaks for a program */
     uint32_t caller;  /* the user whose UID a mount has passed, or 0 */
+    uint64_t previous;   /* as in OpResult */
     uint32_t caller_uid; /* the local user who limits the permissions; 0: none */
     bool not_owner;   /* modes are enforced, and the file belongs to another user */
     unsigned records; /* written so far */
