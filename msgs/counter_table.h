@@ -63,6 +63,9 @@
        "The mean disk usage of the workers.") \
     X (fill_farthest, fill_farthest, MEMBER, "rebalance.fill_farthest_permille", \
        PERMILLE, "The largest deviation of a worker from the mean disk usage.") \
+    X (carried_accepted, carried_accepted, BY_NAME, "carried.accepted", COUNT, \
+       "The small chunks that the current leader has admitted to the metadata log.", \
+       "dfs_carried_accepted_chunks_total") \
     X (reads, reads, MEMBER, "reads.pieces", COUNT, \
        "The pieces (chunks or ranges of chunks) that were read through any broker " \
        "under the current leader. Reads on followers appear after a few seconds.") \
@@ -129,6 +132,12 @@
        "The disk space in use on live workers, without buckets.", "dfs_stored_bytes") \
     X (inline_bytes, totals->inline_bytes, MEMBER, "bytes_inline", BYTES, \
        "The size of the data that is stored inline in the metadata.") \
+    X (carried_chunks, totals->carried_chunks, BY_NAME, "carried.chunks", COUNT, \
+       "The number of small chunks that the brokers store until workers have them.", \
+       "dfs_carried_chunks") \
+    X (carried_bytes, totals->carried_bytes, BY_NAME, "carried.bytes", BYTES, \
+       "The size of the chunks that the brokers store until workers have them.", \
+       "dfs_carried_bytes") \
     X (history_bytes, totals->history_bytes, BY_NAME, "", BYTES, \
        "The size of the replaced and removed contents that history keeps.") \
     X (snapshot_bytes, totals->snapshot_bytes, BY_NAME, "", BYTES, \

@@ -80,6 +80,7 @@ enum {
     FEATURE_HMAC_ROTATION = 5,   /* the metadata names the valid cluster-hmac */
     FEATURE_CREDENTIALS = 5,     /* imported credentials, and remote groups */
     FEATURE_CLOCK_LEAPS = 5,     /* log time follows a corrected clock back */
+    FEATURE_CARRIED_CHUNKS = 5,  /* log entries carry the bytes of small chunks */
     FEATURE_LOCKED_DRAFTS = 5,   /* object lock protects the synced data of a draft */
     FEATURE_LOCK_READS = 5,      /* of a program: it answers Stat.lock */
     FEATURE_EARLY_REPLIES = 5,   /* followers send receipts for unsynced entries */

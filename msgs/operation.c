@@ -3,6 +3,8 @@
  * `cost`. */
 #include "msgs/operation.h"
 
+#include <string.h>
+
 #define ROW(NAME, field, level, sender, check, admit, content, cost, need, transfer,   \
             locks, catalog, apply, audit)                                              \
     {DFS__OP__OP_##NAME, #field, level, sender, transfer, locks, catalog},
@@ -41,6 +43,25 @@ uint64_t inline_data_bytes (Dfs__InlineData *const *list, size_t n)
     return bytes;
 }
 
+const Dfs__InlineData *inline_data_find (Dfs__InlineData *const *list, size_t n,
+                                         const uint8_t digest[32])
+{
+    for (size_t i = 0; i < n; i++)
+        if (list[i]->digest.len == 32 && memcmp (list[i]->digest.data, digest, 32) == 0)
+            return list[i];
+    return NULL;
+}
+
+const Dfs__Extent *content_extent (const operation_content_t *content, size_t position)
+{
+    for (size_t i = 0; i < content->n_ranges; i++) {
+        if (position < content->ranges[i]->n_extents)
+            return content->ranges[i]->extents[position];
+        position -= content->ranges[i]->n_extents;
+    }
+    return position < content->n_extents ? content->extents[position] : NULL;
+}
+
 static operation_content_t content_none (const void *body)
 {
     (void)body;
@@ -52,6 +73,8 @@ static operation_content_t content_commit (const Dfs__OpCommit *commit)
     return (operation_content_t){
         .extents = commit->extents,
         .n_extents = commit->n_extents,
+        .data = commit->inline_,
+        .n_data = commit->n_inline_,
         .inline_bytes = inline_data_bytes (commit->inline_, commit->n_inline_),
         .policy = commit->placed_policy ? commit->placed_policy : commit->policy,
         .upload = commit->upload,
@@ -66,6 +89,8 @@ static operation_content_t content_stage (const Dfs__OpStage *stage)
     return (operation_content_t){
         .extents = stage->extents,
         .n_extents = stage->n_extents,
+        .data = stage->inline_,
+        .n_data = stage->n_inline_,
         .inline_bytes = inline_data_bytes (stage->inline_, stage->n_inline_),
         .policy = stage->policy,
         .needs_key = true,
@@ -79,6 +104,8 @@ static operation_content_t content_write (const Dfs__OpWrite *write)
     return (operation_content_t){
         .ranges = write->ranges,
         .n_ranges = write->n_ranges,
+        .data = write->inline_,
+        .n_data = write->n_inline_,
         .inline_bytes = inline_data_bytes (write->inline_, write->n_inline_),
         .policy = write->placed_policy,
         .needs_key = write->n_inline_ > 0,
@@ -133,6 +160,7 @@ bool operation_may_be_tentative (const Dfs__Op *op)
     switch (op->op_case) {
     case DFS__OP__OP_COMMIT:
     case DFS__OP__OP_STAGE:
+    case DFS__OP__OP_OFFLOADED:
     case DFS__OP__OP_WRITE:
     case DFS__OP__OP_MAKE:
     case DFS__OP__OP_MKDIR:

@@ -71,12 +71,16 @@ const operation_t *operation_of (const Dfs__Op *op);
  * their commit. None of them changes the catalog or makes a worker delete data. */
 bool operation_may_be_tentative (const Dfs__Op *op);
 
+#define CARRIED_CHUNK_MAX 65536 /* the longest chunk with Extent.carried */
+
 /* The file data that an operation refers to. The lists are borrowed from it. */
 typedef struct operation_content {
     Dfs__Extent *const *extents;
     size_t n_extents;
     Dfs__WriteRange *const *ranges; /* each has extents of its own */
     size_t n_ranges;
+    Dfs__InlineData *const *data; /* inline contents and carried chunks */
+    size_t n_data;
     uint64_t inline_bytes;
     uint32_t policy;  /* under which the chunks were placed; 0: the default */
     uint64_t upload;  /* that the operation ends, or 0 */
@@ -86,6 +90,10 @@ typedef struct operation_content {
 } operation_content_t;
 
 operation_content_t operation_content (const Dfs__Op *op);
+/* Returns the extent at POSITION among all those of CONTENT, or NULL at the end. */
+const Dfs__Extent *content_extent (const operation_content_t *content, size_t position);
+const Dfs__InlineData *inline_data_find (Dfs__InlineData *const *list, size_t n,
+                                         const uint8_t digest[32]);
 uint64_t inline_data_bytes (Dfs__InlineData *const *list, size_t n);
 
 typedef struct operation_cost {

@@ -13,6 +13,7 @@ enum action_type {
     ACTION_CHANGES_ACK,  /* ack */
     ACTION_REPLICATE,    /* replicate */
     ACTION_RECODE,       /* recode */
+    ACTION_STORE_ORDER,  /* store */
     ACTION_VERIFY_ORDER, /* verify_order */
     ACTION_DROP_ORDER,   /* drop_order: yields EVENT_ORDER_RESULT for each key */
     ACTION_SEND_ORDER,   /* send */
@@ -76,6 +77,16 @@ typedef struct action_recode {
     size_t n;
 } action_recode_t;
 
+/* The members are those of StoreOrder in control.proto. */
+typedef struct action_store {
+    uint32_t worker;
+    copykey_t key;
+    uint8_t *data;
+    size_t length;
+    uint64_t birth;
+    bool compress;
+} action_store_t;
+
 typedef struct action_verify_order {
     uint64_t order;
     uint32_t worker;
@@ -97,6 +108,7 @@ enum core_proposal {
     PROPOSE_DROPPED, /* key, worker, limit */
     PROPOSE_FORGET,  /* key */
     PROPOSE_HOLD,    /* why */
+    PROPOSE_OFFLOADED, /* key; limit is core_chunk_t.carried */
 };
 
 typedef struct action_propose {
@@ -230,6 +242,7 @@ typedef struct action {
         action_ack_t ack;
         action_replicate_t replicate;
         action_recode_t recode;
+        action_store_t store;
         action_verify_order_t verify_order;
         action_send_t send;
         action_cancel_t cancel;

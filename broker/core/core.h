@@ -29,6 +29,8 @@ typedef struct core_config {
     uint64_t repair_bandwidth;     /* bytes/s over the cluster, 0: no bound */
     uint64_t ingest_window;        /* bytes per worker; 0: 96 MiB */
     uint64_t session_window;       /* the least bytes of a session's grants; 0: 16 MiB */
+    uint64_t carry_budget;         /* bytes of carried chunks; 0: none is admitted */
+    uint64_t carry_delay_ns;       /* before they go to workers; 0: 1 s */
     /* bounds of memory */
     uint32_t max_pins;          /* chunks of uploads; 0: 131,072 */
     uint32_t max_waiting;       /* items that wait for credit; 0: 65,536 */
@@ -58,6 +60,9 @@ typedef struct core_commit {
     const uint64_t *lengths; /* that the entry says they have; NULL: not told */
     size_t n;
     bool prove; /* only what the session has sent counts */
+    const bool *carried;    /* the entry has the bytes of these KEYS; NULL: of none */
+    const uint64_t *voters; /* core_host_hash of each voter; none: refuse those */
+    size_t n_voters;
     /* the answer */
     int code; /* DFS_EMISSING: place and send `missing` again; DFS_EINVAL: a chunk has
                  another length; others: try later */
@@ -120,6 +125,7 @@ typedef struct core_status {
     uint64_t repair_failed;
     bool repair_held;
     uint64_t trim_queued;
+    uint64_t carried_stuck; /* chunks that the last pass could not move to workers */
     uint64_t rebalance_moves; /* under way */
     uint64_t rebalance_bytes; /* of those */
     bool rebalance_refused; /* a target refused a move since the last check */

@@ -41,6 +41,10 @@ typedef struct core_facts {
      * error. */
     int (*rows) (void *arg, enum chunk_list list, uint32_t group,
                  const reclaim_row_t *after, reclaim_row_t *out, size_t max);
+    /* Copies the LENGTH bytes of the carried chunk KEY to OUT, or returns false. */
+    bool (*carried) (void *arg, const copykey_t *key, void *out, size_t length);
+    /* Returns the total size of the carried chunks. */
+    uint64_t (*carried_bytes) (void *arg);
     /* Reads the group with the lowest ID that is at least FROM. Returns 1, 0 if there
      * is none, or an error. */
     int (*group) (void *arg, uint32_t from, core_group_t *out);

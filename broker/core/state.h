@@ -28,6 +28,7 @@ enum core_timer {
     TIMER_STRIPE_AUDIT,
     TIMER_BALANCE,
     TIMER_CONVERT,
+    TIMER_OFFLOAD,
     TIMER_UPLOADS,  /* the oldest one */
     TIMER_ANNOUNCE, /* news of workers are told again */
     ALARMS,
@@ -107,6 +108,7 @@ struct core {
     struct balance *balance;
     struct convert *convert;
     struct gathers *gathers;
+    struct offload *offload;
     struct proposals *entries;
 };
 

@@ -120,6 +120,8 @@ typedef struct core_chunk {
     uint32_t replicas;  /* required by the strictest referring policy; 0: none */
     uint64_t condemned; /* log index of the mark for deletion; 0: not marked */
     bool recorded;      /* the namespace has a record of the chunk */
+    uint64_t carried;   /* the log index from which the brokers store it; 0: they do not */
+    uint32_t carried_replicas; /* the replicas for which they stand in */
     uint32_t n_copies;
     /* The number of further entries in COPIES, after the first N_COPIES. These replicas
      * count as deleted, but their workers have not confirmed the deletion. */
@@ -163,7 +165,7 @@ typedef struct core_send_piece {
     uint64_t offset;
     uint64_t length;
     bool keep;     /* in actions: the worker must not yield this piece */
-    bool gathered; /* the chunk comes from a Recode */
+    bool gathered; /* the chunk comes from a Recode or a StoreOrder */
 } core_send_piece_t;
 
 #endif

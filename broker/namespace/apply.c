@@ -12,6 +12,7 @@
 #include "broker/namespace/admin/scheduled_backups.h"
 #include "broker/namespace/admin/policy.h"
 #include "broker/namespace/admin/upgrade.h"
+#include "broker/namespace/content/carried.h"
 #include "broker/namespace/content/reclaim.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/format_level.h"
@@ -139,6 +140,8 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     op->view->changing = false;
     if (rc == 0)
         rc = check_transfers (op, what, &refusal);
+    if (rc == 0)
+        rc = carried_store (op, what, &refusal);
     if (rc == 0)
         rc = expiry_finish (op, &refusal);
     if (rc == 0)

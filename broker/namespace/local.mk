@@ -27,6 +27,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/db/state_hash.c broker/namespace/db/state_hash.h \
 	broker/namespace/db/tables.c broker/namespace/db/tables.h \
 	broker/namespace/content/chunk.c broker/namespace/content/chunk.h \
+	broker/namespace/content/carried.c broker/namespace/content/carried.h \
 	broker/namespace/content/extent.c broker/namespace/content/extent.h \
 	broker/namespace/content/holes.c broker/namespace/content/holes.h \
 	broker/namespace/content/inline.c broker/namespace/content/inline.h \

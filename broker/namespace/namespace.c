@@ -289,6 +289,8 @@ void namespace_totals (const namespace_t *self, namespace_totals_t *out)
         .chunks = c[C_CHUNKS],
         .bytes_unique = c[C_CHUNK_BYTES] + c[C_INLINE_BYTES],
         .inline_bytes = c[C_INLINE_BYTES],
+        .carried_chunks = c[C_CARRIED],
+        .carried_bytes = c[C_CARRIED_BYTES],
         .past_records = c[C_PAST],
         .history_bytes = c[C_HISTORY_BYTES],
         .snapshot_bytes = c[C_KEPT_BYTES],

@@ -220,12 +220,23 @@ int namespace_extents (namespace_t *self, uint64_t inode, uint64_t version,
 int namespace_inline (namespace_t *self, const uint8_t digest[32], const void **data,
                       size_t *len, dfs_error_t *err);
 
+/* Finds the bytes of a carried chunk, which are borrowed until the next lookup. Returns
+ * 1, 0 or a negative code. */
+int namespace_carried (namespace_t *self, const copykey_t *key, const void **data,
+                       size_t *len, dfs_error_t *err);
+/* Lists up to MAX carried chunks after AFTER, which may be NULL. Returns their number. */
+int namespace_carried_rows (namespace_t *self, const copykey_t *after,
+                            reclaim_row_t *out, size_t max, dfs_error_t *err);
+uint64_t namespace_carried_bytes (const namespace_t *self);
+
 typedef struct chunk_facts {
     uint64_t refs;
     uint64_t length;
     uint32_t replicas;  /* strictest policy that refers to it */
     uint64_t condemned; /* log index, 0: not */
     uint64_t freed;     /* log index from which nothing refers to it */
+    uint64_t carried;   /* these two: as in RecChunk */
+    uint32_t carried_replicas;
     chunk_code_t code;
     /* The referring policies. Only namespace_chunk sets them, until the next lookup. */
     uint32_t *policies;
@@ -438,6 +449,7 @@ typedef struct namespace_totals {
     uint64_t chunks;        /* records with references */
     uint64_t bytes_unique;  /* of chunks and inline contents */
     uint64_t inline_bytes;
+    uint64_t carried_chunks, carried_bytes;
     uint64_t past_records;
     uint64_t
         history_bytes; /* of replaced and removed contents, as files have them... */

@@ -43,6 +43,7 @@ enum chunk_list {
     /* The chunks of one group (core/facts.h), oldest first. The index of a row is the
      * birth of the chunk's oldest replica or shard. */
     LIST_GROUP,
+    LIST_CARRIED, /* chunks whose bytes the brokers store; as LIST_CHUNKS */
 };
 
 typedef struct reclaim_row {

@@ -79,6 +79,8 @@ typedef struct cluster {
     uint64_t history_ns;
     uint64_t inline_max;
     uint64_t inline_budget;
+    uint64_t carry_budget;
+    uint64_t carry_delay_ns;
     uint64_t upload_timeout_ns;
     uint64_t reclaim_grace_ns;
     uint64_t heartbeat_ns;

@@ -103,6 +103,14 @@ static const schema_key_t policy_keys[] = {
              "files are stored on workers, and no write fails.\n"
              "Identical content counts once, however many files have it. Deleted or "
              "replaced content counts until it has expired from the history."},
+    {"carry-budget", SCHEMA_SIZE, FIELD (carry_budget), "64MiB",
+     .help = "The limit on the total size of carried chunks. Clients send such a "
+             "chunk, of up to 64 KiB, through the metadata log, which saves one disk "
+             "flush. The brokers store it until it is durable on workers. Above the "
+             "limit, or with the value 0, clients send all chunks to workers."},
+    {"carry-delay", SCHEMA_DURATION, FIELD (carry_delay_ns), "1s", .min = 10 * MS,
+     .help = "How long the leader collects carried chunks before it sends them to "
+             "workers."},
     {"upload-timeout", SCHEMA_DURATION, FIELD (upload_timeout_ns), "1h", .min = SEC,
      .help = "How long a client may be idle before the brokers discard its unfinished "
              "upload."},

@@ -21,7 +21,7 @@ static const settings_rule_t rules[] = {
     {"cluster/master-key-*", "b", "", false},
     {"policy/@(replicas|min-replicas|chunk-size|history|compress|inline-budget) *", "",
      "", true},
-    {"policy/inline-max *", "", "b", false},
+    {"policy/@(inline-max|carry-budget|carry-delay) *", "", "b", false},
     {"@(policy|heartbeat)/*", "", "bw", false},
     {"repair/*", "", "b", false},
     {"@(scrub|cache)/*", "w", "", false},

@@ -96,6 +96,10 @@ X (REPAIR_PAUSED, WARNING, NONE, 0,
    "Repair is paused, because many workers became unreachable at once.",
    "Check the network. If the workers will not return, run 'dfs-client admin repair "
    "resume'.")
+X (CARRIED_CHUNKS_STUCK, WARNING, DEGRADES, 5,
+   "Small chunks stay on the brokers, because too few workers store them.",
+   "Start any missing workers with 'dfs-cluster start DIR', add workers, or free "
+   "space.")
 X (REPLICAS_NOT_SPREAD, WARNING, DEGRADES, 0,
    "The replicas of some chunks share a host or another failure domain.",
    "Start any missing workers with 'dfs-cluster start DIR', and provide free space in"

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/namespace/content/carried.h"
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/inline.h"
@@ -75,6 +76,8 @@ void chunk_describe (const view_t *view, const Dfs__RecChunk *rec, chunk_facts_t
     facts->length = rec->length;
     facts->condemned = rec->condemned;
     facts->freed = rec->freed;
+    facts->carried = rec->carried;
+    facts->carried_replicas = rec->carried_replicas;
     for (size_t i = 0; i < rec->n_refs && i < rec->n_policy; i++)
         facts->refs += rec->refs[i];
     describe_policies (view->catalog, rec, facts);
@@ -134,6 +137,10 @@ static int change_chunk (op_t *op, const copykey_t *key, uint64_t length,
     /* One that was condemned without ever having had references has no length. */
     rec.length = rc && old->length ? old->length : length;
     rec.n_policy = rec.n_refs = n;
+    if (rc && old->carried) {
+        set_field (&rec, carried, old->carried);
+        set_field (&rec, carried_replicas, old->carried_replicas);
+    }
     rec.policy = arena_alloc (arena, (n + 1) * sizeof *rec.policy);
     rec.refs = arena_alloc (arena, (n + 1) * sizeof *rec.refs);
     if (!rec.policy || !rec.refs)
@@ -160,6 +167,10 @@ static int change_chunk (op_t *op, const copykey_t *key, uint64_t length,
         rec.n_policy = rec.n_refs = 0;
         set_field (&rec, freed, op->index);
         rc = reclaim_free (op, key, err);
+        if (rc == 0 && rec.carried) {
+            set_field (&rec, discarded, true);
+            rc = carried_delete (op, packed, &rec, err);
+        }
     }
     if (rc < 0)
         return rc;

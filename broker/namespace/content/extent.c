@@ -5,6 +5,7 @@
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
 #include "msgs/chunk_cipher.h"
+#include "msgs/operation.h"
 
 Dfs__ExtentKind extent_kind (const Dfs__RecExtent *rec)
 {
@@ -43,11 +44,7 @@ uint64_t extents_chunks (Dfs__RecExtent *const *extents, size_t n)
 
 const Dfs__InlineData *inline_of_entry (const op_t *op, const uint8_t digest[32])
 {
-    for (size_t i = 0; i < op->n_inl; i++)
-        if (op->inl[i]->digest.len == 32 &&
-            memcmp (op->inl[i]->digest.data, digest, 32) == 0)
-            return op->inl[i];
-    return NULL;
+    return inline_data_find (op->inl, op->n_inl, digest);
 }
 
 static int check_shape (const Dfs__Extent *e, uint64_t offset, dfs_error_t *err)
@@ -154,6 +151,12 @@ static int check_chunk (op_t *op, const Dfs__Extent *e, uint64_t placed_index,
     int rc = chunk_read (op->view, op->scratch, &key, &rec, err);
     if (rc < 0)
         return rc;
+    if (e->carried) { /* the leader has verified the digest */
+        const Dfs__InlineData *sent = inline_of_entry (op, key.digest);
+        if (!sent || sent->data.len != e->chunk_length)
+            return fail_reason (err, DFS_EINVAL, REASON_INLINE_LENGTH);
+        placed_index = op->index;
+    }
     /* What was reclaimed since it was answered is not known any more. */
     if (rc == 0)
         return placed_index < op->ns->counters[C_FORGOTTEN]
@@ -162,7 +165,7 @@ static int check_chunk (op_t *op, const Dfs__Extent *e, uint64_t placed_index,
     if (rec->length &&
         rec->length != (e->has_chunk_length ? e->chunk_length : e->length))
         return fail_reason (err, DFS_EINVAL, REASON_CHUNK_LENGTH, rec->length);
-    if (rec->condemned && rec->condemned > placed_index)
+    if (rec->condemned > placed_index || (rec->discarded && rec->freed > placed_index))
         return missing (op, &e->digest, err);
     return 0;
 }

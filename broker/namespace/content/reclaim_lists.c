@@ -100,8 +100,8 @@ int namespace_chunks_between (namespace_t *self, const uint8_t from[32],
     return (int)n;
 }
 
-int namespace_next_chunk (namespace_t *self, const copykey_t *after, copykey_t *out,
-                          dfs_error_t *err)
+static int next_key (namespace_t *self, enum table table, const copykey_t *after,
+                     copykey_t *out, dfs_error_t *err)
 {
     uint8_t from[COPYKEY_LEN + 1] = {0};
     MDB_val key, value;
@@ -112,7 +112,7 @@ int namespace_next_chunk (namespace_t *self, const copykey_t *after, copykey_t *
         memset (from + COPYKEY_CHUNK_LEN, 0xff, sizeof from - COPYKEY_CHUNK_LEN);
     }
     if (rc == DFS_OK)
-        rc = table_seek (&self->view, T_CHUNK, from, after ? sizeof from : 0, &key,
+        rc = table_seek (&self->view, table, from, after ? sizeof from : 0, &key,
                          &value, err);
     if (rc <= 0)
         return rc;
@@ -121,6 +121,34 @@ int namespace_next_chunk (namespace_t *self, const copykey_t *after, copykey_t *
     copykey_unpack (key.mv_data, out);
     out->part = 0;
     return 1;
+}
+
+int namespace_next_chunk (namespace_t *self, const copykey_t *after, copykey_t *out,
+                          dfs_error_t *err)
+{
+    return next_key (self, T_CHUNK, after, out, err);
+}
+
+int namespace_carried (namespace_t *self, const copykey_t *key, const void **data,
+                       size_t *len, dfs_error_t *err)
+{
+    uint8_t row[COPYKEY_LEN];
+    const int rc = ready (self, err);
+
+    copykey_pack (key, row);
+    return rc < 0 ? rc
+                  : table_fetch (&self->view, T_CARRIED, row, sizeof row, data, len, err);
+}
+
+int namespace_carried_rows (namespace_t *self, const copykey_t *after,
+                            reclaim_row_t *out, size_t max, dfs_error_t *err)
+{
+    size_t n = 0;
+    int rc = 0;
+
+    while (n < max && (rc = next_key (self, T_CARRIED, after, &out[n].key, err)) > 0)
+        after = &out[n++].key;
+    return rc < 0 ? rc : (int)n;
 }
 
 size_t namespace_changed_chunks (const namespace_t *self, const copykey_t **out)

@@ -13,7 +13,7 @@ const uint32_t format_level_tables[T_COUNT] = {
     [T_USAGE] = 2,       [T_COPIED] = 2,       [T_SUCCESSOR] = 3, [T_DIRKEY] = 3,
     [T_INLINE_DATA] = 3, [T_POLICY_BELOW] = 4, [T_ERASURE] = 4,   [T_PUBLIC] = 4,
     [T_BUCKET] = 4,      [T_ALIAS] = 4,        [T_LOCKED] = 4,    [T_EXPIRY] = 4,
-    [T_FILE_LINK] = 5,
+    [T_FILE_LINK] = 5,   [T_CARRIED] = 5,
 };
 
 const uint32_t format_level_counters[C_COUNT] = {
@@ -21,4 +21,5 @@ const uint32_t format_level_counters[C_COUNT] = {
     [C_QUOTAS] = 2,       [C_HISTORY_BYTES] = 2, [C_KEPT_BYTES] = 2,
     [C_RESTORE_JOB] = 3,  [C_RESTORE_ROOT] = 3,  [C_RESTORE_INDEX] = 3,
     [C_FIRST_TRACKED] = 4, [C_VERSION_NUMBER] = 4, [C_UNCONFIRMED] = 5,
-    [C_ON_TRIAL] = 5, [C_TRIAL_END] = 5, [C_LEAP_FROM] = 5};
+    [C_ON_TRIAL] = 5, [C_TRIAL_END] = 5, [C_LEAP_FROM] = 5,
+    [C_CARRIED] = 5, [C_CARRIED_BYTES] = 5};

@@ -70,6 +70,7 @@ enum table {
     T_LOCKED,       /* an index of the versions that carry a lock */
     T_EXPIRY,       /* when lifecycle rules apply to inodes */
     T_FILE_LINK,    /* 0 or an inode, key of a download link */
+    T_CARRIED,      /* packed copy key */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];
@@ -111,6 +112,8 @@ enum counter {
     C_ON_TRIAL,       /* the part of that sum which is confirmed... */
     C_TRIAL_END,      /* ...at this running time; 0 before running time is measured */
     C_LEAP_FROM,      /* the log time before the last forward leap */
+    C_CARRIED,
+    C_CARRIED_BYTES,
     C_COUNT,
 };
 

@@ -19,7 +19,7 @@ const char *const table_names[T_COUNT] = {
     "moment",    "due",     "whole",       "snapshot",     "kept",       "dirstat",
     "link",      "acl",     "audit",       "quota",        "usage",      "copied",
     "successor", "dirkey",  "inline_data", "policy_below", "erasure",    "public",
-    "bucket",    "alias",   "locked",      "expiry",       "file_link",
+    "bucket",    "alias",   "locked",      "expiry",       "file_link",  "carried",
 };
 
 uint8_t *put32 (uint8_t *p, uint32_t v)

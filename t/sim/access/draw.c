@@ -266,6 +266,7 @@ typedef struct row {
 #define ROW_backup_report   ADMINS, 1, NULL
 #define ROW_condemn         ADMINS, 1, NULL
 #define ROW_uncondemn       ADMINS, 1, NULL
+#define ROW_offloaded       ADMINS, 1, NULL
 #define ROW_drop            ADMINS, 1, NULL
 #define ROW_dropped         ADMINS, 1, NULL
 #define ROW_forget          ADMINS, 1, NULL

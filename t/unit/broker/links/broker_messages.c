@@ -92,6 +92,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_CHANGES_ACK:
     case DFS__ENVELOPE__BODY_REPLICATE:
     case DFS__ENVELOPE__BODY_RECODE:
+    case DFS__ENVELOPE__BODY_STORE_ORDER:
     case DFS__ENVELOPE__BODY_VERIFY_ORDER:
     case DFS__ENVELOPE__BODY_ORDER_RESULT:
     case DFS__ENVELOPE__BODY_HEARTBEAT:

@@ -80,6 +80,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_DROP:
     case DFS__OP__OP_DROPPED:
     case DFS__OP__OP_FORGET:
+    case DFS__OP__OP_OFFLOADED:
     case DFS__OP__OP_RECLAIM_HOLD:
     case DFS__OP__OP_UNCONDEMN:
     case DFS__OP__OP_POLICY_REMOVE:
