@@ -53,6 +53,7 @@ EXTENDED_TESTS += t/3510-tiers.t t/3515-bucket-servers.t t/3516-bucket-worker.t 
 # Several brokers, reads on followers and relays
 SHELL_TESTS += t/4010-brokers.t t/4035-resize.t t/4045-follower-reads.t t/4046-relay.t t/4050-agree.t
 EXTENDED_TESTS += t/4052-heal.t t/4056-stream-failover.t
+EXTENDED_TESTS += t/4041-lost-datagrams.t
 EXTENDED_TESTS += t/4020-chaos.t t/4030-replace.t t/4040-partition.t t/4047-handover.t \
 	t/4058-clocks.t t/4059-clocks-upgrade.t \
 	t/4048-follower-states.t t/4049-feed-filter.t t/4060-five.t t/4070-journal-full.t \

@@ -147,6 +147,9 @@ t_unit_broker_journal_wal_archive_LDADD = $(journal_test_libs)
 UNIT_TESTS += t/unit/broker/journal/raft_reads
 t_unit_broker_journal_raft_reads_SOURCES = t/unit/broker/journal/raft_reads.c $(raft_hand)
 t_unit_broker_journal_raft_reads_LDADD = $(raft_hand_libs)
+UNIT_TESTS += t/unit/broker/journal/raft_send
+t_unit_broker_journal_raft_send_SOURCES = t/unit/broker/journal/raft_send.c
+t_unit_broker_journal_raft_send_LDADD = $(raft_hand_libs)
 
 UNIT_TESTS += t/unit/broker/journal/raft_snapshots
 t_unit_broker_journal_raft_snapshots_SOURCES = t/unit/broker/journal/raft_snapshots.c $(raft_hand)

@@ -52,6 +52,8 @@ static void take_packet (journal_t *self, note_t *note, uint64_t now)
     self->founding = false;
     if (wire_kind (note->bytes, note->len) == WIRE_READ)
         self->active_at = now;
+    if (wire_kind (note->bytes, note->len) == RAFT_APPEND_ENTRIES)
+        self->append_by_udp = self->answers;
     int rc =
         brokers_may_speak (self, note->name, from)
             ? raft_driver_receive (self->driver, now, from, note->bytes, note->len,
@@ -253,6 +255,8 @@ static void publish (journal_t *self, uint64_t now)
 static void work (journal_t *self, round_t *round)
 {
     uint64_t now = now_ms ();
+    /* A packet from the connection must not overtake an earlier datagram. */
+    self->datagrams_due |= round->notes != NULL;
     engine_listen (self, now);
     if (round->persisted || round->queue->n || round->queue->n_reads)
         self->active_at = now;

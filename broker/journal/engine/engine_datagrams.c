@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Chooses between datagrams (datagrams.h) and connections, on the engine thread. A
  * datagram wakes fewer threads. It carries only messages that are repeated if they are
- * lost: hellos, the heartbeats of an idle cluster, and the pings that confirm reads.
+ * lost: hellos, the heartbeats of an idle cluster, the pings that confirm reads, and
+ * small log entries. The heartbeats of an active leader use the connection, and reveal
+ * a lost entry.
  *
  * An idle leader reads datagrams only when its own timer wakes it. Raft receives each
  * datagram with its arrival time, so the Raft timers behave as if every datagram had
@@ -67,19 +69,40 @@ static bool send_confirmation (journal_t *self, const char *name, const void *by
            datagrams_send (self->datagrams, name, PEERS_PACKET, bytes, len, HELLO_NS);
 }
 
+/* A follower's confirmation takes the same path as the leader's last packet. */
+static bool send_heartbeat (journal_t *self, const char *name, const void *bytes,
+                            size_t len)
+{
+    const bool suitable = wire_kind (bytes, len) == RAFT_APPEND_ENTRIES
+                              ? is_idle_leader (self)
+                              : self->append_by_udp;
+
+    return suitable && self->datagrams &&
+           datagrams_send (self->datagrams, name, PEERS_PACKET, bytes, len,
+                           HEARTBEAT_NS);
+}
+
+static bool send_entries (journal_t *self, const char *name, const void *bytes,
+                          size_t len)
+{
+    return self->datagrams && self->driver &&
+           raft_driver_fits_datagram (self->driver) &&
+           peers_connected (self->peers, name) &&
+           datagrams_send_encrypted (self->datagrams, name, bytes, len, HEARTBEAT_NS);
+}
+
 void engine_send (journal_t *self, const char *name, const void *bytes, size_t len)
 {
-    bool heartbeat = wire_is_beat (bytes, len);
+    const bool heartbeat = wire_is_beat (bytes, len);
+
     if (send_confirmation (self, name, bytes, len))
         return;
-    if ((self->answers || is_idle_leader (self)) && self->datagrams && heartbeat &&
-        datagrams_send (self->datagrams, name, PEERS_PACKET, bytes, len, HEARTBEAT_NS))
-        return;
-    /* Raft needs packets in order, and a datagram could overtake this packet. The
+    /* Raft needs packets in order, and a heartbeat could overtake this packet. The
      * leader therefore leaves the idle state. */
     if (!heartbeat)
         self->active_at = self->clock;
-    peers_send (self->peers, name, PEERS_PACKET, bytes, len);
+    if (!(heartbeat ? send_heartbeat : send_entries) (self, name, bytes, len))
+        peers_send (self->peers, name, PEERS_PACKET, bytes, len);
 }
 
 void engine_hello (journal_t *self, const known_t *to, const void *bytes, size_t len)

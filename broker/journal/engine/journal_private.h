@@ -191,6 +191,7 @@ struct journal {
     bool datagrams_due;     /* the last poll did not rule out waiting datagrams */
     uint64_t clock;         /* the latest time that the core knows */
     bool answers;           /* what the core says now is the answer to a datagram */
+    bool append_by_udp;     /* the last AppendEntries arrived as a datagram */
     uint64_t grace;         /* no timer before this: this process has slept */
     uint64_t hold;          /* no proposals before this */
     bool installing;

@@ -11,6 +11,8 @@
 #include "common/memory.h"
 #include "common/metrics/histogram.h"
 
+#define BATCH_ENTRIES 32 /* see collects_batch */
+
 /* Proposals from INDEX on will not commit. */
 void driver_drop_cookies (raft_driver_t *self, uint64_t index, int code)
 {
@@ -259,6 +261,15 @@ static void settle (raft_driver_t *self, uint64_t to)
     self->config.ops.settled (self->seen, self->config.ops.arg);
 }
 
+/* Each delivery wakes two threads, so a follower collects entries while more are about
+ * to commit and no read waits. The leader's next heartbeat ends the batch. */
+static bool collects_batch (const raft_driver_t *self, uint64_t to)
+{
+    return self->r.state == RAFT_FOLLOWER && to < raft_driver_last (self) &&
+           to < self->seen + BATCH_ENTRIES && self->read_index.index <= self->seen &&
+           self->r.now < self->delivered_at + self->config.heartbeat_ms;
+}
+
 /* Delivers what is committed and durable here. Durable too: the state machine must
  * never save an entry that this broker's own log may have lost after a crash. */
 void driver_advance (raft_driver_t *self)
@@ -272,7 +283,8 @@ void driver_advance (raft_driver_t *self)
         uint64_t to = self->r.commit_index < self->r.last_stored ? self->r.commit_index
                                                                  : self->r.last_stored;
         settle (self, to);
-        size_t max = self->seen < to ? allowance (self) : 0;
+        size_t max =
+            self->seen < to && !collects_batch (self, to) ? allowance (self) : 0;
         if (max == 0)
             break;
         wal_entries_t read;
@@ -289,6 +301,7 @@ void driver_advance (raft_driver_t *self)
             bytes += read.entries[i].len + PROPOSAL_OVERHEAD;
         self->step_left -= bytes < self->step_left ? bytes : self->step_left;
         self->seen = from + read.n - 1;
+        self->delivered_at = self->r.now;
         deliver (self, read.entries, read.n);
         for (size_t i = 0; i < read.n; i++)
             if (read.entries[i].type == RECORD_CHANGE)

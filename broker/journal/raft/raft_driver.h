@@ -123,6 +123,9 @@ int raft_driver_submit (raft_driver_t *self, uint64_t now,
 void raft_driver_read (raft_driver_t *self, uint64_t now, uint64_t cookie);
 /* Returns true if the current round of pings repeats one that found no majority. */
 bool raft_driver_reads_late (const raft_driver_t *self);
+/* During the send callback, returns true if the packet has entries that may travel as
+ * a datagram. */
+bool raft_driver_fits_datagram (const raft_driver_t *self);
 void raft_driver_persisted (raft_driver_t *self, uint64_t now);
 /* The state machine knows everything up to INDEX by other means than the log: entries
  * up to there are not delivered. */

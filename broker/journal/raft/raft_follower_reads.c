@@ -96,6 +96,7 @@ void driver_follower_reply (raft_driver_t *self, uint64_t now, const wire_ping_t
         send_request (self, now, false);
     self->read_index = *reply;
     driver_follower_commit (self, now);
+    raft_driver_go_on (self, now);
 }
 
 /* A leader of an older release never replies. */

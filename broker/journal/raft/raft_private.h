@@ -28,6 +28,9 @@ typedef struct raft_peer {
     uint64_t pong;          /* last round of pings it answered in this term */
     bool fast;              /* it was part of the last majority of pongs */
     uint64_t received;      /* the index of its last receipt in this term */
+    uint64_t arrived;       /* the index of its last successful result in this term */
+    uint64_t offered;       /* the highest entry that was sent in this term */
+    uint64_t ordered;       /* the last entry that no datagram may overtake */
     raft_flight_t *flights; /* in order */
     size_t n_flights;
     size_t flights_cap;
@@ -97,6 +100,8 @@ struct raft_driver {
     uint64_t heard;    /* when the leader was last heard, ms */
     bool vote_wanted;  /* a candidate has asked since then */
     entry_id_t floor;
+    uint64_t delivered_at; /* when committed entries were last delivered */
+    bool fits_datagram;    /* see raft_driver_fits_datagram */
     bool advancing;
     bool abstains;          /* never asks for votes */
     bool mute;              /* the step's messages are not sent */

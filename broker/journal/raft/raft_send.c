@@ -7,6 +7,9 @@
 
 #include "broker/journal/raft/raft_private.h"
 
+#define DATAGRAM_BYTES   1024 /* of the entries, as bytes_of counts them */
+#define DATAGRAM_ENTRIES 4    /* unconfirmed entries that end the use of datagrams */
+
 static void send_packet (raft_driver_t *self, wire_packet_t *packet)
 {
     raft_peer_t *peer = driver_peer (self, packet->to);
@@ -93,7 +96,8 @@ void driver_ground (raft_driver_t *self)
     for (size_t i = 0; i < self->n_peers; i++) {
         ground (&self->peers[i]);
         self->peers[i].resend.active = false;
-        self->peers[i].received = 0;
+        self->peers[i].received = self->peers[i].arrived = 0;
+        self->peers[i].offered = self->peers[i].ordered = 0;
     }
     self->early = 0;
 }
@@ -108,6 +112,7 @@ void driver_landed (raft_driver_t *self, uint64_t from,
         ground (peer);
         return;
     }
+    peer->arrived = result->last_log_index;
     if (peer->gap && result->last_log_index > peer->gap_after)
         peer->gap_after = result->last_log_index; /* it has them from elsewhere */
     size_t k = 0;
@@ -141,6 +146,30 @@ static size_t bytes_of (const struct raft_entry *entries, unsigned n)
     return bytes;
 }
 
+bool raft_driver_fits_datagram (const raft_driver_t *self)
+{
+    return self->fits_datagram;
+}
+
+/* A datagram must not overtake entries on the connection. Repeated entries and longer
+ * bursts need the retransmissions and the congestion control of TCP. */
+static void send_flight (raft_driver_t *self, raft_peer_t *peer, wire_packet_t *packet)
+{
+    const struct raft_append_entries *a = &packet->message.append_entries;
+    const uint64_t prev = a->prev_log_index, last = prev + a->n_entries;
+    const uint64_t arrived = MAX (peer->arrived, peer->received);
+    const size_t bytes = bytes_of (a->entries, a->n_entries);
+
+    self->fits_datagram = bytes <= DATAGRAM_BYTES && prev == peer->offered &&
+                          arrived >= peer->ordered && prev < arrived + DATAGRAM_ENTRIES;
+    peer->offered = MAX (peer->offered, last);
+    if (!self->fits_datagram)
+        peer->ordered = peer->offered;
+    take_off (self, peer, last, bytes);
+    send_packet (self, packet);
+    self->fits_datagram = false;
+}
+
 /* One message of the core may be many packets: each is a whole message of its own. */
 static void send_entries (raft_driver_t *self, const struct raft_message *m)
 {
@@ -163,8 +192,7 @@ static void send_entries (raft_driver_t *self, const struct raft_message *m)
             a->entries = entries;
             a->n_entries = n;
             packet.wants_receipt = self->early > a->prev_log_index;
-            take_off (self, peer, a->prev_log_index + n, bytes_of (entries, n));
-            send_packet (self, &packet);
+            send_flight (self, peer, &packet);
             a->prev_log_index += n;
             a->prev_log_term = entries[n - 1].term;
         }

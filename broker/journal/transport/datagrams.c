@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the UDP transport. A datagram consists of a header, the payload and an
- * AEAD trailer. The stream ID of the key identifies the sender. */
+ * AEAD trailer, which precedes an encrypted payload. The stream ID of the key
+ * identifies the sender. */
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -29,6 +30,9 @@
 #define HEAD           4 /* header size: kind, flags and two zero bytes */
 #define FLAG_RECEIVING 1 /* the sender has recently received from the recipient */
 #define FLAG_PINGS     2 /* see datagrams_accepts_pings */
+#define FLAG_DECRYPTS  4 /* the sender accepts encrypted datagrams */
+#define FLAG_ENCRYPTED 8
+#define PLAIN_MAX      512 /* earlier releases drop a larger payload */
 
 /* The keys and the address of one other broker. */
 typedef struct peer {
@@ -41,7 +45,7 @@ typedef struct peer {
     socklen_t to_len;
     uint64_t received_at;  /* arrival of the last valid datagram; 0: never */
     uint64_t confirmed_at; /* arrival of the last datagram with FLAG_RECEIVING */
-    bool accepts_pings;    /* the last datagram had FLAG_PINGS */
+    uint8_t flags;         /* of the last datagram */
 } udp_peer_t;
 
 struct datagrams {
@@ -159,7 +163,7 @@ static void rotate_key (udp_peer_t *peer)
     aead_new_key (aead_best (), &peer->key);
     peer->out = aead_new (&peer->key);
     peer->confirmed_at = 0;
-    peer->accepts_pings = false;
+    peer->flags = 0;
 }
 
 /* Returns NULL if the table is full. NAME must be an authenticated broker. */
@@ -229,26 +233,47 @@ int datagrams_fd (const datagrams_t *self)
 bool datagrams_accepts_pings (datagrams_t *self, const char *name)
 {
     const udp_peer_t *peer = find (self, name);
-    return peer && peer->accepts_pings;
+    return peer && (peer->flags & FLAG_PINGS);
+}
+
+static bool send_sealed (datagrams_t *self, udp_peer_t *peer, const uint8_t *packet,
+                         size_t len, uint64_t within)
+{
+    ssize_t rc = sendto (self->fd, packet, HEAD + len + AEAD_TRAILER, MSG_NOSIGNAL,
+                         (const struct sockaddr *)&peer->to, peer->to_len);
+    return rc >= 0 && peer->confirmed_at && clock_mono () - peer->confirmed_at < within;
+}
+
+static uint8_t flags_for (const udp_peer_t *peer)
+{
+    const bool receiving =
+        peer->received_at && clock_mono () - peer->received_at < RECEIVED_NS;
+
+    return FLAG_PINGS | FLAG_DECRYPTS | (receiving ? FLAG_RECEIVING : 0);
 }
 
 bool datagrams_send (datagrams_t *self, const char *name, enum peers_kind kind,
                      const void *bytes, size_t len, uint64_t within)
 {
     udp_peer_t *peer = find (self, name);
-    uint8_t packet[HEAD + DATAGRAM_MAX + AEAD_TRAILER] = {0};
-    uint64_t now = clock_mono ();
-    if (!peer || !peer->to_len || len > DATAGRAM_MAX)
+    if (!peer || !peer->to_len || len > PLAIN_MAX)
         return false;
-    packet[0] = (uint8_t)kind;
-    packet[1] =
-        peer->received_at && now - peer->received_at < RECEIVED_NS ? FLAG_RECEIVING : 0;
-    packet[1] |= FLAG_PINGS;
+    uint8_t packet[HEAD + PLAIN_MAX + AEAD_TRAILER] = {(uint8_t)kind, flags_for (peer)};
     memcpy (packet + HEAD, bytes, len);
     aead_seal (peer->out, packet, HEAD + len, NULL, NULL, 0);
-    ssize_t rc = sendto (self->fd, packet, HEAD + len + AEAD_TRAILER, MSG_NOSIGNAL,
-                         (const struct sockaddr *)&peer->to, peer->to_len);
-    return rc >= 0 && peer->confirmed_at && now - peer->confirmed_at < within;
+    return send_sealed (self, peer, packet, len, within);
+}
+
+bool datagrams_send_encrypted (datagrams_t *self, const char *name, const void *bytes,
+                               size_t len, uint64_t within)
+{
+    udp_peer_t *peer = find (self, name);
+    if (!peer || !peer->to_len || len > DATAGRAM_MAX || !(peer->flags & FLAG_DECRYPTS))
+        return false;
+    uint8_t packet[HEAD + AEAD_TRAILER + DATAGRAM_MAX] = {
+        PEERS_PACKET, flags_for (peer) | FLAG_ENCRYPTED};
+    aead_seal (peer->out, packet, HEAD, bytes, packet + HEAD + AEAD_TRAILER, len);
+    return send_sealed (self, peer, packet, len, within);
 }
 
 #define AGE_MAX (300 * SEC)
@@ -272,20 +297,25 @@ static bool decrypt (datagrams_t *self, const uint8_t *packet, size_t len,
 {
     aead_body_t body;
     udp_peer_t *from = NULL;
-    uint64_t stream = aead_stream_of (packet, len), now = clock_mono ();
+    if (len < HEAD + AEAD_TRAILER)
+        return false;
+    const bool encrypted = packet[1] & FLAG_ENCRYPTED;
+    const size_t sealed = encrypted ? HEAD + AEAD_TRAILER : len;
+    uint64_t stream = aead_stream_of (packet, sealed), now = clock_mono ();
     for (size_t i = 0; i < self->n && !from; i++)
         if (self->peers[i]->in && aead_stream (self->peers[i]->in) == stream)
             from = self->peers[i];
-    if (!from || len < HEAD + AEAD_TRAILER ||
-        aead_open (from->in, packet, len, &body, NULL) < 0 ||
+    if (!from || aead_open (from->in, packet, sealed, &body, NULL) < 0 ||
         (packet[0] != PEERS_PACKET && packet[0] != PEERS_HELLO))
         return false;
     out->kind = (enum peers_kind)packet[0];
     out->len = len - HEAD - AEAD_TRAILER;
     memcpy (out->name, from->name, sizeof out->name);
-    memcpy (out->bytes, packet + HEAD, out->len);
+    memcpy (out->bytes, packet + (encrypted ? sealed : HEAD), out->len);
+    if (encrypted && aead_open_body (&body, out->bytes, out->len, NULL) < 0)
+        return false;
     from->received_at = now > out->age ? now - out->age : now;
-    from->accepts_pings = packet[1] & FLAG_PINGS;
+    from->flags = packet[1];
     if (packet[1] & FLAG_RECEIVING)
         from->confirmed_at = from->received_at;
     return true;

@@ -2,9 +2,10 @@
 /* Carries small, repeatable messages between brokers over UDP, without the I/O thread
  * of ZeroMQ. Each datagram has its arrival time, so the engine may read it late.
  *
- * Datagrams are encrypted with one key for each direction, and the keys are exchanged
- * over CURVE. Delivery is not guaranteed. If datagrams do not arrive, all traffic uses
- * the TCP connections (peers.h).
+ * Datagrams are authenticated with one key for each direction, and the keys are
+ * exchanged over CURVE. Those with log entries are also encrypted. Delivery is not
+ * guaranteed. If datagrams do not arrive, all traffic uses the TCP connections
+ * (peers.h).
  *
  * Only the engine thread uses this module. */
 #ifndef BROKER_JOURNAL_TRANSPORT_DATAGRAMS_H
@@ -14,8 +15,8 @@
 
 #include "broker/journal/transport/peers.h"
 
-#define DATAGRAM_MAX 512
-#define DATAGRAM_KEY 46 /* size of a PEERS_KEY message */
+#define DATAGRAM_MAX 1152 /* with all headers, it fits the minimum MTU of IPv6 */
+#define DATAGRAM_KEY 46   /* size of a PEERS_KEY message */
 
 typedef struct datagrams datagrams_t;
 
@@ -54,6 +55,10 @@ bool datagrams_accepts_pings (datagrams_t *self, const char *name);
  * caller then does not need to send the message over TCP. */
 bool datagrams_send (datagrams_t *self, const char *name, enum peers_kind kind,
                      const void *bytes, size_t len, uint64_t within);
+/* Like datagrams_send, but encrypts the Raft packet. A broker before dfs 0.5.0 gets
+ * nothing. */
+bool datagrams_send_encrypted (datagrams_t *self, const char *name, const void *bytes,
+                               size_t len, uint64_t within);
 /* Reads the next valid datagram without blocking. Returns false if there is none. */
 bool datagrams_read (datagrams_t *self, datagram_t *out);
 

@@ -181,12 +181,46 @@ static void test_not_believed (void **state)
     close (fd);
 }
 
+static void test_entries_are_encrypted (void **state)
+{
+    static const char entry[DATAGRAM_MAX] = "/secret/name";
+    datagram_t got;
+    struct sockaddr_in to_b;
+    uint8_t packet[1500];
+    (void)state;
+    meet ();
+    int fd = stand_between (&to_b);
+    /* B has not yet announced that it decrypts. */
+    assert_false (datagrams_send_encrypted (a, "b", entry, sizeof entry, 60 * SEC));
+    assert_int_equal (recv (fd, packet, sizeof packet, MSG_DONTWAIT), -1);
+    datagrams_send (b, "a", PEERS_HELLO, "x", 1, 0);
+    assert_true (hears (a, &got));
+    for (size_t i = 0;; i++) {
+        datagrams_send_encrypted (a, "b", entry, sizeof entry, 0);
+        const size_t n = (size_t)recv (fd, packet, sizeof packet, 0);
+        assert_in_range (n, sizeof entry,
+                         1232); /* the limit of UDP at an MTU of 1280 */
+        assert_null (memmem (packet, n, entry, strlen (entry)));
+        if (i < n)
+            packet[i] ^= 8;
+        pass_on (fd, &to_b, packet, n);
+        if (i == n)
+            break;
+        assert_false (datagrams_read (b, &got));
+    }
+    assert_true (hears (b, &got));
+    assert_int_equal (got.len, sizeof entry);
+    assert_memory_equal (got.bytes, entry, sizeof entry);
+    close (fd);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown (test_both_ways, setup, teardown),
         cmocka_unit_test_setup_teardown (test_age, setup, teardown),
         cmocka_unit_test_setup_teardown (test_not_believed, setup, teardown),
+        cmocka_unit_test_setup_teardown (test_entries_are_encrypted, setup, teardown),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("journal_datagrams", tests, NULL, NULL);
