@@ -9,7 +9,7 @@ quick_cluster () {
     cluster_make "$1" --brokers "$2" --workers 2 --history 1s && patient &&
         sed -i "s/^    chunk-size = .*/&\n    upload-timeout = 1s\n    reclaim-grace = 1s/" "$1/cluster.cfg" &&
         dfs-cluster start "$1" && wait_until 60 health_is ok &&
-        random_file file 20000 1 && dfs-client put file /a && dfs-client put file /b
+        random_file file 100000 1 && dfs-client put file /a && dfs-client put file /b
 }
 status_is () { # KEY VALUE
     dfs-client status --json >status.json && test "$(json "$1" status.json)" = "$2"

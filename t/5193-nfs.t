@@ -69,6 +69,7 @@ for NFS_VERSION in 4 3; do
     v=NFSv$NFS_VERSION needs=NFS
     test $NFS_VERSION = 4 || needs=NFS,LONG
     test_expect_success NFS "$v: two people save a document in turns, and modes keep others out" 'server_up $active && nfs office'
+    test_expect_success $needs "$v: a small save is carried in the log" 'nfs carried'
     test_expect_success $needs "$v: changes from other interfaces are visible" 'nfs elsewhere'
     test_expect_success $needs "$v: a person restores a previous version, which the current mode protects" 'nfs previous'
     test_expect_success $needs "$v: a save beyond a quota fails, and keeps the document" 'nfs quota'

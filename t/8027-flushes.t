@@ -1,8 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
-test_description="A small write through the mount costs one disk flush on each replica, and one for each log entry"
+test_description="A small write through the mount costs one disk flush for each log entry, and one on each replica unless it is carried"
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/carried.sh"
 fuse_prereq
 mounts_prereq
 
@@ -24,12 +25,26 @@ test_expect_success FUSE,MOUNTS 'a broker and a worker have a disk each' '
     truncate -s 1G data.img metadata.img &&
     mounts_loop "$PWD/data.img" "$PWD/data" -E lazy_itable_init=0 &&
     mounts_loop "$PWD/metadata.img" "$PWD/metadata" -E lazy_itable_init=0 &&
-    cluster_make c --workers 1 --replicas 1 && patient && mv c/data/w1 data && mv c/data/b1 metadata &&
+    cluster_make c --workers 1 --replicas 1 && patient && carry_delay 1h && mv c/data/w1 data && mv c/data/b1 metadata &&
     sed -i "s|data = data/w|data = ../data/w|; s|data = data/b|data = ../metadata/b|" c/cluster.cfg &&
     dfs-cluster start c && mount_key && mkdir mnt && mount_at mnt
 '
 
-test_expect_success FUSE,MOUNTS 'a synced append costs one flush on each disk' '
+test_expect_success FUSE,MOUNTS 'carried chunks cost no flush beyond those of their log entries' '
+    random_file carried $((200 * 8192)) 3 && costs 0 200 dd if=carried of=mnt/carried bs=8k oflag=sync &&
+    mkdir small && random_file content $((200 * 8192)) 4 && split -b 8k content small/ && tar cf small.tar small &&
+    costs 0 400 tar xf small.tar -C mnt
+'
+
+offload_and_stop_carrying () {
+    sed -i "s/carry-delay = .*/carry-budget = 0/" c/cluster.cfg && dfs-cluster restart c b1 && offloaded
+}
+test_expect_success FUSE,MOUNTS 'they share their flushes on the worker' '
+    before=$(flushes data) && offload_and_stop_carrying && test $(($(flushes data) - before)) -lt 100 &&
+    cmp carried mnt/carried && diff -r small mnt/small
+'
+
+test_expect_success FUSE,MOUNTS 'without carrying, a synced append costs one flush on each disk' '
     random_file log $((200 * 8192)) 1 &&
     costs 200 200 dd if=log of=mnt/log bs=8k oflag=sync && cmp log mnt/log
 '

@@ -60,6 +60,11 @@ EXTENDED_TESTS += t/4020-chaos.t t/4030-replace.t t/4040-partition.t t/4047-hand
 	t/4055-majority.t t/4075-journal-damage.t t/4080-namespace-hangs.t t/4085-frozen.t
 EXTRA_DIST += t/lib/clocks.sh
 
+# Carried chunks
+SHELL_TESTS += t/4095-carried-chunks.t
+EXTENDED_TESTS += t/4096-carried-faults.t
+EXTRA_DIST += t/lib/carried.sh
+
 # Early replies
 EXTENDED_TESTS += t/4090-early-model.t t/4091-early-replies.t
 EXTRA_DIST += t/sim/raft/early_replies.pml

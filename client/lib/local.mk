@@ -88,6 +88,8 @@ libdfs_sources = \
 	client/lib/namespace/stat.c client/lib/namespace/stat.h \
 	client/lib/namespace/watch.c \
 	client/lib/namespace/xattr.c client/lib/namespace/xattr.h \
+	client/lib/put/carry.c \
+	client/lib/put/carry.h \
 	client/lib/put/put.c client/lib/put/put.h \
 	client/lib/put/put_again.c \
 	client/lib/put/put_chunk.c \
@@ -202,6 +204,10 @@ t_unit_client_lib_lib_put_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_put_source
 t_unit_client_lib_lib_put_source_SOURCES = t/unit/client/lib/lib_put_source.c $(lib_fake)
 t_unit_client_lib_lib_put_source_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_carry
+t_unit_client_lib_lib_carry_SOURCES = t/unit/client/lib/lib_carry.c \
+	t/unit/client/lib/lib_model.c $(lib_fake)
+t_unit_client_lib_lib_carry_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_get
 t_unit_client_lib_lib_get_SOURCES = t/unit/client/lib/lib_get.c $(lib_fake)
 t_unit_client_lib_lib_get_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)

@@ -44,7 +44,7 @@ int test_chunk_transfer (dfs_t *dfs, uint32_t worker, size_t size,
         return fail (err, DFS_EVERSION, "the leader is too old to support test chunks");
     void *data = memory_zalloc (size);
     put_content_t content = {.source = put_source_memory (data, size)};
-    const put_placement_t placement = {.no_inline = true, .test_worker = worker};
+    const put_placement_t placement = {.test_worker = worker};
 
     rng_secret (data, size);
     const uint64_t start = clock_mono ();

@@ -51,6 +51,15 @@ def save(person: Client, data: bytes) -> None:
     person.call("unlink", DIR + "/~lock")
 
 
+def carried() -> None:
+    def save_is_carried() -> bool:
+        data, before = os.urandom(16384), json.loads(client("status", "--json"))
+        save(anna, data)
+        assert ben.read(REPORT) == client("cat", REMOTE + "/report") == data
+        return bool(json.loads(client("status", "--json"))["carried"]["accepted"] > before["carried"]["accepted"])
+    wait_for(save_is_carried)  # an election resets the counter
+
+
 def office() -> None:
     data = os.urandom(300000)
     save(ben, data)

@@ -208,8 +208,9 @@ int file_find_placement (dfs_file_t *self, const dfs_attr_t *attr, bool fresh,
 /* Starts to upload the file's full chunks in the background, so that the commit finds
  * them already stored. The caller holds the lock. */
 void file_store_early (dfs_file_t *self);
-/* Stores the data runs of SENDING on workers, or marks them as inline. The caller is
- * the committing thread, and does not hold the lock. */
+/* Stores the data runs of SENDING on workers. Inline and carried runs stay unstored,
+ * and get only the kind of their extent. The caller is the committing thread, and does
+ * not hold the lock. */
 int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t *err);
 
 /* file_commit.c: Commits the changes that were made before the call. A BACKGROUND

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Commits the buffered changes of an open file. The data goes to workers, or inline
+/* Commits the buffered changes of an open file. The data goes to workers, or
  * into the request if it is small. One or more log entries then splice the new extents
  * into the file. The data stays in memory, where reads find it, until its entry has
  * been applied.
@@ -10,8 +10,10 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/file/file_entry.h"
+#include "client/lib/put/carry.h"
 #include "client/lib/session/at.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
@@ -22,16 +24,30 @@
 
 /* --- the entry --- */
 
-/* Marks the data runs as not stored, so that file_store handles them again. ONLY_INLINE
- * restricts this to the inline runs. */
-static void mark_unstored (file_commit_t *self, bool only_inline)
+/* Marks the data runs as not stored, so that file_store handles them again. */
+static void mark_unstored (file_commit_t *self)
 {
+    for (size_t i = 0; i < self->runs->n; i++)
+        if (self->runs->runs[i].kind == RUN_DATA)
+            self->runs->runs[i].stored = false;
+}
+
+/* Decides whether the next entry carries its chunks, and stores them otherwise. No
+ * program waits for a merge, and a full chunk is being uploaded already. */
+static int store_or_carry (file_commit_t *self, dfs_error_t *err)
+{
+    carry_request_t request = {0};
+
     for (size_t i = 0; i < self->runs->n; i++) {
-        run_t *run = &self->runs->runs[i];
-        if (run->kind == RUN_DATA &&
-            (!only_inline || run->extent.kind == EXTENT_INLINE))
-            run->stored = false;
+        const run_t *run = &self->runs->runs[i];
+        if (run->kind != RUN_DATA)
+            continue;
+        request.bytes += run->length;
+        request.longest_chunk = MAX (request.longest_chunk, run->length);
     }
+    if (!self->if_version && request.longest_chunk < self->file->chunk_size)
+        carry_claim (self->file->dfs, &self->placement, request);
+    return file_store (self->file, &self->placement, err);
 }
 
 static void commit_free (file_commit_t *self)
@@ -102,10 +118,11 @@ static int recover (file_commit_t *self, int code, dfs_error_t *err)
         return 0;
     }
     enum put_remedy remedy =
-        put_recover (&self->placement, code, self->entry.body.n_inline_ > 0);
+        put_recover (&self->placement, code, self->entry.has_inline);
     if (remedy == PUT_REMEDY_NONE)
         return code;
-    mark_unstored (self, remedy == PUT_REMEDY_NO_INLINE);
+    if (remedy != PUT_REMEDY_NO_INLINE)
+        mark_unstored (self);
     if (remedy != PUT_REMEDY_NEW_POLICY)
         return 0;
     if (dfs_at_stat (self->file->dfs, (dfs_at_t){self->file->inode, ""}, false, &attr,
@@ -144,9 +161,10 @@ static int commit_all (file_commit_t *self, dfs_error_t *err)
         (rc = file_protect_draft (self->file, &self->start, self->runs, err)) < 0)
         return rc;
     do {
-        rc = self->entry.in_flight ? 0 : file_store (self->file, &self->placement, err);
+        rc = self->entry.in_flight ? 0 : store_or_carry (self, err);
         if (rc == 0)
             rc = commit_entry (self, err);
+        carry_release (self->file->dfs, &self->placement, rc);
         bool done = rc == 0; /* an entry may contain only attributes */
         if (rc == DFS_EEXPIRED && !self->entry.in_flight && expired++ < EXPIRED_MAX) {
             rc = check_after_expiry (self, err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Turns the stored runs of an open file into the request for one log entry. */
+/* Turns the runs of an open file into the request for one log entry. */
 #include "client/lib/file/file_entry.h"
 
 #include <stddef.h>
@@ -8,6 +8,7 @@
 
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
+#include "common/hash/digest.h"
 
 #define INLINE_BYTES_MAX (256 * KIB)
 
@@ -18,30 +19,47 @@ void file_entry_clear (entry_t *entry)
     memset (entry, 0, offsetof (entry_t, ranges));
 }
 
-static void entry_add_extent (entry_t *entry, const run_t *run, const write_key_t *key)
+/* Adds the bytes of an inline or carried RUN, and completes its extent. */
+static void entry_add_data (entry_t *entry, run_t *run, const write_key_t *key)
 {
-    Dfs__Extent *to = &entry->extents[entry->n_extents];
-    const extent_t *from = &run->extent;
-
-    extent_describe (from, run->offset, to, &entry->encryptions[entry->n_extents]);
-    to->length = run->length;
-    entry->extent_list[entry->n_extents++] = to;
-    if (run->kind != RUN_DATA || from->kind != EXTENT_INLINE)
-        return; /* the cluster already has the data */
     size_t at = entry->body.n_inline_++;
     Dfs__InlineData *data = entry->data_list[at] = &entry->data[at];
+    extent_t *extent = &run->extent;
+
+    *extent =
+        (extent_t){.offset = run->offset, .length = run->length, .kind = extent->kind};
     dfs__inline_data__init (data);
-    data->digest = to->digest;
-    data->data.data = run->data;
-    if (key->id)
+    data->data = (ProtobufCBinaryData){run->length, run->data};
+    if (key->id) {
         data->data.data = entry->ciphertexts[entry->n_ciphertexts++] =
-            put_encrypt_inline (key, run->data, run->length, &(chunk_cipher_t){0});
-    data->data.len = from->chunk_length;
-    entry->inlined += from->chunk_length;
+            put_encrypt_small (key, run->data, run->length, &extent->cipher);
+        data->data.len =
+            segments_length (chunk_cipher_payload_length (&extent->cipher));
+    }
+    extent->chunk_length = data->data.len;
+    digest_sha256 (data->data.data, data->data.len, extent->digest);
+    data->digest = (ProtobufCBinaryData){sizeof extent->digest, extent->digest};
+    run->index = UINT64_MAX;
+    entry->inlined += data->data.len;
+    entry->has_inline |= extent->kind == EXTENT_INLINE;
+}
+
+static void entry_add_extent (entry_t *entry, run_t *run, const write_key_t *key)
+{
+    Dfs__Extent *to = &entry->extents[entry->n_extents];
+    const bool has_data = run->kind == RUN_DATA && !run->stored;
+
+    if (has_data)
+        entry_add_data (entry, run, key);
+    extent_describe (&run->extent, run->offset, to,
+                     &entry->encryptions[entry->n_extents]);
+    to->length = run->length;
+    to->has_carried = to->carried = has_data && run->extent.kind == EXTENT_CHUNK;
+    entry->extent_list[entry->n_extents++] = to;
 }
 
 /* Adds RUN, clipped to the file size SIZE. Returns false if the entry is full. */
-static bool entry_add_run (entry_t *entry, const run_t *run, uint64_t size,
+static bool entry_add_run (entry_t *entry, run_t *run, uint64_t size,
                            const write_key_t *key)
 {
     size_t at = entry->body.n_ranges;
@@ -102,7 +120,7 @@ void file_entry_build (file_commit_t *self)
     dfs__op_write__init (&entry->body);
     AT_PUT (entry->body, path, ((dfs_at_t){self->file->inode, ""}));
     for (; entry->n_runs < runs->n; entry->n_runs++) {
-        const run_t *run = &runs->runs[entry->n_runs];
+        run_t *run = &runs->runs[entry->n_runs];
         if (!entry_add_run (entry, run, runs->truncated ? runs->size : OVERLAY_END,
                             &self->placement.key))
             break;

@@ -19,7 +19,8 @@ typedef struct entry {
     Dfs__KeyUse key;
     size_t n_ciphertexts;
     size_t n_extents, n_runs; /* the entry covers the first N_RUNS runs of SENDING */
-    uint64_t inlined;
+    uint64_t inlined;         /* the bytes of inline content and carried chunks */
+    bool has_inline;
     uint64_t base_size; /* a lower bound for the file's size before the entry */
     bool rewrites;      /* the entry replaces all previous content */
     /* Only the used elements of these arrays are initialized. */
@@ -27,7 +28,7 @@ typedef struct entry {
     Dfs__Extent extents[RANGES_MAX], *extent_list[RANGES_MAX];
     Dfs__InlineData data[RANGES_MAX], *data_list[RANGES_MAX];
     Dfs__Encryption encryptions[RANGES_MAX];
-    uint8_t *ciphertexts[RANGES_MAX]; /* of inline data; owned */
+    uint8_t *ciphertexts[RANGES_MAX]; /* of DATA; owned */
 } entry_t;
 
 struct file_commit {
@@ -44,8 +45,8 @@ struct file_commit {
 
 /* Frees the memory that ENTRY owns, and makes it empty. */
 void file_entry_clear (entry_t *entry);
-/* Builds the request for as many of the first runs as fit into one entry. The runs must
- * be stored. */
+/* Builds the request for as many of the first runs as fit into one entry. file_store
+ * must have succeeded. */
 void file_entry_build (file_commit_t *self);
 
 #endif

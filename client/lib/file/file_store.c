@@ -199,12 +199,20 @@ int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t 
     pthread_mutex_unlock (&self->lock);
     if (rc < 0)
         return rc;
+    const conn_facts_t facts = client_facts (self->dfs);
     store_batch_t batch = batch_new (&self->sending);
     for (size_t i = 0; i < self->sending.n; i++) {
         run_t *run = &self->sending.runs[i];
-        if (run->kind == RUN_DATA &&
-            !(run->stored && run->policy == placement->policy.id &&
-              run->extent.cipher.generation == placement->key.generation))
+        if (run->kind != RUN_DATA ||
+            (run->stored && run->policy == placement->policy.id &&
+             run->extent.cipher.generation == placement->key.generation))
+            continue;
+        run->stored = false;
+        if (put_fits_inline (&facts, placement, run->length))
+            run->extent.kind = EXTENT_INLINE;
+        else if (placement->carried)
+            run->extent.kind = EXTENT_CHUNK;
+        else
             batch_add (&batch, run);
     }
     rc = put_store_chunks (self->dfs, batch.contents, batch.n, placement, err);

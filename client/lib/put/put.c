@@ -77,6 +77,7 @@ static void file_free (put_file_t *file)
     TAILQ_REMOVE (file->big ? &put->big : &put->files, file, link);
     put->n_files--;
     source_close (&file->source);
+    carry_release (put->dfs, &file->task->placement, 0);
     free (file->inline_data);
     free (file);
 }

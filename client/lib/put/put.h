@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 #include <sys/queue.h>
 
+#include "client/lib/put/carry.h"
 #include "client/lib/put/store.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/job_batch.h"
@@ -163,7 +164,7 @@ struct put_file {
     uint64_t sum; /* as in put_seen_t */
     bool part;    /* it has grown since it was SEEN: only what was there then is read */
     put_chunk_t *first; /* read by the opening job */
-    uint8_t *inline_data;
+    uint8_t *inline_data; /* the bytes of its only extent, if inline or carried */
     uint64_t offset; /* next to split */
     bool ended;      /* everything is split */
     bool reading;    /* of a stream: a chunk is being read */
@@ -231,6 +232,7 @@ struct put_engine {
     TAILQ_HEAD (, put) active;
     map_t *chunks; /* being placed or sent, by key, so that each is sent only once */
     job_batch_t reads; /* jobs that wait to be hashed together */
+    carry_t carry;
     uint64_t frames_sent;
     slice_pool_t *large, *growth; /* made when first needed */
     bool greedy;                  /* a job is reading into LARGE */
@@ -321,9 +323,10 @@ void put_encrypt_chunks (put_chunk_t *const *chunks, digest_t *const *digests,
 /* put_inline.c */
 /* FILE, of LENGTH bytes, may go with its commit. */
 bool put_inline_fits (const put_file_t *file, uint64_t length);
-/* FILE, read whole into CHUNK (taken), goes with its commit. */
-void put_inline_keep (put_file_t *file, put_chunk_t *chunk);
-/* Sends the content of FILE to workers, after the brokers have refused it inline. */
+/* Returns true and takes CHUNK, which is all of FILE, if its bytes go with the commit.
+ */
+bool put_inline_keep (put_file_t *file, put_chunk_t *chunk);
+/* Sends the content of FILE to workers, after the brokers have refused its bytes. */
 void put_inline_refused (put_file_t *file);
 
 /* put_place.c */

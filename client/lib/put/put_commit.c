@@ -175,6 +175,7 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
         data->data.len = page->extents[0].chunk_length;
         commit->inline_[0] = data;
         commit->n_inline_ = 1;
+        message_tell (commit->extents[0], carried, task->placement.carried > 0);
     }
     op->op_case = DFS__OP__OP_COMMIT;
     op->commit = commit;
@@ -208,7 +209,10 @@ static bool recover (put_page_t *page, int code, const Dfs__OpResult *result)
     if (code == DFS_EPOLICY)
         return false;
     enum put_remedy remedy =
-        put_recover (&file->task->placement, code, file->inline_data != NULL);
+        carry_release (file->put->dfs, &file->task->placement, code)
+            ? PUT_REMEDY_NO_INLINE
+            : put_recover (&file->task->placement, code,
+                           page->extents[0].kind == EXTENT_INLINE);
     if (remedy == PUT_REMEDY_NO_INLINE)
         put_inline_refused (file);
     return remedy == PUT_REMEDY_NO_INLINE ||
@@ -275,6 +279,8 @@ static void commit_done (change_t *change, int code, const Dfs__OpResult *result
 
     file->committing = false;
     if (code == 0 && result) {
+        if (file->task->placement.carried)
+            file->copies = file->policy.replicas;
         file->task->item->version = result->version;
         file->task->item->size = result->has_size ? result->size : file->source.size;
         file->task->item->copies = file->copies != UINT32_MAX

@@ -25,12 +25,24 @@ uint64_t put_encrypted_size (const put_file_t *file, uint64_t length)
     return file->key->generation ? segments_length (length) : length;
 }
 
-uint8_t *put_encrypt_inline (const write_key_t *key, const void *data, size_t len,
-                             chunk_cipher_t *cipher)
+uint8_t *put_encrypt_small (const write_key_t *key, const void *data, size_t len,
+                            chunk_cipher_t *cipher)
 {
-    uint8_t *ciphertext = memory_zalloc (segments_length (len));
+    struct iovec payload = {(void *)(uintptr_t)data, len};
+    uint8_t sha[32], *ciphertext = memory_alloc (segments_length (len));
 
-    chunk_crypto_encrypt (&key->keys, key->generation, data, len, cipher, ciphertext);
+    *cipher =
+        (chunk_cipher_t){.generation = key->generation, .plain_length = (uint32_t)len};
+    uint8_t *compressed = key->compress ? cells_compress (&payload, 1, &len) : NULL;
+    if (compressed) {
+        payload = (struct iovec){compressed, len};
+        cipher->parts[cipher->n_parts++] = (uint32_t)len;
+    }
+    digest_sha256 (payload.iov_base, payload.iov_len, sha);
+    segments_t *segments = chunk_crypto_start (cipher, &key->keys, sha);
+    segments_encrypt (segments, 0, true, &payload, 1, ciphertext);
+    segments_destroy (&segments);
+    free (compressed);
     return ciphertext;
 }
 

@@ -71,9 +71,7 @@ static void open_done (job_t *job)
         return;
     }
     put_file_read (file, 0, chunk->length, chunk->sha);
-    if (put_inline_fits (file, chunk->length))
-        put_inline_keep (file, chunk);
-    else {
+    if (!put_inline_keep (file, chunk)) {
         chunk->page = put_page_extent (file, 0, chunk->length, false);
         memcpy (chunk->key.digest, chunk->sha, 32);
         put_chunk_hashed (chunk);

@@ -10,6 +10,7 @@
 #include "client/lib/route/routes.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/operation.h"
 
 /* A quota, and the bytes that the earlier tasks have left of it. */
 typedef struct budget {
@@ -207,6 +208,11 @@ static void check_tasks (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool ap
 void put_quotas (dfs_t *dfs, put_task_t *const *tasks, size_t n,
                  const dfs_put_options_t *options)
 {
+    /* For one small buffer, the check would cost more than it can save. */
+    if (n == 1 && tasks[0]->source.kind == PUT_SOURCE_MEMORY &&
+        tasks[0]->source.size <= CARRIED_CHUNK_MAX && client_check (dfs, NULL) == 0 &&
+        !client_facts (dfs).leads)
+        return;
     check_tasks (dfs, tasks, n, options->flags & DFS_PUT_APPEND, false);
 }
 

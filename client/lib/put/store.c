@@ -8,67 +8,35 @@
 #include "client/lib/put/put.h"
 #include "client/lib/put/store.h"
 #include "client/lib/route/routes.h"
-#include "common/hash/digest.h"
 #include "common/memory.h"
 
 /* --- chunks --- */
-
-/* Hashes CONTENT in the calling thread, if the commit will carry its bytes. */
-static bool keep_inline (put_content_t *content, const conn_facts_t *facts,
-                         const put_placement_t *placement)
-{
-    const put_source_t *source = &content->source;
-
-    if (source->kind != PUT_SOURCE_MEMORY ||
-        !put_fits_inline (facts, placement, source->size))
-        return false;
-    extent_t *extent = &content->extent;
-    *extent = (extent_t){.kind = EXTENT_INLINE, .length = source->size};
-    uint8_t *ciphertext =
-        placement->key.id ? put_encrypt_inline (&placement->key, source->memory.data,
-                                                source->size, &extent->cipher)
-                          : NULL;
-    extent->chunk_length = ciphertext ? segments_length (source->size) : source->size;
-    digest_sha256 (ciphertext ? ciphertext : source->memory.data, extent->chunk_length,
-                   extent->digest);
-    free (ciphertext);
-    content->index = UINT64_MAX;
-    return true;
-}
 
 int put_store_chunks (dfs_t *dfs, put_content_t *contents, size_t n,
                       const put_placement_t *placement, dfs_error_t *err)
 {
     const dfs_put_options_t options = {.chunk_size = CHUNK_SIZE_MAX};
-    const conn_facts_t facts = client_facts (dfs);
-    size_t n_tasks = 0;
 
-    for (put_content_t *content = contents; content < contents + n; content++) {
-        assert (content->source.size > 0 &&
-                content->source.size <=
-                    put_chunk_capacity (placement->key.id, CHUNK_SIZE_MAX));
-        content->stored = keep_inline (content, &facts, placement);
-        n_tasks += !content->stored;
-    }
-    if (n_tasks == 0)
+    if (n == 0)
         return 0;
-    put_task_t *tasks = memory_zalloc (n_tasks * sizeof *tasks);
-    put_task_t **list = memory_zalloc (n_tasks * sizeof *list);
-    dfs_error_t *errors = memory_zalloc (n_tasks * sizeof *errors);
-    for (size_t i = 0, at = 0; i < n; i++) {
-        if (contents[i].stored)
-            continue;
-        tasks[at] = (put_task_t){.source = contents[i].source,
-                                 .placement = *placement,
-                                 .content = &contents[i],
-                                 .error = &errors[at]};
-        list[at] = &tasks[at];
-        at++;
+    put_task_t *tasks = memory_zalloc (n * sizeof *tasks);
+    put_task_t **list = memory_zalloc (n * sizeof *list);
+    dfs_error_t *errors = memory_zalloc (n * sizeof *errors);
+    for (size_t i = 0; i < n; i++) {
+        assert (contents[i].source.size > 0 &&
+                contents[i].source.size <=
+                    put_chunk_capacity (placement->key.id, CHUNK_SIZE_MAX));
+        contents[i].stored = false;
+        tasks[i] = (put_task_t){.source = contents[i].source,
+                                .placement = *placement,
+                                .content = &contents[i],
+                                .error = &errors[i]};
+        list[i] = &tasks[i];
     }
-    int rc = put_run (dfs, list, n_tasks, &options, err);
+    int rc = put_run (dfs, list, n, &options, err);
     free (errors);
     free (list);
-    explicit_bzero (tasks, n_tasks * sizeof *tasks);
+    explicit_bzero (tasks, n * sizeof *tasks);
     free (tasks);
     return rc;
 }

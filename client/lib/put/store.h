@@ -73,12 +73,14 @@ typedef struct put_policy {
 } put_policy_t;
 
 /* Says how to store the content of one file. Only POLICY and KEY need an initial value,
- * and put_recover maintains the other members. */
+ * and put_recover and carry.h maintain the other members. */
 typedef struct put_placement {
     put_policy_t policy;
     write_key_t key;
     bool no_inline; /* the brokers have refused inline data */
+    bool no_carry;  /* the leader has refused carried chunks */
     bool streaming; /* many more chunks follow, so workers may delay their syncs */
+    uint64_t carried; /* the bytes that the current commit may carry */
     unsigned missing_retries, policy_retries;
     uint32_t test_worker; /* not 0: store test chunks on this worker */
 } put_placement_t;
@@ -119,15 +121,14 @@ typedef struct put_content {
     put_source_t source; /* becomes one chunk: its size is 1 to CHUNK_SIZE_MAX bytes */
     /* The results: */
     bool stored;
-    extent_t
-        extent; /* if it is inline, the caller must send the bytes with its commit */
+    extent_t extent;
     uint64_t index; /* the chunk is known to exist since this log index */
 } put_content_t;
 
-/* Returns the owned ciphertext of LEN bytes of inline DATA, and describes it in
- * *CIPHER. The same arguments always give the same result. */
-uint8_t *put_encrypt_inline (const write_key_t *key, const void *data, size_t len,
-                             chunk_cipher_t *cipher);
+/* Returns the owned ciphertext of LEN bytes of DATA, which fit into one segment, and
+ * describes it in *CIPHER. It equals the ciphertext that the engine would produce. */
+uint8_t *put_encrypt_small (const write_key_t *key, const void *data, size_t len,
+                            chunk_cipher_t *cipher);
 
 /* Stores N chunks. Returns 0 or the first failure; the other chunks are still stored.
  */

@@ -24,6 +24,7 @@ typedef struct conn_facts {
     uint32_t policy;
     uint32_t replicas;
     uint64_t inline_max;
+    uint32_t carry_replicas; /* the most replicas that a carried chunk may need */
     uint32_t max_place;
     bool policies; /* there are several */
     bool quotas;   /* there are some */

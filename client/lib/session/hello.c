@@ -50,6 +50,7 @@ void hello_read_welcome (const Dfs__Welcome *body, conn_facts_t *facts)
         facts->replicas = body->policy->replicas;
     }
     facts->inline_max = body->has_inline_max ? body->inline_max : 0;
+    facts->carry_replicas = body->carry_replicas;
     facts->policies = body->has_policies && body->policies;
     facts->encrypted = body->encrypted;
     facts->quotas = body->has_quotas && body->quotas;

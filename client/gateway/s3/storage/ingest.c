@@ -16,6 +16,8 @@
 #define PIECE (256 * 1024)
 /* a body up to this size is stored without a prior lookup */
 #define SMALL_BODY (1024 * 1024)
+/* for a body up to this size, only the commit checks the quotas */
+#define TINY_BODY (64 * 1024)
 
 /* Writes BODY to the upload, and commits it with its metadata. The ETag and the
  * checksum are known only at the end. */
@@ -67,7 +69,7 @@ static dfs_upload_t *start (const s3_t *s3, const char *path, const body_t *body
                             const backend_put_options_t *options, dfs_error_t *err)
 {
     uint64_t length = body_length (body);
-    if (length != UINT64_MAX &&
+    if (length > TINY_BODY && length != UINT64_MAX &&
         dfs_quota_fits (s3->dfs, path, length, false, err) == DFS_EQUOTA)
         return NULL;
     return backend_upload (s3->gateway->backend, path, options, err);

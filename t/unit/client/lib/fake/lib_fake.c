@@ -115,6 +115,7 @@ static void hello (fake_t *self, const Dfs__Envelope *asked)
     body.leader = name;
     body.has_level_max = !self->knobs.old;
     body.level_max = LEVEL_MAX;
+    message_tell (&body, carry_replicas, self->knobs.carry_replicas);
     body.has_inline_max = true;
     body.inline_max = self->knobs.inline_max;
     body.has_level = true;
@@ -258,6 +259,8 @@ static int apply (fake_t *self, const Dfs__Op *op, Dfs__OpResult *result)
         self->counts.outdated++;
         return DFS_EPOLICY;
     }
+    if (!fake_carry (self, op))
+        return DFS_EMISSING;
     bool chunk = n > 0 && extents[0]->kind == DFS__EXTENT_KIND__EXTENT_CHUNK;
     if (chunk && take (&self->knobs.missing)) {
         /* its first chunk is gone, unless a file has it */

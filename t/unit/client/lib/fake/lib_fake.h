@@ -57,6 +57,7 @@ typedef struct fake_knobs {
     atomic_uint fetch_delay_us; /* delays the next Fetch only */
     atomic_uint credit;   /* bytes; 0: no credit */
     atomic_uint inline_max;
+    atomic_uint carry_replicas, refuse_carried;
     atomic_uint extent_page; /* extents in an answer */
     atomic_uint open_page;   /* files in an answer; 0: all */
     atomic_uint damage;      /* bit per worker: flips a byte of each piece it sends */
@@ -110,6 +111,7 @@ typedef struct fake_counts {
         opens, frames_in, hellos, resumed, credit_violations, cancels, seconds;
     atomic_uint not_avoided; /* late chunks asked for without avoiding who had them */
     atomic_uint writes, released, xattrs, stats, lists;
+    atomic_uint carried, carry_refusals;
     atomic_uint outdated; /* commits that were placed under another policy */
     atomic_uint ahead;    /* the farthest number beyond one that had no answer */
     atomic_uint more;     /* frames that announced other chunks */
@@ -181,6 +183,8 @@ const fake_file_t *fake_handle (const fake_t *self, const ProtobufCBinaryData *h
 fake_file_t *fake_version (fake_t *self, const char *path, const fake_file_t *before);
 void fake_add_extents (fake_t *self, fake_extent_t **to, size_t *n, Dfs__Extent **from,
                        size_t m, Dfs__InlineData **data, size_t n_data);
+/* Stores the chunks that OP carries. Returns false if it refuses them. */
+bool fake_carry (fake_t *self, const Dfs__Op *op);
 void fake_attr (const fake_file_t *file, Dfs__Attr *attr);
 /* Makes and writes files; the answer's code. */
 int fake_make (fake_t *self, const Dfs__OpMake *op, Dfs__OpResult *result);

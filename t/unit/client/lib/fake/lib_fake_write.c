@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/error.h"
+#include "common/hash/digest.h"
 #include "t/unit/client/lib/fake/lib_fake.h"
 
 const fake_file_t *fake_find (const fake_t *self, const ProtobufCBinaryData *path,
@@ -70,6 +71,43 @@ static const uint8_t *keep_inline (fake_t *self, const Dfs__Extent *extent,
         }
     assert (!"inline extent without its bytes");
     return NULL;
+}
+
+static bool carry_extents (fake_t *self, Dfs__Extent **extents, size_t n,
+                           Dfs__InlineData **data, size_t n_data)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!extents[i]->carried)
+            continue;
+        if (self->knobs.refuse_carried) {
+            self->counts.carry_refusals++;
+            return false;
+        }
+        fake_chunk_t *chunk = fake_chunk (self, extents[i]->digest.data, true);
+        chunk->got = chunk->length = extents[i]->chunk_length;
+        assert (chunk->length <= DIGEST_BLOCK);
+        chunk->bytes = realloc (chunk->bytes, chunk->length);
+        chunk->crcs = realloc (chunk->crcs, sizeof *chunk->crcs);
+        memcpy (chunk->bytes, keep_inline (self, extents[i], data, n_data),
+                chunk->length);
+        digest_blocks (chunk->bytes, chunk->length, chunk->crcs);
+        chunk->whole = true;
+        self->counts.carried++;
+    }
+    return true;
+}
+
+bool fake_carry (fake_t *self, const Dfs__Op *op)
+{
+    if (op->op_case == DFS__OP__OP_COMMIT)
+        return carry_extents (self, op->commit->extents, op->commit->n_extents,
+                              op->commit->inline_, op->commit->n_inline_);
+    for (size_t i = 0; op->op_case == DFS__OP__OP_WRITE && i < op->write->n_ranges; i++)
+        if (!carry_extents (self, op->write->ranges[i]->extents,
+                            op->write->ranges[i]->n_extents, op->write->inline_,
+                            op->write->n_inline_))
+            return false;
+    return true;
 }
 
 void fake_add_extents (fake_t *self, fake_extent_t **to, size_t *n, Dfs__Extent **from,
