@@ -285,6 +285,8 @@ static int start_storage (void *ctx, dfs_error_t *err)
                  .reclaim_grace_ns = grace,
                  .trim_delay_ns = grace < TRIM_DELAY ? grace : TRIM_DELAY,
                  .repair_hold_ns = cluster->repair_hold_ns,
+                 .carry_budget = cluster->carry_budget,
+                 .carry_delay_ns = cluster->carry_delay_ns,
                  .shard_delay_ns = cluster->shard_delay_ns,
                  .restart_wait_ns = cluster->restart_wait_ns,
                  .max_fill_percent = cluster->max_fill_percent,
@@ -295,7 +297,6 @@ static int start_storage (void *ctx, dfs_error_t *err)
         .failed = give_up,
         .fault = &self->heal.fault,
         .arg = self};
-
     memcpy (config.cluster_id, self->cluster->id, sizeof config.cluster_id);
     memcpy (config.handle_key, self->handle_key, sizeof config.handle_key);
     self->storage = storage_open (&config, err);

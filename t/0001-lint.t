@@ -188,7 +188,7 @@ eligible policies credit
 sessions placement health
 chunks drops walk
 cold gather
-verify recode
+verify recode offload
 repair
 backlog balance convert
 damage stripe

@@ -266,6 +266,8 @@ static int start_flows (void *ctx, dfs_error_t *err)
     self->recoder = self->forward ? recoder_new (&recoder, err) : NULL;
     self->streams = self->recoder ? stream_server_new (&streams, err) : NULL;
     orders_config_t orders = {.store = self->store,
+                              .settler = self->settler,
+                              .cache = self->cache,
                               .notes = self->notes,
                               .directory = self->directory,
                               .forward = self->forward,

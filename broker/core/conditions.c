@@ -95,6 +95,10 @@ static void check_repair (const core_status_t *s, condition_list_t *list)
                 ", but only %" PRIu64 " worker%s new chunks",
                 copies, chunks (s->waiting_few[copies]), s->takers,
                 s->takers == 1 ? " accepts" : "s accept");
+    if (s->carried_stuck > 0)
+        condition_add (list, COND_CARRIED_CHUNKS_STUCK, NULL,
+                       "cannot move " CHUNKS " from the brokers to enough workers",
+                       chunks (s->carried_stuck));
     if (s->waiting_moves > 0)
         condition_add (list, COND_REPAIR_BLOCKED, NULL,
                        CHUNKS " cannot be moved: no other worker accepts new chunks",

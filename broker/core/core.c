@@ -9,6 +9,7 @@
 
 #include "broker/core/chunks/balance.h"
 #include "broker/core/chunks/convert.h"
+#include "broker/core/chunks/offload.h"
 #include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/changes.h"
 #include "broker/core/cluster/paths.h"
@@ -40,6 +41,7 @@ static core_config_t with_defaults (const core_config_t *given)
     config.reclaim_grace_ns =
         or_else (given->reclaim_grace_ns, config.upload_timeout_ns);
     config.pass_ns = or_else (given->pass_ns, 3600 * SEC);
+    config.carry_delay_ns = or_else (given->carry_delay_ns, SEC);
     config.trim_delay_ns = or_else (given->trim_delay_ns, 60 * SEC);
     config.stripe_check_ns = or_else (given->stripe_check_ns, SEC * 3600 * 24 * 91);
     config.max_fill_percent = (uint32_t)or_else (given->max_fill_percent, 90);
@@ -69,7 +71,7 @@ static const struct {
     PART (uploads), PART (place),   PART (grants),   PART (care),     PART (copying),
     PART (damage),  PART (steal),   PART (verify),   PART (drops),    PART (reclaim),
     PART (unknown), PART (balance), PART (convert),  PART (gathers),  PART (entries),
-    PART (backlog), PART (stripe_audit), PART (paths),
+    PART (backlog), PART (stripe_audit), PART (paths), PART (offload),
 };
 
 static void begin_part (core_t *core, size_t i)
@@ -284,7 +286,7 @@ static core_event_f *const hearers[][HEARERS] = {
                          verify_heartbeat},
     [EVENT_PROBE_RESULT] = {members_probe},
     [EVENT_CHANGES] = {changes_event, uploads_proved},
-    [EVENT_REFUSED] = {grants_refused},
+    [EVENT_REFUSED] = {grants_refused, offload_refused},
     [EVENT_PROGRESS] = {grants_progress},
     [EVENT_ORDER_RESULT] = {on_order},
     [EVENT_YIELDED] = {steal_yielded},
@@ -353,6 +355,7 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
     drops_worker_changed (core, worker);
     reclaim_worker_changed (core, worker);
     convert_worker_changed (core, worker);
+    offload_worker_changed (core, worker);
     repair_worker_changed (core, worker, before);
     core_ring (core, TIMER_PLACE);
 }
@@ -361,6 +364,8 @@ static void tell_of_change (core_t *core, const internal_event_t *note,
                             const chunk_t *chunk)
 {
     core->changes_applied++;
+    if (note->change == CHANGE_STORED || note->change == CHANGE_RENEWED)
+        offload_answered (core, &note->key);
     if (note->change == CHANGE_GONE && note->synced) {
         note->worker->deleted_at = core->now;
         drops_gone (core, &note->key, note->worker->member.id);
@@ -425,6 +430,7 @@ void core_step (core_t *self, const event_t *event, actions_t *actions)
     reclaim_flush (self);
     balance_flush (self);
     convert_flush (self);
+    offload_flush (self);
     stripe_audit_flush (self);
     repair_check_hold (self);
     damage_flush (self);

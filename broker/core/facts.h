@@ -43,7 +43,7 @@ typedef struct core_facts {
                  const reclaim_row_t *after, reclaim_row_t *out, size_t max);
     /* Copies the LENGTH bytes of the carried chunk KEY to OUT, or returns false. */
     bool (*carried) (void *arg, const copykey_t *key, void *out, size_t length);
-    /* Returns the total size of the carried chunks. */
+    /* Returns the total size of the carried chunks. NULL: there never are any. */
     uint64_t (*carried_bytes) (void *arg);
     /* Reads the group with the lowest ID that is at least FROM. Returns 1, 0 if there
      * is none, or an error. */

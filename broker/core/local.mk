@@ -27,6 +27,7 @@ core_sources = \
 	broker/core/chunks/reclaim.h broker/core/chunks/repair_hold.c \
 	broker/core/chunks/reclaim_unknown.c broker/core/chunks/verify.c \
 	broker/core/chunks/verify.h broker/core/chunks/walk.c broker/core/chunks/walk.h \
+	broker/core/chunks/offload.c broker/core/chunks/offload.h \
 	broker/core/chunks/convert.c broker/core/chunks/convert.h broker/core/chunks/health_stripe.c \
 	broker/core/scan/backlog.c broker/core/scan/backlog.h broker/core/scan/damage.c \
 	broker/core/scan/damage.h broker/core/scan/stripe_audit.c broker/core/scan/stripe_audit.h \
@@ -72,7 +73,8 @@ EXTENDED_SIMULATIONS += t/sim/core/stripe_sim
 t_sim_core_stripe_sim_SOURCES = t/sim/core/stripe_sim.c t/sim/core/stripe_world.h \
 	t/sim/core/stripe_world.c t/sim/core/stripe_tables.c t/sim/core/stripe_workers.c \
 	t/sim/core/stripe_clients.c t/sim/core/stripe_cases.c t/sim/core/stripe_sim.h \
-	t/sim/core/stripe_bucket.c t/sim/core/stripe_bucket_cases.c
+	t/sim/core/stripe_bucket.c t/sim/core/stripe_bucket_cases.c \
+	t/sim/core/stripe_carried.c
 t_sim_core_stripe_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 t_sim_core_stripe_sim_LDADD = t/sim/core/libplanted.a $(msgs_libs) $(CMOCKA_LIBS)
 

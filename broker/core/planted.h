@@ -25,11 +25,12 @@ enum planted_bug {
     BUG_FORGET_EARLY,      /* records go while a dead worker's replicas are unknown */
     BUG_MARK_ALONE,        /* equal sequence numbers count as equal histories */
     BUG_TABLE_TRUSTED,     /* an emptied location table counts as complete */
-    BUGS_OF_REPLICAS,      /* the following bugs concern stripes */
+    BUGS_OF_REPLICAS,      /* stripe_sim finds the following bugs */
     BUG_DROP_UNCHECKED = BUGS_OF_REPLICAS, /* replicas are dropped before the check */
     BUG_STRIPES_MIXED,  /* shards of different stripes are combined */
     BUG_SHARD_TWICE,    /* a shard with two holders counts twice */
     BUG_DOMAIN_CROWDED, /* a failure domain may hold more than m shards */
+    BUG_OFFLOAD_EARLY,  /* a carried chunk leaves the brokers before its last replica */
     BUGS,
 };
 

@@ -14,6 +14,7 @@ enum {
     SHAPE_REFERENCED = 2,
     SHAPE_LARGE = 4, /* large enough for a stripe or a bucket */
     SHAPE_HUGE = 8,  /* too large for a stripe */
+    SHAPE_CARRIED = 16,
 };
 
 enum holder_state { HOLDER_INTACT, HOLDER_DAMAGED, HOLDER_DELETED };
@@ -118,7 +119,7 @@ size_t shape_pack (const core_chunk_t *chunk, uint8_t out[SHAPE_MAX])
     sort_interchangeable (holders + n_copies, n_shards);
     out[0] = (chunk->recorded ? SHAPE_RECORDED : 0) |
              (chunk->refs > 0 ? SHAPE_REFERENCED : 0) | (large ? SHAPE_LARGE : 0) |
-             (large && !codable ? SHAPE_HUGE : 0);
+             (large && !codable ? SHAPE_HUGE : 0) | (chunk->carried ? SHAPE_CARRIED : 0);
     return 1 + (n_copies + n_shards) * sizeof *holders;
 }
 
@@ -154,6 +155,7 @@ bool shape_unpack (const uint8_t *shape, size_t len, core_chunk_t *out)
         return false;
     *out = (core_chunk_t){.recorded = shape[0] & SHAPE_RECORDED,
                           .refs = shape[0] & SHAPE_REFERENCED ? 1 : 0,
+                          .carried = shape[0] & SHAPE_CARRIED ? 1 : 0,
                           .length = shape[0] & SHAPE_HUGE    ? STRIPE_BYTES_MAX + 1
                                     : shape[0] & SHAPE_LARGE ? STRIPE_BYTES_MIN
                                                              : 1};

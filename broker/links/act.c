@@ -125,6 +125,18 @@ static void send_recode (links_t *self, const action_t *action)
     backend_order (self, a->worker, &order.base, NULL);
 }
 
+static void send_store_order (links_t *self, const action_t *action)
+{
+    const action_store_t *a = &action->u.store;
+    Dfs__StoreOrder order = DFS__STORE_ORDER__INIT;
+
+    order.key = links_key (self, &a->key);
+    order.data = (ProtobufCBinaryData){a->length, a->data};
+    message_tell (&order, birth, a->birth);
+    message_tell (&order, compress, a->compress);
+    backend_order (self, a->worker, &order.base, NULL);
+}
+
 static void send_verify_order (links_t *self, const action_t *action)
 {
     const action_verify_order_t *a = &action->u.verify_order;
@@ -296,6 +308,7 @@ static act_f *const acts[] = {
     [ACTION_CHANGES_ACK] = send_ack,
     [ACTION_REPLICATE] = send_replicate,
     [ACTION_RECODE] = send_recode,
+    [ACTION_STORE_ORDER] = send_store_order,
     [ACTION_VERIFY_ORDER] = send_verify_order,
     [ACTION_DROP_ORDER] = send_drop_order,
     [ACTION_SEND_ORDER] = send_send_order,

@@ -78,6 +78,20 @@ static const ProtobufCMessage *forget (links_t *self, const action_propose_t *a)
     return &op->base;
 }
 
+static const ProtobufCMessage *offloaded (links_t *self, const action_propose_t *a)
+{
+    Dfs__OpOffloaded *op = links_new_message (self, op_offloaded);
+
+    for (size_t i = 0; i < a->n; i++) {
+        Dfs__OffloadedChunk *chunk =
+            links_add (self, op, chunks, links_new_message (self, offloaded_chunk));
+
+        chunk->key = packed (self, &a->items[i].key);
+        chunk->carried = a->items[i].limit;
+    }
+    return &op->base;
+}
+
 static const ProtobufCMessage *hold (links_t *self, const action_propose_t *a)
 {
     Dfs__OpReclaimHold *op = links_new_message (self, op_reclaim_hold);
@@ -93,6 +107,7 @@ void act_propose (links_t *self, const action_t *action)
                                                    const action_propose_t *) = {
         [PROPOSE_CONDEMN] = condemn, [PROPOSE_DROP] = drop, [PROPOSE_DROPPED] = dropped,
         [PROPOSE_FORGET] = forget,   [PROPOSE_HOLD] = hold,
+        [PROPOSE_OFFLOADED] = offloaded,
     };
     const action_propose_t *a = &action->u.propose;
 

@@ -221,3 +221,13 @@ Dfs__Worker *links_worker (links_t *self, const core_address_t *address)
     message_set (w, state, (uint32_t)address->state);
     return w;
 }
+
+uint32_t links_carry_replicas (const links_t *self)
+{
+    const cluster_t *cluster = self->config.cluster;
+
+    if (self->level < FEATURE_CARRIED_CHUNKS || cluster->memory_durability ||
+        cluster->carry_budget == 0 || cluster->inline_max == 0)
+        return 0;
+    return self->voters / 2 + 1;
+}

@@ -75,6 +75,7 @@ struct links {
     uint64_t role_at;     /* monotonic: last change of role, term or leader */
     uint64_t followed_at; /* monotonic: the start, or when it last followed a leader */
     uint32_t voters;      /* number of Raft voters */
+    uint64_t voter_hosts[JOURNAL_MEMBERS]; /* from core_host_hash; 0: unknown */
     bool replicated;      /* cluster.cfg listed other brokers at startup */
 
     /* Conditions that decide whether this broker serves requests. */
@@ -178,6 +179,9 @@ void links_log_dropped (links_t *self, const char *link, const envelope_from_t *
 bool links_is_serving (const links_t *self);
 /* Returns true if the cluster has more than one broker. */
 bool links_is_replicated (const links_t *self);
+/* Returns the most replicas that a chunk in the metadata log can stand for, or 0 if
+ * this cluster carries no chunks. */
+uint32_t links_carry_replicas (const links_t *self);
 /* Returns true if another voter is reachable and reports no fault. */
 bool links_other_voter_healthy (const links_t *self);
 /* Returns the name of the leader, or NULL if this broker knows no leader. A stalled

@@ -72,8 +72,13 @@ static void count_voters (links_t *self)
 
     journal_stats (self->journal, &journal);
     self->voters = 0;
-    for (size_t i = 0; i < journal.n_members; i++)
-        self->voters += journal.members[i].part == JOURNAL_VOTER;
+    for (size_t i = 0; i < journal.n_members; i++) {
+        const cluster_node_t *node =
+            cluster_broker (self->config.cluster, journal.members[i].name);
+
+        if (journal.members[i].part == JOURNAL_VOTER)
+            self->voter_hosts[self->voters++] = node ? core_host_hash (node->host) : 0;
+    }
 }
 
 static void set_role (links_t *self, enum journal_role role, uint64_t term,
@@ -148,6 +153,7 @@ static void reload (links_t *self, mail_reload_t *mail)
     cluster_destroy (&self->reloaded);
     self->reloaded = mail->cluster;
     self->config.cluster = mail->cluster;
+    count_voters (self);
     self->config.broker = broker;
     log_info ("reloaded", "workers=%zu", mail->cluster->n_workers);
     frontend_announce_brokers (self);

@@ -162,7 +162,7 @@ static int count_chunk (census_t *self, const copykey_t *key, dfs_error_t *err)
     chunk_facts_t facts;
     int n = namespace_chunk (self->tables->ns, key, &facts, err);
 
-    if (n <= 0 || facts.refs == 0)
+    if (n <= 0 || facts.refs == 0 || facts.carried)
         return n;
     n = locations_find (self->tables->locations, key, found, err);
     for (int i = 0; i < n; i++) {

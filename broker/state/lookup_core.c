@@ -92,6 +92,8 @@ int lookup_chunk_facts (tables_t *tables, const copykey_t *key, core_chunk_t *ou
         out->replicas = facts->replicas;
         out->code = facts->code;
         out->condemned = facts->condemned;
+        out->carried = facts->carried;
+        out->carried_replicas = facts->carried_replicas;
     } else {
         /* Copies of before may be of what was forgotten: their workers' word that they
          * are gone may be on its way. */
@@ -335,6 +337,9 @@ static int find_rows (void *arg, enum chunk_list list, uint32_t group,
     tables_pause (tables);
     if (list == LIST_GROUP)
         n = locations_members (tables->locations, group, after, out, max, &err);
+    else if (list == LIST_CARRIED)
+        n = namespace_carried_rows (tables->ns, after ? &after->key : NULL, out, max,
+                                    &err);
     else if (list < LIST_CHUNKS)
         n = namespace_reclaim_rows (tables->ns, list, after, out, max, &err);
     else
@@ -343,6 +348,25 @@ static int find_rows (void *arg, enum chunk_list list, uint32_t group,
         log_error ("lookup_failed", "list=%d group=%u err=\"%s\"", (int)list, group,
                    err.text);
     return n;
+}
+
+static bool copy_carried (void *arg, const copykey_t *key, void *out, size_t length)
+{
+    const tables_t *tables = arg;
+    const void *data;
+    size_t len;
+
+    if (namespace_carried (tables->ns, key, &data, &len, NULL) <= 0 || len != length)
+        return false;
+    memcpy (out, data, length);
+    return true;
+}
+
+static uint64_t count_carried (void *arg)
+{
+    const tables_t *tables = arg;
+
+    return namespace_carried_bytes (tables->ns);
 }
 
 static int find_group (void *arg, uint32_t from, core_group_t *out)
@@ -402,6 +426,8 @@ core_facts_t lookup_facts (tables_t *tables)
                           .chunk = find_chunk,
                           .extents = find_extents,
                           .rows = find_rows,
+                          .carried = copy_carried,
+                          .carried_bytes = count_carried,
                           .group = find_group,
                           .exact = is_exact,
                           .held = is_held,

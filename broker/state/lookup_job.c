@@ -345,11 +345,14 @@ static Dfs__LocatedChunk *located (tables_t *tables, arena_t *arena,
     check_put_copykey (key, c->key);
     c->offset = e->offset;
     c->length = e->has_chunk_length ? e->chunk_length : e->length;
-    if (e->kind == DFS__EXTENT_KIND__EXTENT_INLINE)
+    if (e->kind == DFS__EXTENT_KIND__EXTENT_CHUNK &&
+        namespace_chunk (tables->ns, key, &facts, err) < 0)
+        return NULL;
+    if (e->kind == DFS__EXTENT_KIND__EXTENT_INLINE || facts.carried)
         c->has_inlined = c->inlined = true;
     else
         n = locations_find (tables->locations, key, found, err);
-    if (n < 0 || (n > 0 && namespace_chunk (tables->ns, key, &facts, err) < 0))
+    if (n < 0)
         return NULL;
     message_tell (c, data_shards, facts.code.k);
     message_tell (c, parity_shards, facts.code.m);

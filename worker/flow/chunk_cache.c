@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements chunk_cache.h. Coded chunks have at least 1 MiB, so the cache has few
+/* Implements chunk_cache.h. Each entry reserves 64 KiB or more, so the cache has few
  * entries, and a list is enough. One mutex guards the list and the reference counts. A
  * ready entry never changes, so it is read without the mutex. */
 #include "worker/flow/chunk_cache.h"

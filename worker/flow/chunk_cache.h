@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The chunks that were decoded from shards for reads, in their stored form.
+/* The chunks that were decoded from shards or lent by a broker, for reads.
  *
  * A Recode reserves an entry when its order arrives, and fills it later. Every queued
  * piece holds a reference. Only entries without references are evicted, the least

@@ -7,20 +7,25 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
 #include "msgs/auth/grant.h"
+#include "msgs/frames/cells.h"
+#include "msgs/operation.h"
 #include "worker/flow/admit.h"
 #include "worker/flow/orders.h"
 
 #define REPORT_NS (500 * MS)
-enum { REPORT_KEYS = 64 };
+enum { REPORT_KEYS = 64, STORES_MAX = 512 };
 
 struct orders {
     orders_config_t config;
     thread_pool_t *verifier;
     thread_pool_t *dropper;
     thread_pool_t *looker; /* what needs no hashing does not wait for what does */
+    thread_pool_t *storer;
+    atomic_uint stores; /* queued for STORER */
     atomic_bool ending;
 };
 
@@ -219,6 +224,69 @@ static void on_recode (const link_recode_t *order, void *arg)
     recoder_order (self->config.recoder, order);
 }
 
+/* --- carried chunks --- */
+
+/* The leader learns of the replica from the store's changes. */
+static void store_work (void *job, void *arg)
+{
+    orders_t *self = arg;
+    const link_store_t *order = job;
+    size_t length = 0;
+    uint8_t *cells =
+        order->compress
+            ? cells_compress (&(struct iovec){order->data, order->length}, 1, &length)
+            : NULL;
+    const uint8_t *data = cells ? cells : order->data;
+    const store_new_t chunk = {.key = order->key,
+                               .true_len = order->length,
+                               .stored_len = cells ? length : order->length,
+                               .birth = order->birth,
+                               .encoding = cells ? ENCODING_CELLS : ENCODING_PLAIN,
+                               .more = true};
+    const uint32_t crc = digest_crc32c (0, data, chunk.stored_len);
+    const uint64_t cookie = settle_cookie (settle_arriving (
+        self->config.settler, &(frame_t){.key = order->key}, &(grant_t){0}));
+    dfs_error_t err;
+    const int rc = store_put (self->config.store, &chunk, data, &crc, cookie, &err);
+
+    if (rc < 0 && rc != DFS_EAGAIN)
+        settle_done (cookie, rc, NULL);
+    self->stores--;
+    free (cells);
+    free (job);
+}
+
+/* Every chunk reserves the maximum size, which keeps the list of the cache short. */
+static void keep_for_reads (orders_t *self, const link_store_t *order)
+{
+    chunk_cache_t *cache = self->config.cache;
+    cached_chunk_t *entry = chunk_cache_find (cache, &order->key);
+    const store_info_t info = {
+        .key = order->key, .true_len = order->length, .stored_len = order->length};
+
+    if (!entry && (entry = chunk_cache_reserve (cache, &order->key, CARRIED_CHUNK_MAX)))
+        cached_chunk_fill (entry, &info,
+                           memcpy (memory_alloc (order->length), order->data, order->length));
+    cached_chunk_release (&entry);
+}
+
+/* The leader repeats an order that a full queue has dropped. */
+static void on_store (const link_store_t *order, void *arg)
+{
+    orders_t *self = arg;
+
+    if (order->birth == 0)
+        keep_for_reads (self, order);
+    else if (self->stores < STORES_MAX) {
+        link_store_t *job = memory_alloc (sizeof *job + order->length);
+
+        *job = *order;
+        job->data = memcpy (job + 1, order->data, order->length);
+        self->stores++;
+        thread_pool_submit (self->storer, job);
+    }
+}
+
 /* --- streams --- */
 
 /* No other worker has the same shard or decoded chunk, so such a piece is not yielded.
@@ -293,7 +361,9 @@ orders_t *orders_new (const orders_config_t *config, dfs_error_t *err)
         self->verifier ? thread_pool_new_serial (verify_work, free, self, err) : NULL;
     self->dropper =
         self->looker ? thread_pool_new_serial (drop_work, free, self, err) : NULL;
-    if (!self->dropper)
+    self->storer =
+        self->dropper ? thread_pool_new_serial (store_work, free, self, err) : NULL;
+    if (!self->storer)
         orders_destroy (&self);
     return self;
 }
@@ -307,6 +377,7 @@ void orders_destroy (orders_t **self_p)
     thread_pool_destroy (&self->verifier);
     thread_pool_destroy (&self->looker);
     thread_pool_destroy (&self->dropper);
+    thread_pool_destroy (&self->storer);
     free (self);
     *self_p = NULL;
 }
@@ -318,6 +389,7 @@ link_orders_t orders_callbacks (orders_t *self)
                            .yield = on_yield,
                            .replicate = on_replicate,
                            .recode = on_recode,
+                           .store = on_store,
                            .verify = on_verify,
                            .drop = on_drop,
                            .scrub = on_scrub,

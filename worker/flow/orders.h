@@ -18,6 +18,8 @@ typedef struct orders_config {
     forward_t *forward;
     recoder_t *recoder;
     stream_server_t *streams;
+    settler_t *settler;
+    chunk_cache_t *cache;
 } orders_config_t;
 
 /* What CONFIG names is borrowed until destroy. */

@@ -55,6 +55,15 @@ typedef struct link_replicate {
     size_t grant_len;
 } link_replicate_t;
 
+/* The members are those of StoreOrder in control.proto. */
+typedef struct link_store {
+    copykey_t key;
+    uint8_t *data;
+    size_t length;
+    uint64_t birth;
+    bool compress;
+} link_store_t;
+
 #define LINK_OUTPUTS (STRIPE_SHARDS_MAX + REPLICAS_MAX) /* of one Recode, at most */
 
 typedef struct link_grant {
@@ -121,6 +130,7 @@ typedef struct link_orders {
     void (*yield) (int link, uint64_t bytes, void *arg);
     void (*replicate) (const link_replicate_t *order, void *arg);
     void (*recode) (const link_recode_t *order, void *arg);
+    void (*store) (const link_store_t *order, void *arg);
     void (*verify) (const link_verify_t *order, void *arg);
     void (*drop) (const link_drop_t *order, void *arg);
     void (*scrub) (void *arg); /* begin a pass */

@@ -257,6 +257,7 @@ static const struct {
     {DFS__ENVELOPE__BODY_YIELD_ORDER, link_order_yield, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_REPLICATE, link_order_replicate, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_RECODE, link_order_recode, NEEDS_EPOCH},
+    {DFS__ENVELOPE__BODY_STORE_ORDER, link_order_store, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_VERIFY_ORDER, link_order_verify, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_DROP_ORDER, link_order_drop, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_SCRUB_ORDER, link_order_scrub, NEEDS_EPOCH},

@@ -5,6 +5,7 @@
 #include "msgs/auth/grant.h"
 #include "msgs/check.h"
 #include "msgs/frames/cells.h"
+#include "msgs/operation.h"
 #include "worker/links/link_private.h"
 
 enum { PIECES_MAX = 4096, KEYS_MAX = 4096 };
@@ -169,6 +170,28 @@ int link_order_recode (broker_link_t *self, peer_t *peer, const Dfs__Envelope *e
         notes_order (self->config.notes, peer->index, order->order, env->trace, rc,
                      err->text);
     return rc;
+}
+
+int link_order_store (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
+                      dfs_error_t *err)
+{
+    (void)peer;
+    const Dfs__StoreOrder *order = env->store_order;
+    link_store_t plain = {.data = order->data.data,
+                          .length = order->data.len,
+                          .birth = order->birth,
+                          .compress = order->compress};
+    uint8_t digest[DIGEST_LEN];
+
+    if (check_copykey (order->key, &plain.key, err) < 0)
+        return err->code;
+    if (plain.length == 0 || plain.length > CARRIED_CHUNK_MAX || plain.key.part != 0)
+        return fail (err, DFS_EPROTO, "the store order has an invalid key or length");
+    digest_sha256 (plain.data, plain.length, digest);
+    if (memcmp (digest, plain.key.digest, sizeof digest) != 0)
+        return fail (err, DFS_EDAMAGED, "a carried chunk does not match its SHA-256");
+    self->config.orders.store (&plain, self->config.orders.arg);
+    return DFS_OK;
 }
 
 int link_order_verify (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,

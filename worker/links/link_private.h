@@ -171,6 +171,8 @@ int link_order_replicate (broker_link_t *self, peer_t *peer, const Dfs__Envelope
                           dfs_error_t *err);
 int link_order_recode (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
                        dfs_error_t *err);
+int link_order_store (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
+                      dfs_error_t *err);
 int link_order_verify (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
                        dfs_error_t *err);
 int link_order_drop (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,

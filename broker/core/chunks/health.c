@@ -310,6 +310,14 @@ static bool depends_on_failing_disks (const core_t *core, const core_chunk_t *fo
 chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
                                 const claim_t *claim)
 {
+    core_chunk_t unreferenced;
+
+    /* Files need no replica of a carried chunk, but an upload may. */
+    if (found->carried) {
+        unreferenced = *found;
+        unreferenced.refs = 0;
+        found = &unreferenced;
+    }
     chunk_health_t health = health_buckets (core, found, FOR_ANY, NULL) > 0
                                 ? classify_with_bucket (core, found, claim)
                                 : classify_disks (core, found, claim);

@@ -294,6 +294,8 @@ void verify_event (core_t *core, const event_t *event)
         core_chunk_t found;
         int code = chunks_lookup (core, &request->keys[i], &found);
 
+        if (code == DFS_OK && found.carried) /* Locate reports it as inline */
+            continue;
         unknown |= code == DFS_EAGAIN || (code == DFS_OK && is_unknown (core, &found));
         if (code == DFS_OK)
             add_replicas (core, verification, &found);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "broker/core/chunks/health.h"
+#include "broker/core/chunks/offload.h"
 #include "broker/core/chunks/verify.h"
 
 /* --- choosing a replica --- */
@@ -95,6 +96,31 @@ void route_order (core_t *core, core_session_t *session,
     }
 }
 
+/* Any worker can send a carried chunk, once the broker has lent it the bytes. */
+static int plan_carried (core_t *core, const core_session_t *session,
+                         const event_piece_t *piece, const core_chunk_t *chunk,
+                         read_plan_t *plan)
+{
+    worker_t *live[CORE_REPLICAS];
+    size_t n_all;
+    worker_t *const *all = members_all (core, &n_all);
+    uint32_t n = 0;
+
+    for (size_t i = 0; i < n_all && n < CORE_REPLICAS; i++)
+        if (worker_live (all[i]) && !all[i]->member.bucket)
+            live[n++] = all[i];
+    if (!(plan->workers[0] = cheapest (core, session, piece, live, n)))
+        return DFS_EUNAVAIL;
+    if (!offload_lend (core, chunk, plan->workers[0]))
+        return DFS_EAGAIN;
+    plan->pieces[plan->n++] = (core_send_piece_t){.piece = piece->piece,
+                                                  .key = chunk->key,
+                                                  .offset = piece->offset,
+                                                  .length = piece->length,
+                                                  .gathered = true};
+    return DFS_OK;
+}
+
 /* Plans the read of PIECE from a replica, from shards or from a bucket, in that order
  * of preference. Returns its result. */
 static int plan_piece (core_t *core, const core_session_t *session,
@@ -105,6 +131,8 @@ static int plan_piece (core_t *core, const core_session_t *session,
     int code = DFS_OK;
     worker_t *worker = route_pick (core, session, piece, chunk, &code);
 
+    if (!worker && chunk->carried)
+        return plan_carried (core, session, piece, chunk, plan);
     /* A refusal goes to the client, which then avoids that worker. */
     if (piece->n_avoid > 0 && !piece->second)
         verify_doubt (core, piece->avoid[piece->n_avoid - 1], &chunk->key);

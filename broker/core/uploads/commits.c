@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks that every chunk of a Commit or Stage request is durable before the request is
  * proposed. The check runs on the storage thread, between two steps of the core. */
+#include "broker/core/chunks/offload.h"
 #include "broker/core/chunks/repair.h"
 #include "broker/core/uploads/uploads.h"
 
@@ -19,6 +20,8 @@ static int count_replicas (core_t *core, const core_policy_t *policy,
     if (*copies < policy->replicas &&
         health_meets_code (core, &found, &policy->code, FOR_COMMIT))
         *copies = policy->replicas;
+    if (*copies < offload_worth (&found))
+        *copies = offload_worth (&found);
     if (PLANTED (BUG_DISK_KEPT) && chunk && chunk->claim.promised > *copies)
         *copies = chunk->claim.promised;
     return length > 0 && health_length_differs (&found, length) ? DFS_EINVAL : DFS_OK;
@@ -43,9 +46,17 @@ void core_commit (core_t *core, core_commit_t *request)
                                                     : DFS_OK;
     request->copies = UINT32_MAX;
     request->n_missing = 0;
+    const bool admitted = request->code == DFS_OK && request->carried &&
+                          offload_admits (core, request, policy);
     for (size_t i = 0; request->code == DFS_OK && i < request->n; i++) {
         uint32_t copies = 0;
 
+        if (request->carried && request->carried[i]) {
+            core->figures.carried_accepted += admitted;
+            if (!admitted)
+                request->missing[request->n_missing++] = (uint32_t)i;
+            continue;
+        }
         request->code =
             count_replicas (core, policy, &request->keys[i],
                             request->lengths ? request->lengths[i] : 0, &copies);

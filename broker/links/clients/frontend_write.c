@@ -12,6 +12,7 @@
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
+#include "common/hash/digest.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/auth/account.h"
 #include "msgs/auth/credentials.h"
@@ -242,6 +243,30 @@ static int admit_bucket (const admission_t *self, Dfs__OpBucket *request,
                : DFS_OK;
 }
 
+/* Other files may share a carried chunk, so its bytes must match their digest. */
+static int check_carried (const operation_content_t *content, dfs_error_t *err)
+{
+    const Dfs__Extent *extent;
+    uint8_t digest[DIGEST_LEN];
+    size_t hashed = 0;
+
+    for (size_t i = 0; (extent = content_extent (content, i)); i++) {
+        if (!extent->carried || extent->kind != DFS__EXTENT_KIND__EXTENT_CHUNK)
+            continue;
+        const Dfs__InlineData *sent =
+            inline_data_find (content->data, content->n_data, extent->digest.data);
+        if (!sent || sent->data.len != extent->chunk_length)
+            return fail (err, DFS_EPROTO, "extent %zu lacks the chunk that it carries", i);
+        for (; hashed < content->n_data; hashed++) {
+            sent = content->data[hashed];
+            digest_sha256 (sent->data.data, sent->data.len, digest);
+            if (memcmp (digest, sent->digest.data, sizeof digest) != 0)
+                return fail (err, DFS_EPROTO, "carried data does not match its SHA-256");
+        }
+    }
+    return DFS_OK;
+}
+
 /* Performs the checks that depend on the session or the configuration. Permissions are
  * checked when the entry is applied. */
 static int admit_op (const admission_t *self, Dfs__Op *op, dfs_error_t *err)
@@ -253,6 +278,8 @@ static int admit_op (const admission_t *self, Dfs__Op *op, dfs_error_t *err)
     if (data.needs_key &&
         frontend_keys_check_data (self->links, self->job, data.key_checked,
                                   data.encrypted, err) < 0)
+        return err->code;
+    if (check_carried (&data, err) < 0)
         return err->code;
 #define ADMIT(NAME, field, level, sender, check, admit, ...)                           \
     case DFS__OP__OP_##NAME:                                                           \

@@ -31,6 +31,7 @@ void change_free (pending_change_t *change)
 {
     free (change->keys);
     free (change->lengths);
+    free (change->carried);
     free (change);
 }
 

@@ -7,21 +7,6 @@
 #include "common/memory.h"
 #include "msgs/operation.h"
 
-static void collect_keys (pending_change_t *change, Dfs__Extent *const *extents,
-                          size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        const Dfs__Extent *e = extents[i];
-        if (e->kind != DFS__EXTENT_KIND__EXTENT_CHUNK)
-            continue;
-        copykey_t *key = &change->keys[change->n_keys];
-        change->lengths[change->n_keys++] =
-            e->has_chunk_length ? e->chunk_length : e->length;
-        key->domain = e->domain;
-        memcpy (key->digest, e->digest.data, sizeof key->digest);
-    }
-}
-
 void change_collect_chunks (pending_change_t *change, const Dfs__Op *op,
                             uint32_t *policy)
 {
@@ -36,7 +21,19 @@ void change_collect_chunks (pending_change_t *change, const Dfs__Op *op,
         return;
     change->keys = memory_zalloc (n * sizeof *change->keys);
     change->lengths = memory_zalloc (n * sizeof *change->lengths);
-    collect_keys (change, content.extents, content.n_extents);
-    for (size_t i = 0; i < content.n_ranges; i++)
-        collect_keys (change, content.ranges[i]->extents, content.ranges[i]->n_extents);
+    for (size_t i = 0; i < n; i++) {
+        const Dfs__Extent *e = content_extent (&content, i);
+
+        if (e->kind != DFS__EXTENT_KIND__EXTENT_CHUNK)
+            continue;
+        if (e->carried && !change->carried)
+            change->carried = memory_zalloc (n * sizeof *change->carried);
+        if (e->carried)
+            change->carried[change->n_keys] = true;
+        copykey_t *key = &change->keys[change->n_keys];
+        change->lengths[change->n_keys++] =
+            e->has_chunk_length ? e->chunk_length : e->length;
+        key->domain = e->domain;
+        memcpy (key->digest, e->digest.data, sizeof key->digest);
+    }
 }

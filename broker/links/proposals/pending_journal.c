@@ -175,6 +175,13 @@ void change_request_check (links_t *links, const pending_change_t *change,
     commit->lengths =
         arena_dup (mail->arena, change->lengths, n * sizeof *commit->lengths);
     assert (commit->keys && commit->lengths);
+    if (change->carried) {
+        commit->carried = arena_dup (mail->arena, change->carried, n * sizeof (bool));
+        commit->voters =
+            arena_dup (mail->arena, links->voter_hosts, sizeof links->voter_hosts);
+        commit->n_voters = links_carry_replicas (links) ? links->voters : 0;
+        assert (commit->carried && commit->voters);
+    }
     storage_push (links->storage, &mail->head);
 }
 

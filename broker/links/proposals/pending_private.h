@@ -24,6 +24,7 @@ typedef struct pending_change {
     copykey_t *keys;   /* chunks that the entry refers to */
     size_t n_keys;
     uint64_t *lengths;         /* lengths that the entry claims for these chunks */
+    bool *carried;             /* the entry has their bytes; NULL: it has none */
     uint64_t upload;           /* staged upload that this change ends, or 0 */
     uint32_t replicas;         /* replicas that the policy requires */
     uint32_t durable_replicas; /* minimum over all chunks, at the core's check */

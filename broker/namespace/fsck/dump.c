@@ -205,6 +205,7 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
         print_hex (file, key + 8, len - 8);
         return;
     case T_CHUNK:
+    case T_CARRIED:
     case T_DROP:
     case T_INLINE:
         print_hex (file, key, len);
@@ -287,7 +288,7 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
             else
                 fputs (" cannot be decoded", file);
             protobuf_c_message_free_unpacked (rec, NULL);
-        } else if (table == T_INLINE_DATA || table == T_META) {
+        } else if (table == T_INLINE_DATA || table == T_CARRIED || table == T_META) {
             fputs (": ", file);
             print_hex (file, v.mv_data, v.mv_size);
         } else if (table == T_ALIAS && v.mv_size == 8)

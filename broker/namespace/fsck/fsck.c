@@ -77,6 +77,8 @@ static void check_counters (fsck_t *f)
         {C_CHUNK_BYTES, "chunk bytes"},
         {C_INLINE, "inline content records"},
         {C_INLINE_BYTES, "inline bytes"},
+        {C_CARRIED, "carried chunks"},
+        {C_CARRIED_BYTES, "carried bytes"},
         {C_PAST, "history records"},
         {C_JOBS, "jobs"},
         {C_SESSIONS, "sessions"},

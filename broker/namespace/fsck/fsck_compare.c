@@ -218,6 +218,21 @@ static void compare_reap (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         fsck_fault (f, "reap: a page that is queued for deletion is missing");
 }
 
+static void compare_carried (fsck_t *f, const uint8_t *key, const Dfs__RecChunk *chunk,
+                             const char *hex)
+{
+    uint8_t digest[32] = {0};
+    const void *data;
+    size_t size = 0;
+
+    if (table_fetch (&f->view, T_CARRIED, key, COPYKEY_LEN, &data, &size, NULL) > 0)
+        digest_sha256 (data, size, digest);
+    if (size != chunk->length || memcmp (digest, key + 4, 32) != 0 || !chunk->n_refs)
+        fsck_fault (f, "carried %s: the chunk is missing, corrupt or unreferenced", hex);
+    f->counted[C_CARRIED]++;
+    f->counted[C_CARRIED_BYTES] += size;
+}
+
 static void compare_chunk (fsck_t *f, const uint8_t *key, size_t len, void *rec)
 {
     const Dfs__RecChunk *chunk = rec;
@@ -228,6 +243,8 @@ static void compare_chunk (fsck_t *f, const uint8_t *key, size_t len, void *rec)
     }
     char hex[65];
     digest_hex (key + 4, 32, hex);
+    if (chunk->carried)
+        compare_carried (f, key, chunk, hex);
     memcpy (full, key, COPYKEY_LEN);
     for (size_t i = 0; i < chunk->n_refs; i++) {
         put32 (full + COPYKEY_LEN, chunk->policy[i]);
@@ -377,6 +394,8 @@ int fsck_compare_all (fsck_t *f)
         rc = fsck_each (f, T_INLINE, &dfs__rec_inline__descriptor, compare_inline);
     if (rc == 0 && f->counted_slots != table_size (&f->view, T_INLINE_DATA))
         fsck_fault (f, "inline_data: some slots belong to no inline content");
+    if (rc == 0 && f->counted[C_CARRIED] != table_size (&f->view, T_CARRIED))
+        fsck_fault (f, "carried: the rows do not match the chunk records");
     if (rc == 0)
         rc = fsck_each (f, T_SESSION, &dfs__rec_session__descriptor, compare_session);
     if (rc == 0)

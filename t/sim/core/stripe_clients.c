@@ -72,6 +72,37 @@ static void commit_soon (site_t *self, const copykey_t *key)
         &(site_task_t){.fn = commit, .term = self->term, .chunk = site_chunk_of (key)});
 }
 
+int site_carry (site_t *self, uint32_t c, const char *hosts)
+{
+    site_chunk_t *chunk = &self->chunks[c];
+    const copykey_t key = site_key (c, 0);
+    const reclaim_effect_t lifted = {.kind = EFFECT_LIFTED, .key = key};
+    const bool marked = chunk->condemned > 0, carried = true;
+    uint64_t voters[8];
+    uint32_t missing;
+    core_commit_t request = {.keys = &key,
+                             .lengths = &chunk->length,
+                             .carried = &carried,
+                             .n = 1,
+                             .voters = voters,
+                             .missing = &missing};
+
+    for (; *hosts; hosts++)
+        voters[request.n_voters++] = core_host_hash ((char[]){'h', *hosts, 0});
+    core_commit (self->core, &request);
+    if (request.code != DFS_OK || chunk->carried)
+        return request.code;
+    site_append_entry (self);
+    chunk->recorded = true;
+    chunk->refs = 1;
+    chunk->freed = chunk->condemned = 0;
+    chunk->carried = self->index;
+    chunk->carried_replicas = self->config.replicas;
+    site_feed (self, (event_t){.type = EVENT_EFFECTS, .u.effects = {&lifted, marked}});
+    site_feed (self, (event_t){.type = EVENT_REGROUPED, .u.regrouped = {&key, 1}});
+    return DFS_OK;
+}
+
 void site_delete (site_t *self, uint32_t c)
 {
     site_chunk_t *chunk = &self->chunks[c];
@@ -80,6 +111,7 @@ void site_delete (site_t *self, uint32_t c)
         return;
     site_append_entry (self);
     chunk->refs = 0;
+    chunk->carried = chunk->carried_replicas = 0;
     chunk->freed = self->index;
     chunk->since = site_log_time (self);
 }

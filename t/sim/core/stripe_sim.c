@@ -354,6 +354,7 @@ static void test_planted (void **state)
         [BUG_STRIPES_MIXED] = test_old_stripes,
         [BUG_SHARD_TWICE] = test_losses,
         [BUG_DOMAIN_CROWDED] = test_blocked,
+        [BUG_OFFLOAD_EARLY] = test_carried_storm,
     };
 
     for (int bug = 0; bug < BUGS; bug++) {
@@ -407,6 +408,10 @@ int main (void)
         cmocka_unit_test (test_bucket_recovery),
         cmocka_unit_test (test_bucket_reads_decide),
         cmocka_unit_test (test_bucket_storm),
+        cmocka_unit_test (test_carried_admission),
+        cmocka_unit_test (test_carried_batches),
+        cmocka_unit_test (test_carried_stuck),
+        cmocka_unit_test (test_carried_storm),
         cmocka_unit_test (test_planted),
     };
 

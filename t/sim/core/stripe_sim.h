@@ -50,5 +50,9 @@ void test_bucket_wrong_objects (void **state);
 void test_bucket_faults (void **state);
 void test_bucket_recovery (void **state);
 void test_bucket_reads_decide (void **state);
+void test_carried_admission (void **state);
+void test_carried_batches (void **state);
+void test_carried_stuck (void **state);
+void test_carried_storm (void **state);
 
 #endif

@@ -64,6 +64,8 @@ static int find_chunk (void *arg, const copykey_t *key, core_chunk_t *out)
                           .refs = chunk->refs,
                           .length = chunk->length,
                           .recorded = chunk->recorded,
+                          .carried = chunk->carried,
+                          .carried_replicas = chunk->carried_replicas,
                           .condemned =
                               chunk->recorded ? chunk->condemned : self->forgotten};
     if (chunk->refs > 0) {
@@ -128,7 +130,8 @@ static int find_rows (void *arg, enum chunk_list list, uint32_t group,
                          : list == LIST_CONDEMNED ? chunk->condemned
                                                   : 0;
 
-        if (index > 0 || (list == LIST_CHUNKS && chunk->refs > 0))
+        if (index > 0 || (list == LIST_CHUNKS && chunk->refs > 0) ||
+            (list == LIST_CARRIED && chunk->carried))
             all[n++] = (reclaim_row_t){
                 .key = site_key (c, 0), .index = index, .time_ns = chunk->since};
     }
@@ -137,6 +140,26 @@ static int find_rows (void *arg, enum chunk_list list, uint32_t group,
         if (!after || compare_rows (&all[i], after) > 0)
             out[n_out++] = all[i];
     return (int)n_out;
+}
+
+static bool copy_carried (void *arg, const copykey_t *key, void *out, size_t length)
+{
+    const site_t *self = arg;
+    const site_chunk_t *chunk = &self->chunks[site_chunk_of (key)];
+
+    (void)out;
+    REQUIRE (self, chunk->carried && length == chunk->length);
+    return true;
+}
+
+static uint64_t count_carried (void *arg)
+{
+    const site_t *self = arg;
+    uint64_t bytes = 0;
+
+    for (uint32_t c = 0; c < self->config.chunks; c++)
+        bytes += self->chunks[c].carried ? self->chunks[c].length : 0;
+    return bytes;
 }
 
 static int find_group (void *arg, uint32_t from, core_group_t *out)
@@ -230,6 +253,8 @@ core_facts_t site_facts (site_t *self)
                           .chunk = find_chunk,
                           .extents = find_extents,
                           .rows = find_rows,
+                          .carried = copy_carried,
+                          .carried_bytes = count_carried,
                           .group = find_group,
                           .exact = is_exact,
                           .held = is_held,
@@ -304,6 +329,12 @@ static int apply_row (site_t *self, int what, const core_reclaim_t *row)
     site_chunk_t *chunk = &self->chunks[c];
     reclaim_row_t *drop = find_drop (self, c, row->key.part, row->worker);
 
+    if (what == PROPOSE_OFFLOADED && chunk->carried == row->limit) {
+        chunk->carried = chunk->carried_replicas = 0;
+        site_check_restorable (self, c);
+        site_feed (self,
+                   (event_t){.type = EVENT_REGROUPED, .u.regrouped = {&row->key, 1}});
+    }
     if (what == PROPOSE_CONDEMN && chunk->refs == 0) {
         REQUIRE (self, row->key.part == 0);
         chunk->recorded = true;
@@ -340,6 +371,7 @@ static void apply_entry (site_t *self, const site_task_t *task)
     size_t n = 0;
 
     REQUIRE (self, entry->what != PROPOSE_HOLD);
+    self->offloads += entry->what == PROPOSE_OFFLOADED;
     site_append_entry (self);
     self->steps += entry->n > 0;
     for (size_t i = 0; i < entry->n; i++) {

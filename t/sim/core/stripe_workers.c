@@ -416,6 +416,14 @@ void site_worker_action (site_t *self, size_t at)
         task.worker = action->u.replicate.worker;
         task.fn = replicate;
         break;
+    case ACTION_STORE_ORDER:
+        ++*(action->u.store.birth ? &self->stores : &self->lent);
+        if (action->u.store.birth)
+            site_transfer (
+                self,
+                &(grant_t){.key = action->u.store.key, .birth = action->u.store.birth},
+                action->u.store.worker, (site_copy_t){0});
+        return;
     case ACTION_RECODE:
         task.worker = action->u.recode.worker;
         task.fn = recode;

@@ -64,7 +64,8 @@ core_status_t site_status (const site_t *self)
 void site_check_restorable (const site_t *self, uint32_t chunk)
 {
     const site_copies_t *disks = &self->chunks[chunk].disks;
-    bool restorable = self->chunks[chunk].refs == 0 || self->chunks[chunk].doomed;
+    bool restorable = self->chunks[chunk].refs == 0 || self->chunks[chunk].doomed ||
+                      self->chunks[chunk].carried;
 
     for (uint32_t i = 0; i < disks->n; i++) {
         uint32_t indexes = 0;
@@ -106,6 +107,8 @@ static bool is_settled (const site_t *self, const site_chunk_t *chunk, bool code
         shards++;
         indexes |= 1U << copy->part % 256;
     }
+    if (chunk->carried)
+        return false;
     if (chunk->refs == 0)
         return !chunk->wanted && replicas + shards + objects == 0;
     if (code->bucket && chunk->stored >= STRIPE_BYTES_MIN)
@@ -234,6 +237,8 @@ void site_announce_member (site_t *self, uint32_t worker)
                                   .removed = self->workers[worker].removed}};
 
     snprintf (event.u.member.name, sizeof event.u.member.name, "w%u", worker);
+    if (self->config.hosts)
+        snprintf (event.u.member.host, sizeof event.u.member.host, "h%u", worker);
     snprintf (event.u.member.location, sizeof event.u.member.location, "rack%u/host%u",
               self->config.racks[worker], site_domain (self, worker));
     site_feed (self, event);
@@ -261,6 +266,7 @@ void site_new_leader (site_t *self, bool keep_table)
                                   .repair_hold_ns = 20 * SEC,
                                   .trim_delay_ns = 3 * SEC,
                                   .pass_ns = 120 * SEC,
+                                  .carry_budget = self->config.carry_budget,
                                   .session_window = self->config.session_window,
                                   .shard_delay_ns = self->config.shard_delay_ns,
                                   .stripe_check_ns = self->config.stripe_check_ns};
@@ -306,7 +312,9 @@ site_t *site_new (const site_config_t *config)
         self->chunks[c].stored = c == 1   ? 3 * MIB + 5
                                  : c == 2 ? MIB - 1
                                           : self->chunks[c].length;
-        self->chunks[c].wanted = true;
+        if (config->carry_budget)
+            self->chunks[c].length = self->chunks[c].stored = 64 * KIB;
+        self->chunks[c].wanted = !config->carry_budget;
     }
     return self;
 }

@@ -29,6 +29,8 @@ typedef struct site_config {
     uint32_t workers;
     uint32_t domains; /* worker W is in domain W modulo this; 0: each has its own */
     uint8_t racks[SITE_WORKERS]; /* of each worker */
+    bool hosts;                  /* worker W is on the host "hW", instead of all on one */
+    uint64_t carry_budget;
     bool accepted;   /* stripes may tolerate fewer failures than the replicas */
     uint32_t bucket; /* the worker that has a bucket instead of a disk; 0: none */
     uint32_t chunks;
@@ -65,6 +67,8 @@ typedef struct site_chunk {
     /* The record in the namespace. */
     bool recorded;
     uint64_t refs, freed, condemned, since;
+    uint64_t carried;
+    uint32_t carried_replicas;
 } site_chunk_t;
 
 typedef struct site_worker {
@@ -113,6 +117,7 @@ typedef struct site {
     uint64_t steps; /* orders, stored copies, entries and deletions */
     uint64_t splits, checks, gathers, haves, grants;
     uint64_t objects_written, objects_damaged;
+    uint64_t stores, lent, offloads; /* orders and entries for carried chunks */
     bool prove;
     site_read_t read;
     uint32_t verified_shards, verified_replicas, verified_bad;
@@ -212,6 +217,8 @@ void site_list_bucket (site_t *self);
 /* --- the client (stripe_clients.c) --- */
 
 void site_upload (site_t *self, uint32_t chunk);
+/* Commits CHUNK with its bytes, to brokers on HOSTS, such as "123". Returns the code. */
+int site_carry (site_t *self, uint32_t chunk, const char *hosts);
 void site_retry_uploads (site_t *self, const site_task_t *task);
 void site_delete (site_t *self, uint32_t chunk);
 /* Fetches PIECE, whose inode is the number of a chunk. */

@@ -16,6 +16,7 @@
 #include <cmocka.h> /* last: its macro fail () is not ours */
 
 static uint8_t content[] = "a small file, kept beside its name";
+static enum { PLACED, CARRIED, CARRIED_ALTERED, CARRIED_SHORT, CARRIED_ABSENT } form;
 
 /* Commits one extent; the message that answers. */
 static Dfs__Envelope *commit (peer_t *peer, uint64_t request, const char *path,
@@ -47,7 +48,11 @@ static Dfs__Envelope *commit (peer_t *peer, uint64_t request, const char *path,
     extent.chunk_length = sizeof content;
     body.extents = &extents;
     body.n_extents = 1;
-    if (kind == DFS__EXTENT_KIND__EXTENT_INLINE) {
+    extent.has_carried = extent.carried = form != PLACED;
+    digest[0] ^= form == CARRIED_ALTERED;
+    extent.chunk_length += form == CARRIED_SHORT;
+    if (kind == DFS__EXTENT_KIND__EXTENT_INLINE ||
+        (form != PLACED && form != CARRIED_ABSENT)) {
         data.digest = extent.digest;
         data.data.data = content;
         data.data.len = sizeof content;
@@ -185,11 +190,31 @@ static void missing (void **state)
     rig_destroy (&rig);
 }
 
+/* No worker is up, so even the valid chunk must be placed. */
+static void carried (void **state)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+
+    (void)state;
+    rig_start (rig);
+    peer_t *peer = peer_new (rig, "user", "admin");
+    peer_hello (peer, 0);
+    for (form = CARRIED; form <= CARRIED_ABSENT; form++)
+        assert_int_equal (
+            result_of (commit (peer, form, "/f", DFS__EXTENT_KIND__EXTENT_CHUNK))->code,
+            form == CARRIED ? DFS_EMISSING : DFS_EPROTO);
+    form = PLACED;
+    assert_int_equal (peer_stat (peer, "/f"), DFS_ENOENT);
+    peer_destroy (&peer);
+    rig_destroy (&rig);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown (inlined, rig_cleanup),
         cmocka_unit_test_teardown (missing, rig_cleanup),
+        cmocka_unit_test_teardown (carried, rig_cleanup),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -8,6 +8,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/fsck/fsck.h"
 #include "common/rng.h"
+#include "msgs/transport/envelope.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
@@ -19,6 +20,7 @@ typedef struct pair {
     uint64_t n;
     unsigned ok;
     unsigned refused;
+    unsigned carrying;
 } pair_t;
 
 static void apply_logged (ns_fixture_t *fx, const pair_t *p, uint64_t index)
@@ -66,6 +68,41 @@ static void crash_and_catch_up (pair_t *p)
         apply_logged (&p->two, p, i);
 }
 
+/* Turns the inline contents of COMMIT into chunks. */
+static Dfs__OpCommit *as_chunks (Dfs__OpCommit *commit, bool carried)
+{
+    for (size_t i = 0; i < commit->n_extents; i++)
+        if (commit->extents[i]->kind == DFS__EXTENT_KIND__EXTENT_INLINE) {
+            commit->extents[i]->kind = DFS__EXTENT_KIND__EXTENT_CHUNK;
+            set_field (commit->extents[i], carried, carried);
+        }
+    return commit;
+}
+
+static int carry (ns_fixture_t *fx, const char *path, const char *tags)
+{
+    return ns_code (ns_commit (fx, as_chunks (ns_commit_op (fx, "cri", path, tags), true)));
+}
+
+/* Returns the operation that the leader would now propose for the chunk TAG. */
+static Dfs__Op offloaded (ns_fixture_t *fx, char tag)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OffloadedChunk *chunk = message_new (fx->arena, offloaded_chunk);
+    copykey_t key = {0};
+    chunk_facts_t facts;
+
+    ns_digest (tag, key.digest);
+    assert_true (namespace_chunk (fx->ns, &key, &facts, NULL) >= 0);
+    chunk->carried = facts.carried;
+    chunk->key = (ProtobufCBinaryData){COPYKEY_LEN, arena_need (fx->arena, COPYKEY_LEN)};
+    copykey_pack (&key, chunk->key.data);
+    op.op_case = DFS__OP__OP_OFFLOADED;
+    op.offloaded = message_new (fx->arena, op_offloaded);
+    message_add (fx->arena, op.offloaded, chunks, chunk);
+    return op;
+}
+
 static void run (uint64_t seed, uint64_t steps)
 {
     pair_t p = {0};
@@ -86,6 +123,11 @@ static void run (uint64_t seed, uint64_t steps)
         Dfs__Op op = DFS__OP__INIT;
         Dfs__Entry entry = DFS__ENTRY__INIT;
         ns_random_op (&p.one, &rng, &op);
+        if (op.op_case == DFS__OP__OP_COMMIT && rng_below (&rng, 3) == 0)
+            as_chunks (op.commit, true);
+        else if (rng_below (&rng, 30) == 0)
+            op = offloaded (&p.one, (char)('0' + rng_below (&rng, 10)));
+        p.carrying += namespace_carried_bytes (p.one.ns) > 0;
         entry.version = 1;
         entry.op = &op;
         entry.time_ns = p.one.time += SECOND / 4;
@@ -112,7 +154,7 @@ static void run (uint64_t seed, uint64_t steps)
         same_hash (&p);
     }
     print_message ("# %u done, %u refused\n", p.ok, p.refused);
-    assert_true (p.ok > steps / 5 && p.refused > steps / 20);
+    assert_true (p.ok > steps / 5 && p.refused > steps / 20 && p.carrying > 0);
     namespace_close (&p.one.ns);
     namespace_close (&p.two.ns);
     assert_int_equal (namespace_fsck (p.one.dir, print_fault, NULL, NULL), 0);
@@ -161,6 +203,7 @@ static void fsck_finds_what_is_wrong (void **state)
         {T_INLINE, "is missing"},
         {T_INLINE, "slots belong to no inline content"},
         {T_INLINE_DATA, "its slot is missing"},
+        {T_CARRIED, "the chunk is missing, corrupt or unreferenced"},
         {T_PAST_INODE, "is missing"},
         {T_DUE, "is missing from the history log"},
         {T_SESSION, "request: the session of a stored result is missing"},
@@ -174,6 +217,8 @@ static void fsck_finds_what_is_wrong (void **state)
         assert_ok (ns_put (&fx, "cpi", "/d/f", "AB1"));
         assert_ok (ns_cp (&fx, "/d/f", "/d/g"));
         assert_ok (ns_put (&fx, "ci", "/d/h", "C2"));
+        if (rows[i].table == T_CARRIED)
+            assert_ok (carry (&fx, "/d/k", "3"));
         assert_ok (ns_rm (&fx, "/d/h"));
         MDB_val k, v;
         op_t op = {.ns = fx.ns, .view = &fx.ns->view};
@@ -223,12 +268,42 @@ static void inline_contents_of_both_levels_coexist (void **state)
     ns_unmake (&fx);
 }
 
+static void carried_bytes_end_with_the_last_reference (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    assert_code (carry (fx, "/no/f", "1"), DFS_ENOENT);
+    assert_int_equal (namespace_carried_bytes (fx->ns), 0);
+    assert_ok (carry (fx, "/f", "121"));
+    Dfs__Op late = offloaded (fx, '1');
+    Dfs__OpCommit *copy = as_chunks (ns_commit_op (fx, "c", "/copy", "1"), false);
+    set_field (copy, placed_index, namespace_applied (fx->ns));
+    assert_ok (ns_rm (fx, "/f"));
+    assert_int_equal (namespace_carried_bytes (fx->ns), 20);
+    fx->time += 400 * 24 * 3600 * SECOND;
+    while (namespace_oldest_past (fx->ns) != UINT64_MAX)
+        assert_ok (ns_code (ns_prune (fx, fx->time, 1000)));
+    assert_int_equal (table_size (&fx->ns->view, T_CARRIED), 0);
+    /* The leader has checked both of these entries before the deletion. */
+    assert_code (ns_code (ns_commit (fx, copy)), DFS_EMISSING);
+    assert_ok (carry (fx, "/f", "1"));
+    assert_ok (ns_code (ns_apply (fx, &late)));
+    assert_int_equal (namespace_carried_bytes (fx->ns), 10);
+    assert_ok (ns_code (ns_commit (fx, copy)));
+    Dfs__Op current = offloaded (fx, '1');
+    assert_ok (ns_code (ns_apply (fx, &current)));
+    assert_int_equal (namespace_carried_bytes (fx->ns), 0);
+    assert_int_equal (ns_refs (fx, '1'), 2);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (equal_entries_give_equal_states),
         cmocka_unit_test (fsck_finds_what_is_wrong),
         cmocka_unit_test (inline_contents_of_both_levels_coexist),
+        cmocka_unit_test_setup_teardown (carried_bytes_end_with_the_last_reference,
+                                         ns_setup, ns_teardown),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("namespace random", tests, NULL, NULL);
