@@ -106,7 +106,7 @@ check-TESTS:
 	@$(MAKE) $(AM_MAKEFLAGS) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(TEST_JOBS)) $(TEST_SUITE_LOG); \
 	status=$$?; $(top_srcdir)/scripts/test-summary $(TEST_LOGS); exit $$status
 
-.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-faults check-encrypted check-long
+.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-faults check-flush-waits check-encrypted check-long
 lint: all
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LINT_TESTS)' TEST_SUITE_LOG=lint.log
 # These tests rarely wait, so more jobs would only push the long simulations toward the time limit.
@@ -116,7 +116,7 @@ check-core:
 
 # The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
-	@status=0; for part in check-full-counts check-health check-faults check-encrypted check-sanitizers check-packages check-hosts; do \
+	@status=0; for part in check-full-counts check-health check-faults check-flush-waits check-encrypted check-sanitizers check-packages check-hosts; do \
 		$(MAKE) $(AM_MAKEFLAGS) $$part || status=1; \
 	done; exit $$status
 # Hundreds of kills, thousands of seeds, long outages and a million files.
@@ -127,6 +127,9 @@ check-full-counts:
 EXTRA_DIST += t/faults $(FAULT_TESTS)
 check-faults:
 	DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(FAULT_TESTS)' TEST_SUITE_LOG=faults.log
+# This test derives its counts from durations, so it runs alone.
+check-flush-waits:
+	DFS_TEST_IDLE=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS=t/8028-flush-waits.t TEST_SUITE_LOG=flush-waits.log
 # The suites of the mount and of the gateway, in clusters whose root directory is encrypted.
 ENCRYPTED_TESTS = t/5100-mount.t t/5110-programs.t t/5140-promises.t t/5150-sharing.t t/5160-mount-model.t \
 	t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5300-web.t

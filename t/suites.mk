@@ -150,7 +150,7 @@ EXTENDED_TESTS += t/7000-release-1.t t/7001-release-2.t t/7002-release-3.t t/701
 EXTENDED_TESTS += $(SWEEP_TESTS) t/6570-settings.t t/6575-key-boundaries.t t/8000-large.t t/8010-flood.t \
 	t/8020-million.t t/8025-writes.t t/8026-cold-events.t t/8027-flushes.t t/8030-footprint.t \
 	t/8035-idle-disks.t t/8040-power-cuts.t t/8041-bad-network.t t/8042-full-links.t
-EXTENDED_TESTS += t/6590-copy-properties.t t/8050-copy-scale.t
+EXTENDED_TESTS += t/6590-copy-properties.t t/8028-flush-waits.t t/8050-copy-scale.t
 EXTRA_DIST += t/copies
 
 # One bad disk or clock. make check-faults runs the tests with time limits.

@@ -5,6 +5,7 @@
  * - "sync hang": syncs do not return.
  * - "write hang": writes do not begin.
  * - "sync EAGAIN": syncs take 1.5 seconds.
+ * - "sync EBUSY": syncs take 200 ms.
  * - "read ERROR", such as EIO: reads fail, except through a memory mapping.
  * - "list ERROR": reading a directory fails.
  * - "grow ERROR", such as EDQUOT: no file can allocate more space.
@@ -88,8 +89,10 @@ static bool fails (int error)
 
 static void wait_for (int fd)
 {
-    if (said_of ("sync", fd) > 0)
-        usleep (1500000);
+    const int fault = said_of ("sync", fd);
+
+    if (fault > 0)
+        usleep (fault == EBUSY ? 200000 : 1500000);
     while (said_of ("sync", fd) < 0)
         usleep (20000);
 }

@@ -5,9 +5,13 @@
 have_SAMBA () {
     test_have_prereq FUSE,setfacl,getfattr,smbclient,smbpasswd && test -f "$srcdir/build-tools/samba/version"
 }
-# Overlays the extracted packages on /usr, and gives Samba its own accounts and state.
 samba_prereq () {
-    test_have_prereq SAMBA && test -n "${NETWORK_READY-}" && ip link set lo up && mount -t tmpfs none /run &&
+    test_have_prereq SAMBA && test -n "${NETWORK_READY-}" && ip link set lo up && samba_overlay &&
+        cleanup samba_cleanup && test_set_prereq SMB
+}
+# Overlays the extracted packages on /usr, and gives Samba its own accounts and state.
+samba_overlay () {
+    mount -t tmpfs none /run &&
         mount -t overlay none -o "lowerdir=$srcdir/build-tools/samba/usr:/usr" /usr &&
         for samba_dir in /srv /etc/samba /var/lib/samba /var/cache/samba /var/log/samba; do
             mount -t tmpfs -o mode=755 none $samba_dir || return
@@ -15,8 +19,7 @@ samba_prereq () {
         printf "%s::/:/bin/false\n" root:x:0:0 nobody:x:65534:65534 anna:x:1001:1001 ben:x:1002:1002 carl:x:1003:1003 >/run/passwd &&
         printf "%s\n" root:x:0: nogroup:x:65534: anna:x:1001: ben:x:1002: carl:x:1003: team:x:2000:anna,ben >/run/group &&
         mount --bind /run/passwd /etc/passwd && mount --bind /run/group /etc/group &&
-        mkdir /run/samba /var/lib/samba/private /srv/office && cp "$srcdir/etc/examples/smb.conf" /etc/samba &&
-        cleanup samba_cleanup && test_set_prereq SMB
+        mkdir /run/samba /var/lib/samba/private /srv/office && cp "$srcdir/etc/examples/smb.conf" /etc/samba
 }
 samba_cleanup () {
     test -z "${smbd-}" || samba_kill
