@@ -170,7 +170,7 @@ check_PROGRAMS += t/bench/fill
 t_bench_fill_SOURCES = t/bench/fill.c
 t_bench_fill_LDADD = $(broker_libs) $(store_libs)
 EXTRA_DIST += t/bench/scale.py t/bench/scale_cluster.py t/bench/page_cache.py
-EXTRA_DIST += t/bench/report.py t/bench/report_chart.py t/bench/report_tables.py
+EXTRA_DIST += t/bench/compare.py t/bench/put t/bench/report.py t/bench/report_chart.py t/bench/report_tables.py
 EXTRA_PROGRAMS += t/bench/time
 t_bench_time_SOURCES = t/bench/time.c t/bench/time_lmdb.c t/bench/time_lmdb.h broker/restore.c \
 	broker/restore_load.c broker/remove_tree.c

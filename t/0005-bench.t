@@ -38,4 +38,11 @@ test_expect_success 'the benchmark of growth prints a row for each batch, and it
     test "$(grep -cE "^ +[24]0( +[0-9.]+){6}$" out)" -eq 2 && grep "^last batch / first batch: put [0-9]" out
 '
 
+test_expect_success openssl 'a comparison has a column for each release, and a value for each round' '
+    TMPDIR=$SHARNESS_TEST_DIRECTORY python3 -B "$srcdir/t/bench/compare.py" "$builddir" put 100x2 --percent 1 --rounds 2 \
+        --earlier "$builddir" >out && cat out &&
+    test "$(grep -cE "^[|] 1 MB, [^|]*([|] [0-9.,]+ ){2}[|]$" out)" -eq 3 &&
+    test "$(grep -oE "[[][0-9.]+, [0-9.]+]" out | wc -l)" -eq 6
+'
+
 test_done

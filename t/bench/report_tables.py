@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Turns the output of the benchmarks into tables and charts, for t/bench/report.py."""
+"""Turns the output of the benchmarks into tables and charts, for report.py and compare.py."""
 from __future__ import annotations
 
 import json
 import re
 import sys
+from statistics import median
 
 import report_chart
+
+Results = dict[str, dict[str, list[float]]]  # the value of each run, by system and row
 
 TIE = 1.3  # repeated runs on one machine differ by about this factor
 
@@ -18,7 +21,19 @@ OFFICE_ROWS = {
     "read the tree, files/s": "Read small files, files/s",
     "append 8 KiB and fsync, /s": "Append 8 KiB and sync, per second",
     "save during a large write, ms": "Save a document during a large write, ms",
+    "read the tree again, files/s": "Read small files again, files/s",
+    "rm -r, files/s": "Delete small files with `rm -r`, files/s",
+    "rsync -a, files/s": "Copy small files with `rsync -a`, files/s",
+    "SQLite transactions, /s": "SQLite transactions, per second",
+    "copy in through SMB, files/s": "Copy a folder in through SMB, files/s",
+    "read one file through SMB, MB/s": "Read one large file through SMB, MB/s",
+    "disk writes for each file, KB": "Writes to the hard disks for each unpacked file, KB",
+    "other client reads alone, /s": "A second client rereads small files, files/s",
+    "other client appends alone, /s": "A second client appends and syncs, per second",
+    "other client reads during tar, /s": "The second client rereads during `tar x`, files/s",
+    "other client appends during tar, /s": "The second client appends during `tar x`, per second",
 }
+SCALE_ROWS = ["Upload", "Download", "Plain TCP", "Bytes sent for each byte read"]
 FAULTS = {
     "none": "No fault",
     "slow-port": "One port at 100 Mbit/s",
@@ -61,10 +76,19 @@ def table(head: list[str], rows: list[list[str]]) -> str:
     return "\n".join(f"| {' | '.join(row)} |" for row in [head, ["---"] * len(head), *rows])
 
 
-def office(outputs: dict[str, str]) -> str:
-    runs = [outputs[f"office-{name}"] for name in ("hdd", "ssd", "moosefs")]
-    return table(["Through the mount", "dfs, all on hard disks", "dfs, metadata on SSDs", "MooseFS, without syncs"],
-                 [[title, *(number(find(run, f"{key} +#")[0]) for run in runs)] for key, title in OFFICE_ROWS.items()])
+def medians(results: Results) -> str:
+    def cell(values: list[float]) -> str:
+        value = median(values)
+        return f"{value:.2f}" if value < 3 else number(value)
+
+    titles = dict.fromkeys(title for rows in results.values() for title in rows)
+    return table(["Measurement", *results],
+                 [[title, *(cell(rows[title]) if title in rows else "–" for rows in results.values())] for title in titles])
+
+
+def link_mbit(workers: int) -> int:
+    """Returns a rate at which two cores can fill the links of scale-out."""
+    return 50 if workers <= 6 else 20
 
 
 def background(output: str) -> str:
@@ -79,8 +103,8 @@ def local(outputs: dict[str, str]) -> list[list[str]]:
         return number(find(outputs[name], pattern)[0] / divisor)
 
     def commits(system: str, clients: int) -> str:
-        rate, median = find(outputs["commits"], rf"{system}: \w+ clients={clients} depth=1 \S+ #/s p50=#us")
-        return f"{number(median / 1000)} ms" if clients == 1 else f"{number(rate)} per second"
+        rate, latency = find(outputs["commits"], rf"{system}: \w+ clients={clients} depth=1 \S+ #/s p50=#us")
+        return f"{number(latency / 1000)} ms" if clients == 1 else f"{number(rate)} per second"
 
     ours, etcd = "dfs, 3 brokers", "etcd, 3 members"
     return [
@@ -106,16 +130,16 @@ def verdict(rates: dict[str, float]) -> str:
 def render(outputs: dict[str, str]) -> tuple[dict[str, str], dict[str, str]]:
     """Returns the generated blocks of the pages, and the charts."""
     faults = {title: find(outputs["faults"], f"{name}: put #, get #, small #") for name, title in FAULTS.items()}
-    scale = {f"{n} workers and {n} clients at {mbit} Mbit/s":
-             [*find(outputs[f"scale-{n}"], ".* put #, get # of"), *find(outputs[f"scale-{n}"], ".* plain TCP # of")]
-             for n, mbit in ((3, 50), (6, 50), (12, 20))}
-    sent = [find(outputs[f"scale-{n}"], ".* get .* byte read: #")[0] for n in (3, 6, 12)]
+    scale_out: Results = json.loads(outputs["scale-out"].splitlines()[-1])
+    scale = {f"{n} workers and {n} clients at {link_mbit(n)} Mbit/s":
+             [median(scale_out["dfs"][f"{title}, {n} workers"]) for title in SCALE_ROWS[:3]] for n in (3, 6, 12)}
+    sent = [median(scale_out["dfs"][f"{SCALE_ROWS[3]}, {n} workers"]) for n in (3, 6, 12)]
     s3: dict[str, dict[str, float]] = json.loads(outputs["s3"].splitlines()[-1])
     stores = {"dfs": "dfs", "seaweedfs": "SeaweedFS", "minio": "MinIO", "garage": "Garage"}
     rows = local(outputs)
     blocks = {
-        "office": office(outputs),
-        "background": background(outputs["office-ssd"]),
+        **{name: medians(json.loads(outputs[name].splitlines()[-1])) for name in ("office", "scale-out", "put")},
+        "background": background(outputs["background"]),
         "sent": f"The workers send {min(sent):.2f} to {max(sent):.2f} bytes for each byte that is read.",
         "local": table(["Measurement", "dfs", "For comparison"], rows),
         "options": table(["Measurement", "Relative speed"],
@@ -128,6 +152,6 @@ def render(outputs: dict[str, str]) -> tuple[dict[str, str], dict[str, str]]:
         "network-faults": report_chart.draw("Seconds with one network fault (shorter is better)",
                                             ["Upload, 200 MB", "Download, 200 MB", "Ten small uploads"], faults),
         "scale-out": report_chart.draw("Throughput as a fraction of the links' limit (longer is better)",
-                                       ["Upload", "Download", "Plain TCP"], scale),
+                                       SCALE_ROWS[:3], scale),
     }
     return blocks, charts

@@ -3,9 +3,11 @@
 # A rack on one machine: hosts are network namespaces with shaped links on a private switch, and disks are disk.c.
 # Links and disks are then the limit, as on real servers. Host N has the address 10.88.0.N, and nothing leaves the switch.
 # The scripts need root and `make t/bench/rack/disk`. They run the programs in $builddir, which is ./build by default.
+# DFS_BUILD=DIR takes dfs from another build directory, such as that of an earlier release.
 # KEEP_LOGS=DIR keeps the logs. Links add no delay, and drop aggregated packets rather than single frames.
 BUILD=$(cd "${builddir:-build}" && pwd) || exit 1
-PATH=$BUILD/client:$BUILD/broker:$BUILD/worker:$PATH
+DFS_BUILD=$(cd "${DFS_BUILD:-$BUILD}" && pwd) || exit 1
+PATH=$DFS_BUILD/client:$DFS_BUILD/broker:$DFS_BUILD/worker:$PATH
 R=$(mktemp -d "${TMPDIR:-/tmp}/rack.XXXXXX") NS=rack$$
 declare -A LOOP PID
 HOSTS=()
@@ -20,6 +22,7 @@ halt () { # NAME…
     for name; do kill -9 "${PID[$name]}"; done 2>/dev/null
     for name; do wait "${PID[$name]}"; unset "PID[$name]"; done 2>/dev/null
 }
+die () { echo "failed: $*" >&2; exit 1; }
 seconds () { local t=$EPOCHREALTIME; "$@" >&2 || echo "failed: $*" >&2; calc "$EPOCHREALTIME - $t"; }
 calc () { awk "BEGIN { printf \"%.2f\n\", $1 }"; }
 random_file () { openssl enc -aes-128-ctr -K "$(openssl rand -hex 16)" -iv "$(openssl rand -hex 16)" </dev/zero 2>/dev/null | head -c "$2" >"$1"; }
@@ -72,6 +75,34 @@ dfs_start () { # NODE…
 dfs_wait () { # HOST [SECONDS]
     local end=$((SECONDS + ${2:-120}))
     until on "$1" dfs-client status --check >/dev/null 2>&1; do [ $SECONDS -lt $end ] || return 1; sleep 0.3; done
+}
+
+# Starts MooseFS from Debian with two replicas. The master runs on host 1, and the data directories are those of dfs.
+moosefs_start () { # WORKERS [1 to enable syncs]
+    local common=$'WORKING_USER = root\nWORKING_GROUP = root\nDISABLE_OOM_KILLER = 0\nNICE_LEVEL = 0' sync=${2:-0} i
+    mkdir "$R/m1/master" && printf 'MFSM NEW' >"$R/m1/master/metadata.mfs" && echo '* / rw,alldirs,admin,maproot=0:0' >"$R/exports"
+    printf '%s\n' "$common" "DATA_PATH = $R/m1/master" "EXPORTS_FILENAME = $R/exports" "CHANGELOG_SAVE_MODE = $((2 * sync))" >"$R/master.cfg"
+    spawn master 1 mfsmaster -f -c "$R/master.cfg" start; sleep 2
+    for i in $(seq "$1"); do
+        mkdir "$R/d$i/w$i" "$R/m$i/state" && echo "$R/d$i/w$i" >"$R/disks$i"
+        printf '%s\n' "$common" "DATA_PATH = $R/m$i/state" "HDD_CONF_FILENAME = $R/disks$i" "MASTER_HOST = 10.88.0.1" \
+            "HDD_FSYNC_BEFORE_CLOSE = $sync" >"$R/w$i.cfg"
+        spawn "w$i" "$i" mfschunkserver -f -c "$R/w$i.cfg" start
+    done
+    sleep 10
+}
+
+# Mounts the running system on $R/NAME. NAME starts with "mnt", and also names the process.
+rack_mount () { # NAME HOST [options of dfs-mount]
+    mkdir -p "$R/$1"
+    if [ -n "${PID[master]:-}" ]; then spawn "$1" "$2" mfsmount "$R/$1" -f -H 10.88.0.1 -o mfsnice=0
+    else spawn "$1" "$2" dfs-mount -f ${3:+-o "$3"} "$R/$1"; fi
+    timeout 60 sh -c 'until mountpoint -q "$0"; do sleep 0.1; done' "$R/$1" || die "mount: $(tail -n 3 "$R/$1.log")"
+}
+rack_unmount () { # NAME
+    umount "$R/$1" || die "umount $1"
+    wait "${PID[$1]}"
+    unset "PID[$1]"
 }
 
 rack_down () {
