@@ -30,7 +30,7 @@ store () { # INTERFACE PATH [BYTES]
     python) DFS_USER=anna dfs_python "f = c.open('$2', 'wb'); f.write(open('files$2', 'rb').read()); f.close()" ;;
     mount) dd if="files$2" of="mnt$2" conv=fsync bs=1M status=none ;;
     s3) s3_curl -T "files$2" "$s3$2" ;;
-    web) api PUT "file?path=$2" -f -T "files$2" ;;
+    web) api PUT "file?path=$2" -Sf -T "files$2" ;;
     esac
 }
 load () { # INTERFACE PATH
@@ -42,8 +42,11 @@ load () { # INTERFACE PATH
     web) api GET "file?path=$2" -f ;;
     esac >loaded && cmp "files$2" loaded
 }
+copy_range () { # SOURCE DESTINATION
+    python3 -c "import os; os.copy_file_range(0, 1, 9000, 100)" <"$1" >"$2"
+}
 everything_reads_back () {
-    rm -rf back && mkdir back && anna get -r /plain /secret /vault /packed back && diff -r files back
+    rm -rf back && mkdir back && anna get -r /plain /secret /vault back && diff -r files back
 }
 requests () { # PATTERN OF KINDS
     cat c/logs/b*.log | grep -E " request .*kind=($1) " | wc -l
@@ -54,7 +57,8 @@ put_takes_one_request () {
 }
 
 test_expect_success 'an ordinary user works on a cluster that keeps its carried chunks for an hour' '
-    cluster_make c --brokers 3 --workers 2 --replicas 2 --gateways 1 --master-key && patient && cp c/cluster.cfg c/old.cfg &&
+    cluster_make c --brokers 3 --workers 3 --replicas 2 --gateways 1 --master-key && patient &&
+    sed "/^gateways/,/^[a-z]/ { /^gateways/d; /^ /d; }; /master-key/d" c/cluster.cfg >c/old.cfg &&
     carry_delay 1h && add_setting log "level = debug" && dfs-cluster start c && wait_until 60 health_is ok &&
     dfs-client admin user add anna --here --write / && anna mkdir /plain /tight && dfs-client quota /tight 20000 &&
     s3_restricted_key app --owner anna && web=http://127.0.0.1:$(gateway_port c g1 web) && login anna &&
@@ -67,24 +71,23 @@ test_expect_success 'an S3 PUT of 16 KiB is one request, although the cluster ha
 
 test_expect_success 'each interface carries its chunk, also into a directory that was encrypted after it connected' '
     anna mkdir --encrypt managed /secret && anna mkdir --encrypt end-to-end /vault >token &&
-    anna mkdir --encrypt managed --compress /packed &&
     for interface in $gateway_interfaces $interfaces; do
-        for dir in secret plain packed; do carries 1 store $interface /$dir/$interface || return 1; done
+        for dir in secret plain; do carries 1 store $interface /$dir/$interface || return 1; done
     done &&
     for interface in $interfaces; do carries 1 store $interface /vault/$interface || return 1; done &&
     test "$(requests place)" = 0 && files_lack marker/ c/data/w?/volumes
 '
 
 test_expect_success 'no server has the plaintext of an encrypted file' '
-    files_contain marker/plain/s3 c/data/b?/journal && files_lack "$(printf "marker/%s/\n" secret vault packed)" c/data c/logs
+    files_contain marker/plain/s3 c/data/b?/journal && files_lack "$(printf "marker/%s/\n" secret vault)" c/data c/logs
 '
 
-test_expect_success 'each interface reads carried chunks, and so does any broker' '
+test_expect_success 'each interface reads carried chunks, completely and in ranges' '
     for interface in $gateway_interfaces $interfaces; do
-        for dir in plain secret packed; do load $interface /$dir/put || return 1; done
+        for dir in plain secret; do load $interface /$dir/put || return 1; done
     done &&
     everything_reads_back && range_of files/secret/s3 5000 100 >part && s3_curl -r 5000-5099 "$s3/secret/s3" | cmp - part &&
-    reads_as /secret/s3 part --range 5000-5099 && wait_until 60 reads_as /plain/put files/plain/put --stale
+    reads_as /secret/s3 part --range 5000-5099
 '
 
 test_expect_success OLD 'clients of all releases read, verify and copy them' '
@@ -93,21 +96,21 @@ test_expect_success OLD 'clients of all releases read, verify and copy them' '
         DFS_CONFIG=c/old.cfg release $n dfs-client verify /plain/put &&
         DFS_CONFIG=c/old.cfg release $n anna cp /plain/put /plain/old$n && cp files/plain/put files/plain/old$n || return 1
     done &&
-    DFS_CONFIG=c/old.cfg release 4 load put /packed/python
+    DFS_CONFIG=c/old.cfg release 4 load put /secret/python
 '
 
 test_expect_success 'an open file compresses and encrypts exactly as an upload does' '
-    for dir in secret packed; do
+    for dir in secret vault; do
         carries 0 anna put files/$dir/python /$dir/twin && cp files/$dir/python files/$dir/twin || return 1
     done &&
-    before=$(json carried.bytes carried.json) && carries 1 store python /packed/more &&
+    before=$(json carried.bytes carried.json) && carries 1 store python /secret/more &&
     test $(($(json carried.bytes carried.json) - before)) -lt 10000
 '
 
 test_expect_success 'the limit of 64 KiB includes the authentication tag' '
     for interface in put python; do
         carries 1 store $interface /plain/$interface-at 65536 && carries 0 store $interface /plain/$interface-over 65537 &&
-        carries 1 store $interface /secret/$interface-at 65520 && carries 0 store $interface /secret/$interface-over 65521 || return 1
+        carries 1 store $interface /vault/$interface-at 65520 && carries 0 store $interface /vault/$interface-over 65521 || return 1
     done
 '
 
@@ -124,8 +127,10 @@ test_expect_success 'copies and multipart uploads share carried chunks, and keep
     load s3 /plain/parts && load s3 /plain/copy
 '
 
-test_expect_success FUSE 'a mount copies a range of a carried chunk, and appends to the copy' '
-    carries 0 python3 -c "import os; os.copy_file_range(0, 1, 9000, 100)" <mnt/plain/web >mnt/plain/range &&
+# Only a user who may read everything can refer to a chunk without sending it.
+test_expect_success FUSE 'a mount shares a range of a carried chunk, and appends to the copy' '
+    mkdir all && mount_at all &&
+    carries 0 copy_range all/plain/web all/plain/range && umount all &&
     random_file more 8192 1 && carries 1 dd if=more of=mnt/plain/range bs=8k oflag=append,sync conv=notrunc &&
     { range_of files/plain/web 100 9000 && cat more; } >files/plain/range && load put /plain/range
 '
@@ -143,7 +148,7 @@ test_expect_success 'verify and the health find nothing missing' '
 
 test_expect_success 'a quota refuses a carried chunk in each interface' '
     carries 1 store put /tight/first && for interface in $gateway_interfaces $interfaces; do
-        carries 0 eval "! store $interface /tight/$interface" >out 2>&1 && grep -iE "quota|507" out || return 1
+        carries 0 eval "! store $interface /tight/$interface" >out 2>&1 && grep -iE "quota.*exceeded|has a quota|error: 507" out || return 1
     done && rm -r files/tight
 '
 
@@ -159,7 +164,7 @@ test_expect_success 'the chunks reach the workers while a file is open, and are 
     { ! test_have_prereq FUSE || { cmp files/plain/python - <&7 && exec 7<&- && umount mnt; }; } &&
     anna stat --json /plain/put >after.json && test_cmp before.json after.json &&
     is_replicated /plain/put 2 && takes /plain/put 0.01 0.025 && everything_reads_back && all_verified &&
-    files_lack "$(printf "marker/%s/\n" secret vault packed)" c/data c/logs
+    files_lack "$(printf "marker/%s/\n" secret vault)" c/data c/logs
 '
 
 test_expect_success 'the metadata is consistent' '

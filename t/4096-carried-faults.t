@@ -17,6 +17,9 @@ restart_with_delay () {
 lose_brokers () {
     for broker in b1 b2 b3; do dfs-cluster kill c $broker KILL || return 1; done && rm -r c/data/b?
 }
+has_applied () { # BROKER INDEX
+    test "$(broker_field "$1" applied)" -ge "$2"
+}
 workers_have_backup () {
     dfs-broker --check-backup c/data/w1/names | grep -w "files=$(find files -type f | wc -l)"
 }
@@ -29,6 +32,12 @@ test_expect_success 'a cluster keeps its carried chunks for an hour' '
 test_expect_success 'a carried chunk survives the leader' '
     carries 1 store first && victim=$(who_leads) && dfs-cluster kill c $victim KILL && everything_reads_back &&
     carried_chunks_are 1 && dfs-cluster start c && wait_until 60 health_is ok
+'
+
+test_expect_success 'a follower serves it without a quorum' '
+    wait_until 60 leads_when_asked b1 && wait_until 60 has_applied b3 "$(broker_field b1 log_index)" &&
+    dfs-cluster kill c b2 KILL && dfs-cluster kill c b1 KILL &&
+    dfs-client get --user anna --stale /files/first stale && cmp files/first stale && dfs-cluster start c
 '
 
 test_expect_success 'the backup on the workers has it after the loss of all brokers' '
