@@ -37,7 +37,7 @@ test_expect_success 'three brokers serve a mount' '
 '
 
 test_expect_success 'only fsync and other readers of a change wait for the disks' '
-    block_journals && mkdir mnt/work/first && test -d mnt/work/first &&
+    block_journals && mkdir mnt/work/first && test -d mnt/work/first && test "$(ls mnt/work)" = first &&
     { sync mnt/work && test ! -e fault & } && syncer=$! &&
     { dfs-client stat /work/first && test ! -e fault & } && reader=$! &&
     { dfs-client ls /work | grep first && test ! -e fault & } && lister=$! &&

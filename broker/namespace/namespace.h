@@ -553,6 +553,10 @@ bool namespace_modes_committed (namespace_t *self, uint32_t user);
  * owner of the namespace may call this function. */
 bool namespace_listing_committed (namespace_t *self, const Dfs__List *asked,
                                   uint32_t user);
+/* Lists a small directory for USER in one page, with the uncommitted changes. Only the
+ * owner may call this function. Returns 1, 0 if a reader is needed, or an error. */
+int namespace_list_small (namespace_t *self, const Dfs__List *asked, uint32_t user,
+                          arena_t *arena, Dfs__Listing **out, dfs_error_t *err);
 /* Every chunk with references, in key order after AFTER (NULL: from the start): for
  * repair and statistics, with what is not committed yet. Returns the number filled. */
 typedef struct chunk_row {

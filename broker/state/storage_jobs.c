@@ -63,6 +63,7 @@ static bool is_observable (const Dfs__Envelope *env)
         return !env->stat->at && !env->stat->has_changed_after;
     case DFS__ENVELOPE__BODY_OPEN:
         return !env->open->at;
+    case DFS__ENVELOPE__BODY_LIST:
     case DFS__ENVELOPE__BODY_EXTENTS:
     case DFS__ENVELOPE__BODY_KEY_LOOKUP:
     case DFS__ENVELOPE__BODY_USERS:
@@ -73,19 +74,39 @@ static bool is_observable (const Dfs__Envelope *env)
     }
 }
 
-/* Answers JOB, and notes the tentative entry for which its reply must wait. */
-static void look_up (tables_t *tables, job_t *job)
+static bool list_small (tables_t *tables, job_t *job)
+{
+    Dfs__Listing *listing;
+    dfs_error_t err;
+    const int rc = namespace_list_small (tables->ns, job->env->list, job->user,
+                                         job->out, &listing, &err);
+
+    if (rc < 0)
+        job_refuse (job, rc, err.text);
+    else if (rc > 0)
+        envelope_put (&job->answer, &listing->base);
+    return rc != 0;
+}
+
+/* Answers JOB, and notes the tentative entry for which its reply must wait. Returns
+ * false for a listing that needs the reader. */
+static bool look_up (tables_t *tables, job_t *job)
 {
     tentative_t *tentative = tables->tentative;
     const bool settles = job->env->body_case == DFS__ENVELOPE__BODY_SETTLE;
+    bool answered = true;
 
     tentative_begin_lookup (tentative, settles ? 0 : job->session);
     if (!is_observable (job->env))
         tentative_read_all (tentative);
     namespace_observe (tables->ns, tentative_any (tentative) ? tentative : NULL);
-    lookup_job (tables, job);
+    if (job->env->body_case == DFS__ENVELOPE__BODY_LIST)
+        answered = list_small (tables, job);
+    else
+        lookup_job (tables, job);
     namespace_observe (tables->ns, NULL);
     job->head.needs = tentative->needs;
+    return answered;
 }
 
 /* Returns true if JOB has an answer whose pages the caller must confirm. Otherwise it
@@ -112,6 +133,8 @@ static bool answer (storage_t *self, job_t *job)
         mailbox_push (confirmed ? self->config.out : self->in, job);
         return false;
     }
+    if (list && !known && look_up (&self->tables, job))
+        return true;
     if (list || job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
         if (!known && !commit_for (self, job))
             return true;

@@ -3,6 +3,7 @@
  * in entries, bytes and records looked at; its cursor is the path looked at last. */
 #include <fnmatch.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/access/restore_gate.h"
@@ -281,12 +282,9 @@ static int list (lister_t *l, const place_t *at)
 }
 
 /* What who asks may see of the tree. */
-static int bound (lister_t *l, view_t *view, namespace_reader_t *reader,
-                  const Dfs__List *asked, uint64_t dir, dfs_error_t *err)
+static int bound (lister_t *l, view_t *view, arena_t *arena, const Dfs__List *asked,
+                  uint64_t dir, dfs_error_t *err)
 {
-    arena_t *arena = reader_scratch (reader);
-
-    l->asker = reader_asker (reader);
     l->modes = !access_everywhere (view, arena, SUBJECT (l->asker), ACCESS_OWN);
     l->restricted =
         !access_everywhere (view, arena, SUBJECT (l->asker), ACCESS_READ_IN);
@@ -301,8 +299,7 @@ static int bound (lister_t *l, view_t *view, namespace_reader_t *reader,
                          : 0;
 }
 
-int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *arena,
-                    Dfs__Listing **out, dfs_error_t *err)
+static int check_request (const Dfs__List *asked, dfs_error_t *err)
 {
     if (asked->pattern && strlen (asked->pattern) > PATH_MAX_LEN)
         return refuse (err, DFS_ENAMETOOLONG);
@@ -313,47 +310,101 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
     if (asked->prefix.len && memchr (asked->prefix.data, '/', asked->prefix.len))
         return fail (err, DFS_EINVAL,
                      "the name prefix of a listing must not contain '/'");
-    snapshot_t snapshot;
-    bool goes_on = !asked->at && (asked->has_cursor || asked->part);
-    int rc = reader_take (self, goes_on ? asked->index : 0, &snapshot, err);
-    if (rc < 0)
-        return rc;
-    lister_t *l = arena_zalloc (reader_scratch (self), sizeof *l);
-    Dfs__Listing *listing = *out = arena_alloc (arena, sizeof *listing);
+    return 0;
+}
+
+/* Returns 1 if DIR has more than MAX names, else 0 or a negative code. */
+static int has_more_names (view_t *view, uint64_t dir, size_t max, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const size_t len = key_id (key, dir);
+    MDB_val k = {len, key}, v;
+    size_t n = 0;
+    kv_cursor_t *cursor = table_cursor (view, T_DENTRY, err);
+
+    if (!cursor)
+        return err ? err->code : DFS_EINTERNAL;
+    if (view->observer) /* a cursor does not report its reads */
+        tentative_read (view->observer, T_DENTRY, key, len);
+    int rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+    while (rc == 0 && k.mv_size >= len && memcmp (k.mv_data, key, len) == 0 &&
+           ++n <= max)
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
+    rc = table_end_scan (view, T_DENTRY, cursor, rc, err);
+    return rc < 0 ? rc : n > max;
+}
+
+/* Fills l->out with a page from SNAPSHOT. Without a reader, it returns 1 instead if the
+ * directory is large. */
+static int list_page (lister_t *l, snapshot_t *snapshot, arena_t *scratch)
+{
+    const Dfs__List *asked = l->asked;
+    view_t *view = l->view = &snapshot->view;
     place_t at;
-    if (!l || !listing)
-        rc = refuse (err, DFS_ENOMEM);
-    else if (asked->at)
-        rc = history_view (&snapshot.view, asked->at, snapshot.index, &snapshot.view,
-                           err);
+    int rc =
+        asked->at ? history_view (view, asked->at, snapshot->index, view, l->err) : 0;
+
+    l->limit = asked->limit ? MIN (asked->limit, LIST_MAX) : LIST_DEFAULT;
     if (rc >= 0)
-        rc = access_check (&snapshot.view, reader_scratch (self),
-                           SUBJECT (reader_asker (self)), WHERE (asked), WALK_FOLLOW,
-                           ACCESS_READ, &at, err);
+        rc = access_check (view, scratch, SUBJECT (l->asker), WHERE (asked),
+                           WALK_FOLLOW, ACCESS_READ, &at, l->err);
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
-        rc = refuse (err, DFS_ENOTDIR);
+        rc = refuse (l->err, DFS_ENOTDIR);
     if (rc == 0 && asked->recursive && !asked->objects)
-        rc = restore_gate_above (&snapshot.view, reader_scratch (self), at.inode, err);
+        rc = restore_gate_above (view, scratch, at.inode, l->err);
+    if (rc == 0 && !l->reader)
+        rc = has_more_names (view, at.inode, LIST_SMALL, l->err);
     if (rc == 0)
-        rc = bound (l, &snapshot.view, self, asked, at.inode, err);
-    if (rc == 0) {
-        dfs__listing__init (listing);
-        listing->index = asked->at ? asked->at : snapshot.index;
-        listing->has_at = asked->at != 0;
-        listing->at = asked->at;
-        l->reader = self;
-        l->view = &snapshot.view;
-        l->part = asked->part;
-        l->part_lost = asked->part_lost;
-        l->arena = arena;
-        l->asked = asked;
-        l->out = listing;
-        l->err = err;
-        l->limit = asked->limit == 0         ? LIST_DEFAULT
-                   : asked->limit > LIST_MAX ? LIST_MAX
-                                             : asked->limit;
-        rc = asked->removed ? list_deleted (l, at.inode) : list (l, &at);
-    }
-    reader_give (self, &snapshot, rc == 0 && listing->has_cursor && !asked->at);
+        rc = bound (l, view, scratch, asked, at.inode, l->err);
+    if (rc != 0)
+        return rc;
+    if (!(l->out = arena_alloc (l->arena, sizeof *l->out)))
+        return refuse (l->err, DFS_ENOMEM);
+    dfs__listing__init (l->out);
+    l->out->index = asked->at ? asked->at : snapshot->index;
+    l->out->has_at = asked->at != 0;
+    l->out->at = asked->at;
+    l->part = asked->part;
+    l->part_lost = asked->part_lost;
+    return asked->removed ? list_deleted (l, at.inode) : list (l, &at);
+}
+
+int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *arena,
+                    Dfs__Listing **out, dfs_error_t *err)
+{
+    lister_t l = {.reader = self, .asked = asked, .arena = arena, .err = err};
+    const bool goes_on = !asked->at && (asked->has_cursor || asked->part);
+    snapshot_t snapshot;
+    int rc = check_request (asked, err);
+
+    if (rc < 0 ||
+        (rc = reader_take (self, goes_on ? asked->index : 0, &snapshot, err)) < 0)
+        return rc;
+    l.asker = reader_asker (self);
+    rc = list_page (&l, &snapshot, reader_scratch (self));
+    reader_give (self, &snapshot, rc == 0 && l.out->has_cursor && !asked->at);
+    *out = l.out;
     return rc;
+}
+
+/* The view is a copy, so that an error fails only this request, as on a reader. */
+int namespace_list_small (namespace_t *self, const Dfs__List *asked, uint32_t user,
+                          arena_t *arena, Dfs__Listing **out, dfs_error_t *err)
+{
+    lister_t l = {.asker = user, .asked = asked, .arena = arena, .err = err};
+    const tentative_t *tentative = self->view.observer;
+
+    if (asked->index || asked->at || asked->recursive || asked->objects ||
+        asked->removed || asked->lost || asked->contents || !self->seeded ||
+        self->view.broken || check_request (asked, err) < 0 ||
+        state_begin (self, err) < 0)
+        return 0;
+    snapshot_t snapshot = {self->view, self->applied};
+    if (tentative) /* after a loss, another entry gets the index of a tentative one */
+        snapshot.index = MAX (tentative->first - 1, tentative->settled);
+    snapshot.view.ways = self->ways;
+    arena_reset (self->scratch);
+    const int rc = list_page (&l, &snapshot, self->scratch);
+    *out = l.out;
+    return rc < 0 ? rc : rc == 0 && !l.out->has_cursor;
 }

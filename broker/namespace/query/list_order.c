@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Determines the order of the names in a listing. The functions run on the reader
- * thread.
+/* Determines the order of the names in a listing. The functions run on the thread that
+ * owns the view.
  *
  * The tables sort names as byte strings, and a normal listing uses that order in each
  * directory. In key order (List.keys), a directory sorts as its name followed by a

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Declares the state and the functions that the files of a listing share. A lister_t
- * builds one page of a listing on the reader thread, from one view of committed data.
+ * builds one page of a listing from one view, on the thread that owns the view.
  * The entries, the bytes and the visited records of a page are all bounded. */
 #ifndef BROKER_NAMESPACE_QUERY_LIST_PRIVATE_H
 #define BROKER_NAMESPACE_QUERY_LIST_PRIVATE_H
@@ -13,6 +13,7 @@
 enum {
     LIST_DEFAULT = 1000,
     LIST_MAX = 10000,
+    LIST_SMALL = 1024, /* the names that the storage thread lists itself */
     LIST_BYTES = 900 * 1024,
     LIST_VISITED = 50000,
     LIST_HIDDEN = 10 * LIST_VISITED, /* the limit while no name can be the cursor */
@@ -35,7 +36,7 @@ typedef struct lister {
     bool modes;             /* enforced modes restrict the user */
     uint64_t *visible_dirs; /* if restricted: directories that lead to readable ones */
     size_t n_visible_dirs;
-    const namespace_reader_t *reader;
+    const namespace_reader_t *reader; /* NULL on the storage thread */
     uint32_t asker;
     view_t *view;
     arena_t *scratch; /* holds one record at a time */

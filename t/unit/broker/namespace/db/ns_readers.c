@@ -145,15 +145,19 @@ static void what_was_taken_away_is_not_told (void **state)
     assert_true (namespace_readers_know (fx->ns, at));
 }
 
-/* Returns the packed listing, or the name of the error. */
+/* Returns the packed listing, or the name of the error. READER is NULL for a listing
+ * on the storage thread. */
 static ProtobufCBinaryData listing_of (namespace_reader_t *reader, ns_fixture_t *fx,
                                        const Dfs__List *asked)
 {
     ProtobufCBinaryData out;
     Dfs__Listing *listing;
     dfs_error_t err;
-    const int rc = namespace_list (reader, asked, fx->arena, &listing, &err);
+    const int rc =
+        reader ? namespace_list (reader, asked, fx->arena, &listing, &err)
+               : namespace_list_small (fx->ns, asked, 0, fx->arena, &listing, &err);
 
+    assert_true (reader || rc != 0);
     if (rc < 0) {
         ns_text (&out, dfs_error_name (rc));
         return out;
@@ -212,6 +216,61 @@ static void a_commit_changes_no_listing_that_was_declared_committed (void **stat
     assert_true (spared > STEPS / 8);
 }
 
+static void a_small_listing_equals_the_listing_after_a_commit (void **state)
+{
+    ns_fixture_t *fx = *state;
+    namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
+    rng_t rng;
+
+    rng_seed (&rng, 9);
+    for (size_t i = 0; i < STEPS / 8; i++) {
+        Dfs__List asked = DFS__LIST__INIT;
+        Dfs__Op op = DFS__OP__INIT;
+        char path[16];
+
+        arena_reset (fx->arena);
+        ns_random_op (fx, &rng, &op);
+        ns_apply (fx, &op);
+        random_path (&rng, path);
+        path[1 + i % 2] = 0;
+        ns_text (&asked.path, path);
+        asked.self = true;
+        asked.basic = i % 3 == 0;
+        const ProtobufCBinaryData before = listing_of (NULL, fx, &asked);
+        assert_ok (namespace_commit (fx->ns, NULL));
+        const ProtobufCBinaryData after = listing_of (reader, fx, &asked);
+        assert_int_equal (before.len, after.len);
+        assert_memory_equal (before.data, after.data, after.len);
+    }
+    namespace_reader_destroy (&reader);
+}
+
+static void a_small_listing_has_one_page_and_no_tentative_index (void **state)
+{
+    static tentative_t tentative;
+    ns_fixture_t *fx = *state;
+    Dfs__List asked = DFS__LIST__INIT;
+    Dfs__Listing *page;
+
+    ns_mkdir (fx, "/committed");
+    const uint64_t committed = fx->ns->applied;
+    namespace_observe (fx->ns, &tentative);
+    ns_mkdir (fx, "/tentative");
+    tentative_end_entry (&tentative, false);
+    tentative_begin_lookup (&tentative, 1);
+    ns_text (&asked.path, "/");
+    asked.brief = true;
+    assert_int_equal (namespace_list_small (fx->ns, &asked, 0, fx->arena, &page, NULL),
+                      1);
+    assert_int_equal (page->n_entries, 2);
+    assert_int_equal (page->index, committed);
+    assert_int_equal (tentative.needs, committed + 1);
+    asked.limit = 1;
+    assert_int_equal (namespace_list_small (fx->ns, &asked, 0, fx->arena, &page, NULL),
+                      0);
+    namespace_observe (fx->ns, NULL);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +281,10 @@ int main (void)
         cmocka_unit_test_setup_teardown (
             a_commit_changes_no_listing_that_was_declared_committed, ns_setup,
             ns_teardown),
+        cmocka_unit_test_setup_teardown (
+            a_small_listing_equals_the_listing_after_a_commit, ns_setup, ns_teardown),
+        cmocka_unit_test_setup_teardown (
+            a_small_listing_has_one_page_and_no_tentative_index, ns_setup, ns_teardown),
     };
 
     return cmocka_run_group_tests_name ("readers of moments", tests, NULL, NULL);
