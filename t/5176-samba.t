@@ -25,7 +25,7 @@ cacls () {
     cacls_user=$1 && shift && smbcacls //127.0.0.1/office -U "$cacls_user%secret" "$@"
 }
 broker_requests () {
-    cat c/logs/b?.log | grep -c " request .*kind="
+    cat c/logs/b?.log | grep -c " request .*kind=${1-}"
 }
 case_failed () {
     tail -n 20 smbd.log mount.log
@@ -103,6 +103,15 @@ while time.monotonic() < end:
 " &&
     used=$(($(broker_requests) - before)) && seconds=$(($(date +%s) - started + 1)) &&
     echo "$used requests in $seconds s" && test $used -le $((8 + seconds * 8 / 7))
+'
+
+test_expect_success SAMBA,SMB 'ten new files in a large folder fetch one listing' '
+    names=1500 && if test -n "$DFS_LONG"; then names=10000; fi &&
+    mkdir crowd && (cd crowd && seq $names | xargs touch) && smb anna "mkdir crowd" && anna sync crowd/ :/office/files/crowd &&
+    started=$(date +%s) && before=$(broker_requests list) && smb anna "$(seq -s "" -f "put owner crowd/new%g;" 10)" &&
+    used=$(($(broker_requests list) - before)) && pages=$((names / 4096 + 1)) && echo "$used pages" &&
+    test $used -ge $pages && test $used -le $((pages * (1 + ($(date +%s) - started) / 10))) &&
+    reads anna crowd/NEW10 owner
 '
 
 test_expect_success SAMBA,SMB 'one connection keeps saving while the leader and a worker are killed' '

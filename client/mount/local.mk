@@ -19,6 +19,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/background/statfs_cache.c client/mount/background/statfs_cache.h \
 	client/mount/background/writeback.c client/mount/background/writeback.h \
 	client/mount/request/caller.c client/mount/request/caller.h \
+	client/mount/request/listings.c client/mount/request/listings.h \
 	client/mount/request/node_xattrs.c client/mount/request/node_xattrs.h \
 	client/mount/request/entry.c client/mount/request/entry.h \
 	client/mount/request/history_access.c client/mount/request/history_access.h \

@@ -6,6 +6,7 @@
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
+#include "client/mount/request/listings.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/verdicts.h"
 
@@ -66,10 +67,16 @@ static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     const int sees_all = check_caller (&request, at);
     uint64_t age =
         second_walk ? UINT64_MAX : name_cache_find (mount->name_cache, at, &attr);
-    if (sees_all < 0)
-        rc = sees_all;
+    const int listed = age == UINT64_MAX && sees_all > 0 && !second_walk
+                           ? listings_prefetch (&request)
+                           : 0;
+    if (listed > 0)
+        age = name_cache_find (mount->name_cache, at, &attr);
+    if (sees_all < 0 || listed < 0)
+        rc = sees_all < 0 ? sees_all : listed;
     else if (age == UINT64_MAX) {
         rc = lookup_in_cluster (&request, at, second_walk, &attr);
+        request.node->lookups += rc == 0;
         age = 0;
     } else
         mount->counters.name_cache_hits++;

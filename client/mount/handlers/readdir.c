@@ -16,6 +16,7 @@
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_access.h"
 #include "client/mount/request/history_reader.h"
+#include "client/mount/request/listings.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/verdicts.h"
 #include "client/mount/state/readdir_index.h"
@@ -26,6 +27,7 @@
 
 #define DOT_ENTRIES 2 /* . and .. precede the numbered names */
 #define TAG_SHIFT   31
+#define MISSES_MAX  64 /* see recall_attr */
 #define PAGE_BACK                                                                      \
     256 /* names fetched after a backward seek, as more seeks tend to follow */
 
@@ -42,11 +44,16 @@ typedef struct dir {
     dfs_entry_t *snapshots; /* the entries of a .at directory */
     size_t n_snapshots, cap_snapshots;
     uint64_t latest_second; /* of these snapshots */
+    dir_listing_t *fetched; /* all entries of the cursor so far, or NULL */
+    dir_listing_t *cached;  /* replaces the cursor; an entry's number is its index */
+    dfs_entry_t cached_entry;
+    unsigned misses;
 } dir_t;
 
 /* A reply that is being filled. */
 typedef struct reply {
     bool plus;
+    bool first;    /* it starts the listing */
     bool sees_all; /* the result of verdicts_enter */
     char *buf;
     size_t size, len;
@@ -62,17 +69,44 @@ static int seek_cursor (request_t *request, dir_t *self, dfs_t *dfs, uint64_t nu
     uint64_t count = readdir_index_count (self->name_index);
     dfs_dir_options_t options = {.page =
                                      number < count || self->adopted ? PAGE_BACK : 0};
+    const bool cacheable =
+        count == 0 && request->node->origin.time_id == 0 && !request->mount->backup;
+    dfs_attr_t attr;
 
     dfs_dir_close (&self->cursor);
+    listings_release (&self->fetched);
     self->entry = NULL;
     self->from = self->next = number < count ? number : count;
+    int rc = cacheable && !self->cached ? listings_find (request, &self->cached) : 0;
+    if (rc < 0 || self->cached)
+        return rc;
     if (self->next > 0 &&
         !(options.after = readdir_index_get (self->name_index, self->next - 1)))
         return DFS_EIO;
     self->stamp = name_cache_stamp (request->mount->name_cache);
     self->cursor =
         dfs_dir_open (dfs, at_name (request->node, ""), &options, &request->err);
-    return self->cursor ? 0 : request->err.code;
+    if (!self->cursor)
+        return request->err.code;
+    if (cacheable && (rc = dfs_dir_stat (self->cursor, &attr, &request->err)) == 0)
+        self->fetched = listings_begin (&attr, self->stamp);
+    return rc;
+}
+
+/* Works like dfs_dir_read on the cursor or on the cached listing. */
+static int read_entry (request_t *request, dir_t *self, const dfs_entry_t **entry)
+{
+    *entry = &self->cached_entry;
+    if (self->cached)
+        return listings_entry (self->cached, self->next, &self->cached_entry);
+    const int rc = dfs_dir_read (self->cursor, entry, &request->err);
+    if (rc > 0)
+        listings_append (&self->fetched, *entry);
+    else if (rc == 0)
+        listings_store (&self->fetched);
+    else
+        listings_release (&self->fetched);
+    return rc;
 }
 
 /* Advances self->next past NAME. Returns 1, an error, or 0 if NAME was created among
@@ -124,7 +158,9 @@ static int find_entry (request_t *request, dir_t *self, dfs_t *dfs, uint64_t num
         self->next = number + 1;
         return self->entry != NULL;
     }
-    int rc = self->cursor && number >= self->from
+    if (self->misses > MISSES_MAX)
+        listings_release (&self->cached);
+    int rc = (self->cursor || self->cached) && number >= self->from
                  ? 0
                  : seek_cursor (request, self, dfs, number);
     while (rc >= 0 && (!self->entry || self->next <= number)) {
@@ -132,7 +168,7 @@ static int find_entry (request_t *request, dir_t *self, dfs_t *dfs, uint64_t num
         if (self->entry)
             self->from = self->next;
         self->entry = NULL;
-        if ((rc = dfs_dir_read (self->cursor, &entry, &request->err)) <= 0)
+        if ((rc = read_entry (request, self, &entry)) <= 0)
             return rc;
         if ((rc = assign_number (self, entry->path)) > 0)
             self->entry = entry;
@@ -149,7 +185,8 @@ static void restart (dir_t *self)
     dfs_dir_close (&self->cursor);
     readdir_index_destroy (&self->name_index);
     self->name_index = readdir_index_new ();
-    self->base = 0;
+    listings_release (&self->cached);
+    self->base = self->misses = 0;
     self->adopted = false;
 }
 
@@ -262,6 +299,8 @@ static void free_dir (dir_t *self)
     for (size_t i = 0; i < self->n_snapshots; i++)
         free ((char *)(uintptr_t)self->snapshots[i].path);
     free (self->snapshots);
+    listings_release (&self->fetched);
+    listings_release (&self->cached);
     pthread_mutex_destroy (&self->lock);
     free (self);
 }
@@ -317,21 +356,34 @@ static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info 
 
 /* --- the reply --- */
 
+/* Completes ATTR of NAME. Returns its age, or UINT64_MAX if it is unknown. After the
+ * first reply, the kernel asks for attributes only if programs use them. If many of
+ * those are unknown, the brokers supply the rest of the listing. */
+static uint64_t recall_attr (const request_t *request, dir_t *self,
+                             const reply_t *reply, const char *name, dfs_attr_t *attr)
+{
+    name_cache_t *cache = request->mount->name_cache;
+
+    if (!self->cached) /* the cursor shows the time at which it was opened */
+        return name_cache_is_unchanged (cache, &self->stamp, request->node->inode,
+                                        attr->inode)
+                   ? 0
+                   : clock_mono () - self->stamp.at;
+    const uint64_t age = name_cache_find (cache, at_name (request->node, name), attr);
+    self->misses += age == UINT64_MAX && !reply->first;
+    return age;
+}
+
 /* Fills ENTRY for the kernel's caches, and returns a reference to its node. */
 static node_t *make_entry (const request_t *request, const dir_t *self,
-                           const char *name, const dfs_attr_t *attr,
+                           const char *name, const dfs_attr_t *attr, uint64_t age,
                            struct fuse_entry_param *entry)
 {
     mount_t *mount = request->mount;
-    /* The whole listing is a snapshot from the time at which the cursor was opened. */
-    uint64_t age = clock_mono () - self->stamp.at;
 
     if (request->node->origin.time_id != 0)
         return entry_fill_history (mount, request->node, name, request->node->origin,
                                    attr, entry);
-    if (name_cache_is_unchanged (mount->name_cache, &self->stamp, request->node->inode,
-                                 attr->inode))
-        age = 0;
     entry_fill (mount, at_name (request->node, name), *attr,
                 age < mount->cache_ns ? mount->cache_ns - age : 0, entry);
     node_t *node = node_of (mount, entry->ino);
@@ -342,7 +394,7 @@ static node_t *make_entry (const request_t *request, const dir_t *self,
 
 /* Adds an entry whose successor has the offset NEXT. Returns false if it does not fit.
  */
-static bool add_entry (request_t *request, const dir_t *self, reply_t *reply,
+static bool add_entry (request_t *request, dir_t *self, reply_t *reply,
                        const char *name, const dfs_attr_t *attr, uint64_t next)
 {
     struct fuse_entry_param entry = {0};
@@ -353,10 +405,15 @@ static bool add_entry (request_t *request, const dir_t *self, reply_t *reply,
 
     if (len > reply->size - reply->len)
         return false;
+    dfs_attr_t full = *attr;
     /* The kernel already knows . and .., and looks up snapshots separately. */
-    if (reply->plus && next > DOT_ENTRIES && attr->inode != 0) {
+    const uint64_t age = reply->plus && next > DOT_ENTRIES && attr->inode != 0
+                             ? recall_attr (request, self, reply, name, &full)
+                             : UINT64_MAX;
+    if (age != UINT64_MAX) {
         ARRAY_GROW (reply->nodes, reply->cap_nodes, reply->n_nodes);
-        reply->nodes[reply->n_nodes++] = make_entry (request, self, name, attr, &entry);
+        reply->nodes[reply->n_nodes++] =
+            make_entry (request, self, name, &full, age, &entry);
     } else if (request->node->origin.time_id != 0)
         entry_fill_history_stat (request->mount, request->node->origin, attr,
                                  &entry.attr);
@@ -398,10 +455,11 @@ static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *rep
             continue;
         if (rc < 0)
             return rc;
-        if (request->node->origin.time_id == 0)
+        const unsigned time_id = request->node->origin.time_id;
+        if (time_id == 0 && !self->cached)
             name_cache_add (request->mount->name_cache, &self->stamp,
                             at_name (request->node, entry->path), &entry->attr);
-        else if (request->node->origin.time_id != TIME_ID_AT_DIR)
+        else if (time_id != 0 && time_id != TIME_ID_AT_DIR)
             history_reader_remember (request, entry->path, &entry->attr);
         if (!add_entry (request, self, reply, entry->path, &entry->attr,
                         next_offset (request, self)))
@@ -414,7 +472,8 @@ static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
 {
     request_t request;
     dir_t *self = (dir_t *)(uintptr_t)fi->fh;
-    reply_t reply = {.plus = plus, .buf = memory_alloc (size), .size = size};
+    reply_t reply = {
+        .plus = plus, .first = offset == 0, .buf = memory_alloc (size), .size = size};
     dfs_t *dfs;
 
     request_begin (&request, req, id);

@@ -90,6 +90,8 @@ void request_reply (request_t *request, int code)
     request->mount->counters.failures += errnum == EIO;
     if (code == DFS_ENOKEY)
         vaults_log_key_error (request);
+    if (code == DFS_ECANCELED || code == DFS_ETIMEOUT || code == DFS_EUNAVAIL)
+        name_cache_note_abandoned (request->mount->name_cache);
     if (errnum == ESTALE) /* the kernel will look the name up again */
         name_cache_invalidate (request->mount->name_cache, request->node->inode);
     fuse_reply_err (request->req, errnum);

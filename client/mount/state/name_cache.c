@@ -6,6 +6,7 @@
 #include "client/mount/state/name_cache.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,7 +16,8 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define SLOTS       32768
+#define SLOTS       NAME_CACHE_SLOTS
+#define LOG_ROWS    1024
 #define WAYS        8
 #define MAX_AGE     (60 * SEC) /* even an unchanged entry expires at this age */
 #define EVENT_DELAY (50 * MS)  /* the cluster reports a change within this time */
@@ -26,6 +28,11 @@ typedef struct slot {
     name_cache_stamp_t stamp;
     dfs_attr_t attr;
 } slot_t;
+
+typedef struct log_row {
+    uint64_t change, parent;
+    char name[NAME_MAX + 1];
+} log_row_t;
 
 struct name_cache {
     uint64_t cache_ns;
@@ -39,6 +46,9 @@ struct name_cache {
     uint64_t names_changed[SLOTS]; /* by another client, possibly of their entries */
     uint64_t set_changed[SLOTS / WAYS]; /* the last local change of a name in a set */
     slot_t slots[SLOTS];
+    log_row_t log[LOG_ROWS]; /* a ring of the latest local changes of names */
+    uint64_t n_logged;
+    uint64_t uncertain_until; /* monotonic; a change may follow its row in the log */
 };
 
 static size_t slot_of (uint64_t inode)
@@ -200,6 +210,10 @@ void name_cache_invalidate_name (name_cache_t *self, dfs_at_t at)
     pthread_mutex_lock (&self->lock);
     slot_t *slot = find_slot (self, at);
     self->set_changed[set_of (at)] = ++self->changes;
+    log_row_t *row = &self->log[self->n_logged++ % LOG_ROWS];
+    row->change = self->changes;
+    row->parent = at.inode;
+    snprintf (row->name, sizeof row->name, "%s", at.path);
     if (holds (slot, at)) {
         free (slot->name);
         *slot = (slot_t){0};
@@ -212,4 +226,56 @@ void name_cache_flush (name_cache_t *self)
     pthread_mutex_lock (&self->lock);
     self->flushed = ++self->changes;
     pthread_mutex_unlock (&self->lock);
+}
+
+/* --- support for listings --- */
+
+void name_cache_note_abandoned (name_cache_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->uncertain_until = clock_mono () + MAX_AGE;
+    pthread_mutex_unlock (&self->lock);
+}
+
+bool name_cache_is_usable (name_cache_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    const bool usable = self->live && self->cache_ns > EVENT_DELAY;
+    pthread_mutex_unlock (&self->lock);
+    return usable;
+}
+
+/* Returns false if OUT is full. */
+static bool add_change (name_changes_t *out, const log_row_t *row)
+{
+    size_t i = 0;
+
+    while (i < out->n && strcmp (out->names[i], row->name) < 0)
+        i++;
+    if (i < out->n && strcmp (out->names[i], row->name) == 0)
+        return true;
+    if (out->n == NAME_CHANGES_MAX)
+        return false;
+    memmove (out->names + i + 1, out->names + i, (out->n++ - i) * sizeof *out->names);
+    memcpy (out->names[i], row->name, sizeof row->name);
+    return true;
+}
+
+bool name_cache_own_changes (name_cache_t *self, uint64_t dir,
+                             const name_cache_stamp_t *stamp, name_changes_t *out)
+{
+    if (!name_cache_is_usable (self) || clock_mono () - stamp->at >= MAX_AGE)
+        return false;
+    pthread_mutex_lock (&self->lock);
+    bool known = stamp->at >= self->uncertain_until &&
+                 stamp->changes >= self->flushed &&
+                 stamp->changes >= self->names_changed[slot_of (dir)] &&
+                 stamp->changes >= self->log[self->n_logged % LOG_ROWS].change;
+    out->until = self->changes;
+    out->n = 0;
+    for (const log_row_t *row = self->log; known && row < self->log + LOG_ROWS; row++)
+        if (row->parent == dir && row->change > stamp->changes)
+            known = add_change (out, row);
+    pthread_mutex_unlock (&self->lock);
+    return known;
 }

@@ -7,7 +7,11 @@
 #ifndef CLIENT_MOUNT_STATE_NAME_CACHE_H
 #define CLIENT_MOUNT_STATE_NAME_CACHE_H
 
+#include <limits.h>
+
 #include "client/lib/dfs.h"
+
+enum { NAME_CACHE_SLOTS = 32768, NAME_CHANGES_MAX = 64 };
 
 typedef struct name_cache name_cache_t;
 
@@ -47,5 +51,20 @@ void name_cache_invalidate (name_cache_t *self, uint64_t inode);
 void name_cache_invalidate_name (name_cache_t *self, dfs_at_t at);
 /* Records a change by this mount that may affect any entry. */
 void name_cache_flush (name_cache_t *self);
+/* Records that a request has ended without a result, so it may take effect later. */
+void name_cache_note_abandoned (name_cache_t *self);
+/* Returns false if the cache cannot return any entry. */
+bool name_cache_is_usable (name_cache_t *self);
+
+typedef struct name_changes {
+    uint64_t until; /* the value of the change counter */
+    size_t n;
+    char names[NAME_CHANGES_MAX][NAME_MAX + 1]; /* sorted and distinct */
+} name_changes_t;
+
+/* Finds the names in DIR that this mount has invalidated since STAMP. Returns false if
+ * other names may have changed too, or if STAMP has expired. */
+bool name_cache_own_changes (name_cache_t *self, uint64_t dir,
+                             const name_cache_stamp_t *stamp, name_changes_t *out);
 
 #endif

@@ -37,6 +37,11 @@ typedef struct node {
     /* See request/node_xattrs.h. */
     atomic_ullong xattrs_valid_until, reported_acl;
     atomic_bool lacks_xattrs; /* known only on the mount of a backup */
+    /* See request/listings.c. LOOKUPS counts the names in this directory that the
+     * brokers have found since the monotonic time LOOKUPS_SINCE. */
+    atomic_ullong names_estimate, lookups_since;
+    atomic_uint lookups;
+    atomic_bool prefetched;
     /* See request/verdicts.c. The times are monotonic, and belong to directories. */
     atomic_ullong guarded_until, names_cached_until;
     atomic_bool enforced;     /* the node is in a tree that limits callers */

@@ -1,0 +1,104 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Cached listings save requests, and are neither wrong nor shown to the wrong user"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/office.sh"
+fuse_prereq
+skip_all_without FUSE
+umask 022
+steps=300
+test -z "$DFS_LONG" || steps=5000
+seed=${MODEL_SEED:-$$}
+
+# fill DIRECTORY N
+fill () {
+    mkdir -p "$1" && (cd "$1" && seq "$2" | xargs touch)
+}
+# search MOUNT SEED STEPS SECONDS
+search () {
+    python3 -B "$srcdir/t/mount/listings.py" "$1" uncached "$2" "$3" "$4" >steps.log
+}
+# count COMMAND…: sets $lists and $stats to the numbers of these requests, and $seconds to the duration.
+count () {
+    count_from=$(($(wc -l <c/logs/b1.log) + 1)) && seconds=$(date +%s) && "$@" >out || return
+    seconds=$(($(date +%s) - seconds + 1))
+    lists=$(tail -n +$count_from c/logs/b1.log | grep -c " request .*kind=list ")
+    stats=$(tail -n +$count_from c/logs/b1.log | grep -c " request .*kind=stat ")
+    echo "$lists listings and $stats lookups in $seconds s"
+}
+save_and_list () {
+    for i in $(seq 10); do
+        echo "$i" >mnt/large/tmp && mv mnt/large/tmp "mnt/large/new$i" && ls mnt/large >names &&
+            grep -x "new$i" names && ! grep -x tmp names || return 1
+    done
+}
+has_names () {
+    test "$(find "$2" -mindepth 1 -maxdepth 1 | wc -l)" = "$1"
+}
+case_failed () {
+    tail -n 30 steps.log
+}
+
+test_expect_success 'a shared mount has large and small directories' '
+    cluster_make c --workers 1 --replicas 1 && printf "log\n    level = debug\n" >>c/cluster.cfg && patient &&
+    dfs-cluster start c && office_up && dfs-client share --enforce-modes /office &&
+    fill tree/x 300 && fill tree/y 300 && fill tree/large 1500 && fill tree/small 40 && fill tree/secret 100 &&
+    dfs-client sync tree/ :/office && office_mount mnt cache=1m && office_mount uncached cache=0s
+'
+
+test_expect_success 'ten saves, each followed by a listing, fetch one listing' '
+    count save_and_list && test $lists -ge 1 && test $lists -le $((1 + seconds / 30))
+'
+
+test_expect_success 'a listing shows the change of another client at once' '
+    for i in 1 2 3; do
+        mkdir uncached/large/foreign && has_names 1511 mnt/large &&
+        rmdir uncached/large/foreign && has_names 1510 mnt/large || return 1
+    done
+'
+
+test_expect_success 'a listing is right after more changes than the mount remembers' '
+    rm mnt/large/new1 && seq -f mnt/large/%g 70 | xargs rm && has_names 1439 mnt/large &&
+    rm mnt/large/new2 && perl -e "rmdir q(mnt/secret) for 1 .. 1100" && has_names 1438 mnt/large
+'
+
+test_expect_success 'files that have changed since a cached listing are not looked up one by one' '
+    ls mnt/x >out && chmod 640 uncached/x/* && wait_until 60 eval "ls -l mnt/x/99 | grep ^-rw-r-----" &&
+    count ls -l mnt/x && test "$(grep -c ^-rw-r----- out)" = 300 && test $stats -le $((30 + 4 * seconds))
+'
+
+test_expect_success 'a few lookups list a small directory, but a missing name asks the broker' '
+    count stat $(seq -f mnt/small/%g 40) && test $lists = 1 && test $stats -le $((8 + 4 * seconds)) &&
+    count test ! -e mnt/small/new && test $stats -ge 1 && touch uncached/small/new && test -e mnt/small/new
+'
+
+test_expect_success 'lookups do not list a large directory' '
+    umount mnt && office_mount mnt && count stat $(seq -f mnt/large/%g 101 160) && test $lists = 0
+'
+
+test_expect_success "random changes leave no wrong listing (MODEL_SEED=$seed repeats them)" '
+    search mnt $seed $steps 30
+'
+
+test_expect_success 'the search finds a planted fault in the change feed' '
+    (export LD_PRELOAD=$builddir/t/lib/badfeed.so && office_mount faulty) &&
+    test_must_fail search faulty 1 5000 2 2>err && grep "^AssertionError: stale listing" err && umount faulty
+'
+
+test_expect_success setpriv 'a cached listing does not reach a user without permission' '
+    dfs-client share /office/secret --private && dfs-client share /office/secret it --write &&
+    dfs-client share /office/secret anna && umount mnt && office_mount mnt &&
+    wait_until 60 eval "count as_anna ls mnt/secret && test \$lists = 0" && test "$(wc -l <out)" = 100 &&
+    denied as_carl ls mnt/secret
+'
+
+test_expect_success 'a cached listing ends when a mode above it excludes the key of the mount' '
+    mkdir mnt/above own && mv mnt/y mnt/above && dfs-mount -u carl -o cache=1h /office "$PWD/own" &&
+    exec 8<own/above/y && wait_until 60 eval "count ls /dev/fd/8/ && test \$lists = 0" &&
+    chmod 700 mnt/above && denied ls /dev/fd/8/ && exec 8<&- && umount own
+'
+
+test_expect_success 'the cluster stops cleanly' 'umount mnt uncached && cluster_down c'
+
+test_done
