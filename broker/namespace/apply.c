@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/access/restore_gate.h"
@@ -333,6 +334,8 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     ns->term = term;
     ns->dirty = true;
     state_hash_remember (ns);
+    if (attr && op.previous)
+        set_field (*result, previous, op.previous);
     rc = hand_over (arena, result, err);
     return rc < 0 || !attr ? rc : tell_attributes (ns, op.user, arena, *result, err);
 }
@@ -349,6 +352,28 @@ int namespace_entry_failed (uint64_t index, dfs_error_t *err)
                  n, n);
 }
 
+/* Decides ENTRY, a restore or a lock test, at the log time NOW without writing. */
+static int preview (namespace_t *ns, const Dfs__Entry *entry, uint64_t now,
+                    Dfs__OpResult *result, dfs_error_t *err)
+{
+    op_t op = {.ns = ns,
+               .view = &ns->view,
+               .index = ns->applied + 1,
+               .time = MAX (now, ns->counters[C_TIME]),
+               .session = entry->session,
+               .user = entry->user,
+               .asker = entry->user,
+               .scratch = ns->scratch,
+               .result = result};
+    const int rc = authorize (&op, entry, entry->op, err);
+
+    if (rc < 0)
+        return rc;
+    return entry->op->op_case == DFS__OP__OP_LOCK
+               ? op_lock (&op, entry->op->lock, err)
+               : restore_preview (&op, entry->op->restore, err);
+}
+
 int namespace_preview (namespace_t *ns, const void *data, size_t len, dfs_error_t *err)
 {
     Dfs__OpResult result = DFS__OP_RESULT__INIT;
@@ -358,17 +383,22 @@ int namespace_preview (namespace_t *ns, const void *data, size_t len, dfs_error_
     arena_reset (ns->scratch);
     const Dfs__Entry *entry =
         dfs__entry__unpack (arena_allocator (ns->scratch), len, data);
-    if (!entry)
-        return refuse (err, DFS_ENOMEM);
-    op_t op = {.ns = ns,
-               .view = &ns->view,
-               .index = ns->applied + 1,
-               .time = ns->counters[C_TIME],
-               .session = entry->session,
-               .user = entry->user,
-               .asker = entry->user,
-               .scratch = ns->scratch,
-               .result = &result};
-    const int rc = authorize (&op, entry, entry->op, err);
-    return rc < 0 ? rc : restore_preview (&op, entry->op->restore, err);
+    return entry ? preview (ns, entry, 0, &result, err) : refuse (err, DFS_ENOMEM);
+}
+
+int namespace_test_lock (namespace_t *ns, const Dfs__Entry *entry, Dfs__Lock *conflict,
+                         dfs_error_t *err)
+{
+    Dfs__OpResult result = DFS__OP_RESULT__INIT;
+
+    assert (entry->op->lock->test);
+    if (ns->view.broken || !ns->seeded || state_begin (ns, err) < 0)
+        return refuse (err, DFS_EAGAIN);
+    arena_reset (ns->scratch);
+    const int rc = preview (ns, entry, entry->time_ns, &result, err);
+    if (rc != DFS_EINUSE || !result.lock)
+        return rc;
+    result.lock->base = conflict->base; /* unknown fields are in the scratch arena */
+    *conflict = *result.lock;
+    return 0;
 }

@@ -139,6 +139,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/dirkey.c broker/namespace/records/dirkey.h \
 	broker/namespace/records/key_roots.c broker/namespace/records/key_roots.h \
 	broker/namespace/ops/dirkey_access.c broker/namespace/ops/dirkey_access.h \
+	broker/namespace/query/extent_page.c broker/namespace/query/extent_page.h \
 	broker/namespace/query/key_lookup.c \
 	broker/namespace/query/erase_check.c broker/namespace/query/erase_check.h \
 	broker/namespace/query/shred_check.c broker/namespace/query/shred_check.h \

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Clients' point look-ups: stat, open, extents, and where the chunks of a file are. An
  * answer is kept below what one envelope may hold; the rest is asked for again. */
-#include <assert.h>
 #include <string.h>
 
+#include "broker/namespace/query/extent_page.h"
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -11,8 +11,6 @@
 #include "msgs/auth/keys.h"
 #include "msgs/check.h"
 
-#define EXTENT_PAGE  512
-#define EXTENT_BYTES 200               /* packed, at most */
 #define ATTR_BYTES   240               /* packed, without a symlink's target */
 #define HANDLE_LIFE  (24 * 3600 * SEC) /* its version is kept by history, or gone */
 #define LOCATE_LIMIT 256
@@ -47,6 +45,31 @@ static int stat_one (tables_t *tables, job_t *job, const where_t *where, uint64_
               : namespace_stat_at (tables->ns, at, where, how, job->out, attr, err);
 }
 
+static int test_lock (tables_t *tables, job_t *job, Dfs__StatReply *reply,
+                      dfs_error_t *err)
+{
+    const Dfs__Stat *ask = job->env->stat;
+    Dfs__OpLock body = DFS__OP_LOCK__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    if (ask->n_path_bases != 1 || ask->at)
+        return fail (err, DFS_EPROTO, "a lock test needs one current inode");
+    body.inode = ask->path_bases[0];
+    body.lock = ask->lock;
+    body.test = true;
+    op.op_case = DFS__OP__OP_LOCK;
+    op.lock = &body;
+    const Dfs__Entry entry = {.time_ns = job->log_time,
+                              .session = job->session,
+                              .user = job->user,
+                              .caller_uid = ask->lock_uid,
+                              .op = &op};
+    reply->lock = message_new (job->out, lock);
+    reply->lock->type = DFS__LOCK_TYPE__LOCK_NONE;
+    const int rc = check_op (&op, false, err);
+    return rc < 0 ? rc : namespace_test_lock (tables->ns, &entry, reply->lock, err);
+}
+
 static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Stat *ask = job->env->stat;
@@ -57,6 +80,8 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     const ProtobufCBinaryData *id = ask->has_version_id ? &ask->version_id : NULL;
     size_t room = ANSWER_ROOM;
 
+    if (ask->lock)
+        return test_lock (tables, job, reply, err);
     if (ask->below && (ask->at || id))
         return fail (err, DFS_EINVAL,
                      "only the current tree can be searched for an inode");
@@ -104,81 +129,7 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     return DFS_OK;
 }
 
-/* --- extents, with inline bytes, as far as they fit --- */
-
-typedef struct page {
-    Dfs__Extent **extents;
-    size_t n;
-    bool more;
-    Dfs__InlineData **inlined;
-    size_t n_inlined;
-} page_t;
-
-static int add_inline (tables_t *tables, arena_t *arena, const Dfs__Extent *e,
-                       size_t *room, page_t *page, dfs_error_t *err)
-{
-    const void *data;
-    size_t len;
-
-    if (e->digest.len != 32)
-        return fail (err, DFS_EDAMAGED,
-                     "the metadata is damaged: an inline extent has no digest");
-    for (size_t i = 0; i < page->n_inlined; i++) {
-        if (memcmp (page->inlined[i]->digest.data, e->digest.data, 32) == 0)
-            return 1;
-    }
-    int rc = namespace_inline (tables->ns, e->digest.data, &data, &len, err);
-    if (rc < 0)
-        return rc;
-    if (rc == 0)
-        return fail (
-            err, DFS_EDAMAGED,
-            "the metadata is damaged: the inline content of the file is missing");
-    if (len + 64 > *room)
-        return 0;
-    *room -= len + 64;
-    Dfs__InlineData *d = message_new (arena, inline_data);
-    d->digest = e->digest;
-    d->data.data = arena_dup (arena, data, len);
-    d->data.len = len;
-    assert (d->data.data);
-    page->inlined[page->n_inlined++] = d;
-    return 1;
-}
-
-/* Takes what fits into *ROOM; a page that was cut says `more`. */
-static int read_page (tables_t *tables, arena_t *arena, uint64_t inode,
-                      uint64_t version, uint64_t offset, size_t *room, page_t *page,
-                      dfs_error_t *err)
-{
-    size_t max = *room / EXTENT_BYTES;
-
-    memset (page, 0, sizeof *page);
-    if (max > EXTENT_PAGE)
-        max = EXTENT_PAGE;
-    if (max == 0) {
-        page->more = true;
-        return DFS_OK;
-    }
-    int rc = namespace_extents (tables->ns, inode, version, offset, max, arena,
-                                &page->extents, &page->n, &page->more, err);
-    if (rc < 0)
-        return rc;
-    *room -= page->n * EXTENT_BYTES;
-    page->inlined = arena_need (arena, page->n * sizeof *page->inlined);
-    for (size_t i = 0; i < page->n; i++) {
-        if (page->extents[i]->kind != DFS__EXTENT_KIND__EXTENT_INLINE)
-            continue;
-        rc = add_inline (tables, arena, page->extents[i], room, page, err);
-        if (rc < 0)
-            return rc;
-        if (rc == 0) {
-            page->n = i;
-            page->more = true;
-        }
-    }
-    return DFS_OK;
-}
+/* --- open and extents --- */
 
 /* Finds the attributes of path I of an Open. */
 static int find_file (tables_t *tables, job_t *job, size_t i, Dfs__Attr **attr,
@@ -236,9 +187,9 @@ static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
     handle_pack (&handle, tables->handle_key, r->handle.data);
     if (job->env->open->verify)
         return DFS_OK;
-    page_t page;
-    rc =
-        read_page (tables, job->out, handle.inode, handle.version, 0, room, &page, err);
+    extent_page_t page;
+    rc = extent_page_read (tables->ns, job->out, &handle, 0, job->env->open->data_end,
+                           room, &page, err);
     if (rc == DFS_OK && page.n == 0 && page.more)
         rc = fail (err, DFS_EAGAIN,
                    "the reply is full: request the remaining paths again");
@@ -306,12 +257,12 @@ static int do_extents (tables_t *tables, job_t *job, void *out, dfs_error_t *err
     Dfs__ExtentsReply *reply = out;
     size_t room = ANSWER_ROOM;
     handle_t handle;
-    page_t page;
+    extent_page_t page;
     int rc = take_handle (tables, job, &ask->handle, &handle, err);
 
     if (rc == DFS_OK)
-        rc = read_page (tables, job->out, handle.inode, handle.version, ask->offset,
-                        &room, &page, err);
+        rc = extent_page_read (tables->ns, job->out, &handle, ask->offset,
+                               ask->data_end, &room, &page, err);
     if (rc < 0)
         return rc;
     reply->extents = page.extents;
@@ -387,8 +338,8 @@ static Dfs__LocatedChunk *located (tables_t *tables, arena_t *arena,
 /* A page of the file that DATA is a handle of, from OFFSET on, and where the next one
  * begins: 0 behind the last. */
 static int read_extents (tables_t *tables, job_t *job, const ProtobufCBinaryData *data,
-                         uint64_t offset, size_t limit, page_t *page, uint64_t *next,
-                         dfs_error_t *err)
+                         uint64_t offset, size_t limit, extent_page_t *page,
+                         uint64_t *next, dfs_error_t *err)
 {
     handle_t handle;
     int rc = take_handle (tables, job, data, &handle, err);
@@ -409,7 +360,7 @@ static int do_locate (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     size_t limit =
         ask->has_limit && ask->limit < LOCATE_LIMIT ? ask->limit : LOCATE_LIMIT;
     Dfs__Located *reply = out;
-    page_t page;
+    extent_page_t page;
     int rc = read_extents (tables, job, &ask->handle, ask->offset, limit ? limit : 1,
                            &page, &reply->next_offset, err);
 
@@ -432,7 +383,7 @@ static int do_verify (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Verify *ask = job->env->verify;
     size_t limit = CORE_VERIFY_KEYS;
-    page_t page;
+    extent_page_t page;
 
     (void)out;
     if (ask->has_limit && ask->limit > 0 && ask->limit < limit)

@@ -43,6 +43,7 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
     rc = inode_must (op->view, op->scratch, at.inode, &plan->rec, err);
     if (rc < 0)
         return rc;
+    op->previous = plan->rec->version;
     if (w->has_expected_generation && namespace_level (op->ns) >= FEATURE_GENERATIONS &&
         w->expected_generation != plan->rec->generation)
         return fail_reason (err, DFS_ESTALE, REASON_FILE_REPLACED);
