@@ -128,6 +128,15 @@ dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err);
  * further request. */
 dfs_file_t *dfs_file_open_read (dfs_t *dfs, dfs_at_t at, bool prefetch,
                                 dfs_xattr_t *xattrs, size_t n, dfs_error_t *err);
+/* This flag makes dfs_file_open_at prefetch a small file in the same way. */
+#define DFS_O_PREFETCH (1 << 30)
+/* Returns the version of FILE, or 0 if any change that it has seen since the open may
+ * not be its own, or was discarded. It sends no request, and takes no lock. */
+uint64_t dfs_file_own_version (const dfs_file_t *file);
+/* Works like dfs_file_merge between the offsets FROM and TO. Elsewhere, it rewrites
+ * only ranges of which small writes make up a quarter. */
+int64_t dfs_file_merge_dense (dfs_file_t *file, uint64_t from, uint64_t to,
+                              dfs_error_t *err);
 /* Picks up the appends and in-place writes of other clients. Unlike dfs_file_refresh,
  * it stays with the old content of a file that was replaced or removed; nlink is 0
  * then. */

@@ -61,15 +61,17 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
     if (rc == 0 && attr_layout (result->attr) >= self->attr.layout) {
         if (self->sending.append && !overlay_is_empty (&self->sending))
             self->size_before_append = file_base_size (self);
+        if (result->attr->version != self->attr.version)
+            self->own_version = 0;
+        if (attr_layout (result->attr) != self->attr.layout)
+            extents_clear (&self->extents);
         attr_take (result->attr, &self->attr);
         version_info_of_attr (result->attr, &self->object);
         if (result->attr->object && result->attr->object->draft)
             self->has_draft = true;
         memcpy (self->handle, result->handle.data, result->handle.len);
         self->handle_len = result->handle.len;
-        extents_t before = self->extents;
-        self->extents = extents;
-        extents = before;
+        extents_cache (&self->extents, &extents);
     }
     pthread_mutex_unlock (&self->lock);
     extents_clear (&extents);
@@ -208,6 +210,11 @@ uint64_t dfs_file_size (const dfs_file_t *file)
     uint64_t size = overlay_size (&self->dirty, sent);
     pthread_mutex_unlock (&self->lock);
     return size;
+}
+
+uint64_t dfs_file_own_version (const dfs_file_t *self)
+{
+    return self->own_version;
 }
 
 /* --- all of it --- */

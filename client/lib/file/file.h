@@ -57,6 +57,7 @@ struct dfs_file {
     uint64_t key_id;          /* later replies of a broker cannot change the key */
     uint64_t chunk_size;      /* runs of written data end at multiples of this size */
     atomic_bool locks_lost;   /* the file must be reopened before it can be written */
+    atomic_ullong own_version; /* see dfs_file_own_version */
     atomic_bool key_outdated; /* the last open lacked the newest key generation */
     atomic_bool has_draft;    /* the current version may be a draft of this session */
     atomic_bool wrote_draft;  /* this open file has made that draft */
@@ -73,7 +74,7 @@ struct dfs_file {
     dfs_version_info_t object; /* as of the last load */
     uint8_t handle[256];  /* authorizes reads of that version */
     size_t handle_len;    /* 0 if the handle is missing or outdated */
-    extents_t extents;    /* a cache, filled by the last read that missed it */
+    extents_t extents;    /* a cache, filled by the reads that missed it */
     read_ahead_t ahead;
     overlay_t dirty;
     overlay_t sending; /* the changes that are being committed */

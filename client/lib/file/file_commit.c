@@ -79,6 +79,9 @@ static void apply_result (file_commit_t *self)
     overlay_drop_committed (self->runs, self->entry.n_runs);
     file->size_before_append = UINT64_MAX;
     file_account_memory (file);
+    if (file->own_version)
+        file->own_version =
+            self->entry.pending.previous == file->own_version ? attr.version : 0;
     if (attr.layout >= file->attr.layout &&
         (attr.generation == file->attr.generation || self->entry.rewrites)) {
         file->attr = attr;
@@ -296,6 +299,7 @@ void file_discard_changes (dfs_file_t *self)
     overlay_clear (&self->dirty);
     self->size_before_append = UINT64_MAX;
     self->set_fields = self->sent_fields = 0;
+    self->own_version = 0;
     file_account_memory (self);
 }
 

@@ -60,11 +60,8 @@ static int load_extents (dfs_file_t *self, uint64_t offset, dfs_error_t *err)
     if (rc == DFS_ESTALE)
         rc = file_reload (self, err);
     pthread_mutex_lock (&self->lock);
-    if (loaded && version.layout == self->attr.layout) {
-        extents_t previous = self->extents;
-        self->extents = page;
-        page = previous;
-    }
+    if (loaded && version.layout == self->attr.layout)
+        extents_cache (&self->extents, &page);
     extents_clear (&page);
     return rc;
 }

@@ -6,24 +6,39 @@
  * functions. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
 #include "common/memory.h"
 #include "common/units.h"
 
-#define SMALL_EXTENT (64 * KIB) /* a span with a smaller average extent is merged */
+#define SMALL_EXTENT (64 * KIB) /* a fragment is an extent of a smaller chunk */
+#define FRAGMENT_MIN (4 * KIB)  /* each counts this much, which bounds their number */
+#define DENSE_FACTOR 4          /* bytes rewritten for each byte of fragments */
 
 /* Adjacent extents without a hole, which together fit into one chunk. */
 typedef struct span {
     uint64_t offset, length;
     size_t n;
+    uint64_t fragments; /* their bytes, except for the first extent, which may be old */
+    uint64_t head;      /* the length without the fragments at the end */
     uint32_t generation; /* the oldest key generation of its extents */
 } span_t;
 
-static bool is_fragmented (const span_t *span)
+/* Selects the spans to rewrite. */
+typedef struct selection {
+    uint32_t generation; /* if not 0, the spans with an older key generation */
+    uint64_t from, to;   /* otherwise, as in dfs_file_merge_dense */
+} selection_t;
+
+static bool is_selected (const span_t *span, selection_t which)
 {
-    return span->n > 1 && span->length / span->n < SMALL_EXTENT;
+    if (which.generation)
+        return span->n > 0 && span->generation < which.generation;
+    return span->n > 1 && span->length / span->n < SMALL_EXTENT &&
+           (span->fragments * DENSE_FACTOR >= span->length ||
+            (span->offset >= which.from && span->offset + span->length <= which.to));
 }
 
 /* Extends SPAN to the end of EXTENT, which may start before the span. An empty span
@@ -36,6 +51,10 @@ static bool span_add (const dfs_file_t *self, span_t *span, const extent_t *exte
         (extent->kind == EXTENT_HOLE || end - span->offset > self->chunk_size))
         return false;
     span->length = end - span->offset;
+    if (extent->chunk_length >= SMALL_EXTENT)
+        span->head = span->length;
+    else if (span->n > 0)
+        span->fragments += MAX (extent->length, FRAGMENT_MIN);
     if (span->n++ == 0 || extent->cipher.generation < span->generation)
         span->generation = extent->cipher.generation;
     if (extent->kind == EXTENT_HOLE)
@@ -71,31 +90,34 @@ static int merge_span (dfs_file_t *self, const file_version_t *version,
     return rc;
 }
 
-/* Replaces SPAN with the longest span of VERSION that follows it. */
-static int next_span (dfs_file_t *self, const file_version_t *version, span_t *span,
-                      dfs_error_t *err)
+/* Replaces SPAN with the longest following span of VERSION. PAGE caches extents. */
+static int next_span (dfs_file_t *self, const file_version_t *version, extents_t *page,
+                      span_t *span, dfs_error_t *err)
 {
     int rc = 0;
     bool complete = false;
 
     *span = (span_t){.offset = span->offset + span->length};
     while (rc == 0 && !complete && span->offset + span->length < version->size) {
-        extents_t page = {0};
-        rc = file_fetch_extents (self->dfs, version, span->offset + span->length, &page,
-                                 err);
-        complete = page.n == 0;
-        for (size_t i = 0; i < page.n && !complete; i++)
-            complete = !span_add (self, span, &page.list[i]);
-        extents_clear (&page);
+        const uint64_t at = span->offset + span->length;
+        if (!extents_find (page, at)) {
+            extents_clear (page);
+            rc = file_fetch_extents (self->dfs, version, at, page, err);
+        }
+        const extent_t *extent = extents_find (page, at);
+        if (rc == 0 && !extent)
+            rc = fail (err, DFS_EPROTO,
+                       "the broker's extent list ends before the end of the file");
+        complete = !extent || !span_add (self, span, extent);
     }
     return rc;
 }
 
-/* Rewrites the spans that are older than the key GENERATION, or the fragmented spans if
- * GENERATION is 0. Returns their number. */
-static int64_t rewrite_spans (dfs_file_t *self, uint32_t generation, dfs_error_t *err)
+/* Rewrites the selected spans, and returns their number. */
+static int64_t rewrite_spans (dfs_file_t *self, selection_t which, dfs_error_t *err)
 {
     file_version_t version = {.size = UINT64_MAX};
+    extents_t page = {0};
     span_t span = {0};
     int64_t merged = 0;
     call_t outer; /* lets one interruption cancel all nested calls */
@@ -107,27 +129,35 @@ static int64_t rewrite_spans (dfs_file_t *self, uint32_t generation, dfs_error_t
         rc = fail (err, DFS_EINVAL, "the file is not open for writing");
     while (rc == 0 && span.offset + span.length < version.size) {
         if (version.handle_len == 0) { /* at the start, and after each merge */
+            extents_clear (&page);
             rc = file_reload (self, err);
             pthread_mutex_lock (&self->lock);
             file_version (self, &version);
             pthread_mutex_unlock (&self->lock);
         }
         if (rc == 0)
-            rc = next_span (self, &version, &span, err);
-        if (rc == 0 && (generation ? span.n > 0 && span.generation < generation
-                                   : is_fragmented (&span))) {
+            rc = next_span (self, &version, &page, &span, err);
+        if (rc == 0 && is_selected (&span, which)) {
             rc = merge_span (self, &version, &span, err);
             merged += rc == 0;
             version.handle_len = 0;
-        }
+        } else if (span.head > 0 && span.offset + span.length > which.to)
+            span.length = span.head; /* appended fragments get a span of their own */
     }
+    extents_clear (&page);
     call_end (&outer);
     return rc < 0 ? rc : merged;
 }
 
 int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
 {
-    return rewrite_spans (self, 0, err);
+    return dfs_file_merge_dense (self, 0, UINT64_MAX, err);
+}
+
+int64_t dfs_file_merge_dense (dfs_file_t *self, uint64_t from, uint64_t to,
+                              dfs_error_t *err)
+{
+    return rewrite_spans (self, (selection_t){.from = from, .to = to}, err);
 }
 
 int64_t dfs_file_reencrypt (dfs_file_t *self, dfs_error_t *err)
@@ -140,5 +170,7 @@ int64_t dfs_file_reencrypt (dfs_file_t *self, dfs_error_t *err)
         rc = file_find_placement (self, &attr, true, &placement, err);
     const uint32_t generation = placement.key.generation;
     explicit_bzero (&placement, sizeof placement);
-    return rc < 0 || generation <= 1 ? rc : rewrite_spans (self, generation, err);
+    return rc < 0 || generation <= 1
+               ? rc
+               : rewrite_spans (self, (selection_t){.generation = generation}, err);
 }

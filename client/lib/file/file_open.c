@@ -194,7 +194,9 @@ static int load_or_create (dfs_file_t *self, dfs_at_t at, int flags,
                            const dfs_attr_t *attr, dfs_error_t *err)
 {
     bool may_create = (flags & O_CREAT) != 0;
-    int rc = may_create && (flags & O_EXCL) ? DFS_ENOENT : file_load (self, NULL, err);
+    int rc = may_create && (flags & O_EXCL)
+                 ? DFS_ENOENT
+                 : file_load_for_reading (self, flags & DFS_O_PREFETCH, NULL, 0, err);
 
     if (rc != DFS_ENOENT || !may_create)
         return rc;
@@ -206,6 +208,7 @@ static int load_or_create (dfs_file_t *self, dfs_at_t at, int flags,
 static void finish_open (dfs_file_t *self, bool writable)
 {
     self->inode = self->attr.inode;
+    self->own_version = self->attr.version;
     self->path[0] = 0;
     file_fix_key (self);
     self->chunk_size = put_chunk_capacity (

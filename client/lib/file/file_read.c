@@ -113,27 +113,21 @@ int file_read_range (call_t *call, const char *path, uint64_t inode,
 }
 
 /* Works like file_fetch, within CALL. CACHED may hold extents of the range, and is
- * consumed. If it is empty, the extents that the read fetched replace the file's
- * cache. */
+ * consumed. The extents that the read had to fetch enter the file's cache. */
 static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
                   extents_t *cached, file_sink_t to, size_t len, uint64_t offset,
                   dfs_error_t *err)
 {
-    bool missed = cached->n == 0;
+    bool missed = cached->n == 0 || cached->more;
     int rc = file_read_range (call, self->path, self->inode, version, cached, to, len,
                               offset, NULL, err);
-    extents_t extents = *cached;
 
-    memset (cached, 0, sizeof *cached);
     pthread_mutex_lock (&self->lock);
-    if (missed && extents.n <= CACHED_EXTENTS_MAX &&
-        version->layout == self->attr.layout) {
-        extents_t previous = self->extents;
-        self->extents = extents;
-        extents = previous;
-    }
+    if (missed && cached->n <= CACHED_EXTENTS_MAX &&
+        version->layout == self->attr.layout)
+        extents_cache (&self->extents, cached);
     pthread_mutex_unlock (&self->lock);
-    extents_clear (&extents);
+    extents_clear (cached);
     return rc;
 }
 
@@ -262,6 +256,8 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
     for (int reloads = 0;;) {
         pthread_mutex_lock (&self->lock);
         bool ready = make_view (self, buf, len, offset, &view);
+        if (ready && view.len > 0 && reloads == 0)
+            read_ahead_advance (self, offset, view.len);
         pthread_mutex_unlock (&self->lock);
         for (size_t k = 0; ready && rc == 0 && k < view.n; k++)
             rc = read_part (self, &call, &view, &view.parts[k], buf, offset, err);
@@ -275,11 +271,6 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
         rc = file_reload (self, err);
         if (rc < 0)
             break;
-    }
-    if (rc == 0 && got > 0) {
-        pthread_mutex_lock (&self->lock);
-        read_ahead_advance (self, offset, got);
-        pthread_mutex_unlock (&self->lock);
     }
     call_end (&call);
     return rc < 0 ? rc : (ssize_t)got;
@@ -322,6 +313,7 @@ static size_t lend_read_ahead (dfs_file_t *self, size_t len, uint64_t offset,
         n = borrow_all (self, len, offset, parts);
     if (n == 0)
         return 0;
+    read_ahead_advance (self, offset, len);
     pthread_mutex_unlock (&self->lock);
     for (int i = 0; i < n; i++)
         list[i] = (struct iovec){(void *)(uintptr_t)parts[i].data, parts[i].len};
@@ -329,7 +321,6 @@ static size_t lend_read_ahead (dfs_file_t *self, size_t len, uint64_t offset,
     pthread_mutex_lock (&self->lock);
     for (int i = 0; i < n; i++)
         read_ahead_release (self, &parts[i]);
-    read_ahead_advance (self, offset, len);
     return len;
 }
 

@@ -14,6 +14,8 @@
 #include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
+#include "msgs/features.h"
+#include "msgs/reason.h"
 #include "msgs/transport/envelope.h"
 
 #define BACKOFF_MIN   (2 * MS)
@@ -200,18 +202,20 @@ void lock_table_release_all (dfs_t *dfs)
 
 /* --- dfs_lock --- */
 
+static void copy_lock (const Dfs__Lock *from, dfs_lock_t *lock)
+{
+    lock->type = (enum dfs_lock_type)from->type;
+    lock->owner = from->owner;
+    lock->offset = from->offset;
+    lock->length = from->length;
+    lock->flock = from->flock;
+    lock->pid = from->pid;
+}
+
 static void on_lock_result (void *arg, const Dfs__OpResult *result)
 {
-    dfs_lock_t *lock = arg;
-
-    if (!result->lock)
-        return;
-    lock->type = (enum dfs_lock_type)result->lock->type;
-    lock->owner = result->lock->owner;
-    lock->offset = result->lock->offset;
-    lock->length = result->lock->length;
-    lock->flock = result->lock->flock;
-    lock->pid = result->lock->pid;
+    if (result->lock)
+        copy_lock (result->lock, arg);
 }
 
 /* Returns true if the owner of LOCK already holds a lock on any part of its range. */
@@ -271,6 +275,35 @@ static int wait_for_undo (call_t *call, dfs_error_t *err)
     return 0;
 }
 
+static int on_test_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+{
+    if (env->body_case != DFS__ENVELOPE__BODY_STAT_REPLY || !env->stat_reply->lock)
+        return fail (err, DFS_EVERSION, "the broker has ignored a lock test");
+    if (env->stat_reply->lock->type == DFS__LOCK_TYPE__LOCK_NONE)
+        return 0;
+    copy_lock (env->stat_reply->lock, arg);
+    return fail_reason (err, DFS_EINUSE, REASON_FILE_LOCKED);
+}
+
+/* Sends TEST as a read. Returns DFS_EVERSION if it must be sent as a change. */
+static int test_by_read (call_t *call, Dfs__OpLock *test, dfs_lock_t *conflict,
+                         dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Stat body = DFS__STAT__INIT;
+    ProtobufCBinaryData path = at_path ((dfs_at_t){0, ""});
+
+    if (client_facts (call->dfs).level_max < FEATURE_LOCK_READS || call->dfs->at)
+        return DFS_EVERSION;
+    body.paths = &path;
+    body.path_bases = &test->inode;
+    body.n_paths = body.n_path_bases = 1;
+    body.lock = test->lock;
+    message_tell (&body, lock_uid, call->caller.author_only ? 0 : call->caller.uid);
+    envelope_put (&env, &body.base);
+    return call_ask (call, &env, 0, on_test_reply, conflict, err);
+}
+
 int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test,
               dfs_error_t *err)
 {
@@ -296,6 +329,11 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
     body.has_test = body.test = test;
     op.op_case = DFS__OP__OP_LOCK;
     op.lock = &body;
+    if (test && !wait &&
+        (rc = test_by_read (&call, &body, lock, err)) != DFS_EVERSION) {
+        call_end (&call);
+        return rc;
+    }
     if (!test && lock->type != DFS_LOCK_NONE) {
         client_hold (dfs);
         if ((rc = wait_for_undo (&call, err)) < 0) {

@@ -52,6 +52,7 @@ static void on_reply (change_t *change, int code, const Dfs__OpResult *result,
 
     if (result && result->attr)
         attr_take (result->attr, &pending->attr);
+    pending->previous = result ? result->previous : 0;
     pending->versioned = result && result->object;
     finish (pending, code, err);
 }

@@ -21,6 +21,7 @@ typedef struct pending_change {
     bool finished;
     int code;
     dfs_error_t err;
+    uint64_t previous; /* as in OpResult; 0: unknown */
     bool versioned;  /* the change has made a version in a bucket */
     dfs_attr_t attr; /* after the change; inode 0 if the reply had no attributes */
 } pending_change_t;

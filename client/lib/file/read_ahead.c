@@ -21,6 +21,7 @@
 #define PIECE_MAX   (4 * MIB)  /* pieces end at multiples of this, like most chunks */
 /* The reads of several threads may arrive this far out of order. */
 #define REORDER_SLACK (4 * MIB)
+#define GAP_MAX       (16 * MIB) /* the same with a gap; an SMB read has 8 MiB */
 #define QUEUED_MAX                                                                     \
     (100 * MS) /* the longest wait for a piece that has no thread yet                  \
                 */
@@ -67,7 +68,7 @@ void read_ahead_clear (dfs_file_t *file)
 
     while ((piece = TAILQ_FIRST (&file->ahead.pieces)))
         drop_piece (file, piece);
-    file->ahead.sequential_reads = 0;
+    file->ahead.bytes = 0;
 }
 
 /* --- fetching --- */
@@ -208,7 +209,7 @@ static uint64_t requested_end (const dfs_file_t *file)
  * applies only if other files use almost none of the budget. */
 static uint64_t window_size (const dfs_file_t *file)
 {
-    uint64_t window = file->ahead.next - file->ahead.start, own = 0;
+    uint64_t window = file->ahead.bytes, own = 0;
     const piece_t *piece;
 
     TAILQ_FOREACH (piece, &file->ahead.pieces, link)
@@ -223,19 +224,26 @@ void read_ahead_advance (dfs_file_t *file, uint64_t offset, size_t len)
 {
     read_ahead_t *self = &file->ahead;
     piece_t *first = TAILQ_FIRST (&self->pieces);
-    bool sequential =
-        offset + REORDER_SLACK >= self->next && offset <= self->next + REORDER_SLACK;
+    const bool has_gap = self->bytes < self->next - self->start;
+    const bool sequential =
+        find_piece (file, offset) ||
+        (offset + (has_gap ? GAP_MAX : REORDER_SLACK) >= self->next &&
+         offset <= self->next + GAP_MAX);
 
     if (!sequential || (first && first->layout != file->attr.layout))
         read_ahead_clear (file);
-    if (self->sequential_reads++ == 0)
+    if (self->bytes == 0)
         self->start = self->next = offset;
+    self->bytes += len;
+    self->start = offset < self->start ? offset : self->start;
     self->next = offset + len > self->next ? offset + len : self->next;
     while ((first = TAILQ_FIRST (&self->pieces)) &&
-           first->offset + first->len + REORDER_SLACK < self->next)
+           first->offset + first->len + GAP_MAX < offset)
         drop_piece (file, first);
-    /* A file of dfs_file_open gets no read-ahead, because it may outlive its handle. */
-    if (self->sequential_reads == 1 || file->inode == 0)
+    /* A file of dfs_file_open gets no read-ahead, because it may outlive its handle.
+     * Reads that cover less than half of their range are random. */
+    if (self->bytes == len || file->inode == 0 ||
+        self->bytes < (self->next - self->start) / 2)
         return;
     uint64_t window = window_size (file), until = self->next + window;
     /* A wide window is refilled by halves, because chunks that are requested together

@@ -20,7 +20,7 @@ TAILQ_HEAD (read_ahead_pieces, read_ahead_piece);
 typedef struct read_ahead {
     struct read_ahead_pieces pieces; /* sorted by offset */
     uint64_t start, next;            /* the range that was read sequentially */
-    unsigned sequential_reads;       /* the number of reads in that range */
+    uint64_t bytes;                  /* the total of the reads in that range */
 } read_ahead_t;
 
 /* Borrowed read-ahead data, which stays valid until read_ahead_release. */
@@ -40,7 +40,8 @@ bool read_ahead_borrow (struct dfs_file *file, uint64_t layout, size_t len,
 /* Returns borrowed data. A piece is freed once it has been read completely. */
 void read_ahead_release (struct dfs_file *file, const read_ahead_ref_t *ref);
 /* Records a read of LEN bytes at OFFSET, and starts to fetch the following data if the
- * reads are sequential. */
+ * reads are sequential. Call it before the reader gets the data: afterward, the thread
+ * may be delayed until the read looks like a seek. */
 void read_ahead_advance (struct dfs_file *file, uint64_t offset, size_t len);
 /* Drops all read-ahead data of FILE. */
 void read_ahead_clear (struct dfs_file *file);

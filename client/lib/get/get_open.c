@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Opening what is fetched: handles, attributes, extents. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/get/get.h"
 #include "client/lib/util/attr.h"
@@ -8,6 +9,7 @@
 
 #define OPEN_BATCH  64
 #define OPEN_FLIGHT 4
+#define DATA_MIN    (32 * KIB) /* consecutive small reads share one page of extents */
 
 static void take_attr (get_file_t *file, const Dfs__Attr *attr)
 {
@@ -199,6 +201,8 @@ void get_more_extents (get_file_t *file, uint64_t at)
     body.handle.data = file->handle;
     body.handle.len = file->handle_len;
     body.offset = at;
+    body.has_data_end = true;
+    body.data_end = MAX (file->end, at + DATA_MIN);
     env.body_case = DFS__ENVELOPE__BODY_EXTENTS;
     env.extents = &body;
     file->asking = true;

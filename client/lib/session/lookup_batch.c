@@ -14,6 +14,7 @@
 
 #define LOOKUPS_MAX   64         /* in one message */
 #define MESSAGES_MAX  2          /* in flight; full messages may exceed the limit */
+#define OPEN_DATA     (64 * KIB) /* the range whose inline data comes with an open */
 #define PREFETCH_WAIT (250 * MS) /* like the shortest delay of a hedged read */
 
 typedef struct bundle bundle_t;
@@ -249,6 +250,8 @@ static void send_bundle (dfs_t *dfs, uint64_t now)
     stat.n_path_bases = open.n_path_bases = has_bases ? n : 0;
     open.generations = generations;
     open.n_generations = first->generation ? n : 0;
+    open.has_data_end = true; /* a reload often serves only to compare the version */
+    open.data_end = first->generation ? 1 : OPEN_DATA;
     stat.has_follow = true;
     stat.follow = first->follow;
     stat.has_xattrs = stat.xattrs = open.has_xattrs = open.xattrs = first->xattrs;

@@ -6,7 +6,11 @@
 #include <string.h>
 
 #include "common/hash/digest.h"
+#include "common/memory.h"
+#include "common/units.h"
 #include "msgs/check.h"
+
+#define CACHE_BYTES (1 * MIB) /* of extents and their data, before the last page */
 
 void extent_describe (const extent_t *self, uint64_t offset, Dfs__Extent *to,
                       Dfs__Encryption *encryption)
@@ -138,7 +142,8 @@ bool extents_copy (const extents_t *self, uint64_t begin, uint64_t end, extents_
     if (!first)
         return false;
     size_t left = self->n - (size_t)(first - self->list);
-    while (n < left && first[n].offset < end)
+    while (n < left && first[n].offset < end &&
+           (n == 0 || first[n].offset == first[n - 1].offset + first[n - 1].length))
         n++;
     to->list = malloc (n * sizeof *to->list);
     assert (to->list);
@@ -152,6 +157,32 @@ bool extents_copy (const extents_t *self, uint64_t begin, uint64_t end, extents_
         }
     to->more = extents_end (to) < end;
     return true;
+}
+
+void extents_cache (extents_t *self, extents_t *page)
+{
+    size_t bytes = 0, from = 0, to;
+
+    if (page->n == 0)
+        return;
+    for (size_t i = 0; i < self->n; i++)
+        bytes +=
+            sizeof (extent_t) + (self->list[i].data ? self->list[i].chunk_length : 0);
+    if (bytes > CACHE_BYTES)
+        extents_clear (self);
+    while (from < self->n &&
+           self->list[from].offset + self->list[from].length <= page->list->offset)
+        from++;
+    for (to = from; to < self->n && self->list[to].offset < extents_end (page); to++)
+        free (self->list[to].data);
+    self->cap = self->n + page->n;
+    self->list = memory_realloc (self->list, self->cap * sizeof (extent_t));
+    memmove (self->list + from + page->n, self->list + to,
+             (self->n - to) * sizeof (extent_t));
+    memcpy (self->list + from, page->list, page->n * sizeof (extent_t));
+    self->n = self->cap - (to - from);
+    free (page->list);
+    *page = (extents_t){0};
 }
 
 void extents_trim (extents_t *self, uint64_t at)

@@ -30,7 +30,7 @@ void extent_describe (const extent_t *self, uint64_t offset, Dfs__Extent *to,
                       Dfs__Encryption *encryption);
 
 typedef struct extents {
-    extent_t *list; /* in order, without gaps */
+    extent_t *list; /* in order; only extents_cache leaves gaps */
     size_t n, cap;
     bool more; /* others follow the last */
 } extents_t;
@@ -45,8 +45,11 @@ int extents_add (extents_t *self, Dfs__Extent *const *page, size_t n,
 const extent_t *extents_find (const extents_t *self, uint64_t at);
 uint64_t extents_end (const extents_t *self);
 /* Copies of those that lie in [BEGIN, END) into the empty TO; returns whether the first
- * byte is among them. */
+ * byte is among them. The copy ends at a gap. */
 bool extents_copy (const extents_t *self, uint64_t begin, uint64_t end, extents_t *to);
+/* Moves the extents of PAGE, which is of the same version, into the cache SELF. A cache
+ * that is full is emptied first. */
+void extents_cache (extents_t *self, extents_t *page);
 /* Forgets those that end at or before AT, so that a long file needs little memory. */
 void extents_trim (extents_t *self, uint64_t at);
 

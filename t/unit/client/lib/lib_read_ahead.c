@@ -126,6 +126,55 @@ static void test_ahead (void **state)
     free (got);
 }
 
+static void read_megabytes (dfs_file_t *file, size_t from, size_t to)
+{
+    static uint8_t got[MIB];
+
+    for (size_t i = from; i < to; i++)
+        assert_int_equal (dfs_file_read (file, got, MIB, i * MIB, NULL), MIB);
+}
+
+static void overtake (const struct iovec *parts, int n, void *file)
+{
+    (void)parts, (void)n;
+    read_megabytes (file, 4, 10);
+}
+
+/* On a busy machine, other reads overtake a thread before or after it has delivered its
+ * data. That must not discard the window, which would then be fetched again. */
+static void test_overtaken (void **state)
+{
+    world_t *world = *state;
+
+    free (store (world, "/f", 24 * MIB));
+    dfs_file_t *file = open_at (world, "/f", O_RDONLY);
+    read_megabytes (file, 0, 3);
+    assert_int_equal (dfs_file_lend (file, MIB, 3 * MIB, overtake, file, NULL), MIB);
+    assert_false (TAILQ_EMPTY (&file->ahead.pieces));
+    assert_int_equal (file->ahead.bytes, 10 * MIB);
+    read_megabytes (file, 10, 12);
+    read_megabytes (file, 16, 22);
+    read_megabytes (file, 12, 13);
+    assert_int_equal (file->ahead.bytes, 19 * MIB);
+    dfs_file_close (&file);
+}
+
+/* Two threads of Samba read adjacent ranges of 8 MiB at the same time. */
+static void test_interleaved (void **state)
+{
+    world_t *world = *state;
+
+    free (store (world, "/f", 16 * MIB));
+    dfs_file_t *file = open_at (world, "/f", O_RDONLY);
+    for (size_t i = 0; i < 8; i++) {
+        read_megabytes (file, i, i + 1);
+        read_megabytes (file, i + 8, i + 9);
+        assert_true (i > 0 || world->dfs->files->ahead == 0); /* it may be random */
+    }
+    assert_int_equal (file->ahead.bytes, 16 * MIB);
+    dfs_file_close (&file);
+}
+
 /* Chunks that are fetched separately are verified in one batch. Only the damaged chunks
  * are fetched again, and their bytes never reach the reader. */
 static void test_damaged (void **state)
@@ -291,7 +340,8 @@ int main (void)
         CASE (test_ahead),       CASE (test_lend),
         CASE (test_lend_sparse), CASE (test_damaged),
         CASE (test_pass),        CASE (test_pass_large_chunks),
-        CASE (test_pass_enough), CASE (test_pass_with_little_memory)};
+        CASE (test_pass_enough), CASE (test_pass_with_little_memory),
+        CASE (test_overtaken),   CASE (test_interleaved)};
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("libdfs: reading ahead", tests, NULL, NULL);
