@@ -53,6 +53,11 @@ test_expect_success SAMBA,SMB 'a Windows ACL has the same effect in SMB and in d
     smb_refuses ACCESS_DENIED carl "put one report.docx" && denied carl put one /office/files/report.docx
 '
 
+test_expect_success SAMBA,SMB 'a download makes no change, although Samba tests for locks' '
+    before=$(cat c/logs/b?.log | grep -ci "kind=change ") && reads ben report.docx three &&
+    test "$(cat c/logs/b?.log | grep -ci "kind=change ")" = "$before"
+'
+
 test_expect_success SAMBA,SMB 'an upload can be saved through SMB by its author' '
     ben put one /office/files/upload && smb ben "put two upload" && ben cat /office/files/upload >got && cmp got two
 '

@@ -16,7 +16,7 @@ only_anna () {
 # while_open FILE COMMAND: ben appends to FILE on the uncached mount before and after COMMAND.
 while_open () {
     python3 -BS - "$@" <<'EOF'
-import os, sys
+import fcntl, os, sys
 start = os.pipe()
 if os.fork() == 0:  # a later fork would close a copy of the descriptor, which commits
     os.read(start[0], 1)
@@ -25,9 +25,11 @@ os.seteuid(1002)
 file = os.open(sys.argv[1], os.O_RDWR | os.O_APPEND | os.O_CREAT)
 os.write(file, b"accepted")
 os.pread(file, 8, 0)
+fcntl.fcntl(file, fcntl.F_GETLK, bytes(32))
 os.write(start[1], b"x")
 assert os.wait()[1] == 0
-for call in (lambda: os.write(file, b"late"), lambda: os.pread(file, 8, 0), lambda: os.fchmod(file, 0o777)):
+for call in (lambda: os.write(file, b"late"), lambda: os.pread(file, 8, 0), lambda: os.fchmod(file, 0o777),
+             lambda: fcntl.fcntl(file, fcntl.F_GETLK, bytes(32))):
     try:
         call()
         sys.exit("the descriptor still works")

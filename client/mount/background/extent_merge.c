@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The candidates are kept in a set-associative table of a fixed size. If a set is full,
- * the file with the fewest fragments leaves it. */
+ * the file with the fewest fragments leaves it. A merged file keeps its slot, so that a
+ * sequential read can make it due again. */
 #include "client/mount/background/extent_merge.h"
 
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "client/mount/background/periodic_task.h"
 #include "common/clock.h"
@@ -17,6 +19,7 @@
 #define SLOTS       4096
 #define WAYS        8
 #define SMALL_WRITE (64 * KIB)
+#define READ_SLACK  (4 * MIB) /* sequential reads may arrive this far out of order */
 /* A file that is written continuously, such as a log, is merged after this many idle
  * periods. */
 #define MAX_DELAY_FACTOR 6
@@ -26,10 +29,12 @@
 
 typedef struct slot {
     uint64_t inode;          /* 0 if the slot is empty */
-    uint64_t last_write_at;  /* monotonic */
+    uint64_t last_write_at;  /* monotonic; 0 if no merge is pending */
     uint64_t first_write_at; /* monotonic; the first write since the last merge */
     uint64_t fragments;      /* the small writes that began a new extent */
     uint64_t end;            /* of the last small write */
+    uint64_t from, to, bytes; /* the range and the total of the latest nearby reads */
+    uint64_t read_from, read_to; /* the longest such range that was read densely */
 } slot_t;
 
 struct extent_merge {
@@ -44,17 +49,28 @@ struct extent_merge {
     slot_t slots[SLOTS];
 };
 
+/* Returns the slot of INODE, or else the one to replace. The caller holds the lock. */
+static slot_t *find_slot (extent_merge_t *self, uint64_t inode)
+{
+    slot_t *set = &self->slots[map_hash (inode) % (SLOTS / WAYS) * WAYS], *slot = set;
+
+    for (size_t i = 1; i < WAYS && slot->inode != inode; i++)
+        if (set[i].inode == inode || !set[i].inode ||
+            set[i].fragments < slot->fragments)
+            slot = &set[i];
+    return slot;
+}
+
 /* Makes INODE a candidate, and returns its slot. The caller holds the lock. */
 static slot_t *claim_slot (extent_merge_t *self, uint64_t inode)
 {
-    slot_t *set = &self->slots[map_hash (inode) % (SLOTS / WAYS) * WAYS], *slot = set;
+    slot_t *slot = find_slot (self, inode);
     const uint64_t now = clock_mono ();
 
-    for (size_t i = 1; i < WAYS && slot->inode != inode; i++)
-        if (set[i].inode == inode || set[i].fragments < slot->fragments)
-            slot = &set[i];
     if (slot->inode != inode)
-        *slot = (slot_t){.inode = inode, .first_write_at = now, .end = UINT64_MAX};
+        *slot = (slot_t){.inode = inode, .end = UINT64_MAX};
+    if (!slot->last_write_at)
+        slot->first_write_at = now;
     slot->last_write_at = now;
     return slot;
 }
@@ -66,6 +82,8 @@ static void postpone (extent_merge_t *self, const slot_t *old)
     if (!self->exiting) {
         slot_t *slot = claim_slot (self, old->inode);
         slot->fragments += old->fragments;
+        slot->read_from = old->read_from;
+        slot->read_to = old->read_to;
         slot->first_write_at =
             slot->last_write_at - (MAX_DELAY_FACTOR - 1) * self->idle_ns;
     }
@@ -95,7 +113,8 @@ static void merge_file (extent_merge_t *self, const slot_t *slot)
 
     if (!file) /* the file was deleted */
         return;
-    if (!committed || dfs_file_merge (file, NULL) == DFS_ECONFLICT)
+    if (!committed || dfs_file_merge_dense (file, slot->read_from, slot->read_to,
+                                            NULL) == DFS_ECONFLICT)
         postpone (self, slot); /* it is still being written */
     dfs_file_close (&file);
 }
@@ -104,7 +123,7 @@ static bool is_due (const extent_merge_t *self, const slot_t *slot, uint64_t now
 {
     if (self->exiting)
         return slot->fragments >= EXIT_FRAGMENTS;
-    return slot->inode != 0 &&
+    return slot->last_write_at != 0 &&
            (now - slot->last_write_at >= self->idle_ns ||
             now - slot->first_write_at >= MAX_DELAY_FACTOR * self->idle_ns);
 }
@@ -130,7 +149,7 @@ static uint64_t merge_next (void *arg)
     slot_t *due = find_due (self);
     if (due) {
         next = *due;
-        *due = (slot_t){0};
+        *due = (slot_t){.inode = next.inode, .end = UINT64_MAX};
     } else if (self->exiting) {
         self->drained = true;
         pthread_cond_signal (&self->became_drained);
@@ -192,5 +211,28 @@ void extent_merge_note_write (extent_merge_t *self, const open_file_t *file,
     slot_t *slot = claim_slot (self, file->node->inode);
     slot->fragments += !file->dirty_since || offset != slot->end;
     slot->end = offset + length;
+    pthread_mutex_unlock (&self->lock);
+}
+
+void extent_merge_note_read (extent_merge_t *self, uint64_t inode, uint64_t offset,
+                             size_t length)
+{
+    pthread_mutex_lock (&self->lock);
+    slot_t *slot = find_slot (self, inode);
+    if (slot->inode == inode) {
+        if (offset + READ_SLACK < slot->to || offset > slot->to + READ_SLACK)
+            slot->bytes = 0;
+        slot->from = slot->bytes ? MIN (slot->from, offset) : offset;
+        slot->to = MAX (slot->bytes ? slot->to : 0, offset + length);
+        slot->bytes += length;
+        /* The kernel may have some of the pages. */
+        const uint64_t range = slot->to - slot->from;
+        if (range > SMALL_WRITE && slot->bytes >= range / 2 &&
+            range > slot->read_to - slot->read_from) {
+            slot->read_from = slot->from;
+            slot->read_to = slot->to;
+            claim_slot (self, inode);
+        }
+    }
     pthread_mutex_unlock (&self->lock);
 }

@@ -18,5 +18,8 @@ void extent_merge_destroy (extent_merge_t **self_p);
 /* Records a write of LENGTH bytes at OFFSET, before FILE is marked as dirty. */
 void extent_merge_note_write (extent_merge_t *self, const open_file_t *file,
                               uint64_t offset, size_t length);
+/* Records a read. A range that is read sequentially is worth a more expensive merge. */
+void extent_merge_note_read (extent_merge_t *self, uint64_t inode, uint64_t offset,
+                             size_t length);
 
 #endif

@@ -29,6 +29,8 @@ static void reply_bytes (const struct iovec *parts, int n, void *arg)
 {
     request_t *request = arg;
 
+    for (int i = 0; i < n; i++)
+        request->node->read_bytes += parts[i].iov_len;
     request_end (request);
     fuse_reply_iov (request->req, parts, n);
 }
@@ -40,6 +42,7 @@ static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
 
     request_begin (&request, req, id);
     mount_t *mount = request.mount;
+    extent_merge_note_read (mount->merge, request.node->inode, (uint64_t)offset, size);
     ssize_t n = verdicts_require (&request, handle_of (fi->fh)->uid, DFS_CALLER_READ);
     if (n == 0)
         n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, reply_bytes,
@@ -95,6 +98,9 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
 
     request_begin (&request, req, id);
     dfs_file_t *file = file_of (fi)->file;
+    /* The page cache keeps a refused page of a mapping, and can miss a direct write. */
+    if (fi->writepage || fi->flags & O_DIRECT)
+        request.node->pages_suspect = true;
     if (!begin_change (&request, fi))
         return;
     int rc = quota_check_write (&request, file_of (fi),

@@ -116,7 +116,8 @@ void locks_reply (const lock_request_t *lock_req, int code)
 
     if (code == 0 && lock_req->lock.type != DFS_LOCK_NONE) {
         dfs_file_stat (file->file, &attr, NULL);
-        if (!node_table_is_cached (mount->nodes, file->node, attr.version)) {
+        if (!node_table_is_cached (mount->nodes, file->node, attr.version) &&
+            !node_table_keeps_pages (mount->nodes, file->node)) {
             invalidate_pages (file->node, attr.version, lock_req->req, NULL);
             return;
         }

@@ -20,7 +20,9 @@
 #include "client/mount/request/vaults.h"
 #include "client/mount/request/verdicts.h"
 #include "common/memory.h"
+#include "common/units.h"
 
+#define PREFETCH_MAX (64 * KIB)
 #define CREATE_TRIES 64 /* while other machines create and remove the same name */
 
 /* Makes OPENED the open file of NODE, unless another thread has opened NODE
@@ -91,10 +93,22 @@ static bool has_checked_permissions (request_t *request, const open_file_t *file
            checked.gid == current.gid;
 }
 
+/* Returns true if an open with FLAGS is likely to need the content of a small file.
+ * nfs-ganesha also opens the files that it only lists. */
+static bool wants_prefetch (const request_t *request, int flags)
+{
+    dfs_attr_t attr;
+
+    node_table_last_attr (request->mount->nodes, request->node, &attr);
+    return (flags & O_ACCMODE) != O_WRONLY && !(flags & O_TRUNC) &&
+           attr.size <= PREFETCH_MAX && !request->mount->ganesha &&
+           !node_table_is_cached (request->mount->nodes, request->node, attr.version);
+}
+
 /* Opens the request's node by the path that the kernel has cached, in one round trip.
  * Returns DFS_ESTALE if the kernel has relied on an outdated name or on outdated
  * permissions. */
-static int open_path (request_t *request, open_file_t **file_p)
+static int open_path (request_t *request, int flags, open_file_t **file_p)
 {
     mount_t *mount = request->mount;
     cached_path_t path;
@@ -106,8 +120,9 @@ static int open_path (request_t *request, open_file_t **file_p)
     if (*file_p)
         rc = check_open (request, path.at, *file_p);
     else {
+        const int how = O_RDWR | (wants_prefetch (request, flags) ? DFS_O_PREFETCH : 0);
         dfs_file_t *opened =
-            dfs_file_open_at (mount->dfs, path.at, O_RDWR, NULL, &request->err);
+            dfs_file_open_at (mount->dfs, path.at, how, NULL, &request->err);
         rc = opened ? add_file (request, request->node, opened, file_p)
                     : request->err.code;
     }
@@ -170,8 +185,10 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
     handle->wrote = truncate;
     handle->version = attr.version;
     fi->fh = (uintptr_t)handle;
-    fi->keep_cache = !file->written && node_table_is_cached (request->mount->nodes,
-                                                             file->node, attr.version);
+    fi->keep_cache =
+        node_table_keeps_pages (request->mount->nodes, file->node) ||
+        (!file->written &&
+         node_table_is_cached (request->mount->nodes, file->node, attr.version));
     node_table_last_attr (request->mount->nodes, file->node, &reported);
     /* The kernel limits its reads to the cached size, which may be outdated. */
     if (!fi->keep_cache || reported.ctime_ns != attr.ctime_ns)
@@ -198,7 +215,7 @@ static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     bool second_walk =
         walk_retry_reached (mount->walk_retry, request.caller, request.node, true);
     int rc = second_walk ? open_node (&request, request.node, &file)
-                         : open_path (&request, &file);
+                         : open_path (&request, fi->flags, &file);
     if (rc == 0)
         rc = vaults_check_file (&request, NULL, file->file);
     if (rc == 0)

@@ -94,6 +94,8 @@ enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
 {
     enum report result;
 
+    if (mount->ganesha) /* the mode that the kernel needs also depends on the ACL */
+        node->pages_suspect = true;
     do {
         open_file_t *open =
             S_ISREG (attr->mode) ? open_files_find (mount->open_files, node) : NULL;
@@ -105,6 +107,9 @@ enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
         if (open)
             open_files_put (mount->open_files, open);
     } while (result == REPORT_OPEN);
+    /* The kernel passes a reply that follows an invalidation on without storing it. */
+    if (result == REPORT_OWN_WRITE)
+        invalidate_attr (mount, node);
     return result;
 }
 

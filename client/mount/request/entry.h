@@ -15,8 +15,8 @@ void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat 
 void entry_narrow_mode (const mount_t *mount, uint64_t inode, struct stat *st);
 /* Prepares ATTR of NODE for the kernel. If the file is open, its attributes replace
  * ATTR, because they include the uncommitted changes and match the content that reads
- * return. Unless the result is REPORT_OK, the kernel has stale pages. It must not cache
- * ATTR then, so that its next read sends a getattr, which invalidates the pages. */
+ * return. Unless the result is REPORT_OK, the kernel must not cache ATTR, so that its
+ * next read sends a getattr, which can invalidate stale pages. */
 enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
 /* Fills ENTRY for NODE, which has ATTR. The kernel may cache the entry for CACHE_NS. */
 void entry_fill_node (mount_t *mount, node_t *node, dfs_attr_t attr, uint64_t cache_ns,

@@ -3,7 +3,43 @@
  */
 #include "client/mount/state/node_table_private.h"
 
+#include <sys/param.h>
+
+#include "client/lib/dfs_fs.h"
 #include "common/memory.h"
+#include "common/units.h"
+
+#define KEEP_MIN (1 * MIB) /* fewer pages are cheap to fetch again */
+/* A request for uncached attributes takes as long as the transfer of so many bytes. */
+#define OPEN_COST   (2 * KIB)
+#define CLOSED_COST (64 * KIB)
+
+static bool keeps_pages (const entry_t *entry)
+{
+    return !entry->node.pages_suspect &&
+           MIN (entry->node.read_bytes, entry->size) >= KEEP_MIN &&
+           (!entry->open || dfs_file_own_version (entry->open));
+}
+
+/* Returns true if the kernel should not store ATTR, which then differs from its own
+ * attributes only in the times. The kernel may ignore any reply, so this is never known
+ * again after one other change. */
+static bool should_hide (entry_t *entry, const dfs_attr_t *attr)
+{
+    const uint64_t cost = entry->open ? OPEN_COST : CLOSED_COST;
+
+    if (!entry->version)
+        entry->own_version = attr->version;
+    else if ((!entry->open && attr->version != entry->own_version) ||
+             attr->mode != entry->mode || attr->uid != entry->uid ||
+             attr->gid != entry->gid || attr->nlink != 1)
+        entry->node.pages_suspect = true;
+    const bool hide = keeps_pages (entry) && attr->size == entry->kernel_size &&
+                      entry->credit >= cost;
+    entry->credit = hide ? entry->credit - cost : 0;
+    entry->hid_mtime |= hide;
+    return hide;
+}
 
 enum report node_table_report_attr (node_table_t *self, node_t *node,
                                     const dfs_attr_t *attr, bool from_file)
@@ -13,15 +49,19 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
 
     pthread_mutex_lock (&self->lock);
     if (from_file || !entry->open) {
+        const bool hide = should_hide (entry, attr);
         /* The kernel drops the pages itself when the size or the mtime changes. */
-        bool silent_change = entry->version != attr->version &&
-                             entry->size == attr->size &&
-                             entry->mtime_ns == attr->mtime_ns;
+        bool silent_change =
+            entry->version != attr->version &&
+            ((entry->hid_mtime && entry->kernel_size == attr->size) ||
+             (entry->size == attr->size && entry->mtime_ns == attr->mtime_ns));
         if (entry->open && silent_change)
             entry->silent_change = attr->version;
         result = entry->cached_version >= entry->silent_change ? REPORT_OK
                  : attr->size > entry->kernel_size             ? REPORT_GROWN
                                                                : REPORT_STALE_PAGES;
+        if (keeps_pages (entry))
+            result = hide ? REPORT_OWN_WRITE : REPORT_OK;
         entry->size = entry->kernel_size = attr->size;
         entry->version = attr->version;
         entry->mtime_ns = attr->mtime_ns;
@@ -40,6 +80,7 @@ void node_table_note_write (node_table_t *self, node_t *node, uint64_t size)
     pthread_mutex_lock (&self->lock);
     if (size > entry_of (node)->kernel_size)
         entry_of (node)->kernel_size = size;
+    entry_of (node)->credit = MIN (node->read_bytes, entry_of (node)->kernel_size);
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -68,14 +109,28 @@ void node_table_last_attr (node_table_t *self, node_t *node, dfs_attr_t *attr)
     pthread_mutex_unlock (&self->lock);
 }
 
-void node_table_set_open (node_table_t *self, node_t *node, bool open,
+void node_table_set_open (node_table_t *self, node_t *node, const dfs_file_t *file,
                           uint64_t generation)
 {
+    entry_t *entry = entry_of (node);
+
     pthread_mutex_lock (&self->lock);
-    entry_of (node)->open = open;
-    entry_of (node)->generation = generation;
-    entry_of (node)->silent_change = 0;
+    if (!file)
+        entry->own_version = dfs_file_own_version (entry->open);
+    else if (dfs_file_own_version (file) != entry->own_version)
+        node->pages_suspect = true;
+    entry->open = file;
+    entry->generation = generation;
+    entry->silent_change = 0;
     pthread_mutex_unlock (&self->lock);
+}
+
+bool node_table_keeps_pages (node_table_t *self, node_t *node)
+{
+    pthread_mutex_lock (&self->lock);
+    const bool keeps = keeps_pages (entry_of (node));
+    pthread_mutex_unlock (&self->lock);
+    return keeps;
 }
 
 bool node_table_is_cached (node_table_t *self, node_t *node, uint64_t version)

@@ -46,6 +46,9 @@ typedef struct node {
     atomic_ullong guarded_until, names_cached_until;
     atomic_bool enforced;     /* the node is in a tree that limits callers */
     atomic_bool checks_walks; /* the kernel must send a getattr for each path walk */
+    /* See node_table_keeps_pages. */
+    atomic_ullong read_bytes;  /* that the kernel has received */
+    atomic_bool pages_suspect; /* the kernel may have missed a change; never cleared */
     _Atomic uint64_t inode;   /* see node_table_rebind */
     node_origin_t origin;
     /* The kernel puts these two values into a file handle. */
@@ -140,7 +143,10 @@ enum report {
      * This state lasts until node_table_set_cached. */
     REPORT_STALE_PAGES,
     /* The pages are stale, but the larger size makes the kernel drop them itself. */
-    REPORT_GROWN
+    REPORT_GROWN,
+    /* The pages are valid, but the mtime of its own write would make the kernel drop
+       them. */
+    REPORT_OWN_WRITE
 };
 /* Records that the kernel receives ATTR. FROM_FILE is true if ATTR comes from the
  * node's open file. */
@@ -153,10 +159,12 @@ void node_table_note_write (node_table_t *self, node_t *node, uint64_t size);
 void node_table_note_setattr (node_table_t *self, node_t *node, uint64_t version);
 /* Fills in the mode, owner, size, times and version that were reported last. */
 void node_table_last_attr (node_table_t *self, node_t *node, dfs_attr_t *attr);
-/* Records that NODE has an open file of GENERATION, or no open file if OPEN is
- * false. */
-void node_table_set_open (node_table_t *self, node_t *node, bool open,
+/* Records that NODE has the open FILE of GENERATION, or none if FILE is NULL. */
+void node_table_set_open (node_table_t *self, node_t *node, const dfs_file_t *file,
                           uint64_t generation);
+/* Returns true if the kernel has read much of the open NODE, and has made every change
+ * to it itself, so that its pages are valid for any version. */
+bool node_table_keeps_pages (node_table_t *self, node_t *node);
 /* Returns true if the kernel's pages and attributes of NODE are those of VERSION. */
 bool node_table_is_cached (node_table_t *self, node_t *node, uint64_t version);
 /* Records that the kernel has no page older than VERSION. With version 0, the content

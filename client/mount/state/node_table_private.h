@@ -24,7 +24,11 @@ typedef struct entry {
     uint64_t size, version;
     int64_t mtime_ns, ctime_ns;
     uint32_t mode, uid, gid;
-    bool retired, open;
+    const dfs_file_t *open; /* borrowed; NULL if the node is not open */
+    uint64_t own_version;   /* of a closed file, after the last change by this mount */
+    uint64_t credit;        /* the bytes that REPORT_OWN_WRITE may still cost */
+    bool hid_mtime;         /* the kernel may have an earlier mtime than MTIME_NS */
+    bool retired;
     bool renamed;            /* rename_effect_t.needs_retry has yet to be reported */
     uint64_t generation;     /* of the open file */
     uint64_t cached_version; /* see node_table_set_cached */

@@ -63,13 +63,12 @@ static void free_file (void *arg)
 void open_files_destroy (open_files_t **self_p)
 {
     open_files_t *self = *self_p;
-    open_file_t *file;
     size_t cursor = 0;
     dfs_error_t err;
 
     if (!self)
         return;
-    while ((file = map_next (self->files, &cursor)))
+    for (open_file_t *file; (file = map_next (self->files, &cursor));)
         close_file (self, file, open_files_commit (file, &err) < 0 ? &err : NULL);
     map_destroy (&self->files, free_file);
     pthread_mutex_destroy (&self->lock);
@@ -108,7 +107,7 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
         pthread_rwlock_init (&file->changing, NULL);
         map_put (self->files, (uintptr_t)node, file);
         node_table_ref (self->nodes, node);
-        node_table_set_open (self->nodes, node, true, attr.generation);
+        node_table_set_open (self->nodes, node, opened, attr.generation);
         opened = NULL;
     }
     file->refs++;
@@ -162,6 +161,7 @@ static void record_incomplete (open_files_t *self, const open_file_t *file, int 
                                     .is_new = file->is_new,
                                     .version = attr.version,
                                     .generation = attr.generation};
+    file->node->pages_suspect = true;
     incomplete_files_add (self->incomplete, file->node, failure);
 }
 
@@ -181,7 +181,7 @@ void open_files_put (open_files_t *self, open_file_t *file)
     if (last && (rc < 0 || file->write_error))
         record_incomplete (self, file, rc);
     if (last) {
-        node_table_set_open (self->nodes, node, false, 0);
+        node_table_set_open (self->nodes, node, NULL, 0);
         map_remove (self->files, (uintptr_t)node);
     }
     if (last && file->written) /* the pages may hold uncommitted bytes */
@@ -260,6 +260,7 @@ void open_files_note_write (open_file_t *file, uint64_t end, int code)
     file->changes++;
     file->error_reported = code < 0;
     if (code < 0) {
+        file->node->pages_suspect = true;
         file->failed_end = end;
         file->write_error = code;
     } else if (end >= file->failed_end)
@@ -445,7 +446,6 @@ unsigned open_files_flush (open_files_t *self)
 
     for (size_t i = 0; i < n; i++) {
         open_file_t *file = all[i];
-
         if (file->written || file->dirty_since)
             left += file->rewriting || open_files_commit (file, NULL) < 0;
         open_files_put (self, file);

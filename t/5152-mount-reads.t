@@ -1,0 +1,26 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Reads through a mount cause few requests and transfer few bytes"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+fuse_prereq
+
+test_expect_success FUSE,python3,ss 'a cluster that logs its requests has three mounts' '
+    cluster_make c --brokers 1 --workers 1 --replicas 1 && printf "log\n    level = debug\n" >>c/cluster.cfg &&
+    patient c/cluster.cfg && dfs-cluster start "$PWD/c" && chmod 755 . && mount_key && mkdir a b merging &&
+    mount_at a cache=300ms && mount_at b cache=300ms && mount_at merging merge=1s
+'
+
+# reading DESCRIPTION CASE
+reading () {
+    test_expect_success FUSE,python3,ss "$1" "python3 -BS \"\$srcdir/t/mount/reads.py\" $2 \$(mount_pid a)"
+}
+reading 'F_GETLK sees the locks of other owners at once, and is no change' lock_tests
+reading 'the open of a small file brings its content, unless the kernel has it' open_prefetches
+reading 'own writes keep the cached pages, and stat shows their times' own_writes_keep_pages
+reading 'own writes hide no change of another machine' foreign_writes_drop_pages
+reading 'the pages of a failed commit are dropped' failed_commit_drops_pages
+reading 'a random read receives few of the inline fragments' fragmented_reads
+reading 'sparse fragments are merged only after a sequential read' merges_in_proportion
+
+test_done
