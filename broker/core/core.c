@@ -414,6 +414,7 @@ void core_step (core_t *self, const event_t *event, actions_t *actions)
     self->now = event->now;
     self->log_time = event->log_time;
     self->log_index = event->log_index;
+    self->tentative = event->tentative;
     self->clock_off = event->clock_off;
     self->out = actions;
     members_compensate_delay (self, late);

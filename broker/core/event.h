@@ -258,7 +258,8 @@ typedef struct event {
     enum event_type type;
     uint64_t now;       /* monotonic */
     uint64_t log_time;  /* log time now */
-    uint64_t log_index; /* applied */
+    uint64_t log_index; /* applied and committed */
+    bool tentative;     /* the facts include later entries, which may be lost */
     bool clock_off;     /* log time is in doubt */
     union {
         event_role_t role;

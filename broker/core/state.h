@@ -65,6 +65,7 @@ struct core {
     uint64_t now;
     uint64_t log_time;
     uint64_t log_index;
+    bool tentative;
     bool clock_off;
     actions_t *out;
 

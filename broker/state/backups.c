@@ -318,13 +318,10 @@ void backups_push (backups_t *self, job_t *job)
 {
     namespace_t *ns = self->storage->tables.ns;
     const tentative_t *tentative = self->storage->tables.tentative;
-    const uint64_t settled = tentative->settled;
 
     atomic_store (&self->busy, self->storage->n_jobs > self->n_jobs + 1);
     self->n_jobs = self->storage->n_jobs;
-    job->index = namespace_applied (ns);
-    if (settled < tentative->last)
-        job->index = MAX (settled, tentative->first - 1);
+    job->index = tentative_committed (tentative, namespace_applied (ns));
     job->retain = namespace_durable (ns);
     mailbox_push (self->in, job);
 }

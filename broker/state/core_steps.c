@@ -11,6 +11,7 @@
 static void step (storage_t *self, event_t *event)
 {
     const log_clock_t log = namespace_clock (self->tables.ns);
+    const uint64_t applied = namespace_applied (self->tables.ns);
 
     event->now = self->clock.now;
     event->log_time = self->clock.log_time;
@@ -18,7 +19,9 @@ static void step (storage_t *self, event_t *event)
     event->clock_off =
         self->clock.clock_off ||
         log_clock_leap (&self->log_clock, log.time, log.running) < -LEAP_NOISE_NS;
-    event->log_index = namespace_applied (self->tables.ns);
+    /* Workers store this index as a birth, so the log must never fall behind it. */
+    event->log_index = tentative_committed (self->tables.tentative, applied);
+    event->tentative = event->log_index < applied;
     core_step (self->tables.core, event, self->actions);
     self->stepped = true;
 }

@@ -179,8 +179,7 @@ static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
                        .version = r->attr->layout ? r->attr->layout : r->attr->version,
                        .expiry_ns = job->log_time + HANDLE_LIFE,
                        .since = namespace_applied (tables->ns)};
-    if (tentative_any (tables->tentative))
-        handle.term = handle_term (namespace_term (tables->ns));
+    lookup_limit_handle (tables, &handle);
     r->handle.data = arena_need (job->out, HANDLE_LEN);
     r->handle.len = HANDLE_LEN;
     r->has_handle = true;

@@ -2,6 +2,7 @@
 /* Answers the requests about points in time, snapshots, erasures, users, permissions
  * and the audit log from the namespace alone, on the storage thread. */
 #include "broker/state/storage_private.h"
+#include "msgs/auth/handle.h"
 #include "msgs/features.h"
 #include "msgs/reason.h"
 
@@ -19,6 +20,21 @@ int lookup_job_state (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     return namespace_job_state (tables->ns, job->env->job_state->job, job->user,
                                 job->out, out, err);
+}
+
+/* The entries of other sessions settle before the reply, so their readers keep handles
+ * that survive a failover. */
+void lookup_limit_handle (const tables_t *tables, handle_t *handle)
+{
+    const tentative_t *tentative = tables->tentative;
+
+    if (!tentative_any (tentative))
+        return;
+    const uint64_t committed = tentative_committed (tentative, handle->since);
+    if (tentative->saw_own)
+        handle->term = handle_term (namespace_term (tables->ns));
+    else
+        handle->since = committed > tentative->needs ? committed : tentative->needs;
 }
 
 int lookup_settle (tables_t *tables, job_t *job, void *out, dfs_error_t *err)

@@ -160,7 +160,8 @@ static bool answer (storage_t *self, job_t *job)
         return false;
     }
     look_up (&self->tables, job);
-    steps_prefetch (self, job);
+    if (!job->head.needs) /* the worker would not wait for the commit */
+        steps_prefetch (self, job);
     return true;
 }
 

@@ -213,6 +213,9 @@ typedef int (lookup_f) (tables_t *tables, job_t *job, void *out, dfs_error_t *er
 lookup_f lookup_explain;
 lookup_f lookup_census;
 lookup_f lookup_moment, lookup_snapshots, lookup_job_state, lookup_settle;
+/* Keeps a new HANDLE from outliving the tentative entries that it may name. */
+struct handle;
+void lookup_limit_handle (const tables_t *tables, struct handle *handle);
 /* Packed bytes of the variable parts in one reply. */
 #define ANSWER_ROOM (900 * 1024)
 /* lookup_lost.c. Prepares JOB, a listing of lost files, for the reader. */

@@ -301,14 +301,16 @@ static bool order_drop (core_t *core, const reclaim_row_t *row)
 
 /* Returns whether the replica or shard in ROW must be kept because the live workers
  * could not restore the chunk without it. It was surplus when the entry was applied,
- * but others may have been lost since. */
+ * but others may have been lost since. A tentative entry may have removed the last
+ * reference. */
 static bool is_last (core_t *core, const reclaim_row_t *row)
 {
     core_chunk_t found;
 
     if (facts_chunk (core, &row->key, &found) != DFS_OK)
         return true;
-    return found.refs > 0 && health_stripe (core, &found, FOR_HAVE).worth == 0 &&
+    return (found.refs > 0 || core->tentative) &&
+           health_stripe (core, &found, FOR_HAVE).worth == 0 &&
            health_copies (core, &found, FOR_HAVE, NULL) <=
                (row->key.part == 0 &&
                 health_has_replica (core, &found, FOR_HAVE, row->worker));

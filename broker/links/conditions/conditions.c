@@ -13,12 +13,35 @@
 #include "common/clock.h"
 #include "common/memory.h"
 
+#define MOUNTS_MAX 16 /* that a condition names */
+
 typedef struct fault {
     uint64_t found_at;       /* monotonic */
     uint64_t since;          /* wall clock */
     bool listed;             /* it has lasted for its delay */
     Dfs__Condition *current; /* valid while the list is built */
 } fault_t;
+
+/* All such mounts share one condition, so that clients cannot inflate the list. */
+static void list_mounts (links_t *links, condition_list_t *list)
+{
+    const conn_t *conn;
+
+    for (size_t at = 0, n = 0;
+         n < MOUNTS_MAX && (conn = map_next (links->front.by_number, &at));) {
+        const Dfs__MountState *m = conn->mount;
+
+        if (!m || !m->lost)
+            continue;
+        Dfs__Condition *c =
+            condition_add (list, COND_MOUNT_LOST_CHANGES, NULL,
+                           "the mount %.*s:%.*s may have lost its last changes",
+                           (int)m->host.len, m->host.len ? (char *)m->host.data : "",
+                           (int)m->path.len, m->path.len ? (char *)m->path.data : "");
+        c->restricted = true;
+        n++;
+    }
+}
 
 /* clang-format off */
 static conditions_subject_f *const subjects[] = {
@@ -80,6 +103,7 @@ void conditions_fill_status (links_t *links, const mail_totals_t *mail, bool sho
     node_services_list (links, &list);
     node_mirrors_list (links, &list);
     node_reports_list (links, &list);
+    list_mounts (links, &list);
     for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++)
         subjects[i](links, mail, out, &list);
 

@@ -244,7 +244,7 @@ void change_propose (links_t *links, pending_change_t *change)
     p->len = len;
     p->cookie = change->cookie;
     p->delivery = change->early ? JOURNAL_EARLY : JOURNAL_PASSABLE;
-    if (!operation_may_be_tentative (change->op))
+    if (!operation_may_be_tentative (change->op) && !change->hash_index)
         p->delivery = JOURNAL_COMMITTED;
     self->n_bytes += len;
     if (change->op->op_case == DFS__OP__OP_RESTORE &&
@@ -296,7 +296,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->seq = job->env->seq;
     change->done_below = done_below;
     change->attr = request->attr;
-    change->early = request->early && links->level >= FEATURE_EARLY_REPLIES;
+    change->early = request->early && results_may_be_early (links);
     change->caller_uid = request->caller_uid;
     change->author_only =
         request->author_only || is_old_personal_mount (links, session, request);

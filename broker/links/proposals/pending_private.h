@@ -84,5 +84,7 @@ void results_add (links_t *links, const pending_change_t *change,
                   Dfs__OpResult *result);
 /* Sends all queued results. */
 void results_send (links_t *links);
+/* Returns true if the format level and the hosts of the brokers allow early replies. */
+bool results_may_be_early (const links_t *links);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "broker/links/proposals/pending_private.h"
 #include "broker/links/transport/reply.h"
+#include "msgs/features.h"
 
 #define RESULT_BYTES_MAX (900 * 1024) /* packed results in one message */
 
@@ -65,4 +66,20 @@ void results_send (links_t *links)
         if (session->n_results)
             send_results (links, session);
     }
+}
+
+/* Brokers on one host lose their memory together. A cluster whose brokers all share a
+ * host does not claim to survive the failure of that host. */
+bool results_may_be_early (const links_t *links)
+{
+    const cluster_node_t *brokers = links->config.cluster->brokers;
+    bool shared = false, separate = false;
+
+    for (size_t i = 0; i < links->config.cluster->n_brokers; i++)
+        for (size_t k = 0; k < i; k++)
+            if (core_host_hash (brokers[i].host) == core_host_hash (brokers[k].host))
+                shared = true;
+            else
+                separate = true;
+    return links->level >= FEATURE_EARLY_REPLIES && !(shared && separate);
 }

@@ -7,15 +7,28 @@
 
 static void depend_on (tentative_t *self, uint64_t index)
 {
-    if (index > self->needs && index > self->settled &&
-        (!self->session || self->owners[index % TENTATIVE_ENTRIES] != self->session))
+    if (index <= self->needs || index <= self->settled)
+        return;
+    if (self->session && self->owners[index % TENTATIVE_ENTRIES] == self->session)
+        self->saw_own = true;
+    else
         self->needs = index;
+}
+
+uint64_t tentative_committed (const tentative_t *self, uint64_t applied)
+{
+    const uint64_t settled = self->settled;
+
+    if (settled >= self->last)
+        return applied;
+    return settled < self->first ? self->first - 1 : settled;
 }
 
 void tentative_begin_lookup (tentative_t *self, uint64_t session)
 {
     self->session = session;
     self->needs = 0;
+    self->saw_own = false;
     depend_on (self, self->global);
 }
 

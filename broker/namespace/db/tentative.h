@@ -22,6 +22,7 @@ typedef struct tentative {
     atomic_uint_fast64_t settled; /* the last tentative entry that has settled */
     uint64_t session;             /* the session whose work is being observed */
     uint64_t needs;               /* the last entry on which that work depends */
+    bool saw_own;                 /* it has read an early entry of its session */
     uint64_t global;              /* the last write that may affect any inode */
     uint64_t written[TENTATIVE_SLOTS];  /* the last write, by the hash of an inode */
     uint64_t owners[TENTATIVE_ENTRIES]; /* the session that may see each entry, or 0 */
@@ -32,6 +33,9 @@ static inline bool tentative_any (const tentative_t *self)
 {
     return self && self->last > self->settled;
 }
+
+/* Returns the last entry that cannot be lost, if the namespace has reached APPLIED. */
+uint64_t tentative_committed (const tentative_t *self, uint64_t applied);
 
 /* Starts to observe a lookup of SESSION. */
 void tentative_begin_lookup (tentative_t *self, uint64_t session);

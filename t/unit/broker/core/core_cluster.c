@@ -260,6 +260,7 @@ static void quiet_step (cluster_core_t *self, event_t event)
     event.now = self->now;
     event.log_time = cluster_log_time (self);
     event.log_index = self->index;
+    event.tentative = self->tentative;
     self->stepping = true;
     core_step (self->core, &event, self->actions);
     self->stepping = false;

@@ -21,6 +21,7 @@ typedef struct cluster_core {
     actions_t *actions; /* of the last step */
     uint64_t now;
     uint64_t index;
+    bool tentative;
     size_t workers;
     /* what the tables know */
     core_chunk_t **chunks; /* in order of their keys; owned */

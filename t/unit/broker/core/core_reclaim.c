@@ -61,6 +61,11 @@ static void test_drop (void **state)
     assert_null (cluster_action (&c, ACTION_DROP_ORDER, 0));
     cluster_pass (&c, 11 * SEC, ALL);
     assert_null (cluster_action (&c, ACTION_DROP_ORDER, 0));
+    /* The removal of the last reference may still be lost. */
+    c.tentative = true;
+    cluster_know (&c, 1, 100, 0, 2, 0);
+    cluster_pass (&c, 11 * SEC, ALL);
+    assert_null (cluster_action (&c, ACTION_DROP_ORDER, 0));
     cluster_know (&c, 1, 100, 1, 2, 1 << 2);
     cluster_pass (&c, 11 * SEC, ALL);
     action = cluster_want (&c, ACTION_DROP_ORDER);

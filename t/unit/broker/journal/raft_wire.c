@@ -136,11 +136,37 @@ static void test_wire (void **state)
     }
 }
 
+static void test_receipts (void **state)
+{
+    const wire_packet_t packets[] = {
+        {.from = 1, .to = 2, .kind = WIRE_RECEIPT, .ping = {.term = 3, .index = 40}},
+        {.from = 1,
+         .to = 2,
+         .kind = RAFT_APPEND_ENTRIES,
+         .message = hand_append (3, 1, 1, 1, NULL, 0),
+         .wants_receipt = true}};
+    wire_packet_t in;
+    size_t len;
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        uint8_t *bytes = wire_encode (&packets[i], &len);
+        assert_int_equal (wire_decode (bytes, len, raft_borrowed, &in, NULL), DFS_OK);
+        assert_int_equal (in.wants_receipt, packets[i].wants_receipt);
+        assert_int_equal (in.ping.index, packets[i].ping.index);
+        wire_release (&in);
+        assert_int_equal (wire_decode (bytes, len - 1, raft_borrowed, &in, NULL),
+                          DFS_EPROTO);
+        free (bytes);
+    }
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_g9),
         cmocka_unit_test (test_wire),
+        cmocka_unit_test (test_receipts),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("raft_wire", tests, NULL, hand_teardown);

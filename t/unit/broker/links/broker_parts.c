@@ -9,7 +9,7 @@
 
 #include "broker/journal/engine/journal_private.h"
 #include "broker/links/act.h"
-#include "broker/links/proposals/pending.h"
+#include "broker/links/proposals/pending_private.h"
 #include "broker/links/clients/reads.h"
 #include "broker/links/transport/outbox.h"
 #include "broker/links/membership/registry.h"
@@ -501,6 +501,29 @@ static void a_broker_that_stood_still (void **state)
     assert_int_equal (links_time_since (&links, 30 * SEC), SEC);
 }
 
+static bool replies_early (uint32_t level, char *a, char *b, char *c)
+{
+    static links_t links;
+    static cluster_node_t brokers[3];
+    static cluster_t cluster = {.brokers = brokers, .n_brokers = 3};
+
+    brokers[0].host = a;
+    brokers[1].host = b;
+    brokers[2].host = c;
+    links.config.cluster = &cluster;
+    links.level = level;
+    return results_may_be_early (&links);
+}
+
+static void early_replies_depend_on_the_hosts (void **state)
+{
+    (void)state;
+    assert_true (replies_early (5, "a", "b", "c"));
+    assert_true (replies_early (5, "localhost", "127.0.0.1", "127.0.0.1"));
+    assert_false (replies_early (5, "a", "b", "A"));
+    assert_false (replies_early (4, "a", "b", "c"));
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -509,6 +532,7 @@ int main (void)
         cmocka_unit_test (a_jump_makes_no_stamp_old),
         cmocka_unit_test (who_is_who),
         cmocka_unit_test (slow_peer),
+        cmocka_unit_test (early_replies_depend_on_the_hosts),
         cmocka_unit_test (an_unconfirmed_read),
         cmocka_unit_test (a_follower_waits_for_the_index_and_the_users),
         cmocka_unit_test (a_lost_user),

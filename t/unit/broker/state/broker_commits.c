@@ -6,10 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "broker/core/state.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/auth/handle.h"
 #include "msgs/mark.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
@@ -20,6 +22,7 @@ typedef struct rig {
     mailbox_t *out;
     storage_t *storage;
     uint64_t index;
+    uint64_t early_session; /* if it is not 0, its entries are tentative */
     unsigned commits, checks;
     bool altered; /* the result of the last check */
 } rig_t;
@@ -122,8 +125,12 @@ static void make_directory (rig_t *self, const char *parent)
     entry.version = 1;
     entry.time_ns = self->fx->time;
     entry.op = &op;
+    if (self->early_session)
+        set_field (&entry, session, self->early_session);
     const journal_entry_t row = {.index = self->index,
                                  .term = 1,
+                                 .delivery = self->early_session ? JOURNAL_EARLY
+                                                                 : JOURNAL_COMMITTED,
                                  .data = bytes,
                                  .len = dfs__entry__pack (&entry, bytes)};
     storage_push (self->storage, &mail_entries_new (&row, 1)->head);
@@ -334,6 +341,57 @@ static void lookups_interrupt_a_step_of_the_core (void **state)
     stop (self);
 }
 
+/* Opens NAME for SESSION, and checks the entry for which the reply must wait. */
+static handle_t open_file (rig_t *self, uint64_t session, const char *name,
+                           uint64_t needs)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Open body = DFS__OPEN__INIT;
+    ProtobufCBinaryData path;
+    job_t *job = job_new ();
+    handle_t handle;
+
+    ns_text (&path, name);
+    body.paths = &path;
+    body.n_paths = 1;
+    env.body_case = DFS__ENVELOPE__BODY_OPEN;
+    env.open = &body;
+    job->env = &env;
+    job->session = session;
+    dfs__envelope__init (&job->answer);
+    storage_push (self->storage, &job->head);
+    assert_ptr_equal (receive (self, MAIL_JOB), job);
+    assert_int_equal (job->head.needs, needs);
+    const ProtobufCBinaryData *bytes = &job->answer.opened->results[0]->handle;
+    assert_ok (handle_unpack (bytes->data, bytes->len, self->storage->config.handle_key,
+                              &handle, NULL));
+    mail_free (job);
+    return handle;
+}
+
+static void a_tentative_entry_reaches_only_its_session (void **state)
+{
+    rig_t *self = *state;
+
+    start (self);
+    const uint64_t committed = self->index;
+    self->early_session = 77;
+    make_directory (self, "/0");
+    self->early_session = 0;
+    push_event (self, &(event_t){.type = EVENT_SESSION_OPEN, .u.session.id = 1});
+    assert_int_equal (open_file (self, 77, "/0/file-0", 0).term, handle_term (1));
+    assert_int_equal (open_file (self, 78, "/0/file-0", self->index).term, 0);
+    const handle_t unrelated = open_file (self, 78, "/1/file-1000", 0);
+    assert_int_equal (unrelated.term, 0);
+    assert_int_equal (unrelated.since, committed);
+    assert_int_equal (self->storage->tables.core->log_index, committed);
+    assert_true (self->storage->tables.core->tentative);
+    stop (self);
+    start (self);
+    assert_int_equal (self->index, committed);
+    stop (self);
+}
+
 static void the_limit_follows_the_disk (void **state)
 {
     (void)state;
@@ -354,6 +412,7 @@ int main (void)
         TEST (only_a_changed_directory_forces_a_commit),
         TEST (a_restart_neither_repeats_a_check_nor_forgets_damage),
         TEST (a_check_continues_after_a_restart),
+        TEST (a_tentative_entry_reaches_only_its_session),
         TEST (a_lookup_overtakes_other_mail),
         TEST (lookups_interrupt_a_step_of_the_core),
         cmocka_unit_test (the_limit_follows_the_disk),
