@@ -168,7 +168,7 @@ test_expect_success FUSE 'signals disturb nobody: a program with a timer can do 
     test $(ls b/timer | wc -l) -eq $(cat made)
 '
 
-test_expect_success FUSE 'with close=behind a tree is unpacked without waiting, and fsync waits for all of it' '
+test_expect_success FUSE 'close=behind is still accepted, and other mounts see the unpacked tree' '
     mkdir fast tree && mount_at fast close=behind && (cd tree && for i in $(seq $unpacked); do seq "$i" >"$i"; done) &&
     tar cf tree.tar tree && tar xf tree.tar -C fast && sync fast/tree && diff -r tree b/tree && diff -r tree fast/tree &&
     echo last >fast/last && umount fast && wait_until 60 grep last b/last && rm -r b/tree b/last &&

@@ -50,6 +50,11 @@ lose () {
     lose_status=$?
     echo >go && wait $! && return $lose_status
 }
+close_beyond_quota () { # FILE
+    perl -e 'open F, ">>", shift; syswrite F, "late" or exit; open W, ">written"; close W; open G, "<go"; <G>; close F or die $!' "$1" &
+    cat written && dfs-client quota -q "$top" 1
+    echo >go && wait $!
+}
 exchange () {
     python3 -BS "$srcdir/t/mount/exchange.py" "$@"
 }
@@ -60,7 +65,7 @@ losses_are () {
     test "$(grep -c "not_committed.*$1" mount.log)" = "$2"
 }
 
-for close in wait behind; do
+for close in wait behind replicated; do
     top=/$close
     test_expect_success FUSE "close=$close: a write beyond a quota fails, until space is freed" '
         dfs-client mkdir $top && dfs-client share $top paul --write && dfs-client quota $top 100KiB && mkdir -p s &&
@@ -87,7 +92,6 @@ for close in wait behind; do
 
     test_expect_success FUSE,python3 "close=$close: the error stays with that file until it is written again" '
         sync s/doc s/other && refused sync s/d/new && refused sync s/d/new &&
-        if test $close = behind; then refused sync s/d && refused sync s; fi &&
         echo rest >>s/d/new && sync s/d/new s && refused mv s/d/new s/doc &&
         echo new >s/d/new && mv s/d/new s/doc && doc_is new
     '
@@ -98,12 +102,16 @@ for close in wait behind; do
         echo repaired | dfs-client put - $top/log.1 && sync s && mv s/log.1 s/doc && doc_is repaired
     '
 
-    test $close = wait || test_expect_success FUSE "close=$close: a reader does not hide a failed commit from its directory" '
-        mkdir s/held && echo old | dfs-client put - $top/held/doc && test_when_finished "dfs-client quota $top none" && (
-            exec 7<s/held/doc && lose s/held/doc && refused sync s/held && refused mv s/held s/live && sync s/other &&
-            dfs-client quota $top none && sync s/held && dfs-client cat $top/held/doc | grep lost &&
-            lose s/held/doc && refused sync s/held && rm s/held/doc && sync s/held
-        )
+    test_expect_success FUSE "close=$close: close reports a failed commit, and no other file gets the error" '
+        test_when_finished "dfs-client quota $top none" && echo old | dfs-client put - $top/held && (
+            exec 7<s/held && refused close_beyond_quota s/held && sync s/doc s/other && refused sync s/held &&
+            dfs-client quota $top none && sync s/held && dfs-client cat $top/held | grep late
+        ) && rm s/held
+    '
+
+    test_expect_success FUSE "close=$close: sed -i beyond a quota keeps the document" '
+        lower_quota $top 100KiB && redirect ">" s/doc 60000 && sync s/doc && refused sed -i s/x/y/ s/doc &&
+        doc_is "$(printf %60000s x)" && rm -f s/sed*
     '
 
     test_expect_success FUSE "close=$close: a failed overwrite ends with its writer, although the file stays open" '

@@ -22,7 +22,7 @@ sharing 'a downgrade hands it over too, also to a mapping' locks downgrade_hands
 sharing 'no update is lost when programs contend for a lock, or release it by closing' locks lock_contention
 sharing 'SQLite keeps every row of three writers' locks sqlite_writers
 sharing 'it does so in WAL mode if they share one mount' locks sqlite_wal_writers
-sharing 'with close=behind an unlock waits for the files that were closed' locks lock_covers_closed_files
+sharing 'with close=behind the next holder of a lock sees the files that were closed' locks lock_covers_closed_files
 sharing 'an OFD lock ends with the last close of its description' locks ofd_locks_end
 sharing 'two programs that upgrade a flock do not deadlock' locks both_upgrade
 sharing 'hundreds of waiters for a lock cost no threads and delay nobody' locks many_waiters '$(mount_pid a)'

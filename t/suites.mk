@@ -67,7 +67,7 @@ EXTRA_DIST += t/lib/carried.sh
 
 # Early replies
 EXTENDED_TESTS += t/4090-early-model.t t/4091-early-replies.t
-EXTRA_DIST += t/sim/raft/early_replies.pml
+EXTRA_DIST += t/sim/raft/early_replies.pml t/lib/early.sh
 
 # Backups with restic
 SHELL_TESTS += t/6600-restic.t

@@ -172,6 +172,11 @@ void dfs_file_abandon (dfs_file_t **file_p, const char *path,
  * directories. If several brokers then fail together and lose such a change, all later
  * requests of the handle fail with DFS_EIO. */
 void dfs_accept_early_replies (dfs_t *dfs, bool files);
+/* Makes the library call REPORT for the path of each change that such a failure may
+ * have lost, or that is not confirmed at dfs_close. REPORT runs in a thread of the
+ * library, and must not use the handle. Call this function before the first change. */
+void dfs_report_unconfirmed (dfs_t *dfs, void (*report) (dfs_at_t at, void *arg),
+                             void *arg);
 /* Waits until all changes of files and directories that have returned are durable. */
 int dfs_settle (dfs_t *dfs, dfs_error_t *err);
 

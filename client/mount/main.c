@@ -193,6 +193,25 @@ static void close_session (const mount_t *mount)
     fuse_session_destroy (mount->session);
 }
 
+/* If the kernel has forgotten the base of AT, the path starts with its inode number. */
+static void log_unconfirmed (dfs_at_t at, void *arg)
+{
+    const mount_t *mount = arg;
+    node_t *node = node_table_find (mount->nodes, at.inode);
+    char *base = node ? node_table_path (mount->nodes, node, ".") : NULL;
+    char text[PATH_MAX + 32], quoted[PATH_MAX];
+
+    if (node)
+        node_table_put (mount->nodes, node, 1);
+    if (!base)
+        base = memory_printf ("#%llu", (unsigned long long)at.inode);
+    snprintf (text, sizeof text, "%s%s%s", base, *at.path ? "/" : "", at.path);
+    log_quote (quoted, sizeof quoted, text);
+    snprintf (text, sizeof text, "change_unconfirmed path=%s", quoted);
+    write_log (LOG_ERROR, text, mount->dfs_options->log_arg);
+    free (base);
+}
+
 static int serve (mount_t *mount, const options_t *options, connector_t *connector)
 {
     dfs_attr_t attr;
@@ -212,6 +231,7 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     mount->merge = extent_merge_new (mount->dfs, mount->nodes, mount->open_files,
                                      options->merge_ns);
     mount->writeback = writeback_start (mount->dfs, mount->open_files);
+    dfs_report_unconfirmed (mount->dfs, log_unconfirmed, mount);
     dfs_accept_early_replies (mount->dfs, options->replicated && !options->ganesha);
     mount->watchdog = watchdog_new (mount);
     shutdown_t *shutdown =
@@ -231,12 +251,12 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     name_cache_destroy (&mount->name_cache);
     walk_retry_destroy (&mount->walk_retry);
     offset_names_destroy (&mount->offset_names);
-    node_table_destroy (&mount->nodes);
     dfs_error_t err;
     if (dfs_settle (mount->dfs, &err) < 0)
-        log_error ("changes_unconfirmed", "err=\"%s\"", err.text);
+        rc = fail_with (&err);
     shutdown_destroy (&shutdown);
     dfs_close (&mount->dfs);
+    node_table_destroy (&mount->nodes); /* dfs_close may call log_unconfirmed */
     return rc;
 }
 

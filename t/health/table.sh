@@ -179,3 +179,8 @@ row MIRROR_STUCK.deletions 'mirrored_bucket' 'empty_primary' \
     'printed list | grep "mirror confirm-deletes /secret" && dfs-client mirror confirm-deletes /secret' object=/secret
 row MIRROR_OLD_PRIMARY 'primary' 'take_over' 'path_is_restricted && printed create CLUSTER=away PATH=/secret' object=/secret
 row MIRROR_UNCHECKED 'mirror' 'restart_old l1' 'dfs-cluster stop c l1 && printed upgrade' needs=OLD unhealthy
+
+# Mounts.
+subject mounts
+
+row MOUNT_LOST_CHANGES 'replicated_mount' 'lose_change mnt/lost' 'umount mnt && mount_at mnt && umount mnt' needs=FUSE

@@ -32,7 +32,7 @@ samba_add_users () {
     done
 }
 samba_mount () {
-    dfs-mount -f -u server -o snapshots=gmt /office /srv/office 2>>mount.log &
+    dfs-mount -f -u server -o snapshots=gmt,close=replicated /office /srv/office 2>>mount.log &
     samba_mount_pid=$!
     wait_until 60 mountpoint -q /srv/office
 }

@@ -82,6 +82,7 @@ static void report (op_t *op)
 
     env.body_case = DFS__ENVELOPE__BODY_MOUNT_STATE;
     env.mount_state = ((listener_t *)op)->state;
+    env.mount_state->has_lost = env.mount_state->lost = op->dfs->early.lost;
     if (check_support (op->dfs, NULL) == 0)
         requests_send (op->dfs->requests, op, &env, 0, on_reply, op);
 }

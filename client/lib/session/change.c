@@ -36,6 +36,7 @@ typedef struct message {
 struct changes {
     conn_t *conn;
     requests_t *requests;
+    early_t *early;
     arena_t *arena;
     uint64_t next_id;
     struct change_queue live; /* all that are not answered, by id */
@@ -49,12 +50,13 @@ struct changes {
     uint64_t advanced_at; /* when the unsent changes last counted a reply as progress */
 };
 
-changes_t *changes_new (conn_t *conn, requests_t *requests)
+changes_t *changes_new (conn_t *conn, requests_t *requests, early_t *early)
 {
     changes_t *self = calloc (1, sizeof *self);
     assert (self);
     self->conn = conn;
     self->requests = requests;
+    self->early = early;
     self->arena = arena_new (8 * 1024 * 1024);
     self->busy = BUSY_MIN;
     self->by_id = map_new (0);
@@ -207,7 +209,7 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
     Dfs__Request *requests[MESSAGE_OPS];
     change_t *change, *took[MESSAGE_OPS];
     size_t n = 0, len = 0;
-    const early_t *early = &TAILQ_FIRST (&self->live)->op->dfs->early;
+    const early_t *early = self->early;
     uint64_t oldest = MIN (TAILQ_FIRST (&self->live)->id, early_oldest (early));
     dfs_error_t err;
 
@@ -229,7 +231,6 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
         message_tell (request, caller_uid, change->caller.uid);
         message_tell (request, author_only, change->caller.author_only);
         change->build (change, self->arena, op);
-        change->is_lock = op->op_case == DFS__OP__OP_LOCK;
         /* The stored result of a repetition may precede other tentative results. */
         message_tell (request, early, !change->sent && early_accepts (early, op));
         /* A broker of an older release would pass over what it does not know. */
@@ -392,6 +393,18 @@ static void message_held (changes_t *self, message_t *message, uint64_t now)
         op_progress (change->op);
 }
 
+/* CHANGE is NULL if its caller has given up. The session still sees its effect. */
+static void note_tentative (changes_t *self, uint64_t id, change_t *change,
+                            uint64_t now)
+{
+    Dfs__Op op = DFS__OP__INIT;
+
+    arena_reset (self->arena);
+    if (change)
+        change->build (change, self->arena, &op);
+    early_note (self->early, id, &op, now);
+}
+
 bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
 {
     dfs_error_t err = {0};
@@ -414,6 +427,8 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
             const Dfs__ChangeResult *r = env->changed->results[i];
             change_t *change = map_get (self->by_id, r->request);
             code = r->result->has_code ? r->result->code : 0;
+            if (r->tentative && code == 0)
+                note_tentative (self, r->request, change, now);
             if (!change || code > 0)
                 continue;
             if (transient (code)) {
@@ -428,8 +443,6 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
                 conn_renew (self->conn);
                 continue;
             }
-            if (r->tentative && code == 0)
-                early_note (&change->op->dfs->early, change->id, change->is_lock, now);
             self->busy = BUSY_MIN;
             fail (&err, code, "%.400s",
                   r->result->text ? r->result->text : dfs_error_text (code));

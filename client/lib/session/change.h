@@ -11,6 +11,7 @@
 #include <sys/queue.h>
 
 #include "client/lib/session/conn.h"
+#include "client/lib/session/early.h"
 #include "client/lib/session/request.h"
 #include "common/arena.h"
 #include "msgs/caller.h"
@@ -33,12 +34,11 @@ typedef struct change {
     uint64_t id;      /* 0: not added */
     uint64_t message; /* seq it went with; 0: waits */
     uint64_t welcome; /* the connection it was first sent on */
-    bool is_lock;
     bool sent;        /* once at least: it may be done */
     TAILQ_ENTRY (change) live, wait;
 } change_t;
 
-changes_t *changes_new (conn_t *conn, requests_t *requests);
+changes_t *changes_new (conn_t *conn, requests_t *requests, early_t *early);
 void changes_destroy (changes_t **self_p);
 void changes_add (changes_t *self, op_t *op, change_t *change);
 /* Nobody wants the answer any more; it may be done or not. */

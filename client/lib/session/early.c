@@ -3,11 +3,14 @@
  * files. The handle therefore refuses all further work, and replays nothing. */
 #include "client/lib/session/early.h"
 
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "client/lib/dfs_fs.h"
 #include "client/lib/session/client.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "msgs/transport/envelope.h"
 
 #define CHECK_DELAY (100 * MS) /* one check covers all results of this period */
@@ -17,12 +20,52 @@ bool early_accepts (const early_t *self, const Dfs__Op *op)
     return op->op_case == DFS__OP__OP_LOCK ? self->locks : self->files;
 }
 
-void early_note (early_t *self, uint64_t request, bool is_lock, uint64_t now)
+/* Returns the member NAME in the body of OP, or NULL. */
+static const void *member_of (const Dfs__Op *op, const char *name)
+{
+    const ProtobufCMessage *body = (const void *)op->commit; /* any case of the union */
+    const ProtobufCFieldDescriptor *field =
+        body ? protobuf_c_message_descriptor_get_field_by_name (body->descriptor, name)
+             : NULL;
+
+    return field ? (const char *)body + field->offset : NULL;
+}
+
+static void add_name (early_t *self, const uint64_t *base,
+                      const ProtobufCBinaryData *path)
+{
+    if (!base || !path || !self->report)
+        return;
+    early_name_t *name = memory_zalloc (sizeof *name + path->len + 1);
+    name->changes = self->changes;
+    name->base = *base;
+    if (path->len)
+        memcpy (name->path, path->data, path->len);
+    *(self->names ? &self->last_name->next : &self->names) = name;
+    self->last_name = name;
+}
+
+void early_drop_names (early_t *self, bool all)
+{
+    early_name_t *name;
+
+    while ((name = self->names) && (all || name->changes <= self->settled)) {
+        if (all)
+            self->report ((dfs_at_t){name->base, name->path}, self->report_arg);
+        self->names = name->next;
+        free (name);
+    }
+}
+
+void early_note (early_t *self, uint64_t request, const Dfs__Op *op, uint64_t now)
 {
     if (!self->latest.request)
         self->due = now + CHECK_DELAY;
-    self->changes += !is_lock;
+    self->changes += op->op_case ? op->op_case != DFS__OP__OP_LOCK : self->files;
     self->latest = (early_mark_t){request, self->changes};
+    add_name (self, member_of (op, "path_base"), member_of (op, "path"));
+    add_name (self, member_of (op, "from_base"), member_of (op, "from"));
+    add_name (self, member_of (op, "to_base"), member_of (op, "to"));
 }
 
 uint64_t early_oldest (const early_t *self)
@@ -49,6 +92,7 @@ static void give_up (dfs_t *dfs)
     if (self->lost)
         client_log (dfs, LOG_ERROR, "changes_lost at_most=%llu",
                     (unsigned long long)(self->changes - self->settled));
+    early_drop_names (self, true);
     dfs->hooks->session_lost (dfs);
     changes_expire (dfs->changes);
     conn_renew (dfs->conn);
@@ -68,9 +112,11 @@ static void on_checked (void *arg, int code, const Dfs__Envelope *reply,
         if (!self->latest.request)
             self->latest = checked;
         self->retry_at = clock_mono () + CHECK_DELAY;
-    } else if (reply->settle->committed)
+    } else if (reply->settle->committed || !self->reconnected) {
+        /* No connection outlasts a loss, but an abandoned request loses its result. */
         self->settled = checked.changes;
-    else
+        early_drop_names (self, false);
+    } else
         give_up (dfs);
 }
 
@@ -145,4 +191,11 @@ void dfs_accept_early_replies (dfs_t *dfs, bool files)
 {
     dfs->early.locks = true;
     dfs->early.files = files;
+}
+
+void dfs_report_unconfirmed (dfs_t *dfs, void (*report) (dfs_at_t at, void *arg),
+                             void *arg)
+{
+    dfs->early.report = report;
+    dfs->early.report_arg = arg;
 }

@@ -17,6 +17,13 @@ typedef struct early_mark {
     uint64_t changes; /* the value of early_t.changes after it */
 } early_mark_t;
 
+/* A path that an unsettled change has named. */
+typedef struct early_name {
+    struct early_name *next;
+    uint64_t changes, base;
+    char path[];
+} early_name_t;
+
 typedef struct early {
     atomic_bool locks, files; /* the kinds of requests that accept an early reply */
     atomic_bool lost;         /* a change of a file was lost; this is final */
@@ -28,12 +35,17 @@ typedef struct early {
     uint64_t retry_at;    /* after a failed check */
     bool reconnected;     /* all other requests wait for the checks */
     op_t op; /* of the checks; it is not in the loop, and never times out */
+    early_name_t *names, *last_name; /* the window of requests limits their number */
+    void (*report) (dfs_at_t at, void *arg);
+    void *report_arg;
 } early_t;
 
 /* Returns true if the request for OP may get an early reply. */
 bool early_accepts (const early_t *self, const Dfs__Op *op);
-/* Records the successful, tentative result of REQUEST. */
-void early_note (early_t *self, uint64_t request, bool is_lock, uint64_t now);
+/* Records the successful, tentative result of REQUEST. OP is empty if it is unknown. */
+void early_note (early_t *self, uint64_t request, const Dfs__Op *op, uint64_t now);
+/* Frees the names of the settled changes. With ALL, it reports and frees the others. */
+void early_drop_names (early_t *self, bool all);
 /* Returns the lowest request whose result the brokers must keep, or UINT64_MAX. */
 uint64_t early_oldest (const early_t *self);
 static inline bool early_pending (const early_t *self)

@@ -416,6 +416,7 @@ static void *io_thread_main (void *arg)
         if (!stopping)
             sleep_while_idle (dfs);
     }
+    early_drop_names (&dfs->early, true);
     /* Close the sockets in the thread that used them. */
     streams_destroy (&dfs->streams);
     uplinks_destroy (&dfs->uplinks);
@@ -460,7 +461,7 @@ int loop_start (dfs_t *dfs, dfs_error_t *err)
                           dfs->stale, *dfs->only_broker ? dfs->only_broker : NULL);
     dfs->follower = follower_new (dfs->loop->ctx, dfs);
     dfs->requests = requests_new (dfs->conn, dfs->follower);
-    dfs->changes = changes_new (dfs->conn, dfs->requests);
+    dfs->changes = changes_new (dfs->conn, dfs->requests, &dfs->early);
     dfs->looks = lookup_batch_new ();
     conn_set_fresh (dfs->conn, session_is_idle, has_unconfirmed_changes, dfs);
     dfs->streams = streams_new (dfs->loop->ctx, &dfs->id);

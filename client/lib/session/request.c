@@ -193,7 +193,8 @@ static void send_now (requests_t *self, request_t *request, uint64_t now)
     }
     if (request->session != session)
         repack (request, session);
-    if (any) {
+    /* A follower lacks the tentative changes, and cannot report their loss. */
+    if (any && !early_pending (early)) {
         request->due = follower_send (self->follower, &request->msg, now);
         request->way = request->due ? REQUEST_FOLLOWER : REQUEST_COMPARED;
         if (request->due)

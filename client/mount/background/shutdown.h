@@ -11,7 +11,7 @@
 
 typedef struct shutdown shutdown_t;
 
-/* TARGET is the borrowed absolute path of the mount point. CLOSE_BEHIND may be NULL. */
+/* TARGET is the borrowed absolute path of the mount point. */
 shutdown_t *shutdown_new (dfs_t *dfs, open_files_t *open_files, const char *target);
 /* Stops using the open files, because the mount is about to commit them and exit. */
 void shutdown_detach (shutdown_t *self);

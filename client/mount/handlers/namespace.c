@@ -146,7 +146,7 @@ static int check_complete (request_t *request, dfs_at_t at, enum file_use use)
                                           &request->err);
     if (use == FILE_USE_NAME)
         return 0;
-    return open_files_check_below (mount->open_files, attr.inode, use, &request->err);
+    return open_files_check_below (mount->open_files, attr.inode, &request->err);
 }
 
 static int exchange_complete (request_t *request, dfs_at_t a, dfs_at_t b)

@@ -324,6 +324,7 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     if (id == FUSE_ROOT_ID && !request.mount->ganesha && fuse_req_ctx (req)->uid == 0 &&
         caller_is_program (request.caller, "ganesha")) {
         request.mount->ganesha = true;
+        dfs_accept_early_replies (request.mount->dfs, false);
         log_warn ("option_enabled",
                   "option=ganesha reason=\"nfs-ganesha has opened the mount\"");
     }

@@ -154,13 +154,13 @@ static bool is_below (const record_t *record, uint64_t directory)
     return record->n_ancestors == 0;
 }
 
-/* Returns a file below DIRECTORY whose record forbids USE, or 0. */
-static uint64_t find_below (incomplete_files_t *self, uint64_t directory,
-                            enum file_use use)
+/* Returns a file below DIRECTORY whose record forbids a replacement, or 0. */
+static uint64_t find_below (incomplete_files_t *self, uint64_t directory)
 {
     pthread_mutex_lock (&self->lock);
     const record_t *record = TAILQ_FIRST (&self->records);
-    while (record && !(forbids (record, use) && is_below (record, directory)))
+    while (record &&
+           !(forbids (record, FILE_USE_REPLACE) && is_below (record, directory)))
         record = TAILQ_NEXT (record, link);
     const uint64_t inode = record ? record->inode : 0;
     pthread_mutex_unlock (&self->lock);
@@ -168,13 +168,13 @@ static uint64_t find_below (incomplete_files_t *self, uint64_t directory,
 }
 
 int incomplete_files_check_below (incomplete_files_t *self, uint64_t directory,
-                                  enum file_use use, dfs_error_t *err)
+                                  dfs_error_t *err)
 {
     uint64_t inode;
     int rc = 0;
 
     /* A successful check updates the record, which is therefore not found again. */
-    while (rc == 0 && (inode = find_below (self, directory, use)))
-        rc = incomplete_files_check (self, inode, use, err);
+    while (rc == 0 && (inode = find_below (self, directory)))
+        rc = incomplete_files_check (self, inode, FILE_USE_REPLACE, err);
     return rc;
 }

@@ -40,8 +40,8 @@ void incomplete_files_forget (incomplete_files_t *self, uint64_t inode);
  * request only if the file has a record. */
 int incomplete_files_check (incomplete_files_t *self, uint64_t inode, enum file_use use,
                             dfs_error_t *err);
-/* Checks all files that were below DIRECTORY when they were closed. */
+/* Checks FILE_USE_REPLACE for all files that were closed below DIRECTORY. */
 int incomplete_files_check_below (incomplete_files_t *self, uint64_t directory,
-                                  enum file_use use, dfs_error_t *err);
+                                  dfs_error_t *err);
 
 #endif

@@ -116,13 +116,6 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
     return file;
 }
 
-void open_files_ref (open_files_t *self, open_file_t *file)
-{
-    pthread_mutex_lock (&self->lock);
-    file->refs++;
-    pthread_mutex_unlock (&self->lock);
-}
-
 static int unlock (open_files_t *self, const open_file_t *file,
                    const lock_owner_t *owner, dfs_error_t *err)
 {
@@ -375,17 +368,12 @@ static bool is_below (open_files_t *self, const open_file_t *file, uint64_t dire
     return n == 0;
 }
 
-static int check_failed (open_files_t *self, open_file_t *file, enum file_use use,
-                         dfs_error_t *err)
+static int check_failed (open_files_t *self, open_file_t *file, dfs_error_t *err)
 {
     dfs_attr_t attr;
-    int rc = open_file_rewrite_error (file);
+    int rc = file->commit_failed ? open_files_commit (file, err) : 0;
 
-    if (use == FILE_USE_SYNC && open_file_is_outdated (file))
-        return 0;
-    if (file->commit_failed)
-        rc = open_files_commit (file, err);
-    if (rc == 0 && use == FILE_USE_REPLACE)
+    if (rc == 0)
         rc = file->write_error;
     if (rc == 0 || (rc == DFS_ESTALE && !dfs_file_lost_locks (file->file)))
         return 0;
@@ -397,8 +385,7 @@ static int check_failed (open_files_t *self, open_file_t *file, enum file_use us
     return rc;
 }
 
-int open_files_check_below (open_files_t *self, uint64_t directory, enum file_use use,
-                            dfs_error_t *err)
+int open_files_check_below (open_files_t *self, uint64_t directory, dfs_error_t *err)
 {
     size_t n;
     void **files = ref_files (self, has_failed, &n);
@@ -406,13 +393,12 @@ int open_files_check_below (open_files_t *self, uint64_t directory, enum file_us
 
     for (size_t i = 0; i < n; i++) {
         if (rc == 0 && is_below (self, files[i], directory))
-            rc = check_failed (self, files[i], use, err);
+            rc = check_failed (self, files[i], err);
         open_files_put (self, files[i]);
     }
     free (files);
-    return rc < 0
-               ? rc
-               : incomplete_files_check_below (self->incomplete, directory, use, err);
+    return rc < 0 ? rc
+                  : incomplete_files_check_below (self->incomplete, directory, err);
 }
 
 int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,

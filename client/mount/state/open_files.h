@@ -114,7 +114,6 @@ open_file_t *open_files_find (open_files_t *self, const node_t *node);
  * OPENED and returns that thread's file. */
 open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened,
                              uint64_t validated_at);
-void open_files_ref (open_files_t *self, open_file_t *file);
 /* Drops a reference. The last one commits the file, or records it as incomplete. */
 void open_files_put (open_files_t *self, open_file_t *file);
 
@@ -140,10 +139,9 @@ void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t s
 int open_files_commit (open_file_t *file, dfs_error_t *err);
 /* Drops the changes of a failed rewrite, and records FILE as incomplete. */
 void open_files_discard_rewrite (open_files_t *self, open_file_t *file);
-/* Returns an error if an open or closed file below DIRECTORY is too incomplete for USE.
- * It first repeats the failed commits of the open ones. */
-int open_files_check_below (open_files_t *self, uint64_t directory, enum file_use use,
-                            dfs_error_t *err);
+/* Returns an error if an open or closed file below DIRECTORY is too incomplete to
+ * replace another file. It first repeats the failed commits of the open ones. */
+int open_files_check_below (open_files_t *self, uint64_t directory, dfs_error_t *err);
 /* Prepares the file INODE for a new name: commits it if it is open, and returns an
  * error if it is too incomplete for USE. */
 int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use use,

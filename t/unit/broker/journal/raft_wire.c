@@ -138,13 +138,17 @@ static void test_wire (void **state)
 
 static void test_receipts (void **state)
 {
-    const wire_packet_t packets[] = {
-        {.from = 1, .to = 2, .kind = WIRE_RECEIPT, .ping = {.term = 3, .index = 40}},
-        {.from = 1,
-         .to = 2,
-         .kind = RAFT_APPEND_ENTRIES,
-         .message = hand_append (3, 1, 1, 1, NULL, 0),
-         .wants_receipt = true}};
+    const wire_packet_t packets[] = {{.from = 1,
+                                      .to = 2,
+                                      .seq = 1,
+                                      .kind = WIRE_RECEIPT,
+                                      .ping = {.term = 3, .index = 40}},
+                                     {.from = 1,
+                                      .to = 2,
+                                      .seq = 1,
+                                      .kind = RAFT_APPEND_ENTRIES,
+                                      .message = hand_append (3, 1, 1, 1, NULL, 0),
+                                      .wants_receipt = true}};
     wire_packet_t in;
     size_t len;
 
