@@ -4,5 +4,5 @@
 fuse_prereq
 
 replicated_mount () {
-    configure --brokers 3 --workers 2 && early_start && launch && mkdir mnt && mount_at mnt close=replicated
+    configure --brokers 3 --workers 2 && early_start && mkdir mnt && mount_at mnt close=replicated
 }

@@ -32,5 +32,5 @@ kill_brokers () { # NAME…
 
 # lose_change DIR [CODE]: makes the changes of `unsynced`, and lets all brokers forget them.
 lose_change () {
-    unsynced "$@" && wait $early_job && kill_brokers b1 b2 b3 && rm fault && early_start
+    unsynced "$@" && wait $early_job && kill_brokers b1 b2 b3 && rm fault && early_start b1 b2 b3
 }
