@@ -52,6 +52,7 @@ row REPAIR_BLOCKED 'cluster --workers 2' 'kill_workers w1' 'printed start'
 row REPAIR_BLOCKED.drain 'cluster --workers 2' 'dfs-client admin drain w1' 'dfs-cluster add-worker c w3' manual
 row REPAIR_PAUSED 'cluster --workers 5 --replicas 3' 'kill_workers w1 w2' 'printed resume' unhealthy
 row REPAIR_PAUSED.return 'cluster --workers 5 --replicas 3' 'kill_workers w1 w2' 'dfs-cluster start c' manual
+row CARRIED_CHUNKS_STUCK 'cluster_with_carried_chunk' 'offload_without_worker' 'printed start && dfs-client cat /small | cmp - small'
 row CONVERSION_BLOCKED 'cluster --workers 2' 'use_code 2+1' 'dfs-cluster add-worker c w3'
 row RECLAIM_PAUSED 'cluster' 'dfs-client admin reclaim undo' 'printed resume'
 row HISTORY_LOCK_SHORTENING 'cluster && set_policy --history 30d --lock 14d' 'set_policy --lock 1h' 'printed lock TIME=14d' object=default

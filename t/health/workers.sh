@@ -17,3 +17,10 @@ set_policy () { # OPTION…
 use_code () { # CODE
     set_policy --code "$1" --code-after 0
 }
+cluster_with_carried_chunk () {
+    . "$srcdir/t/lib/carried.sh" && configure --workers 1 --replicas 1 && carry_delay 1h && launch &&
+        random_file small 20000 2 && carries 1 dfs-client put small /small
+}
+offload_without_worker () {
+    carry_delay 1s && dfs-cluster stop c b1 w1 && dfs-cluster start c b1
+}
