@@ -242,7 +242,7 @@ static void store_work (void *job, void *arg)
                                .stored_len = cells ? length : order->length,
                                .birth = order->birth,
                                .encoding = cells ? ENCODING_CELLS : ENCODING_PLAIN,
-                               .more = true};
+                               .lazy = true};
     const uint32_t crc = digest_crc32c (0, data, chunk.stored_len);
     const uint64_t cookie = settle_cookie (settle_arriving (
         self->config.settler, &(frame_t){.key = order->key}, &(grant_t){0}));
@@ -265,8 +265,9 @@ static void keep_for_reads (orders_t *self, const link_store_t *order)
         .key = order->key, .true_len = order->length, .stored_len = order->length};
 
     if (!entry && (entry = chunk_cache_reserve (cache, &order->key, CARRIED_CHUNK_MAX)))
-        cached_chunk_fill (entry, &info,
-                           memcpy (memory_alloc (order->length), order->data, order->length));
+        cached_chunk_fill (
+            entry, &info,
+            memcpy (memory_alloc (order->length), order->data, order->length));
     cached_chunk_release (&entry);
 }
 

@@ -103,6 +103,7 @@ typedef struct store_new {
     uint8_t encoding;
     uint16_t flags; /* of the record: metadata chunk … */
     bool more;      /* others follow: its commit may wait briefly for them */
+    bool lazy;      /* store_put: no client waits, so its commit may wait longer */
 } store_new_t;
 
 /* Reserves space. Returns NULL with DFS_ENOSPC, DFS_EROFS, DFS_EIO …; DFS_EEXIST when a

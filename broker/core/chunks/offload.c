@@ -58,7 +58,8 @@ static uint64_t broker_domain (const core_t *core, uint64_t host, uint32_t level
 
         if (workers[i]->host_hash == host)
             domain = node;
-        wider_than_hosts |= i > 0 && node && node == workers[i - 1]->path.nodes[level] &&
+        wider_than_hosts |= i > 0 && node &&
+                            node == workers[i - 1]->path.nodes[level] &&
                             workers[i]->host_hash != workers[i - 1]->host_hash;
     }
     return wider_than_hosts ? domain : host;
@@ -211,15 +212,18 @@ static void send_batch (core_t *core)
 {
     const core_facts_t *facts = &core->config.facts;
     offload_t *self = core->offload;
-    const int n = facts->rows (facts->arg, LIST_CARRIED, 0,
-                               self->more ? &self->last : NULL, self->batch, BATCH_CHUNKS);
+    const int n =
+        facts->rows (facts->arg, LIST_CARRIED, 0, self->more ? &self->last : NULL,
+                     self->batch, BATCH_CHUNKS);
 
     for (uint64_t bytes = 0; (int)self->n < n && bytes < BATCH_BYTES; self->n++) {
         core_chunk_t found;
 
         self->last = self->batch[self->n];
         self->batch[self->n].index = 0;
-        if (facts_chunk (core, &self->last.key, &found) != DFS_OK)
+        /* The index of a tentative entry must not become a birth. */
+        if (facts_chunk (core, &self->last.key, &found) != DFS_OK ||
+            found.carried > core->log_index)
             continue;
         self->batch[self->n].index = found.carried;
         self->unanswered += order_replicas (core, &found);
@@ -245,7 +249,8 @@ static void end_batch (core_t *core)
         uint32_t workers[CORE_REPLICAS];
         core_chunk_t found;
 
-        if (facts_chunk (core, &row.key, &found) != DFS_OK || found.carried != row.limit)
+        if (facts_chunk (core, &row.key, &found) != DFS_OK ||
+            found.carried != row.limit)
             continue;
         if (list_confirmed (core, &found, workers) + PLANTED (BUG_OFFLOAD_EARLY) >=
             offload_worth (&found))

@@ -81,7 +81,8 @@ void test_carried_batches (void **state)
                 require_healthy (site);
                 site_run (site, 10 * MS);
             }
-            REQUIRE (site, site_is_settled (site, false) && site->stores == 200 * round &&
+            REQUIRE (site, site_is_settled (site, false) &&
+                               site->stores == 200 * round &&
                                site->offloads == 2 * round);
         }
         site_destroy (&site);

@@ -453,6 +453,7 @@ void commit_soon (disk_t *self);
 /* The same for a large chunk that others follow. The slower the disk syncs, the longer
  * the chunk waits for them. */
 void commit_later (disk_t *self);
+void commit_within (disk_t *self, uint64_t delay);
 /* Waits until everything queued so far has ended. NOT locked. */
 void commit_drain (disk_t *self);
 /* Has a batch written even when nothing is queued: the end of what is durable moves to

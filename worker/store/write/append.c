@@ -14,6 +14,7 @@
 
 #define ROUNDS_FOR (5 * SEC) /* disks are asked again */
 #define CLASS_WAIT (3 * SEC) /* for a busy disk, before the other class is used */
+#define LAZY_DELAY (50 * MS)
 #define BULK_MIN    MIB       /* a smaller chunk never waits for large ones */
 #define BUSY        500       /* puts a disk last within its class */
 #define OTHER_CLASS 1000      /* exceeds the fullness of any disk that accepts chunks */
@@ -365,7 +366,9 @@ static int pack_into (disk_t *disk, const store_new_t *what, const record_t *rec
         item->answer = true;
         item->cookie = cookie;
         item->upload = what->upload;
-        if (what->more)
+        if (what->lazy)
+            commit_within (disk, LAZY_DELAY);
+        else if (what->more)
             commit_soon (disk);
         else
             commit_wake (disk);

@@ -29,7 +29,7 @@ void commit_wake (disk_t *self)
         pthread_cond_signal (&self->work);
 }
 
-static void commit_within (disk_t *self, uint64_t delay)
+void commit_within (disk_t *self, uint64_t delay)
 {
     const uint64_t due = clock_mono () + delay;
 

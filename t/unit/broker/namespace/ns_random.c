@@ -81,7 +81,8 @@ static Dfs__OpCommit *as_chunks (Dfs__OpCommit *commit, bool carried)
 
 static int carry (ns_fixture_t *fx, const char *path, const char *tags)
 {
-    return ns_code (ns_commit (fx, as_chunks (ns_commit_op (fx, "cri", path, tags), true)));
+    return ns_code (
+        ns_commit (fx, as_chunks (ns_commit_op (fx, "cri", path, tags), true)));
 }
 
 /* Returns the operation that the leader would now propose for the chunk TAG. */
@@ -95,7 +96,8 @@ static Dfs__Op offloaded (ns_fixture_t *fx, char tag)
     ns_digest (tag, key.digest);
     assert_true (namespace_chunk (fx->ns, &key, &facts, NULL) >= 0);
     chunk->carried = facts.carried;
-    chunk->key = (ProtobufCBinaryData){COPYKEY_LEN, arena_need (fx->arena, COPYKEY_LEN)};
+    chunk->key =
+        (ProtobufCBinaryData){COPYKEY_LEN, arena_need (fx->arena, COPYKEY_LEN)};
     copykey_pack (&key, chunk->key.data);
     op.op_case = DFS__OP__OP_OFFLOADED;
     op.offloaded = message_new (fx->arena, op_offloaded);
