@@ -24,7 +24,7 @@ put_in_bulk () {
 }
 
 test_expect_success 'a cluster without inline files' '
-    cluster_up c --workers 2 --inline-max 0 && dfs-client mkdir /slow /other && dfs-client ls / &&
+    cluster_up c --workers 2 --inline-max 0 && dfs-client mkdir /slow /other && dfs-client ls -R / &&
     mkdir tree && random_file content 200000 1 && split -a 4 -b 100 content tree/
 '
 

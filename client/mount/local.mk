@@ -47,6 +47,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/handlers/namespace.c \
 	client/mount/handlers/open.c \
 	client/mount/handlers/readdir.c \
+	client/mount/handlers/readdir_cursor.c client/mount/handlers/readdir_cursor.h \
 	client/mount/handlers/stats.c client/mount/handlers/stats.h \
 	client/mount/handlers/xattr.c \
 	client/mount/system/fstab.c client/mount/system/fstab.h \

@@ -157,19 +157,23 @@ static size_t count_entries (rig_t *self, const char *path)
     return n;
 }
 
-static void only_a_changed_directory_forces_a_commit (void **state)
+static void only_a_large_changed_directory_forces_a_commit (void **state)
 {
     rig_t *self = *state;
     const uint64_t begun = clock_mono ();
 
     start (self);
+    for (size_t n = 1001; n <= 1025; n++) { /* only the last listing is large */
+        make_directory (self, "/1");
+        assert_int_equal (count_entries (self, "/1"), n);
+    }
     for (int i = 0; i < 30; i++) {
         make_directory (self, "/0");
-        assert_int_equal (count_entries (self, "/1"), 1000);
+        assert_int_equal (count_entries (self, "/1"), 1025);
     }
-    assert_in_range (self->commits, 0, (clock_mono () - begun) / (5 * SEC));
+    assert_in_range (self->commits, 1, 1 + (clock_mono () - begun) / (5 * SEC));
     make_directory (self, "/1");
-    assert_int_equal (count_entries (self, "/1"), 1001);
+    assert_int_equal (count_entries (self, "/1"), 1026);
     stop (self);
 }
 
@@ -409,7 +413,7 @@ int main (void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown (f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST (only_a_changed_directory_forces_a_commit),
+        TEST (only_a_large_changed_directory_forces_a_commit),
         TEST (a_restart_neither_repeats_a_check_nor_forgets_damage),
         TEST (a_check_continues_after_a_restart),
         TEST (a_tentative_entry_reaches_only_its_session),
