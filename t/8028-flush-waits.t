@@ -40,7 +40,7 @@ timed () {
 waits () {
     timed "$1" "$1-fast" && fast=$ms && timed "$1" "$1-slow" "sync EBUSY" &&
         flushes=$(((ms - fast) * 100 / 200 / files)) &&
-        echo "$1: $fast ms, and $ms ms with delays: $flushes flushes for 100 files" &&
+        echo "$1: $fast ms, and $ms ms with delays: $flushes flushes for 100 files" | tee -a results &&
         test $((ms * 100 / 200 / files)) -ge "$2" && { ! have_IDLE || test $flushes -le "$3"; }
 }
 case_failed () {
@@ -118,4 +118,5 @@ test_expect_success IDLE,SAMBA,SMB 'so does a copy through Samba' '
 
 test_expect_success 'the cluster stops cleanly' 'umount default early && cluster_down c'
 
+test ! -f results || sed "s,^,# ," results
 test_done
