@@ -102,7 +102,9 @@ static const char *read_promised (world_t *w, const version_promise_t *p,
         now->lock = *version.rec->lock;
     /* Log time that goes back extends only a lock that awaits its date. */
     const uint64_t time = now->lock.awaits_date ? w->time : w->latest;
-    if (now->lock.until_ns > time)
+    if (now->lock.until_ns == p->lock.until_ns && !now->lock.awaits_date)
+        now->deadline = p->deadline;
+    else if (now->lock.until_ns > time)
         now->deadline = w->running + (now->lock.until_ns - time);
     now->redundant = policy->replicas > 1;
     now->encrypted = read_has_key (w, &(node_t){.key = attr->key_id});
@@ -116,17 +118,21 @@ static bool is_locked (const world_t *w, const version_promise_t *p)
 
 static void add_promise (world_t *w, const address_t *address)
 {
-    version_promise_t promise;
+    version_promise_t promise, fresh = {.address = *address}, *known = &fresh;
 
     for (size_t i = 0; i < w->n_locked; i++)
         if (strcmp (w->locked[i]->address.id, address->id) == 0 &&
             strcmp (w->locked[i]->address.path, address->path) == 0)
-            return;
-    const char *fault =
-        read_promised (w, &(version_promise_t){.address = *address}, &promise);
+            known = w->locked[i];
+    if (is_locked (w, known))
+        return;
+    known->redundant = false;
+    const char *fault = read_promised (w, known, &promise);
     if (fault)
         world_fail (w, "the new version %s of %s is damaged: %s", address->id,
                     address->path, fault);
+    else if (known != &fresh)
+        *known = promise;
     else if (is_locked (w, &promise))
         message_add (w->arena, w, locked,
                      arena_dup (w->arena, &promise, sizeof promise));
@@ -194,10 +200,12 @@ void versions_check (world_t *w)
         if (fault)
             world_fail (w, "broken promise of version %s of %s: %s", p->address.id,
                         p->address.path, fault);
-        if (is_locked (w, p))
+        w->tally->versions += is_locked (w, p);
+        /* A lock that has ended before its date must not count as a new one. */
+        if (is_locked (w, p) || p->lock.until_ns > w->latest)
             w->locked[n++] = p;
     }
-    w->tally->versions += w->n_locked = n;
+    w->n_locked = n;
     for (uint64_t id = 0; (rec = next_file (w, &id));)
         if (rec->lock && (rec->lock->hold || rec->lock->until_ns > w->time) &&
             find_address (w, id, rec, &address))
