@@ -218,6 +218,7 @@ ns_plantable = \
 	broker/namespace/records/recount.c broker/namespace/history/object_lock.c
 # The namespace of t/sim/namespace/lock_sim, which checks all promises after each entry.
 lock_world = \
+	t/sim/namespace/fast_paths.c t/sim/namespace/fast_paths.h \
 	t/sim/namespace/lock_sim.h t/sim/namespace/lock_draw.c t/sim/namespace/lock_leader.c \
 	t/sim/namespace/lock_erasures.c t/sim/namespace/lock_hints.c t/sim/namespace/lock_promises.c \
 	t/sim/namespace/lock_read.c t/sim/namespace/lock_versions.c t/sim/namespace/lock_world.c \

@@ -71,6 +71,11 @@ static void assert_coverage (const tally_t *tally)
                    " allowed and %" PRIu64 " denied probes\n",
                    tally->gains, tally->reports, tally->probes[true],
                    tally->probes[false]);
+    print_message ("# %" PRIu64 " entries with chunks, %" PRIu64
+                   " lock queries, %" PRIu64 " lookups of tentative changes\n",
+                   tally->carried[true], tally->lock_queries[true], tally->tentative);
+    assert_true (tally->carried[false] && tally->carried[true] && tally->tentative &&
+                 tally->lock_queries[false] && tally->lock_queries[true]);
     if (!covered)
         fail_msg ("an operation never succeeded: improve its row in draw.c");
 }

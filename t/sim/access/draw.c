@@ -208,6 +208,11 @@ static void *draw_upload_drop (world_t *w)
     return body;
 }
 
+static void *draw_offloaded (world_t *w)
+{
+    return fast_offload (&w->fx, w->arena);
+}
+
 /* --- the rows --- */
 
 typedef struct row {
@@ -266,7 +271,7 @@ typedef struct row {
 #define ROW_backup_report   ADMINS, 1, NULL
 #define ROW_condemn         ADMINS, 1, NULL
 #define ROW_uncondemn       ADMINS, 1, NULL
-#define ROW_offloaded       ADMINS, 1, NULL
+#define ROW_offloaded       ADMINS, 1, draw_offloaded
 #define ROW_drop            ADMINS, 1, NULL
 #define ROW_dropped         ADMINS, 1, NULL
 #define ROW_forget          ADMINS, 1, NULL

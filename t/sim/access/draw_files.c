@@ -253,6 +253,8 @@ void *draw_lock (world_t *w)
 
     body->inode = pick_name (w, w->now, FILES, READ)->inode;
     body->lock = NEW (lock);
+    body->lock->type = (Dfs__LockType)(1 + w->index % 3);
+    body->lock->owner = w->index;
     return body;
 }
 

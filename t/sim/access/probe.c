@@ -295,6 +295,27 @@ static void check_who (world_t *w, const name_t *name)
     }
 }
 
+/* A query needs the same permission as the lock. */
+static void check_lock_query (world_t *w, unsigned subject, const name_t *name)
+{
+    const node_t *node = &w->now->nodes[name->inode];
+    const bool writes = w->index % 2;
+    const enum action action = writes ? CHANGE : READ;
+    Dfs__OpLock body = DFS__OP_LOCK__INIT;
+    Dfs__Lock lock = DFS__LOCK__INIT;
+
+    lock.type = writes ? DFS__LOCK_TYPE__LOCK_WRITE : DFS__LOCK_TYPE__LOCK_READ;
+    body.inode = name->inode;
+    body.lock = &lock;
+    const bool answered = world_query_lock (w, subject, name->inode, lock.type) >= 0;
+    if (answered != attempt (w, subject, &body))
+        world_fail (w, "a lock on %s and its query differ for %s", name->path,
+                    world_name (w, subject));
+    if (answered && has_session (w, subject))
+        compare (w, subject, true, node->may[action], action, name->path,
+                 " according to a lock query");
+}
+
 static void check_name (world_t *w, const name_t *name, set_t subjects)
 {
     const node_t *node = &w->now->nodes[name->inode];
@@ -311,6 +332,7 @@ static void check_name (world_t *w, const name_t *name, set_t subjects)
             continue;
         compare (w, subject, opens (w, subject, number, 0), node->may[READ], READ,
                  name->path, " by its number");
+        check_lock_query (w, subject, name);
         if (!(node->may[CHANGE] & BIT (subject)))
             compare (w, subject, touches (w, subject, number), 0, CHANGE, name->path,
                      " by its number");
@@ -365,6 +387,54 @@ static void check_history (world_t *w)
                          " as a version");
 }
 
+/* --- tentative entries --- */
+
+static void expect_wait (world_t *w, unsigned subject, const char *path)
+{
+    w->tally->tentative++;
+    if (!fast_lookup_waits (&w->fx, &w->tentative))
+        world_fail (w, "%s sees a tentative change of %s", world_name (w, subject),
+                    path);
+}
+
+static void check_unseen (world_t *w, set_t subjects, where_t where, const char *path)
+{
+    EACH (subject, sample (w, subjects & ~BIT (PUBLIC), 1)) {
+        fast_begin_lookup (&w->fx, &w->tentative);
+        opens (w, subject, where, 0);
+        expect_wait (w, subject, path);
+    }
+}
+
+/* No other session may gain or lose a file, or meet a lock, before the commit. */
+static void check_tentative (world_t *w, const state_t *before)
+{
+    const state_t *s = w->now;
+    const Dfs__Op *op = w->steps[w->index].op;
+
+    for (const name_t *name = s->names; name < s->names + s->n_names; name++) {
+        const name_t *old = model_find (before, name->dir, name->text);
+        const unsigned inode = name->inode;
+        const set_t readers =
+            inode < before->n_nodes ? before->nodes[inode].may[READ] : 0;
+
+        if (s->nodes[inode].kind != REGULAR)
+            continue;
+        check_unseen (w, name->may[READ] ^ (old ? old->may[READ] : 0),
+                      path_of (name->path), name->path);
+        check_unseen (w, s->nodes[inode].may[READ] ^ readers, (where_t){inode, "", 0},
+                      name->path);
+    }
+    if (op->op_case != DFS__OP__OP_LOCK ||
+        op->lock->lock->type == DFS__LOCK_TYPE__LOCK_NONE)
+        return;
+    fast_begin_lookup (&w->fx, &w->tentative);
+    if (world_query_lock (w, ADMIN, (unsigned)op->lock->inode,
+                          DFS__LOCK_TYPE__LOCK_WRITE) != (int)op->lock->lock->type)
+        world_fail (w, "a query misses the new lock");
+    expect_wait (w, ADMIN, "a lock");
+}
+
 void probe (world_t *w, const state_t *before)
 {
     const state_t *s = w->now;
@@ -372,6 +442,8 @@ void probe (world_t *w, const state_t *before)
     set_t affected = s->subjects;
     unsigned n = 0;
 
+    if (before && tentative_any (&w->tentative))
+        check_tentative (w, before);
     for (const name_t *name = s->names; name < s->names + s->n_names; name++) {
         const name_t *old = before ? model_find (before, name->dir, name->text) : NULL;
         set_t changed = 0;

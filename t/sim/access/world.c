@@ -8,6 +8,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/undo.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
 #include "msgs/level.h"
 #include "t/unit/broker/any_message.h"
 
@@ -124,6 +125,25 @@ const Dfs__OpResult *world_try (world_t *w, unsigned actor, void *body)
     return result;
 }
 
+int world_query_lock (world_t *w, unsigned actor, unsigned inode, Dfs__LockType type)
+{
+    const unsigned __int128 sum = w->fx.ns->sum;
+    Dfs__Lock wanted = DFS__LOCK__INIT, conflict = DFS__LOCK__INIT;
+    Dfs__OpLock body = DFS__OP_LOCK__INIT;
+    Dfs__Entry entry = entry_of (w, actor, wrap_body (w->fx.arena, &body));
+
+    wanted.type = type;
+    conflict.type = DFS__LOCK_TYPE__LOCK_NONE;
+    body.inode = inode;
+    body.lock = &wanted;
+    message_set (&body, test, true);
+    message_set (&entry, session, actor);
+    const int rc = namespace_test_lock (w->fx.ns, &entry, &conflict, &(dfs_error_t){0});
+    assert_true (w->fx.ns->sum == sum);
+    w->tally->lock_queries[rc == 0]++;
+    return rc < 0 ? rc : (int)conflict.type;
+}
+
 static const Dfs__OpResult *append (world_t *w, unsigned actor, Dfs__Op *op)
 {
     w->fx.time += SECOND;
@@ -136,8 +156,15 @@ static const Dfs__OpResult *append (world_t *w, unsigned actor, Dfs__Op *op)
     assert_true (++w->index < STEPS_MAX);
     step_t *step = &w->steps[w->index];
     *step = (step_t){.op = op, .actor = actor, .time = w->fx.time};
-    const Dfs__OpResult *result = ns_apply_entry (&w->fx, &entry);
+    const uint64_t stored = namespace_carried_bytes (w->fx.ns);
+    const bool carries = w->index % 2 &&
+                         namespace_level (w->fx.ns) >= FEATURE_CARRIED_CHUNKS &&
+                         fast_carry (w->arena, op, false);
+    const Dfs__OpResult *result = fast_apply (&w->fx, &w->tentative, &entry);
     step->code = ns_code (result);
+    w->tally->carried[step->code == 0] += carries;
+    if (step->code < 0 && namespace_carried_bytes (w->fx.ns) != stored)
+        world_fail (w, "a refused operation has changed the carried chunks");
     step->inode = (unsigned)result->inode;
     step->at = result->restore ? result->restore->at : 0;
     count (w, op, step->code);

@@ -11,7 +11,7 @@
 #include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
 #include "t/sim/access/model.h"
-#include "t/unit/broker/namespace/ns_fixture.h"
+#include "t/sim/namespace/fast_paths.h"
 
 enum { STEPS_MAX = 2048, ROWS_MAX = 256, FIRST_UID = 1001, GUEST_UID = 1999 };
 
@@ -25,6 +25,8 @@ typedef struct step {
 typedef struct tally {
     uint64_t refused[ROWS_MAX], succeeded[ROWS_MAX]; /* by row of `operations` */
     uint64_t probes[2], reports, gains;              /* probes: denied and allowed */
+    uint64_t carried[2], lock_queries[2];            /* likewise */
+    uint64_t tentative; /* lookups that had to wait for a commit */
 } tally_t;
 
 /* A name that has ended, or on whose path a record has changed. */
@@ -41,6 +43,7 @@ typedef struct world {
     rng_t rng, sampler; /* the probes do not affect the sequence */
     uint64_t seed, index;
     tally_t *tally;
+    tentative_t tentative;
     bool script, exhaustive;
     bool fixed;         /* it runs one of the sequences, on two empty trees */
     unsigned actor;     /* of the operation that is being drawn */
@@ -71,6 +74,9 @@ uint32_t world_uid (unsigned caller);
 int world_apply (world_t *w, unsigned actor, void *body);
 /* Applies BODY, and undoes it. */
 const Dfs__OpResult *world_try (world_t *w, unsigned actor, void *body);
+/* Tests a lock of TYPE on INODE, without a log entry. Returns the type of the
+ * conflicting lock, or an error. */
+int world_query_lock (world_t *w, unsigned actor, unsigned inode, Dfs__LockType type);
 /* Ends the set-up. */
 void world_begin (world_t *w);
 void world_fail (world_t *w, const char *format, ...)

@@ -97,6 +97,9 @@ bool leader_operation (world_t *w, const operation_t *row, Dfs__Op **op)
         *op = policy_removal (w);
     else if (row->kind == DFS__OP__OP_LEVEL)
         *op = upgrade (w);
+    else if (row->kind == DFS__OP__OP_OFFLOADED &&
+             namespace_level (w->fx.ns) >= FEATURE_CARRIED_CHUNKS)
+        *op = world_op (w, fast_offload (&w->fx, w->arena));
     else
         return false;
     return true;
@@ -240,6 +243,6 @@ void leader_settle (world_t *w)
     if (totals.jobs || totals.past_records)
         world_fail (w, "%" PRIu64 " jobs and %" PRIu64 " history records remain",
                     totals.jobs, totals.past_records);
-    else if (totals.files == 0 && totals.bytes_unique > 0)
+    else if (totals.files == 0 && totals.bytes_unique + totals.carried_bytes > 0)
         world_fail (w, "chunks remain without any file");
 }

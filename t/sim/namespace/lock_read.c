@@ -6,6 +6,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/records/inode.h"
+#include "common/bytes.h"
 #include "common/map.h"
 #include "msgs/transport/envelope.h"
 #include "t/sim/namespace/lock_sim.h"
@@ -87,6 +88,11 @@ static const char *check_extent (world_t *w, const Dfs__Extent *extent, bool red
     if (namespace_chunk (w->fx.ns, &key, &facts, NULL) <= 0 || facts.refs == 0 ||
         facts.condemned)
         return "a chunk has no reference";
+    if (!map_get (w->placed, get_be64 (key.digest))) {
+        w->tally->carried++;
+        if (!fast_is_carried (&w->fx, &key))
+            return "neither the brokers nor the workers have a chunk";
+    }
     return redundant && facts.replicas < 2 ? "a chunk has only one replica" : NULL;
 }
 
@@ -236,6 +242,22 @@ int read_listing (world_t *w, const node_t *node, uint64_t at)
     return listing->n_entries && listing->entries[0]->attr->inode == node->inode
                ? 0
                : DFS_ENOENT;
+}
+
+void read_tentative (world_t *w, const tree_t *tree, const tree_t *other)
+{
+    for (size_t i = 0; tree != other && i < tree->n; i++) {
+        const node_t *node = &tree->nodes[i], *same = tree_find (other, node->path);
+        Dfs__Attr *attr;
+
+        if (same && same->attributes == node->attributes)
+            continue;
+        fast_begin_lookup (&w->fx, &w->tentative);
+        stat_path (w, node->path, 0, &attr);
+        w->tally->tentative++;
+        if (!fast_lookup_waits (&w->fx, &w->tentative))
+            world_fail (w, "a lookup of %s reveals a tentative entry", node->path);
+    }
 }
 
 bool read_is_current (world_t *w, const node_t *node)

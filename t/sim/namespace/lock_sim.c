@@ -301,6 +301,10 @@ static void assert_coverage (const tally_t *tally)
     print_message ("# %" PRIu64 " checks of locked versions; %" PRIu64
                    " locks were bypassed or released\n",
                    tally->versions, tally->weakened);
+    print_message ("# %" PRIu64 " reads of carried chunks, %" PRIu64
+                   " offloaded chunks, %" PRIu64 " lookups of tentative changes\n",
+                   tally->carried, tally->offloaded, tally->tentative);
+    assert_true (tally->carried && tally->offloaded && tally->tentative);
     if (!covered)
         fail_msg (
             "an operation was never valid, or never succeeded: add a rule or a hint "
@@ -330,9 +334,11 @@ static void promises_hold (void **state)
 static uint64_t first_seed (int bug)
 {
     if (bug == LOCK_BUG_LOSES_REPLICAS)
-        return 86;
+        return 250;
     if (bug == LOCK_BUG_VERSIONS_LOSE_REPLICAS)
-        return 131;
+        return 231;
+    if (bug == LOCK_BUG_ERASES_PATH)
+        return 32;
     return bug >= LOCK_BUG_TRUSTS_CLOCK ? 1 : 2;
 }
 

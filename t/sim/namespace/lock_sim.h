@@ -4,9 +4,10 @@
 #ifndef T_SIM_NAMESPACE_LOCK_SIM_H
 #define T_SIM_NAMESPACE_LOCK_SIM_H
 
+#include "common/map.h"
 #include "common/rng.h"
 #include "msgs/operation.h"
-#include "t/unit/broker/namespace/ns_fixture.h"
+#include "t/sim/namespace/fast_paths.h"
 
 #define MINUTE       (60 * SECOND)
 #define HOUR         (60 * MINUTE)
@@ -46,6 +47,8 @@ typedef struct tally {
     uint64_t drawn[ROWS_MAX], succeeded[ROWS_MAX]; /* by row of `operations` */
     uint64_t checks, locked, redundant, snapshots, upgraded, hidden;
     uint64_t versions, weakened; /* checks of locked versions, and legal weakenings */
+    uint64_t carried, offloaded; /* reads of carried chunks, and chunks that moved on */
+    uint64_t tentative;          /* lookups that had to wait for a commit */
 } tally_t;
 
 typedef struct promises promises_t;
@@ -75,6 +78,8 @@ typedef struct world {
     uint64_t job;                /* the newest one */
     uint64_t stepped, job_steps; /* the job of the last steps, and their number */
     uint64_t versions;           /* observed so far */
+    map_t *placed;               /* the chunks on workers, by the start of the digest */
+    tentative_t tentative;
     bool may_upgrade;
     bool has_buckets; /* operations may give directories versioning or rules */
     version_promise_t **locked;
@@ -151,6 +156,9 @@ const char *read_content (world_t *w, const Dfs__Attr *attr, bool redundant,
                           uint64_t *hash);
 /* Returns 0 if the listing of its directory at AT shows NODE, or else the error. */
 int read_listing (world_t *w, const node_t *node, uint64_t at);
+/* Checks that no other session can see how the last entry, which is tentative, has
+ * changed the nodes of TREE. OTHER is the tree on the other side of that entry. */
+void read_tentative (world_t *w, const tree_t *tree, const tree_t *other);
 bool read_is_current (world_t *w, const node_t *node);
 bool read_has_key (world_t *w, const node_t *node);
 bool read_is_recounting (world_t *w, uint64_t inode, uint64_t at);

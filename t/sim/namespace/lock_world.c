@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "broker/namespace/db/state.h"
+#include "common/bytes.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 #include "t/sim/namespace/lock_sim.h"
@@ -44,6 +45,7 @@ world_t *world_new (uint64_t seed, uint32_t level, tally_t *tally)
     open_reader (w);
     w->arena = arena_new (1 << 30);
     w->listing = arena_new (1 << 30);
+    w->placed = map_new (0);
     rng_seed (&w->rng, seed);
     w->seed = seed;
     w->tally = tally;
@@ -68,6 +70,7 @@ void world_destroy (world_t **self_p)
     promises_destroy (&w->promises);
     arena_destroy (&w->arena);
     arena_destroy (&w->listing);
+    map_destroy (&w->placed, NULL);
     free (w->steps);
     free (w);
     *self_p = NULL;
@@ -93,6 +96,27 @@ Dfs__Op *world_op (world_t *w, void *body)
              protobuf_c_message_descriptor_get_field (&dfs__op__descriptor, id),
              (any_value_t){.message = body});
     return op;
+}
+
+/* Every other entry carries its chunks. Workers have those of the other entries. */
+static void store_chunks (world_t *w, Dfs__Op *op)
+{
+    const operation_content_t content = operation_content (op);
+    const Dfs__Extent *extent;
+    copykey_t key;
+
+    if (w->index % 2 && namespace_level (w->fx.ns) >= FEATURE_CARRIED_CHUNKS)
+        fast_carry (w->arena, op, true);
+    for (size_t i = 0; (extent = content_extent (&content, i)); i++)
+        if (extent->kind == DFS__EXTENT_KIND__EXTENT_CHUNK && !extent->carried)
+            map_put (w->placed, get_be64 (extent->digest.data), w);
+    if (op->op_case != DFS__OP__OP_OFFLOADED)
+        return;
+    for (size_t i = 0; i < op->offloaded->n_chunks; i++) {
+        copykey_unpack (op->offloaded->chunks[i]->key.data, &key);
+        map_put (w->placed, get_be64 (key.digest), w);
+        w->tally->offloaded++;
+    }
 }
 
 const Dfs__OpResult *world_apply (world_t *w, enum actor actor, Dfs__Op *op)
@@ -125,7 +149,8 @@ const Dfs__OpResult *world_apply (world_t *w, enum actor actor, Dfs__Op *op)
     *step = (step_t){op, actor, 0, w->time, w->running, NULL};
 
     arena_reset (w->fx.arena);
-    const Dfs__OpResult *result = ns_apply_entry (&w->fx, &entry);
+    store_chunks (w, op);
+    const Dfs__OpResult *result = fast_apply (&w->fx, &w->tentative, &entry);
     step->code = ns_code (result);
     count (w, op, step->code);
     if (step->code == DFS_EEXPIRED)
@@ -133,6 +158,10 @@ const Dfs__OpResult *world_apply (world_t *w, enum actor actor, Dfs__Op *op)
     w->job = result->job > w->job ? result->job : w->job;
     promises_check (w, result->job);
     versions_check (w);
+    if (tentative_any (&w->tentative) && step->tree && step[-1].tree) {
+        read_tentative (w, step->tree, step[-1].tree);
+        read_tentative (w, step[-1].tree, step->tree);
+    }
     return result;
 }
 
