@@ -12,7 +12,7 @@ mount_with () { # CLOSE
 }
 
 test_expect_success FUSE 'a cluster is mounted with each value of close=' '
-    sweep_cluster c --workers 1 --replicas 1 && mount_with wait && mount_with behind
+    sweep_cluster c --brokers 3 --workers 1 --replicas 1 && mount_with wait && mount_with replicated
 '
 sweep_cases FUSE,python3,rsync mount
 
@@ -22,6 +22,6 @@ test_expect_success FUSE,python3,OLD 'the sweep finds that release 4 empties a d
     cat found && grep "after a success: .*doc.* is b.. instead of" found
 '
 
-test_expect_success FUSE 'the cluster stops cleanly' 'umount wait && umount behind && cluster_down c'
+test_expect_success FUSE 'the cluster stops cleanly' 'umount wait && umount replicated && cluster_down c'
 
 test_done

@@ -8,7 +8,7 @@ test_description="A backup or a restore is complete, or fails and can be repeate
 test_expect_success 'a cluster with a private, encrypted directory has a backup' '
     small_cluster source --master-key && dfs-client admin user add --here ben && dfs-client share / ben &&
     dfs-client mkdir -p --encrypt managed /top/hr && dfs-client share --private /top/hr &&
-    mkdir -p tree/hr && random_file tree/hr/pay 20000 1 && echo a >tree/a && ln tree/a tree/b && ln -s a tree/c &&
+    mkdir -p tree/hr && random_file tree/hr/pay 70000 1 && echo a >tree/a && ln tree/a tree/b && ln -s a tree/c &&
     dfs-client sync -aH tree/ :/top && cheap_repository empty && cheap_repository repo && schedule repo &&
     dfs-client backup run && sweep_cluster c --workers 1 --replicas 1
 '

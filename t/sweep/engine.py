@@ -17,6 +17,9 @@ OUTAGE_SECONDS = 2  # An outage ends, because some programs wait for the cluster
 FOREVER = 2**32 - 1
 SAMPLE = 4
 REPORTED_MAX = 5
+CLEAN_RUNS_MAX = 30
+SMALL = random.Random(2).randbytes(20000)  # too large to be stored inline, so that the log carries it
+LARGE = random.Random(1).randbytes(70000)  # goes directly to the workers
 
 
 class Failed(Exception):
@@ -71,6 +74,7 @@ class Task:
     repeat: Optional[Callable] = None  # the documented way to finish after a failure, if it is not `run`
     cleanup: Optional[Callable] = None
     injector: Callable = BrokerFaults  # is called once, without arguments
+    paths: Optional[set] = None  # exactly these of faults.PATHS occur in the clean run
 
 
 def differences(expected, found):
@@ -97,15 +101,21 @@ class Sweep:
 
     def __init__(self, task):
         self.task, self.injector, self.injected = task, task.injector(), 0
-        place = self.prepare()
+        # A commit can overtake an early reply, and a client stops carrying chunks for a while after a refusal.
+        assert any(self.run_cleanly() for _ in range(CLEAN_RUNS_MAX)), f"the task takes the paths {self.paths} instead of {task.paths}"
+        assert self.requests, "the injector sees no request"
+        assert self.result not in (None, "") or self.clean != self.before, "the task has neither a result nor an effect"
+
+    def run_cleanly(self):
+        """Returns True if the run has taken the paths that the task is meant to cover."""
+        task, place = self.task, self.prepare()
         self.before = task.observe(place)
         self.injector.start()
         self.result = task.run(place)
-        self.requests = self.injector.count()
+        self.requests, self.paths = self.injector.count(), task.paths and self.injector.paths()
         self.clean = task.observe(place)
         self.finish(place)
-        assert self.requests, "the injector sees no request"
-        assert self.result not in (None, "") or self.clean != self.before, "the task has neither a result nor an effect"
+        return self.paths == task.paths
 
     def prepare(self):
         place = Place()

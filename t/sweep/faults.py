@@ -5,16 +5,17 @@ import mmap
 import os
 
 DFS_EPERM, DFS_EQUOTA, DFS_ETIMEOUT = -10, -11, -15
+PATHS = "placed", "carried", "tentative", "lock_queries"
 
 
 class Plan(ctypes.Structure):
     _fields_ = [("count", ctypes.c_uint32), ("first", ctypes.c_uint32), ("last", ctypes.c_uint32),
                 ("code", ctypes.c_int32), ("executed", ctypes.c_uint32), ("kind", ctypes.c_char * 32),
-                ("originals", ctypes.c_uint32), ("listings", ctypes.c_uint32)]
+                ("originals", ctypes.c_uint32), ("listings", ctypes.c_uint32), *((path, ctypes.c_uint32) for path in PATHS)]
 
 
 class BrokerFaults:
-    """An injector. The engine needs the attribute `failures` and the four methods from each injector."""
+    """An injector. The engine needs the attribute `failures` and these methods. Only a task with `paths` needs that method."""
 
     # The error that the caller sees, and whether the broker executes the request.
     failures = {
@@ -32,6 +33,12 @@ class BrokerFaults:
         """Restarts the count, and fails the requests `first` to `last`, which are counted from 1."""
         self.plan.code, self.plan.executed = self.failures.get(failure, (0, False))
         self.plan.count, self.plan.kind, self.plan.first, self.plan.last = 0, b"", first, last
+        for path in PATHS:
+            setattr(self.plan, path, 0)
+
+    def paths(self) -> set[str]:
+        """Returns the paths that requests have taken since the start."""
+        return {path for path in PATHS if getattr(self.plan, path)}
 
     def stop(self) -> None:
         """Lets all further requests pass."""

@@ -5,7 +5,6 @@ import hashlib
 import hmac
 import http.client
 import os
-import random
 import re
 import socket
 import time
@@ -14,8 +13,6 @@ from urllib.parse import quote
 
 from engine import Failed, Task
 from state import connect
-
-LARGE = random.Random(1).randbytes(20000)  # too large to be stored inline
 
 
 class Refused(Exception):

@@ -37,6 +37,8 @@ typedef struct plan {
     char kind[32];                /* the type of the first failed request */
     /* These two omit the requests that libdfs repeats on a busy machine. */
     _Atomic uint32_t originals, listings;
+    /* These count the paths that the requests have taken. */
+    _Atomic uint32_t placed, carried, tentative, lock_queries;
 } plan_t;
 
 /* A request whose reply has to be replaced. */
@@ -129,6 +131,15 @@ static bool is_original (pending_t request)
     return original;
 }
 
+static void fail_reply (pending_t request)
+{
+    request.code = plan->code;
+    pthread_mutex_lock (&lock);
+    assert (n_pending < PENDING_MAX);
+    pending[n_pending++] = request;
+    pthread_mutex_unlock (&lock);
+}
+
 /* Counts one request, which is the field FIELD of MESSAGE. Returns true if the request
  * must not reach the broker. */
 static bool count_request (pending_t request, const ProtobufCMessage *message,
@@ -146,11 +157,7 @@ static bool count_request (pending_t request, const ProtobufCMessage *message,
         snprintf (
             plan->kind, sizeof plan->kind, "%s",
             protobuf_c_message_descriptor_get_field (message->descriptor, field)->name);
-    request.code = plan->code;
-    pthread_mutex_lock (&lock);
-    assert (n_pending < PENDING_MAX);
-    pending[n_pending++] = request;
-    pthread_mutex_unlock (&lock);
+    fail_reply (request);
     return !plan->executed;
 }
 
@@ -170,6 +177,23 @@ static int take_error (const void *socket, bool change, uint64_t id)
     return code;
 }
 
+static void count_extents (Dfs__Extent *const *extents, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (extents[i]->carried)
+            plan->carried++;
+        else if (extents[i]->kind == DFS__EXTENT_KIND__EXTENT_CHUNK)
+            plan->placed++;
+}
+
+static void count_chunks (const Dfs__Op *op)
+{
+    if (op->op_case == DFS__OP__OP_COMMIT)
+        count_extents (op->commit->extents, op->commit->n_extents);
+    for (size_t i = 0; op->op_case == DFS__OP__OP_WRITE && i < op->write->n_ranges; i++)
+        count_extents (op->write->ranges[i]->extents, op->write->ranges[i]->n_extents);
+}
+
 static void filter_changes (zmq_msg_t *message, const void *socket, Dfs__Envelope *env)
 {
     static uint8_t missing[] = "/missing directory of the failure sweep";
@@ -184,6 +208,7 @@ static void filter_changes (zmq_msg_t *message, const void *socket, Dfs__Envelop
     harmless.rmdir = &rmdir;
     for (size_t i = 0; i < n; i++) {
         const Dfs__Op *op = original[i] = requests[i]->op;
+        count_chunks (op);
         if (count_request ((pending_t){socket, true, requests[i]->request, 0},
                            &op->base, op->op_case))
             requests[i]->op = &harmless;
@@ -197,6 +222,7 @@ static void filter_request (zmq_msg_t *message, const void *socket, Dfs__Envelop
 {
     Dfs__Ping ping = DFS__PING__INIT;
 
+    plan->lock_queries += env.body_case == DFS__ENVELOPE__BODY_STAT && env.stat->lock;
     if (!count_request ((pending_t){socket, false, env.seq, 0}, &env.base,
                         env.body_case))
         return;
@@ -205,11 +231,19 @@ static void filter_request (zmq_msg_t *message, const void *socket, Dfs__Envelop
     repack (message, &env);
 }
 
+/* A timer sends Settle, so it has no number. It fails during an outage. */
+static void filter_settle (const void *socket, const Dfs__Envelope *env)
+{
+    if (plan->last == UINT32_MAX && plan->count >= plan->first)
+        fail_reply ((pending_t){socket, false, env->seq, 0});
+}
+
 static void filter_results (zmq_msg_t *message, const void *socket, Dfs__Envelope *env)
 {
     for (size_t i = 0; i < env->changed->n_results; i++) {
         Dfs__ChangeResult *row = env->changed->results[i];
         const int code = take_error (socket, true, row->request);
+        plan->tentative += row->tentative != 0;
         if (!code)
             continue;
         dfs__op_result__free_unpacked (row->result, NULL);
@@ -292,6 +326,8 @@ EXPORTED int zmq_msg_send (zmq_msg_t *message, void *socket, int flags)
 
     if (env && env->body_case == DFS__ENVELOPE__BODY_CHANGE)
         filter_changes (message, socket, env);
+    else if (env && env->body_case == DFS__ENVELOPE__BODY_SETTLE)
+        filter_settle (socket, env);
     else if (env && !is_background (env))
         filter_request (message, socket, *env);
     dfs__envelope__free_unpacked (env, NULL);

@@ -12,8 +12,10 @@ injected () {
 }
 
 # sweep_cluster NAME [init options]: starts a cluster with two ordinary users. The tasks run as anna.
+# $sweep_policy is an optional line for the section policy.
 sweep_cluster () {
-    injected cluster_up "$@" --master-key &&
+    cluster_make "$@" --master-key && patient && sed -i "s/^policy$/&${sweep_policy:+\\n    $sweep_policy}/" "$DFS_CONFIG" &&
+        injected dfs-cluster start "$PWD/$1" &&
         dfs-client admin user add anna --here --write / && dfs-client admin user add ben --here --write /
 }
 

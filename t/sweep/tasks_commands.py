@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: MPL-2.0
 """The rows of the failure sweep for the commands of dfs-client."""
 import json
-import random
 
-from engine import Task, main
+from engine import LARGE, SMALL, Task, main
 from state import connect, query
 
-LARGE = random.Random(1).randbytes(20000)  # too large to be stored inline
 TREE = {"src/a": b"new a", "src/d/large": LARGE, "src/hr/pay": b"salaries"}
 OLD_COPY = {"dst/a": b"an older a", "dst/d/large": LARGE, "dst/extra/x": b"extra"}
 
@@ -18,6 +16,13 @@ def command(name, prepare, script, user="anna", **options):
 def upload(place):
     place.store_local(TREE)
     place.store(OLD_COPY)
+
+
+def one_upload(data):
+    def prepare(place):
+        place.store_local({"file": data})
+        place.store(OLD_COPY)
+    return prepare
 
 
 def download(place):
@@ -106,7 +111,9 @@ main([
     command("settings-import", settings_file, "admin settings import -q --entries ../entries ../settings", "admin",
             observe=listed("owner")),
     command("put", upload, "put -q -r src/. $TOP/dst"),
-    command("put-new", upload, "put -q -r src/. $TOP/new"),
+    command("put-new", upload, "put -q -r src/. $TOP/new", paths={"placed"}),
+    command("put-carried", one_upload(SMALL), "put -q file $TOP/dst/a", paths={"carried"}),
+    command("put-over-budget", one_upload(LARGE[:65000]), "put -q file $TOP/dst/a", paths={"carried", "placed"}),
     command("put-into", upload, "put -q -r src $TOP/dst"),
     command("get", download, "get -q -r $TOP/src/. dst"),
     command("sync-up", upload, "sync -q --delete src/ :$TOP/dst"),

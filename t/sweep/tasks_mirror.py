@@ -4,15 +4,13 @@ import functools
 import hashlib
 import json
 import os
-import random
 import subprocess
 
-from engine import Failed, Place, Task, main
+from engine import LARGE, Failed, Place, Task, main
 from faults import BrokerFaults
 from state import connect, query, read
 
 AWAY = os.path.abspath("away/cluster.cfg")
-LARGE = random.Random(1).randbytes(20000)  # too large to be stored inline
 
 
 # The trees at the primary, and their changes.

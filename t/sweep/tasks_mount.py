@@ -1,22 +1,23 @@
 # SPDX-License-Identifier: MPL-2.0
 """The rows of the failure sweep for the usual ways to save the file `doc` on a mount.
 
-The cluster is mounted at `wait` and at `behind`, with these values of the option close=."""
+The cluster is mounted at `wait` and at `replicated`, with these values of the option close=."""
+import fcntl
 import os
-import random
 import shlex
 import subprocess
 
-from engine import Task, main
+from engine import LARGE, SMALL, Task, main
 from faults import BrokerFaults
 
-LARGE = random.Random(1).randbytes(20000)  # too large to be stored inline
 PYTHON = "LD_PRELOAD= /usr/bin/python3 -ISc"
 
 # An editor moves the document aside. It keeps that backup until the new content is durable.
 EDITOR = "mv doc doc~; dd if=$SOURCE of=doc bs=1M conv=fsync; rm doc~"
 # If an outage has kept sync from opening the file, the next sync still reports the lost data.
 COLLECT_ERROR = "exec 3<doc; sync doc || true; "
+# Prints the type of the lock that conflicts with a read lock on the whole file.
+LOCK_QUERY = f"""{PYTHON} 'import fcntl; print(fcntl.fcntl(open("doc"), fcntl.F_GETLK, bytes(32))[:2])'"""
 
 
 class FaultsAndQuota(BrokerFaults):
@@ -53,7 +54,7 @@ class AppendFaults(FaultsAndQuota):
 
 def prepare(place):
     place.store({"doc": b"old text\n"})
-    place.store_local({"source": LARGE})
+    place.store_local({"placed": LARGE, "carried": SMALL})
 
 
 def backup_as_document(place):
@@ -67,24 +68,32 @@ def without_modes(place):
     return {key: value for key, value in place.state().items() if key[0] != "mode"}
 
 
-def on_mount(close, script):
-    return lambda place: place.shell(f"IFS=; SOURCE=$PWD/source; cd {shlex.quote(os.path.abspath(close))}$TOP; {script}")
+def on_mount(close, script, source=""):
+    return lambda place: place.shell(f"IFS=; SOURCE=$PWD/{source}; cd {shlex.quote(os.path.abspath(close))}$TOP; {script}")
 
 
-def save(name, script, before_repeat="", behind="", injector=FaultsAndQuota, **options):
-    """Returns a task for each mount. `behind` is the end of the script with close=behind."""
-    return [Task(f"{name}-{close}", prepare, on_mount(close, text), repeat=on_mount(close, before_repeat + text),
-                 injector=injector, **options)
-            for close, text in (("wait", script), ("behind", script + behind))]
+def save(name, script, before_repeat="", injector=FaultsAndQuota, **options):
+    """Returns a task for each mount, and for each path that the chunk of $SOURCE can take."""
+    return [Task(f"{name}-{close}-{source}".rstrip("-"), prepare, on_mount(close, script, source),
+                 repeat=on_mount(close, before_repeat + script, source), injector=injector, paths={source, early} - {""}, **options)
+            for close, early in (("wait", ""), ("replicated", "tentative"))
+            for source in (("placed", "carried") if "$SOURCE" in script else ("",))]
+
+
+def lock_elsewhere(place):
+    prepare(place)
+    place.holder = open(f"replicated{place.top}/doc", "r+b")
+    fcntl.lockf(place.holder, fcntl.LOCK_EX)
 
 
 main([
+    Task("lock-query", lock_elsewhere, on_mount("wait", LOCK_QUERY), cleanup=lambda place: place.holder.close(), paths={"lock_queries"}),
     *save("redirect-mv", "echo new >new; mv new doc"),
     *save("cp-mv", "cp $SOURCE new; mv new doc"),
     # A shell ignores the result of close, so only a later call can report a failed commit.
     *save("append", "echo more >>doc; sync doc", COLLECT_ERROR + "grep -q more doc || ", injector=AppendFaults),
-    *save("in-place", "dd if=$SOURCE of=doc bs=1M conv=notrunc", COLLECT_ERROR, behind="; sync ."),
-    *save("cp", "cp $SOURCE doc", behind="; sync ."),
+    *save("in-place", "dd if=$SOURCE of=doc bs=1M conv=notrunc", COLLECT_ERROR),
+    *save("cp", "cp $SOURCE doc"),
     # During an outage, sed and rsync cannot remove their temporary files.
     *save("sed", "sed -i s/old/new/ doc", "rm -f sed*; "),
     *save("rsync", "rsync $SOURCE doc", "rm -f .doc.*; ", observe=without_modes),

@@ -7,15 +7,13 @@ import gc
 import importlib.util
 import inspect
 import os
-import random
 import sys
 
 import fsspec
 from dfs.spec import DfsFileSystem
 
-from engine import Failed, Place, Task, main
+from engine import LARGE, Failed, Place, Task, main
 
-LARGE = random.Random(1).randbytes(20000)  # too large to be stored inline
 TREE = {"src/a": b"1\n2\n", "src/d/b": LARGE, "old": b"old"}
 WITHOUT_ROW = {
     "sends no request": "clear_instance_cache end_transaction invalidate_cache start_transaction to_dict to_json unstrip_protocol",

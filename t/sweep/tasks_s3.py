@@ -2,9 +2,9 @@
 """The rows of the failure sweep for the S3 API."""
 from xml.etree import ElementTree
 
-from engine import Failed, main
+from engine import LARGE, SMALL, Failed, main
 from faults import BrokerFaults
-from gateway import LARGE, enable_versioning, make_confidential, s3, task
+from gateway import enable_versioning, make_confidential, s3, task
 from state import digest
 
 LABELS = {"x-amz-tagging": "a=1", "x-amz-meta-color": "red"}
@@ -92,8 +92,8 @@ def with_marker(place):
 
 # --- tasks ---
 
-def put(place):
-    return s3("PUT", f"{place.top}/hr/k", body=LARGE[1:], headers=place.headers)[0]["etag"]
+def put(place, body=LARGE[1:]):
+    return s3("PUT", f"{place.top}/hr/k", body=body, headers=place.headers)[0]["etag"]
 
 
 def put_folder(place):
@@ -161,7 +161,8 @@ def row(name, prepare, run, observe=objects, **options):
 
 
 main([
-    row("put", plain, put),
+    row("put", plain, put, paths={"placed"}),
+    row("put-carried", plain, lambda place: put(place, SMALL), paths={"carried"}),
     row("put-locked", versioned, put, without_repeats),
     row("put-cut", versioned, put, cut=True),
     row("put-folder", plain, put_folder),

@@ -5,8 +5,8 @@ import io
 import json
 import zipfile
 
-from engine import Failed, main
-from gateway import LARGE, enable_versioning, make_confidential, task, web
+from engine import LARGE, Failed, main
+from gateway import enable_versioning, make_confidential, task, web
 from state import connect, digest
 
 
@@ -70,7 +70,7 @@ def upload_in_slices(place):
     try:
         while not state["done"]:
             try:
-                state = json.loads(web("PUT", f"{target}&offset={state['offset']}", data[state["offset"]:][:15000]))
+                state = json.loads(web("PUT", f"{target}&offset={state['offset']}", data[state["offset"]:][:50000]))
             except Failed:
                 before, state = state, json.loads(web("PUT", f"{target}&offset=0"))
                 if state == before:
