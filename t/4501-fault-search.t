@@ -16,7 +16,7 @@ if test -n "${FAULT_CASE-}"; then
     test_done
 fi
 
-test_expect_success 'the cluster recovers from each known fault in time' 'known_faults | all_cases_pass "$jobs"'
+test_expect_success 'the cluster recovers from each known fault in time' '{ known_faults && carried_faults; } | all_cases_pass "$jobs"'
 
 test_expect_success OLD 'the search finds each of these faults in release 4, but accepts a harmless one' '
     mkdir old && (

@@ -53,7 +53,7 @@ sharing 'df shows the quota of a directory' attributes df_shows_quota
 sharing 'set-user-ID bits and trusted attributes depend on capabilities' attributes capabilities_count
 sharing 'a call beyond the largest file fails at once, and loses no other write' attributes largest_file
 sharing 'times outside the stored range are clamped' attributes extreme_times
-sharing 'a fatal signal ends a wait for the cluster, also after a caught one' attributes kill_ends_waits '$(cluster_pid c b1)'
+sharing 'a fatal signal ends a wait for the cluster, also after a caught one' attributes kill_ends_waits '$(sed -n "s/^pid //p" c/run/b?.ready)'
 
 test_expect_success FUSE,python3,curl 'the cluster stops cleanly, and its metadata is consistent' '
     umount a b long behind merging && cluster_down c && dfs-broker --config "$DFS_CONFIG" --node b1 --fsck

@@ -14,7 +14,7 @@ programs () {
 
 test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has two mounts' '
     cluster_make c --brokers 3 --workers 3 --replicas 2 --gateways 1 && silence 10s && dfs-cluster start c &&
-    s3_key all && export S3=$s3 && mount_key && mkdir a b && mount_at a cache=300ms && mount_at b cache=300ms
+    s3_key all && export S3=$s3 && mount_key && mkdir a b && mount_at a cache=300ms && mount_at b "cache=300ms,close=${DFS_TEST_CLOSE:-replicated}"
 '
 
 test_expect_success FUSE,python3,curl "every result is one that the model allows (MODEL_SEED=$seed repeats the programs)" '

@@ -92,6 +92,11 @@ t_lib_rotate_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=master_key_request
 t_lib_rotate_crash_LDADD = client/tool/libdfstool.a $(libdfs_libs) \
 	$(JANSSON_LIBS) -lm
 
+check_PROGRAMS += t/lib/planted_broker
+t_lib_planted_broker_SOURCES = t/lib/planted_broker.c $(broker_dfs_broker_SOURCES)
+t_lib_planted_broker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=driver_held,--wrap=tentative_read,--wrap=lookup_settle
+t_lib_planted_broker_LDADD = $(broker_dfs_broker_LDADD)
+
 check_PROGRAMS += t/lib/report_backup
 t_lib_report_backup_SOURCES = t/health/report_backup.c
 t_lib_report_backup_LDADD = $(t_lib_rotate_crash_LDADD)
@@ -110,7 +115,7 @@ check-TESTS:
 	@$(MAKE) $(AM_MAKEFLAGS) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(TEST_JOBS)) $(TEST_SUITE_LOG); \
 	status=$$?; $(top_srcdir)/scripts/test-summary $(TEST_LOGS); exit $$status
 
-.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-faults check-flush-waits check-encrypted check-long
+.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-faults check-flush-waits check-encrypted check-close check-long
 lint: all
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LINT_TESTS)' TEST_SUITE_LOG=lint.log
 # These tests rarely wait, so more jobs would only push the long simulations toward the time limit.
@@ -120,7 +125,7 @@ check-core:
 
 # The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
-	@status=0; for part in check-full-counts check-health check-faults check-flush-waits check-encrypted check-sanitizers check-packages check-hosts; do \
+	@status=0; for part in check-full-counts check-health check-faults check-flush-waits check-encrypted check-close check-sanitizers check-packages check-hosts; do \
 		$(MAKE) $(AM_MAKEFLAGS) $$part || status=1; \
 	done; exit $$status
 # Hundreds of kills, thousands of seeds, long outages and a million files.
@@ -139,6 +144,13 @@ ENCRYPTED_TESTS = t/5100-mount.t t/5110-programs.t t/5140-promises.t t/5150-shar
 	t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5300-web.t
 check-encrypted:
 	DFS_TEST_ENCRYPT=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(ENCRYPTED_TESTS)' TEST_SUITE_LOG=encrypted.log
+# The suites of the mount with three brokers, which early replies need, and with each value of close=.
+CLOSE_TESTS = t/5100-mount.t t/5110-programs.t t/5120-mount-faults.t t/5130-quota.t t/5140-promises.t t/5150-sharing.t \
+	t/5160-mount-model.t t/5174-enforced-modes.t
+check-close:
+	@status=0; for close in wait replicated; do \
+		DFS_TEST_CLOSE=$$close $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(CLOSE_TESTS)' TEST_SUITE_LOG=close-$$close.log || status=1; \
+	done; exit $$status
 check-sanitizers:
 	env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL \
 		$(top_srcdir)/quickstart check-all --enable-sanitizers --enable-quick-build

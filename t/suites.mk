@@ -155,8 +155,9 @@ EXTENDED_TESTS += $(SWEEP_TESTS) t/6570-settings.t t/6575-key-boundaries.t t/800
 EXTENDED_TESTS += t/6590-copy-properties.t t/8028-flush-waits.t t/8050-copy-scale.t
 EXTRA_DIST += t/copies
 
-# One bad disk or clock. make check-faults runs the tests with time limits.
+# One bad disk or clock, and power cuts. make check-faults runs the tests with time limits.
 EXTENDED_TESTS += t/4500-known-faults.t
+EXTENDED_TESTS += t/4510-power-search.t
 FAULT_TESTS = t/4501-fault-search.t t/4502-soak.t
 
 # make lint
@@ -173,7 +174,7 @@ LONGEST_TESTS = t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/
 	t/6032-manual-admin.t t/6210-follow.t t/6240-line.t t/6280-three-sites.t t/6250-mid-round.t \
 	t/6300-mirror-versions.t t/6550-room.t t/6570-settings.t t/3500-codes.t t/3501-code-faults.t \
 	t/4047-handover.t t/4049-feed-filter.t t/5290-import.t t/7013-upgrade-4.t t/4500-known-faults.t \
-	t/6590-copy-properties.t $(SWEEP_TESTS)
+	t/4510-power-search.t t/6590-copy-properties.t $(SWEEP_TESTS)
 extended_tests = $(LONGEST_TESTS) $(filter-out $(LONGEST_TESTS),$(EXTENDED_TESTS)) $(EXTENDED_SIMULATIONS)
 
 .PHONY: extended-programs check-extended check-all clean-tests

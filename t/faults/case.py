@@ -3,6 +3,7 @@
 import os
 import random
 import sys
+from pathlib import Path
 
 from clock_case import ClockCase
 from cluster import Cluster, Mount, Violation, eventually, require, run
@@ -15,7 +16,9 @@ CLOCK_SHARE = 0.1
 def copy_template():
     run("cp", "-a", "../template/c", "c")
     cluster = Cluster()
-    cluster.nodes["mount"] = Mount()
+    cluster.nodes["mount"] = Mount("mount")
+    if not Path("c/release-4").exists():
+        cluster.nodes["early"] = Mount("early", "replicated")
     return cluster
 
 
@@ -24,8 +27,11 @@ def start_workload(cluster, seed):
     cluster.wait_for_health()
     require(eventually(cluster.is_serving), "the cluster does not serve")
     workload = Workload(seed)
-    for interface in Library(), Command(cluster.command), Mounted(), S3():
+    for interface in Library(), Command(cluster.command), Mounted("mount"), S3():
         workload.add(interface)
+    if "early" in cluster.nodes:
+        workload.add(Mounted("early"))
+        require(eventually(lambda: cluster.carried("accepted")), "the log carries no chunk")
     return workload
 
 

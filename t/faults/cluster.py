@@ -125,14 +125,16 @@ class Node(Program):
 
 
 class Mount(Node):
-    def __init__(self):
-        super().__init__("mount")
-        self.command = ["dfs-mount", "-f", "-o", "user=anna", Path("mnt").absolute()]
+    """Is mounted at ./NAME."""
+
+    def __init__(self, name, close="wait"):
+        super().__init__(name)
+        self.command = ["dfs-mount", "-f", "-o", f"user=anna,close={close}", Path(name).absolute()]
 
     def start(self):
-        os.makedirs("mnt", exist_ok=True)
+        os.makedirs(self.name, exist_ok=True)
         super().start()
-        require(eventually(lambda: os.path.ismount("mnt")), "dfs-mount does not start")
+        require(eventually(lambda: os.path.ismount(self.name)), "dfs-mount does not start")
 
 
 class Cluster:
@@ -156,6 +158,10 @@ class Cluster:
 
     def leader(self):
         return next((row["name"] for row in self.status().get("brokers", []) if row["role"] == "leader"), None)
+
+    def carried(self, counter):
+        """Returns a counter of the carried chunks, or None without a leader and in release 4."""
+        return self.status().get("carried", {}).get(counter)
 
     def elect(self, name):
         def leads():

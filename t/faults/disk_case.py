@@ -30,8 +30,12 @@ class DiskCase:
             self.plan["state"] = "killed"
         self.other = rng.choice([name for name in group if name not in (self.node.name, *spared)])
         self.leader = self.node.name if role == "leader" else rng.choice([name for name in spared or BROKERS if name in BROKERS and name != self.node.name])
+        self.plan.setdefault("chunks", "stay" if rng.random() < 0.3 and "fault" not in given else "move")
 
     def prepare(self):
+        if self.plan["chunks"] == "stay":  # in the log, so that the fault meets their only copies
+            config = Path("c/cluster.cfg")
+            config.write_text(config.read_text().replace("policy\n", "policy\n    carry-delay = 1h\n"))
         if self.fault in ("eio", "enospc"):
             self.node.use_bad_disk()
         if self.fault in ("full", "freeze"):
@@ -136,6 +140,9 @@ class DiskCase:
     def run(self, workload):
         cluster, name, then = self.cluster, self.node.name, self.plan["then"]
         cluster.elect(self.leader)
+        if self.plan["chunks"] == "stay":
+            workload.add_documents(self.rng)
+            require(eventually(lambda: cluster.carried("chunks")), "no chunk stays in the log")
         workload.proceed(self.rng.uniform(0, COMMIT_INTERVAL))
         self.inject(workload)
         if then == "remove":  # changes the damaged record before anybody reads it

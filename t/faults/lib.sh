@@ -9,14 +9,14 @@ make_template () {
     "$srcdir/t/faults/run" template template || { cat template/output && false; }
 }
 
-# run_cases JOBS: runs one case for each line of the input, and leaves one line for each in ./results.
+# run_cases JOBS [PROGRAM]: runs one case for each line of the input, and leaves one line for each in ./results.
 run_cases () {
-    awk '{ print "case-" NR, "case", $0 }' | xargs -L 1 -P "$1" "$srcdir/t/faults/run" >results
+    awk -v program="${2:-case}" '{ print "case-" NR, program, $0 }' | xargs -L 1 -P "$1" "$srcdir/t/faults/run" >results
 }
 
-# all_cases_pass JOBS: the same, with diagnostics for the first three violations.
+# all_cases_pass JOBS [PROGRAM]: the same, with diagnostics for the first three violations.
 all_cases_pass () {
-    run_cases "$1"
+    run_cases "$@"
     cases_status=$?
     sort results
     for cases_directory in $(find . -maxdepth 1 -name "case-*" | head -n 3); do
@@ -36,5 +36,13 @@ fault=rollback role=worker state=killed source=older then=stop
 fault=flip role=follower state=running file=journal/*.wal bytes=6d61726b6564 then=stop
 fault=clock role=servers state=stopped offset=3600 then=stop
 fault=clock role=servers state=stopped offset=31622400 then=stop
+CASES
+}
+
+# These faults damage chunks that no worker has yet. The bytes begin the small files of add_documents in workload.py.
+carried_faults () {
+    cat <<'CASES'
+fault=flip role=leader state=stopped file=namespace/data.mdb bytes=6361727269656421 chunks=stay then=continue
+fault=flip role=follower state=killed file=journal/*.wal bytes=6361727269656421 chunks=stay then=continue
 CASES
 }

@@ -13,7 +13,7 @@ from cluster import BROKERS, WORKERS, Violation, note, require
 from disk_case import DiskCase
 from workload import lengthen_log
 
-SPARED = ["b1", "w1", "g1", "mount"]
+SPARED = ["b1", "w1", "g1", "mount", "early"]
 # The permitted growth from the second to the last quarter of the run. Pools of connections fill during the first one.
 SLACK = {"RssAnon": 8192, "Threads": 2, "descriptors": 8}
 
@@ -49,7 +49,7 @@ def main(seconds, seed):
     deadline = time.monotonic() + int(seconds)
     try:
         while time.monotonic() < deadline or len(samples) < 2:
-            case = DiskCase(cluster, rng, {"source": "older"}, SPARED)
+            case = DiskCase(cluster, rng, {"source": "older", "chunks": "move"}, SPARED)
             note(describe(case.plan))
             case.run(workload)
             samples.append({name: measure(cluster.nodes[name]) for name in SPARED})

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MPL-2.0
 """Creates the stopped cluster ./c, of which each case uses a copy."""
 import os
+import subprocess
 from pathlib import Path
 
-from cluster import TIMED, Cluster, client, client_json, eventually, require, run
+from cluster import BROKERS, TIMED, Cluster, Mount, client, client_json, eventually, require, run
 from workload import ARCHIVE, Library, lengthen_log
 
 
@@ -27,7 +28,7 @@ def populate():
     client("admin", "user", "add", "anna", "--here", "--write", "/")
     Path("c/s3-key").write_bytes(client("key", "add", "application", "--s3", "--owner", "anna", "--json").stdout)
     client("key", "add", "quarter", "--owner", "anna", "--expires", "90d")
-    client("mkdir", "--user", "anna", "/archive", "/dated", "/filler", "/library", "/mount", "/command", "/objects")
+    client("mkdir", "--user", "anna", "/archive", "/dated", "/filler", "/library", "/mount", "/early", "/command", "/objects")
     if TIMED:
         trim_log()
     client("admin", "policy", "create", "archive", "--replicas", 2, "--history", "7d")
@@ -41,6 +42,25 @@ def populate():
     client("admin", "policy", "set", "archive", "--keep", "hourly=24,daily=14")
 
 
+def replies_early(cluster):
+    """Returns True if a change on the mount returns while no broker can sync."""
+    faults = [cluster.nodes[name].disk_fault for name in BROKERS]
+    for fault in faults:
+        fault.write_text("sync hang journal")
+    with subprocess.Popen(["mktemp", "-d", "early/dated/XXXXXX"]) as change:
+        returned = eventually(lambda: change.poll() == 0, 1)
+        for fault in faults:
+            fault.unlink()
+    return returned
+
+
+def check_fast_paths(cluster):
+    cluster.nodes["early"] = Mount("early", "replicated")
+    cluster.start()
+    require(eventually(lambda: replies_early(cluster)), "the mount gets no early reply")
+    require(eventually(lambda: cluster.carried("chunks") == 0), "chunks stay in the log")
+
+
 configure()
 cluster = Cluster()
 for node in cluster.nodes.values():  # a schedule takes its first snapshot in the next hour
@@ -51,9 +71,15 @@ cluster.wait_for_health()
 populate()
 cluster.stop()
 cluster = Cluster()
+for name in BROKERS:
+    cluster.nodes[name].use_bad_disk()
 cluster.start()
 require(eventually(lambda: client_json("snapshot", "list")), "the schedule takes no snapshot")
 cluster.wait_for_health()
+if "carried" not in cluster.last_status:
+    Path("c/release-4").touch()
+else:
+    check_fast_paths(cluster)
 cluster.stop()
 run("find", "c/run", "c/logs", "-type", "f", "-delete")
 run("find", "c/data", "-type", "f", "-size", "+512k", "-exec", "fallocate", "--dig-holes", "{}", ";")

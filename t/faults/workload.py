@@ -14,7 +14,7 @@ import dfs
 from cluster import PATIENCE, S3_PORT, TIMED, Violation, client, eventually, require, run
 
 PAUSE_LIMIT = 15
-SIZES = [0, 100, 3000, 5000, 30000, 150000]  # empty, inline, one chunk and three chunks
+SIZES = [0, 100, 3000, 5000, 30000, 150000]  # empty, inline, carried, and three chunks for the workers
 NAMES = [f"file-{number}" for number in range(12)]
 
 
@@ -59,13 +59,14 @@ def lengthen_log(megabytes, entries=22000, threads=20):
 
 
 class Mounted(Library):
-    name, interval = "mount", 0.4
+    interval = 0.4
 
-    def __init__(self):
-        self.open = lambda path, mode: open(f"mnt{path}", mode)
-        self.remove = lambda path: os.remove(f"mnt{path}")
-        self.list = lambda path: os.listdir(f"mnt{path}")
-        self.rename = lambda source, path: os.rename(f"mnt{source}", f"mnt{path}")
+    def __init__(self, name):
+        self.name = name
+        self.open = lambda path, mode: open(name + path, mode)
+        self.remove = lambda path: os.remove(name + path)
+        self.list = lambda path: os.listdir(name + path)
+        self.rename = lambda source, path: os.rename(name + source, name + path)
 
 
 class Command:
@@ -144,7 +145,7 @@ class Workload:
         """Writes files that outlast the case, so that the loss of recent writes shows."""
         for number in range(8):
             path = f"/archive/recent-{number}"
-            self.archive[path] = rng.randbytes(10000)
+            self.archive[path] = b"carried!" + rng.randbytes(10000) if number % 2 else rng.randbytes(70000)
             self.request(self.reader, "write", path, self.archive[path])
 
     def request(self, interface, method, path, *arguments):

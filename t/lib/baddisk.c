@@ -3,6 +3,7 @@
  * $BADDISK. While the file $BADDISK_SAYS exists, its two words select the fault:
  *
  * - "sync hang": syncs do not return.
+ * - "omit syncs": fdatasync reports success, but does nothing.
  * - "write hang": writes do not begin.
  * - "sync EAGAIN": syncs take 1.5 seconds.
  * - "sync EBUSY": syncs take 200 ms.
@@ -99,6 +100,8 @@ static void wait_for (int fd)
 
 int fdatasync (int fd)
 {
+    if (said_of ("omit", fd))
+        return 0;
     wait_for (fd);
     return fails (said_of ("any", fd)) ? -1 : (int)syscall (SYS_fdatasync, fd);
 }

@@ -70,10 +70,11 @@ cluster_up () {
 }
 # cluster_make NAME [init options]: only makes it, for a test that adds to its cluster.cfg, or waits for
 # the death of who is silent. With DFS_TEST_ENCRYPT set, the root directory is encrypted.
+# With DFS_TEST_CLOSE, the default is three brokers, and mounts get that value of close=.
 cluster_make () {
     cluster_name=$1
     shift
-    dfs-cluster init "$PWD/$cluster_name" --base-port 0 ${DFS_TEST_ENCRYPT:+--encrypt} "$@" &&
+    dfs-cluster init "$PWD/$cluster_name" --base-port 0 ${DFS_TEST_ENCRYPT:+--encrypt} ${DFS_TEST_CLOSE:+--brokers 3} "$@" &&
         DFS_CONFIG=$PWD/$cluster_name/cluster.cfg &&
         export DFS_CONFIG
 }

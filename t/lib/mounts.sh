@@ -61,7 +61,7 @@ mount_key () {
 # mount_at DIR [OPTIONS]: mounts the cluster of $DFS_CONFIG at DIR, with the key from mount_key if
 # the cluster has it. Prerequisite FUSE.
 mount_at () {
-    mount_options=${2:-rw}
+    mount_options=${DFS_TEST_CLOSE:+close=$DFS_TEST_CLOSE,}${2:-rw}
     test ! -e "${DFS_CONFIG%/*}/keys/user-machine_secret" || mount_options=user=machine,$mount_options
     dfs-mount -o "$mount_options" "$PWD/$1"
 }

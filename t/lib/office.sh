@@ -15,7 +15,7 @@ office_up () {
 }
 # office_mount DIR [OPTIONS]
 office_mount () {
-    mkdir -p "$1" && dfs-mount -u server -o "${2:-rw}" /office "$PWD/$1"
+    mkdir -p "$1" && dfs-mount -u server -o "${DFS_TEST_CLOSE:+close=$DFS_TEST_CLOSE,}${2:-rw}" /office "$PWD/$1"
 }
 
 # These run dfs-client as a user.

@@ -126,11 +126,12 @@ def extreme_times():
 
 
 def kill_ends_waits():
-    """The broker is paused, so every request waits. More programs wait than the mount has threads."""
-    broker = int(sys.argv[2])
+    """The brokers are paused, so every request waits. More programs wait than the mount has threads."""
+    brokers = [int(word) for word in sys.argv[2:]]
     os.stat(LONG)  # the kernel lets only one program at a time look up a name
     signal.signal(signal.SIGUSR1, lambda *_: None)
-    os.kill(broker, signal.SIGSTOP)
+    for broker in brokers:
+        os.kill(broker, signal.SIGSTOP)
     try:
         pids = [fork(os.stat, f"{LONG}/missing{number}") for number in range(70)]
         wait_for(lambda: all(map(is_in_request, pids)))
@@ -142,7 +143,8 @@ def kill_ends_waits():
         for pid in pids:
             kill(pid, 0)
     finally:
-        os.kill(broker, signal.SIGCONT)
+        for broker in brokers:
+            os.kill(broker, signal.SIGCONT)
 
 
 run_case(globals())

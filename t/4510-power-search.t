@@ -1,0 +1,40 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Power cuts that hit tentative entries and carried chunks break no promise of a mount"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/faults/lib.sh"
+
+first=${POWER_SEED:-1} count=${POWER_COUNT:-30}
+
+passes () {
+    echo "$*" | all_cases_pass 1 power
+}
+# finds PREREQUISITES FAULT SYMPTOM PLAN
+finds () {
+    test_expect_success "$1" "the search finds the planted fault $2" "
+        ! passes plant=$2 cuts=30 disk=fast encrypt=no absent=no observer=none $4 >found && cat results && grep -q '^violation: .*$3' results
+    "
+}
+
+if test -n "${POWER_CASE-}"; then
+    test_expect_success 'the given cuts break no promise' 'passes "$POWER_CASE"'
+    test_done
+fi
+
+test_expect_success 'cuts of a leader with its mounts, and of all hosts, break no promise' '
+    passes cuts=3 disk=fast absent=no cut=leader,all,all mounts=cut,survive,cut stall=all,brokers,workers observer=read \
+        hits=tentative-one,carried-one,carried-all,reported
+'
+
+finds FUSE plain-quorum "closed files are lost" "cut=leader mounts=cut stall=brokers absent=yes late=follower"
+finds LONG early-reads "another client has seen" "cut=all mounts=cut stall=brokers observer=read"
+finds LONG early-fsync "synced changes are lost" "cut=all mounts=cut stall=brokers"
+finds LONG hidden-loss "\(hides a loss\|in flight failed\|no prefix\|synced changes\)" "cut=all mounts=survive stall=brokers"
+finds LONG unsynced-replicas "lacks a chunk" "cut=all mounts=cut stall=workers"
+
+test_expect_success LONG "$count clusters survive ten random cuts each" '
+    seq -f seed=%.0f "$first" $((first + count - 1)) | all_cases_pass "$(nproc)" power
+'
+
+test_done
