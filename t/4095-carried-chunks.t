@@ -57,7 +57,7 @@ put_takes_one_request () {
 }
 
 test_expect_success 'an ordinary user works on a cluster that keeps its carried chunks for an hour' '
-    cluster_make c --brokers 3 --workers 3 --replicas 2 --gateways 1 --master-key && patient &&
+    cluster_make c --brokers 3 --workers 3 --replicas 2 --gateways 1 --master-key && slow_heartbeats &&
     sed "/^gateways/,/^[a-z]/ { /^gateways/d; /^ /d; }; /master-key/d" c/cluster.cfg >c/old.cfg &&
     carry_delay 1h && add_setting log "level = debug" && dfs-cluster start c && wait_until 60 health_is ok &&
     dfs-client admin user add anna --here --write / && anna mkdir /plain /tight && dfs-client quota /tight 20000 &&

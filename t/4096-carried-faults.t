@@ -25,7 +25,7 @@ workers_have_backup () {
 }
 
 test_expect_success 'a cluster keeps its carried chunks for an hour' '
-    cluster_make c --brokers 3 --workers 2 --replicas 2 && silence 20s && carry_delay 1h && dfs-cluster start c &&
+    cluster_make c --brokers 3 --workers 2 --replicas 2 && slow_heartbeats && silence 20s && carry_delay 1h && dfs-cluster start c &&
     dfs-client mkdir /files && dfs-client admin user add anna --here --write /files && mkdir files && wait_until 60 health_is ok
 '
 

@@ -25,7 +25,7 @@ test_expect_success FUSE,MOUNTS 'a broker and a worker have a disk each' '
     truncate -s 1G data.img metadata.img &&
     mounts_loop "$PWD/data.img" "$PWD/data" -E lazy_itable_init=0 &&
     mounts_loop "$PWD/metadata.img" "$PWD/metadata" -E lazy_itable_init=0 &&
-    cluster_make c --workers 1 --replicas 1 && patient && carry_delay 1h && mv c/data/w1 data && mv c/data/b1 metadata &&
+    cluster_make c --workers 1 --replicas 1 && slow_heartbeats && carry_delay 1h && mv c/data/w1 data && mv c/data/b1 metadata &&
     sed -i "s|data = data/w|data = ../data/w|; s|data = data/b|data = ../metadata/b|" c/cluster.cfg &&
     dfs-cluster start c && mount_key && mkdir mnt && mount_at mnt
 '

@@ -22,3 +22,8 @@ carries () {
     carries_count=$1 && shift && carries_before=$(carried_chunks) && "$@" &&
         wait_until 30 carried_chunks_are $((carries_before + carries_count))
 }
+# slow_heartbeats: the leader refuses carried chunks while workers are suspect, which they become after
+# two heartbeat intervals. This keeps a busy machine from causing that.
+slow_heartbeats () {
+    patient && sed -i "/^heartbeat/,/^[a-z]/ s/interval = .*/interval = 5s/" "$DFS_CONFIG" && grep -q "interval = 5s" "$DFS_CONFIG"
+}
