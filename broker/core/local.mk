@@ -74,7 +74,7 @@ t_sim_core_stripe_sim_SOURCES = t/sim/core/stripe_sim.c t/sim/core/stripe_world.
 	t/sim/core/stripe_world.c t/sim/core/stripe_tables.c t/sim/core/stripe_workers.c \
 	t/sim/core/stripe_clients.c t/sim/core/stripe_cases.c t/sim/core/stripe_sim.h \
 	t/sim/core/stripe_bucket.c t/sim/core/stripe_bucket_cases.c \
-	t/sim/core/stripe_carried.c
+	t/sim/core/carried/cases.c
 t_sim_core_stripe_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 t_sim_core_stripe_sim_LDADD = t/sim/core/libplanted.a $(msgs_libs) $(CMOCKA_LIBS)
 
