@@ -82,7 +82,7 @@ test_expect_success "random changes leave no wrong listing (MODEL_SEED=$seed rep
 '
 
 test_expect_success 'the search finds a planted fault in the change feed' '
-    (export LD_PRELOAD=$builddir/t/lib/badfeed.so && office_mount faulty) &&
+    (export LD_PRELOAD=$builddir/t/mount/badfeed.so && office_mount faulty) &&
     test_must_fail search faulty 1 5000 2 2>err && grep "^AssertionError: stale listing" err && umount faulty
 '
 
