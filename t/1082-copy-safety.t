@@ -161,6 +161,14 @@ test_expect_success 'a download of several ordinary directories reports no lost 
     anna sync :/u/q :/u/s2 several 2>err && ! grep policy err
 '
 
+have_FAR_TIMES () {
+    touch -d 2300-06-01 far.probe && test "$(date -r far.probe +%Y)" = 2300
+}
+test_expect_success FAR_TIMES 'uploads warn about a time that they must clamp' '
+    mkdir far && touch far/now && touch -d 2300-06-01 far/f && anna put -r far /u/far2 2>err && grep "time for 1 entry.*2262" err &&
+    dfs-client sync -a --json far/ :/u/far >out 2>err && grep "warning: .*2262" err && grep "\"times\": *1" out
+'
+
 test_expect_success 'put -r exits with status 1 if files or a symlink fail' '
     test_expect_code 1 anna put -r s/. / && ln -s f link && test_expect_code 1 anna put -r link /u/missing/link
 '

@@ -24,6 +24,8 @@ static const char *remedy (const losses_t *self, unsigned property)
                    : "that needs root or a member, and a file system with groups";
     case KEEP_MODE:
         return "the destination enforces a wider mode; change it with 'chmod'";
+    case KEEP_TIME:
+        return "dfs stores the nearest time in the years 1677 to 2262";
     case KEEP_SET_ID:
         return "they are copied only with the owner or the group";
     case KEEP_ACL:
@@ -109,7 +111,7 @@ json_t *losses_json (const losses_t *self)
     json_t *object = json_object ();
 
     for (int row = 0; row < TREE_ROWS; row++)
-        if (!((KEEP_TIME | KEEP_HOLES | KEEP_USER) >> row & 1)) /* never reported */
+        if (!((KEEP_HOLES | KEEP_USER) >> row & 1)) /* never reported */
             json_object_set_new (object, tree_properties[row].key,
                                  out_number (self->counts[row]));
     return object;

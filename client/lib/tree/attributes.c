@@ -359,6 +359,9 @@ tree_change_t tree_attributes (const tree_job_t *self, const tree_entry_t *from,
     set->mode = (mode & bits) | (directory ? to->mode & ~bits : 0);
     if (from->mode & ~set->mode & MODE_SET_ID)
         change.lost |= KEEP_SET_ID;
+    if (!self->options.from.dfs && /* filetime_pack has clamped these times */
+        (from->mtime_ns == INT64_MAX || from->mtime_ns == (uint64_t)INT64_MIN))
+        change.lost |= KEEP_TIME;
     if (self->between)
         adapt_to_clusters (self, from, to, &change);
     else if (self->enforces && !(self->kept & KEEP_ACLS)) {
@@ -387,7 +390,8 @@ tree_change_t tree_attributes (const tree_job_t *self, const tree_entry_t *from,
     if (from->type == DFS_SYMLINK)
         set->mode = UINT32_MAX;
     if (!fresh && self->options.compare) /* only a new copy gets the other warnings */
-        change.lost &= KEEP_MODE | self->options.requested |
+        change.lost &= KEEP_MODE | (change.differs & KEEP_TIME) |
+                       self->options.requested |
                        (self->options.requested & KEEP_IDS ? KEEP_SET_ID : 0);
     return change;
 }
