@@ -169,6 +169,10 @@ int namespace_check_below (namespace_t *self, uint64_t top, Dfs__Attr *attr,
 /* Adds the access of the caller in ASK to ATTR, the result of its lookup of WHERE. */
 int namespace_stat_caller (namespace_t *self, const Dfs__Stat *ask,
                            const where_t *where, Dfs__Attr *attr, dfs_error_t *err);
+/* Replaces the user quota in ATTR of a directory by that of the local user UID, if new
+ * files of that user count for it. */
+int namespace_caller_quota (namespace_t *self, uint32_t uid, arena_t *arena,
+                            Dfs__Attr *attr, dfs_error_t *err);
 /* Works like namespace_stat for the version ID of the object WHERE. An empty ID selects
  * the newest version or delete marker. */
 int namespace_stat_version (namespace_t *self, const where_t *where,

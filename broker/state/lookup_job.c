@@ -97,6 +97,9 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
             r->code = namespace_check_below (tables->ns, ask->below, r->attr, err);
         if (r->code == 0 && ask->caller && !id && i == 0)
             r->code = namespace_stat_caller (tables->ns, ask, &where, r->attr, err);
+        if (r->code == 0 && ask->caller)
+            r->code = namespace_caller_quota (tables->ns, ask->caller->uid, job->out,
+                                              r->attr, err);
         if (r->code == DFS_EAGAIN) /* clients repeat only a whole request */
             return DFS_EAGAIN;
         if ((r->code == 0 || r->code == DFS_ENOENT) &&

@@ -169,6 +169,18 @@ int namespace_stat_caller (namespace_t *self, const Dfs__Stat *ask,
     return rc;
 }
 
+int namespace_caller_quota (namespace_t *self, uint32_t uid, arena_t *arena,
+                            Dfs__Attr *attr, dfs_error_t *err)
+{
+    const uint32_t user = principal_of_uid (&self->catalog, self->asker, uid);
+
+    if (!user || !attr->quotas || attr->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        return 0;
+    if (attr->n_quotas > 0 && attr->quotas[attr->n_quotas - 1]->inode == 0)
+        attr->n_quotas--;
+    return quota_list_user (&self->view, user, arena, attr, err);
+}
+
 int namespace_stat_version (namespace_t *self, const where_t *where,
                             const ProtobufCBinaryData *id, unsigned how, arena_t *arena,
                             Dfs__Attr **attr, dfs_error_t *err)

@@ -43,6 +43,7 @@ static int query_batch (dfs_t *dfs, const ProtobufCBinaryData *paths, uint64_t b
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Stat body = DFS__STAT__INIT;
+    Dfs__Caller caller = DFS__CALLER__INIT;
     call_t call;
     int rc = at_begin (&call, dfs, err);
 
@@ -54,6 +55,9 @@ static int query_batch (dfs_t *dfs, const ProtobufCBinaryData *paths, uint64_t b
     body.n_path_bases = base != 0;
     body.has_follow = body.has_quotas = true;
     body.follow = body.quotas = true;
+    caller.uid = client_caller ().uid;
+    if (caller.uid && client_facts (dfs).level >= FEATURE_MAPPED_CALLERS)
+        body.caller = &caller;
     env.body_case = DFS__ENVELOPE__BODY_STAT;
     env.stat = &body;
     rc = call_ask (&call, &env, 0, on_reply, batch, err);
