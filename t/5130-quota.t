@@ -76,6 +76,11 @@ for close in wait behind replicated; do
         redirect ">>" s/new 50000 && mv s/new s/resumed && rm s/resumed
     '
 
+    test_expect_success FUSE,python3 "close=$close: a safe save in Python keeps the document too" '
+        refused python3 -BSc "import os; print(*range(30000), file=open(\"s/new\", \"w\")); os.replace(\"s/new\", \"s/doc\")" &&
+        doc_is old && rm s/new
+    '
+
     test_expect_success FUSE "close=$close: an overwrite that does not fit keeps the old content" '
         echo old >s/doc && redirect ">" s/filler 90000 && sync s/filler &&
         refused cp big s/doc && wait_until 60 losses_are doc 1 && doc_is old &&

@@ -50,6 +50,9 @@ sharing 'du, lseek and tar see holes' attributes holes
 sharing 'extended attributes are copied out of .at' attributes past_xattrs
 sharing 'a directory below .at keeps its path' attributes past_directory_keeps_its_path
 sharing 'df shows the quota of a directory' attributes df_shows_quota
+sharing 'writes, truncations and chown clear the same set-ID bits as Linux does' attributes setid_rules
+sharing 'a chmod that changes nothing neither overtakes a later one nor is dropped' attributes repeated_mode
+sharing 'the attributes of a closed file show each later change on its mount' attributes stat_after_close
 sharing 'set-user-ID bits and trusted attributes depend on capabilities' attributes capabilities_count
 sharing 'a call beyond the largest file fails at once, and loses no other write' attributes largest_file
 sharing 'times outside the stored range are clamped' attributes extreme_times

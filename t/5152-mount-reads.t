@@ -17,6 +17,7 @@ reading () {
 }
 reading 'F_GETLK sees the locks of other owners at once, and is no change' lock_tests
 reading 'the open of a small file brings its content, unless the kernel has it' open_prefetches
+reading 'the open with which rsync sets a mode does not' chmod_needs_no_content
 reading 'own writes keep the cached pages, and stat shows their times' own_writes_keep_pages
 reading 'own writes hide no change of another machine' foreign_writes_drop_pages
 reading 'the pages of a failed commit are dropped' failed_commit_drops_pages

@@ -7,6 +7,7 @@ fi
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/office.sh"
+. "$srcdir/t/lib/requests.sh"
 . "$srcdir/t/lib/samba.sh"
 fuse_prereq
 samba_prereq
@@ -77,7 +78,13 @@ test_expect_success SAMBA,SMB 'a person restores a previous version' '
 
 test_expect_success SAMBA,SMB 'a save beyond a personal quota fails, and others can still save' '
     lower_quota --owner ben 1MiB && head -c 2000000 /dev/urandom >large &&
+    smb ben "ls upload" && grep -w "102[0-4] blocks of size 1024" smb.out && smb anna "ls upload" && grep -E "[0-9]{5} blocks of size" smb.out &&
     smb_refuses DISK_FULL ben "put large bens" && smb anna "put large annas" && dfs-client quota --owner ben none
+'
+
+test_expect_success SAMBA,SMB 'a copied file takes three changes and five other requests' '
+    mkdir batch && split -n 20 one batch/ && smb anna "mkdir batch" &&
+    costs 20 3 8 smb anna "cd batch; lcd batch; prompt; mput *" && diff -r batch $share/batch
 '
 
 test_expect_success SAMBA,SMB 'with acl_xattr, Samba also stores Windows ACLs' '

@@ -7,6 +7,7 @@ fi
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/office.sh"
+. "$srcdir/t/lib/requests.sh"
 fuse_prereq
 tools=$srcdir/build-tools/ganesha
 PATH=$tools/usr/bin:$tools/usr/sbin:$tools/sbin:$PATH
@@ -57,7 +58,7 @@ case_failed () {
 
 # The first mount must enable the option ganesha by itself.
 test_expect_success NFS 'an office has a server and a desktop on a private network' '
-    ip link set lo up && cluster_up c --base-port 7000 --brokers 3 --workers 3 --replicas 2 && office_up &&
+    ip link set lo up && logging_cluster_up --base-port 7000 --brokers 3 --workers 3 --replicas 2 && office_up &&
     dfs-client share --enforce-modes /office &&
     office_mount srv && active=srv && office_mount desk cache=0s && install -d -g 2000 -m 2775 srv/files && mkdir -m 700 srv/.nfs-state &&
     private_system && { rpcbind -f & } &&
@@ -77,6 +78,12 @@ for NFS_VERSION in 4 3; do
     test_expect_success $needs "$v: quotas and the history tell people apart" 'nfs people'
     test_expect_success $needs,ACL "$v: new files inherit ACLs, and nobody gets more than an ACL grants" 'nfs acls'
     test_expect_success $needs "$v: a private directory is closed, and a disabled user cannot write" 'nfs private'
+    test $NFS_VERSION = 3 || test_expect_success NFS "$v: a listing needs no request for each file" '
+        mkdir -m 755 many && seq 100 | (umask 022 && split -l 1 - many/) && dfs-client put -r many /office/files/many &&
+        costs 100 0 0 env PYTHONPATH="$srcdir/t/mount" python3 -BSc "
+import nfs_client
+assert len(nfs_client.Client(1001, 2000).names(\"/many\")) == 100"
+    '
     test $NFS_VERSION = 3 || test_expect_success NFS "$v: a lock applies to other mounts" 'nfs locks'
     test_expect_success NFS,LONG "$v: saves continue while the leader and a worker are killed" '
         test_when_finished "dfs-cluster start c && wait_until 120 health_is ok" && during faults kill_nodes

@@ -103,7 +103,7 @@ SHELL_TESTS += t/5100-mount.t t/5140-promises.t t/5152-mount-reads.t t/5174-enfo
 	t/5180-mount-permanent.t t/5193-nfs.t
 SHELL_TESTS += t/5162-mount-listings.t
 EXTENDED_TESTS += t/5110-programs.t t/5120-mount-faults.t t/5150-sharing.t t/5160-mount-model.t \
-	t/5170-mount-security.t t/5172-acls.t t/5190-mount-shutdown.t t/5191-file-handles.t t/5192-exchange.t \
+	t/5170-mount-security.t t/5172-acls.t t/5190-mount-shutdown.t t/5191-file-handles.t t/5192-exchange.t t/5194-mount-requests.t \
 	t/5760-mount-callers.t
 
 # S3, versions, object lock and import

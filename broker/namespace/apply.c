@@ -34,6 +34,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/restore/restore.h"
 #include "broker/namespace/retention/erase.h"
 #include "broker/namespace/retention/prune.h"
@@ -247,18 +248,27 @@ static int hand_over (arena_t *arena, Dfs__OpResult **result, dfs_error_t *err)
     return 0;
 }
 
-/* What the client asked for besides: the inode as it is after the entry. */
-static int tell_attributes (namespace_t *ns, uint32_t user, arena_t *arena,
-                            Dfs__OpResult *result, dfs_error_t *err)
+/* Adds the attributes of the inode after the entry to RESULT. CHECKED is the operation,
+ * or NULL for a repeated request, whose access was not checked again. */
+static int tell_attributes (namespace_t *ns, uint32_t user, const Dfs__Op *checked,
+                            arena_t *arena, Dfs__OpResult *result, dfs_error_t *err)
 {
+    const Dfs__Op__OpCase kind = checked ? checked->op_case : DFS__OP__OP__NOT_SET;
+    const bool locks = kind == DFS__OP__OP_LOCK && /* an unlock needs no permission */
+                       (checked->lock->lock->type == DFS__LOCK_TYPE__LOCK_READ ||
+                        checked->lock->lock->type == DFS__LOCK_TYPE__LOCK_WRITE);
+    const uint64_t inode = locks ? checked->lock->inode : result->inode;
     Dfs__RecInode *rec;
-    if (!result->has_inode || (result->has_code && result->code < 0))
+
+    if (!(locks || result->has_inode) || (result->has_code && result->code < 0))
         return 0;
-    int rc = inode_read (&ns->view, ns->scratch, result->inode, &rec, err);
+    int rc = inode_read (&ns->view, ns->scratch, inode, &rec, err);
     if (rc <= 0)
         return rc;
-    rc = attributes_new (&ns->view, arena, result->inode, rec, false, &result->attr,
-                         err);
+    rc = attributes_new (&ns->view, arena, inode, rec, false, &result->attr, err);
+    if (rc == 0 && ((kind == DFS__OP__OP_MAKE && checked->make->exclusive) ||
+                    (kind == DFS__OP__OP_SETATTR && checked->setattr->n_xattrs > 0)))
+        rc = xattrs_describe_small (&ns->view, arena, rec, result->attr, err);
     if (rc == 0)
         rc = expiry_describe (&ns->view, ns->scratch, rec, arena, result->attr, err);
     return rc < 0 ? rc
@@ -293,6 +303,7 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     ns->touched.session = 0;
     ns->touched.n = 0;
     ns->touched.all = false;
+    const Dfs__Op *checked = NULL;
     bool attr = false;
     if (len > 0) { /* an empty entry only moves the index */
         Dfs__Entry *entry =
@@ -314,6 +325,7 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
         op.user = op.asker = entry->user;
         attr = entry->attr;
         rc = corrected < 0 ? corrected : apply_entry (&op, entry, result, err);
+        checked = *result == op.result ? entry->op : NULL;
         if (corrected > 0) /* any entry can carry a correction */
             ns->directory = ns->directory_asked = true;
         if (rc == 0)
@@ -337,7 +349,9 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     if (attr && op.previous)
         set_field (*result, previous, op.previous);
     rc = hand_over (arena, result, err);
-    return rc < 0 || !attr ? rc : tell_attributes (ns, op.user, arena, *result, err);
+    return rc < 0 || !attr
+               ? rc
+               : tell_attributes (ns, op.user, checked, arena, *result, err);
 }
 
 int namespace_entry_failed (uint64_t index, dfs_error_t *err)

@@ -17,6 +17,10 @@ extern "C" {
  * this happens with its next commit. The field has no effect below format level 4. */
 #define DFS_ATTR_CLEAR_SETID 64
 
+/* Returns true if the brokers also clear these bits when the owner or the group of a
+ * regular file is set. The function sends no request. */
+bool dfs_chown_clears_setid (dfs_t *dfs);
+
 /* Applies UMASK to MODE, for a call that creates a file or directory. If the parent has
  * a default ACL, that ACL limits MODE instead of the umask. */
 #define DFS_MODE_UMASK(mode, umask)                                                    \
@@ -26,7 +30,8 @@ extern "C" {
  * UID becomes the author of later changes, and the owner of new files. The brokers
  * ignore a UID that is 0 or not mapped, and the UIDs from a key that may not store
  * owners. From format level 5 on, a change in a tree with enforced modes also needs the
- * permission of that UID. Reads have the permissions of the key. */
+ * permission of that UID, and dfs_statfs applies its quota. Reads have the permissions
+ * of the key. */
 void dfs_set_caller (uint32_t uid);
 /* Works like dfs_set_caller, but changes need only the permission of the key. A
  * buffered write keeps this setting until its commit. */
@@ -141,6 +146,13 @@ int64_t dfs_file_merge_dense (dfs_file_t *file, uint64_t from, uint64_t to,
  * it stays with the old content of a file that was replaced or removed; nlink is 0
  * then. */
 int dfs_file_revalidate (dfs_file_t *file, dfs_error_t *err);
+/* Works like dfs_lock without waiting. *ATTR receives the attributes that INODE had
+ * when the lock was granted. Its inode is 0 if the reply does not include them. */
+int dfs_lock_stat (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, dfs_attr_t *attr,
+                   dfs_error_t *err);
+/* Opens the unencrypted regular file that has ATTR, for reading and writing, without a
+ * lookup. The first read checks the permission, and finds the current version. */
+dfs_file_t *dfs_file_open_known (dfs_t *dfs, const dfs_attr_t *attr, dfs_error_t *err);
 /* Returns true if the session has lost locks on FILE, which can no longer be written.
  */
 bool dfs_file_lost_locks (const dfs_file_t *file);

@@ -37,6 +37,7 @@ libdfs_sources = \
 	client/lib/bucket/versions.c \
 	client/lib/file/file.c client/lib/file/file.h \
 	client/lib/file/file_append_check.c \
+	client/lib/file/file_attr.c \
 	client/lib/file/file_commit.c \
 	client/lib/file/file_copy.c \
 	client/lib/file/file_entry.c client/lib/file/file_entry.h \

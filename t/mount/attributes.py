@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MPL-2.0
 """Cases of t/5150-sharing.t: sizes, attributes and signals. usage: attributes.py CASE [PID]"""
 import errno
+import itertools
 import os
 import signal
 import sys
 import time
+from collections.abc import Callable
 
 from tools import (A, B, DIR, LONG, MIB, become_nobody, fails, fork, is_in_request, join, kill, read, run, run_case,
                    try_run, wait_for, write)
@@ -101,6 +103,73 @@ def capabilities_count():
         os.chmod(A + "/f", 0o6777)
         run("setpriv", "--bounding-set", "-fsetid", "sh", "-c", script, A + "/f")
         assert os.stat(A + "/f").st_mode & 0o7777 == mode, script
+
+
+def setid_rules() -> None:
+    def change(uid: int, groups: list[int], how: str) -> None:
+        os.setgroups(groups)
+        os.setgid(uid)
+        os.setuid(uid)
+        if how == "chown":
+            os.chown(path, -1, uid)
+        elif how == "truncate":
+            os.truncate(path, 1)
+        else:
+            with open(path, how) as file:
+                file.write("x")
+
+    path = A + "/f"
+    write(path, b"program")
+    for mode, how, (uid, groups) in itertools.product((0o6766, 0o6776, 0o4766), ("a", "w", "truncate", "chown"),
+                                                      ((7, []), (0, []), (7, [50]))):
+        os.chown(path, 7, 50)
+        os.chmod(path, mode)
+        join(fork(change, uid, groups, how))
+        keeps_setgid = not mode & 0o010 and (uid == 0 or groups)
+        cleared = 0 if uid == 0 and how != "chown" else 0o4000 if keeps_setgid else 0o6000
+        assert current_mode(B + "/f") == mode & ~cleared, (oct(mode), how, uid, groups)
+    os.stat(LONG + "/f")
+    os.chmod(path, 0o6777)  # the other mount does not know these bits
+    os.chown(LONG + "/f", 8, 8)
+    assert current_mode(B + "/f") == 0o777
+
+
+def current_mode(path: str) -> int:
+    with open(path) as file:
+        return os.fstat(file.fileno()).st_mode & 0o7777
+
+
+def repeated_mode() -> None:
+    fd = os.open(LONG + "/f", os.O_WRONLY | os.O_CREAT, 0o600)
+    os.fchmod(fd, 0o600)
+    os.fchown(fd, os.getuid(), os.getgid())
+    os.fchmod(fd, 0o4755)
+    assert current_mode(B + "/f") == 0o4755
+    os.close(fd)
+    assert current_mode(B + "/f") == 0o4755
+    fd = os.open(LONG + "/g", os.O_WRONLY | os.O_CREAT, 0o600)
+    os.chmod(B + "/g", 0o666)
+    os.fchmod(fd, 0o600)
+    os.close(fd)
+    assert current_mode(B + "/g") == 0o600
+
+
+def stat_after_close() -> None:
+    def append_under_lock(path: str) -> None:
+        with open(path, "a") as file:
+            os.lockf(file.fileno(), os.F_LOCK, 0)
+            file.write("more")
+
+    changes: list[Callable[[str], None]] = [
+        append_under_lock, lambda path: os.setxattr(path, "user.a", b"1"), lambda path: os.truncate(path, 1),
+        lambda path: os.link(path, path + ".link"), lambda path: os.rename(path, path + ".new")]
+    for number, change in enumerate(changes):
+        write(f"{LONG}/{number}", b"data")
+        change(f"{LONG}/{number}")
+        name = next(name for name in (f"{number}", f"{number}.new") if os.path.exists(f"{B}/{name}"))
+        with open(f"{B}/{name}") as file:
+            here, there = os.stat(f"{LONG}/{name}"), os.fstat(file.fileno())
+        assert (here.st_size, here.st_nlink, here.st_ctime_ns) == (there.st_size, there.st_nlink, there.st_ctime_ns), name
 
 
 def largest_file() -> None:

@@ -67,6 +67,16 @@ def lock_tests() -> None:
     fails(errno.EACCES, conflict, tester, fcntl.F_WRLCK, 0)
 
 
+def chmod_needs_no_content() -> None:
+    before, size = network_bytes(), 60000
+    for name in ("/1", "/2", "/3", "/4"):
+        upload(name, size)
+        os.utime(A + name, (1, 1))
+        with open(A + name) as file:
+            os.fchmod(file.fileno(), 0o600)
+    assert network_bytes() - before < size
+
+
 def open_prefetches() -> None:
     names, size = (f"/{i}" for i in itertools.count()), 60000
 

@@ -59,6 +59,7 @@ struct dfs_file {
     atomic_bool locks_lost;   /* the file must be reopened before it can be written */
     atomic_ullong own_version; /* see dfs_file_own_version */
     atomic_bool key_outdated; /* the last open lacked the newest key generation */
+    atomic_bool just_created; /* this open has created it, and no sync has followed */
     atomic_bool has_draft;    /* the current version may be a draft of this session */
     atomic_bool wrote_draft;  /* this open file has made that draft */
     /* The draft DRAFT_VERSION has inherited all its data outside this range. These

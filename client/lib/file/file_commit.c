@@ -19,8 +19,8 @@
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define POLL_INTERVAL    (100 * MS) /* between checks for an interruption */
-#define EXPIRED_MAX      8          /* sessions that may expire during one commit */
+#define POLL_INTERVAL (100 * MS) /* between checks for an interruption */
+#define EXPIRED_MAX   8          /* sessions that may expire during one commit */
 
 /* --- the entry --- */
 
@@ -364,6 +364,7 @@ int dfs_file_sync (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
 {
     int rc = client_check (self->dfs, err);
 
+    self->just_created = false;
     if (rc == 0 && self->inode != 0)
         rc = file_commit (self, false, err);
     return rc == 0 && attr ? dfs_file_stat (self, attr, err) : rc;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Opens and closes files by inode, and manages their attributes. The file table lists
+/* Opens and closes files by inode. The file table lists
  * each of these files until its last reference is dropped. If an open file loses its
  * last name, the session keeps the inode until the last close. Any thread may call
  * these functions. */
@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
@@ -16,7 +15,6 @@
 #include "client/lib/namespace/at_ops.h"
 #include "client/lib/put/split.h"
 #include "client/lib/session/at.h"
-#include "common/clock.h"
 #include "common/memory.h"
 #include "msgs/features.h"
 
@@ -169,6 +167,7 @@ static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *a
     const int rc =
         at_make (self->dfs, at, &wanted, NULL, (flags & O_EXCL) != 0, &self->attr,
                  file_wants_draft (self) ? &self->object : NULL, err);
+    self->just_created = (flags & O_EXCL) != 0;
     if (rc == 0 && *self->object.id)
         file_note_draft (self);
     return rc;
@@ -226,6 +225,20 @@ dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
         file_free (&self);
     else
         finish_open (self, true);
+    return self;
+}
+
+dfs_file_t *dfs_file_open_known (dfs_t *dfs, const dfs_attr_t *attr, dfs_error_t *err)
+{
+    if (at_check (dfs, err) < 0)
+        return NULL;
+    if (!attr->inode || !S_ISREG (attr->mode) || attr->key_id) {
+        fail (err, DFS_EINVAL, "not an unencrypted regular file");
+        return NULL;
+    }
+    dfs_file_t *self = file_new (dfs, (dfs_at_t){attr->inode, ""});
+    self->attr = *attr;
+    finish_open (self, true);
     return self;
 }
 
@@ -329,109 +342,7 @@ int dfs_file_check_key (dfs_file_t *self, const char *path, dfs_error_t *err)
     return rc < 0 ? rc : dirkeys_check_path (self->dfs->keys, path, self->key_id, err);
 }
 
-/* --- attributes --- */
-
-int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
-{
-    int rc = client_check (self->dfs, err);
-
-    if (rc < 0)
-        return rc;
-    pthread_mutex_lock (&self->lock);
-    *attr = self->attr;
-    attr->size = overlay_size (&self->sending, file_base_size (self));
-    attr->size = overlay_size (&self->dirty, attr->size);
-    attr->hole_bytes = file_hole_bytes (self, attr->size);
-    int fields = self->set_fields | self->sent_fields;
-    if (fields && self->changed_ns > attr->ctime_ns)
-        attr->ctime_ns = self->changed_ns;
-    if (fields & DFS_ATTR_MODE)
-        attr->mode = (attr->mode & S_IFMT) | (self->set.mode & 07777);
-    if (fields & DFS_ATTR_UID)
-        attr->uid = self->set.uid;
-    if (fields & DFS_ATTR_GID)
-        attr->gid = self->set.gid;
-    if (fields & DFS_ATTR_MTIME)
-        attr->mtime_ns = self->set.mtime_ns;
-    if (fields & DFS_ATTR_ATIME)
-        attr->atime_ns = self->set.atime_ns;
-    pthread_mutex_unlock (&self->lock);
-    return 0;
-}
-
-/* If the file has uncommitted changes, saves the attributes for its next commit and
- * returns true. */
-static bool defer_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields)
-{
-    pthread_mutex_lock (&self->lock);
-    bool defer = self->committing || !overlay_is_empty (&self->dirty) ||
-                 fields == DFS_ATTR_CLEAR_SETID;
-    if (fields & DFS_ATTR_MODE)
-        self->set_fields &= ~DFS_ATTR_CLEAR_SETID;
-    if (defer && (fields & DFS_ATTR_MODE))
-        self->set.mode = attr->mode;
-    if (defer && (fields & DFS_ATTR_UID))
-        self->set.uid = attr->uid;
-    if (defer && (fields & DFS_ATTR_GID))
-        self->set.gid = attr->gid;
-    if (defer && (fields & DFS_ATTR_MTIME))
-        self->set.mtime_ns = attr->mtime_ns;
-    if (defer && (fields & DFS_ATTR_ATIME))
-        self->set.atime_ns = attr->atime_ns;
-    if (defer) {
-        self->set_fields |= fields;
-        self->changed_ns = (int64_t)clock_wall ();
-    }
-    pthread_mutex_unlock (&self->lock);
-    return defer;
-}
-
-/* A commit skips an owner that the key may not store, so a new owner does not wait for
- * it. A file without a stored owner already belongs to the local user. */
-static int chown_before_commit (dfs_file_t *self, dfs_attr_t to, int fields,
-                                dfs_error_t *err)
-{
-    dfs_attr_t old;
-    int rc = dfs_file_stat (self, &old, err);
-
-    if (rc < 0)
-        return rc;
-    if (!(fields & DFS_ATTR_UID &&
-          to.uid != (old.uid == UINT32_MAX ? getuid () : old.uid)) &&
-        !(fields & DFS_ATTR_GID &&
-          to.gid != (old.gid == UINT32_MAX ? getgid () : old.gid)))
-        return 0;
-    pthread_mutex_lock (&self->lock);
-    const bool dirty = self->committing || !overlay_is_empty (&self->dirty);
-    pthread_mutex_unlock (&self->lock);
-    to.mode &= old.mode & ~(uint32_t)(S_ISUID | S_ISGID);
-    fields &= DFS_ATTR_UID | DFS_ATTR_GID | DFS_ATTR_MODE;
-    return dirty ? dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, &to, fields,
-                                   NULL, err)
-                 : 0;
-}
-
-int dfs_file_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields,
-                      dfs_error_t *err)
-{
-    dfs_attr_t after;
-    if (fields & DFS_ATTR_SIZE) {
-        int rc = dfs_file_truncate (self, attr->size, err);
-        if (rc < 0)
-            return rc;
-    }
-    fields &= ~DFS_ATTR_SIZE;
-    int rc = chown_before_commit (self, *attr, fields, err);
-    if (rc < 0 || fields == 0 || defer_setattr (self, attr, fields))
-        return rc;
-    rc = dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, attr, fields, &after,
-                         err);
-    pthread_mutex_lock (&self->lock);
-    if (rc == 0 && after.layout == self->attr.layout)
-        self->attr = after;
-    pthread_mutex_unlock (&self->lock);
-    return rc;
-}
+/* --- other clients' changes --- */
 
 int dfs_file_refresh (dfs_file_t *self, dfs_error_t *err)
 {

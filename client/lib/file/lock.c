@@ -10,6 +10,7 @@
 #include "client/lib/file/pending_change.h"
 #include "client/lib/session/async.h"
 #include "client/lib/session/at.h"
+#include "client/lib/util/attr.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
@@ -212,10 +213,19 @@ static void copy_lock (const Dfs__Lock *from, dfs_lock_t *lock)
     lock->pid = from->pid;
 }
 
+typedef struct lock_result {
+    dfs_lock_t *conflict;
+    dfs_attr_t *attr;
+} lock_result_t;
+
 static void on_lock_result (void *arg, const Dfs__OpResult *result)
 {
+    const lock_result_t *out = arg;
+
+    if (result->attr)
+        attr_take (result->attr, out->attr);
     if (result->lock)
-        copy_lock (result->lock, arg);
+        copy_lock (result->lock, out->conflict);
 }
 
 /* Returns true if the owner of LOCK already holds a lock on any part of its range. */
@@ -304,13 +314,14 @@ static int test_by_read (call_t *call, Dfs__OpLock *test, dfs_lock_t *conflict,
     return call_ask (call, &env, 0, on_test_reply, conflict, err);
 }
 
-int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test,
-              dfs_error_t *err)
+static int request_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait,
+                         bool test, dfs_attr_t *attr, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpLock body = DFS__OP_LOCK__INIT;
     Dfs__Lock wanted = DFS__LOCK__INIT;
     const dfs_lock_t requested = *lock;
+    lock_result_t out = {lock, attr};
     uint64_t backoff = BACKOFF_MIN;
     call_t call;
     int rc = at_begin (&call, dfs, err);
@@ -341,7 +352,7 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
             return rc;
         }
     }
-    while ((rc = call_change (&call, &op, on_lock_result, lock, err)) == DFS_EINUSE &&
+    while ((rc = call_change (&call, &op, on_lock_result, &out, err)) == DFS_EINUSE &&
            wait) {
         if (!call_pause (&call, backoff)) {
             rc = fail (err, DFS_ECANCELED, "canceled");
@@ -361,4 +372,17 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
         start_undo (dfs, inode, &requested);
     call_end (&call);
     return rc;
+}
+
+int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test,
+              dfs_error_t *err)
+{
+    return request_lock (dfs, inode, lock, wait, test, &(dfs_attr_t){0}, err);
+}
+
+int dfs_lock_stat (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, dfs_attr_t *attr,
+                   dfs_error_t *err)
+{
+    attr->inode = 0;
+    return request_lock (dfs, inode, lock, false, false, attr, err);
 }

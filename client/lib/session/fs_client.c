@@ -7,6 +7,7 @@
 #include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/xattr_cache.h"
+#include "msgs/features.h"
 #include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
 
@@ -60,6 +61,12 @@ const char *dfs_warning (void)
     default:
         return "the change has weakened the protection of a file";
     }
+}
+
+bool dfs_chown_clears_setid (dfs_t *dfs)
+{
+    return client_check (dfs, NULL) == 0 &&
+           client_facts (dfs).level >= FEATURE_SETID_RULES;
 }
 
 void dfs_hide_mapped_ids (dfs_t *dfs)

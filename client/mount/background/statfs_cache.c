@@ -19,6 +19,7 @@
 
 typedef struct slot {
     uint64_t directory;
+    uint32_t uid;
     uint64_t requested_at; /* monotonic */
     bool pending;          /* the task has yet to fill the slot */
     struct statvfs value;
@@ -55,6 +56,7 @@ static uint64_t fill_slots (void *arg)
             continue;
         self->busy_since = clock_mono ();
         pthread_mutex_unlock (&self->lock);
+        dfs_set_author (slot->uid);
         int rc = dfs_statfs (self->dfs, (dfs_at_t){slot->directory, ""}, &space, NULL);
         pthread_mutex_lock (&self->lock);
         if (rc == 0) {
@@ -99,29 +101,30 @@ void statfs_cache_destroy (statfs_cache_t **self_p)
     *self_p = NULL;
 }
 
-/* Returns the slot of DIRECTORY, or reuses the oldest slot. Returns NULL if all slots
- * are waiting for the cluster. The caller holds the lock. */
-static slot_t *find_slot (statfs_cache_t *self, uint64_t directory)
+/* Returns the slot of DIRECTORY and UID, or reuses the oldest slot. Returns NULL if all
+ * slots are waiting for the cluster. The caller holds the lock. */
+static slot_t *find_slot (statfs_cache_t *self, uint64_t directory, uint32_t uid)
 {
     slot_t *oldest = NULL;
 
     for (slot_t *slot = self->slots; slot < self->slots + SLOTS; slot++) {
-        if (slot->directory == directory)
+        if (slot->directory == directory && slot->uid == uid)
             return slot;
         if (!slot->pending && (!oldest || slot->requested_at < oldest->requested_at))
             oldest = slot;
     }
     if (oldest)
-        *oldest = (slot_t){.directory = directory, .value = self->last};
+        *oldest = (slot_t){.directory = directory, .uid = uid, .value = self->last};
     return oldest;
 }
 
-void statfs_cache_get (statfs_cache_t *self, uint64_t directory, struct statvfs *out)
+void statfs_cache_get (statfs_cache_t *self, uint64_t directory, uint32_t uid,
+                       struct statvfs *out)
 {
     uint64_t now = clock_mono ();
 
     pthread_mutex_lock (&self->lock);
-    slot_t *slot = find_slot (self, directory);
+    slot_t *slot = find_slot (self, directory, uid);
     if (slot && !slot->pending && now >= slot->requested_at + MAX_AGE) {
         slot->pending = true;
         slot->requested_at = now;
@@ -132,6 +135,7 @@ void statfs_cache_get (statfs_cache_t *self, uint64_t directory, struct statvfs 
     while (slot && slot->pending &&
            pthread_cond_timedwait (&self->filled, &self->lock, &until) == 0)
         continue;
-    *out = slot && slot->directory == directory ? slot->value : self->last;
+    *out = slot && slot->directory == directory && slot->uid == uid ? slot->value
+                                                                    : self->last;
     pthread_mutex_unlock (&self->lock);
 }

@@ -13,8 +13,9 @@ typedef struct statfs_cache statfs_cache_t;
 
 statfs_cache_t *statfs_cache_new (dfs_t *dfs);
 void statfs_cache_destroy (statfs_cache_t **self_p);
-/* Fills in OUT for DIRECTORY. If the cluster does not reply in time, OUT receives the
- * last known values, if necessary those of another directory. */
-void statfs_cache_get (statfs_cache_t *self, uint64_t directory, struct statvfs *out);
+/* Fills in OUT for DIRECTORY and the local user UID. If the cluster does not reply in
+ * time, OUT receives the last known values, if necessary those of another query. */
+void statfs_cache_get (statfs_cache_t *self, uint64_t directory, uint32_t uid,
+                       struct statvfs *out);
 
 #endif

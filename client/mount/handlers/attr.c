@@ -52,7 +52,7 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
 }
 
 /* The kernel requests the attributes of a directory before each name that it creates
- * there, so the attributes of directories are cached. */
+ * there, and those of a file after each write, so both are cached. */
 static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validated_at)
 {
     mount_t *mount = request->mount;
@@ -183,15 +183,22 @@ static int add_setid_change (request_t *request, open_file_t *open, dfs_at_t at,
 
     if ((set & DFS_ATTR_MODE) || !(set & (owner_fields | DFS_ATTR_SIZE)))
         return set;
+    node_table_last_attr (request->mount->nodes, request->node, &attr);
+    if (S_ISDIR (attr.mode))
+        return set;
+    /* The brokers clear the bits that another machine may have set meanwhile. */
+    if (!open && set & owner_fields && S_ISREG (attr.mode) && !(attr.mode & S_ISGID) &&
+        dfs_chown_clears_setid (request->mount->dfs))
+        return set;
     int rc = open ? dfs_file_stat (open->file, &attr, &request->err)
                   : dfs_at_stat (request->mount->dfs, at, false, &attr, &request->err);
     if (rc < 0)
         return rc;
-    if (setid_strip (attr.mode) == attr.mode)
+    to->mode = setid_strip (request->req, &attr);
+    if (to->mode == attr.mode)
         return fuse_req_ctx (request->req)->uid == 0 ? set : set | DFS_ATTR_CLEAR_SETID;
     if (!(set & owner_fields) && setid_may_keep (request->req))
         return set;
-    to->mode = setid_strip (attr.mode);
     return set | DFS_ATTR_MODE;
 }
 
@@ -300,6 +307,7 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
                            &attr);
     else
         rc = dfs_at_setattr (request.mount->dfs, at, &to, set, &attr, &request.err);
+    request.node->times_set = set & DFS_ATTR_MTIME && set & DFS_ATTR_ATIME;
     if (rc == 0 && !open && (set & DFS_ATTR_SIZE) && to.size == 0)
         incomplete_files_forget (request.mount->incomplete, at.inode);
     if (open)
@@ -320,7 +328,7 @@ static void do_statfs (fuse_req_t req, fuse_ino_t id)
     statfs_cache_get (mount->statfs_cache,
                       node->origin.time_id ? node->origin.dir_inode
                                            : node_table_directory (mount->nodes, node),
-                      &space);
+                      fuse_req_ctx (req)->uid, &space);
     fuse_reply_statfs (req, &space);
 }
 

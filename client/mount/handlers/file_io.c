@@ -140,6 +140,35 @@ int file_io_commit (request_t *request, handle_t *handle)
     return rc;
 }
 
+/* Commits for a close, and keeps the resulting attributes for the next getattr. */
+static int commit_and_cache (request_t *request, handle_t *handle)
+{
+    dir_attr_cache_t *cache = request->mount->dir_attr_cache;
+    const uint64_t before = open_file_version (handle->file);
+    uint64_t changes;
+    dfs_attr_t attr;
+
+    dir_attr_cache_find (cache, request->node->inode, &attr, &changes);
+    const int rc = file_io_commit (request, handle);
+    dfs_file_stat (handle->file->file, &attr, NULL);
+    if (rc == 0 && attr.version != before && attr.nlink == 1)
+        dir_attr_cache_store (cache, &attr, request->started_at, changes);
+    return rc;
+}
+
+/* Drops those attributes if FILE has changed again. */
+static void check_cached_attr (mount_t *mount, const open_file_t *file)
+{
+    dfs_attr_t cached = {0}, attr;
+
+    dir_attr_cache_find (mount->dir_attr_cache, file->node->inode, &cached,
+                         &(uint64_t){0});
+    dfs_file_stat (file->file, &attr, NULL);
+    if (file->dirty_since || file->commit_failed || cached.version != attr.version ||
+        cached.ctime_ns != attr.ctime_ns)
+        dir_attr_cache_invalidate (mount->dir_attr_cache, file->node->inode);
+}
+
 /* The kernel sends a flush for each close(2), which releases the fcntl locks of the
  * process. */
 static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
@@ -156,7 +185,7 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     if (lock_owners_abandon (&handle->file->owners, &process, NULL))
         rc = locks_release (&request, handle);
     else if (handle_commits (handle))
-        rc = file_io_commit (&request, handle);
+        rc = commit_and_cache (&request, handle);
     request_reply (&request, rc < 0 ? rc : handle->error);
 }
 
@@ -180,6 +209,7 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
      */
     if (handle->writable)
         dfs_file_end_version (handle->file->file, NULL);
+    check_cached_attr (request.mount, handle->file);
     open_files_put (request.mount->open_files, handle->file);
     free (handle);
     request_end (&request);

@@ -31,9 +31,10 @@ int locks_release (request_t *request, handle_t *handle)
 }
 
 /* Sends LOCK to the cluster. If it gives up bytes that OWNER may have written, the file
- * is committed first. LOCK becomes the conflicting lock on DFS_EINUSE. */
+ * is committed first. LOCK becomes the conflicting lock on DFS_EINUSE. ATTR is as in
+ * dfs_lock_stat. */
 static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *owner,
-                      dfs_lock_t *lock)
+                      dfs_lock_t *lock, dfs_attr_t *attr)
 {
     bool unlocks = lock->type == DFS_LOCK_NONE;
     bool releases = unlocks || (lock->type == DFS_LOCK_READ && owner->exclusive);
@@ -44,8 +45,8 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
     /* After DFS_ESTALE the changes can never be committed. */
     if (committed < 0 && !(committed == DFS_ESTALE && unlocks))
         return committed;
-    int rc = dfs_lock (request->mount->dfs, request->node->inode, lock, false, false,
-                       &request->err);
+    int rc = dfs_lock_stat (request->mount->dfs, request->node->inode, lock, attr,
+                            &request->err);
     if (rc < 0)
         return rc;
     lock_owners_granted (&handle->file->owners, lock, handle);
@@ -60,12 +61,13 @@ static int unlock_all (request_t *request, const lock_request_t *lock_req,
 {
     dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
 
-    return send_lock (request, lock_req->handle, owner, &all);
+    return send_lock (request, lock_req->handle, owner, &all, &(dfs_attr_t){0});
 }
 
 static int try_lock (request_t *request, lock_request_t *lock_req)
 {
     open_file_t *file = lock_req->handle->file;
+    dfs_attr_t attr = {0};
     /* A program that has just closed the file expects its locks to be gone. */
     int rc = request_lock (request, &file->releasing);
 
@@ -75,7 +77,7 @@ static int try_lock (request_t *request, lock_request_t *lock_req)
         lock_owners_claim (&file->owners, &lock_req->lock, lock_req->handle);
     pthread_mutex_unlock (&file->releasing);
     lock_req->blocker = lock_req->lock;
-    rc = send_lock (request, lock_req->handle, &owner, &lock_req->blocker);
+    rc = send_lock (request, lock_req->handle, &owner, &lock_req->blocker, &attr);
     /* Drop the old flock lock, as Linux does, so that two programs that both upgrade do
      * not wait for each other. */
     if (rc == DFS_EINUSE && lock_req->waits && owner.flock && owner.holds) {
@@ -84,7 +86,9 @@ static int try_lock (request_t *request, lock_request_t *lock_req)
     }
     if (rc < 0 || lock_req->lock.type == DFS_LOCK_NONE)
         return rc;
-    rc = open_files_refresh (request->mount->open_files, file, 0, &request->err);
+    rc = attr.inode
+             ? open_files_catch_up (file, &attr, &request->err)
+             : open_files_refresh (request->mount->open_files, file, 0, &request->err);
     if (rc < 0 && !owner.holds)
         unlock_all (request, lock_req, &owner);
     return rc;

@@ -110,6 +110,9 @@ static void remove_name (fuse_req_t req, fuse_ino_t parent, const char *name,
     dfs_at_t at = at_name (request.node, name);
     int rc = dfs_at_remove (request.mount->dfs, at, directory, &request.err);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, directory ? 0 : at.inode);
+    dfs_attr_t removed;
+    if (node_table_find_name (request.mount->nodes, at, &removed))
+        dir_attr_cache_invalidate (request.mount->dir_attr_cache, removed.inode);
     name_cache_invalidate (request.mount->name_cache, at.inode);
     name_cache_invalidate_name (request.mount->name_cache, at);
     if (rc == 0)

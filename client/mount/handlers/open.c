@@ -94,13 +94,15 @@ static bool has_checked_permissions (request_t *request, const open_file_t *file
 }
 
 /* Returns true if an open with FLAGS is likely to need the content of a small file.
- * nfs-ganesha also opens the files that it only lists. */
+ * nfs-ganesha also opens the files that it only lists. After it has set the times,
+ * rsync opens a file only to change its mode. */
 static bool wants_prefetch (const request_t *request, int flags)
 {
     dfs_attr_t attr;
 
     node_table_last_attr (request->mount->nodes, request->node, &attr);
-    return (flags & O_ACCMODE) != O_WRONLY && !(flags & O_TRUNC) &&
+    return !atomic_exchange (&request->node->times_set, false) &&
+           (flags & O_ACCMODE) != O_WRONLY && !(flags & O_TRUNC) &&
            attr.size <= PREFETCH_MAX && !request->mount->ganesha &&
            !node_table_is_cached (request->mount->nodes, request->node, attr.version);
 }
@@ -132,6 +134,31 @@ static int open_path (request_t *request, int flags, open_file_t **file_p)
                : rc;
 }
 
+/* nfs-ganesha opens each file of a listing twice, only to read its attributes. Returns
+ * the file for such an open from the cached attributes, or else NULL. */
+static open_file_t *open_listed (request_t *request, int flags)
+{
+    mount_t *mount = request->mount;
+    char name[NAME_MAX + 1];
+    dfs_attr_t attr;
+
+    if (!mount->ganesha || flags & (O_ACCMODE | O_TRUNC) ||
+        fuse_req_ctx (request->req)->uid != 0)
+        return NULL;
+    node_t *dir = node_table_parent (mount->nodes, request->node, name);
+    const bool lists = dir && request->caller && dir->lister == request->caller;
+    if (dir)
+        node_table_put (mount->nodes, dir, 1);
+    if (!lists || verdicts_require (request, request->uid, DFS_CALLER_STAT) < 0)
+        return NULL;
+    const uint64_t age = entry_recall (mount, request->node, &attr);
+    dfs_file_t *file =
+        age == UINT64_MAX ? NULL : dfs_file_open_known (mount->dfs, &attr, NULL);
+    return file ? open_files_add (mount->open_files, request->node, file,
+                                  request->started_at - age)
+                : NULL;
+}
+
 static int check_caller (request_t *request, node_t *node, int flags)
 {
     const bool changes = (flags & O_ACCMODE) != O_RDONLY || flags & O_TRUNC;
@@ -146,12 +173,13 @@ static int check_caller (request_t *request, node_t *node, int flags)
 }
 
 /* Gives FI a handle that takes the reference to FILE. The kernel keeps its pages if
- * they are of the current version. */
-static int make_handle (request_t *request, open_file_t *file, bool created,
+ * they are of the current version. A READY file, which was just created or is being
+ * listed, needs no checks and no truncation. */
+static int make_handle (request_t *request, open_file_t *file, bool ready,
                         struct fuse_file_info *fi)
 {
-    const bool truncate = !created && fi->flags & O_TRUNC;
-    const int refusal = created ? 0 : check_caller (request, file->node, fi->flags);
+    const bool truncate = !ready && fi->flags & O_TRUNC;
+    const int refusal = ready ? 0 : check_caller (request, file->node, fi->flags);
     dfs_attr_t attr, reported;
 
     if (refusal)
@@ -159,7 +187,7 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
     rewrite_settle (request->mount, file,
                     truncate || (fi->flags & O_ACCMODE) != O_RDONLY);
     /* The kernel does not wait for a release, so the last writer's may come later. */
-    if ((fi->flags & O_ACCMODE) != O_RDONLY && !created) {
+    if ((fi->flags & O_ACCMODE) != O_RDONLY && !ready) {
         int rc = dfs_file_end_version (file->file, &request->err);
         if (rc < 0)
             return rc;
@@ -214,12 +242,14 @@ static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     readahead_raise (&mount->readahead);
     bool second_walk =
         walk_retry_reached (mount->walk_retry, request.caller, request.node, true);
-    int rc = second_walk ? open_node (&request, request.node, &file)
-                         : open_path (&request, fi->flags, &file);
+    const bool listed = !second_walk && (file = open_listed (&request, fi->flags));
+    int rc = listed        ? 0
+             : second_walk ? open_node (&request, request.node, &file)
+                           : open_path (&request, fi->flags, &file);
     if (rc == 0)
         rc = vaults_check_file (&request, NULL, file->file);
     if (rc == 0)
-        rc = make_handle (&request, file, false, fi);
+        rc = make_handle (&request, file, listed, fi);
     if (rc < 0 && file)
         open_files_put (mount->open_files, file);
     if (rc == DFS_ESTALE && !second_walk)

@@ -210,7 +210,10 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
 
 static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    (void)id;
+    node_t *node = node_of (fuse_req_userdata (req), id);
+
+    if (node->lister_fh == fi->fh)
+        node->lister = 0;
     free_dir ((dir_t *)(uintptr_t)fi->fh);
     fuse_reply_err (req, 0);
 }
@@ -338,6 +341,10 @@ static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
     dfs_t *dfs;
 
     request_begin (&request, req, id);
+    if (request.mount->ganesha && caller_is_ganesha (request.caller)) {
+        request.node->lister_fh = fi->fh;
+        request.node->lister = request.caller;
+    }
     pthread_mutex_lock (&self->lock);
     if (offset == 0) /* rewinddir starts a new listing */
         restart (self);

@@ -64,6 +64,15 @@ bool caller_is_program (pid_t thread, const char *program)
     return found;
 }
 
+bool caller_is_ganesha (pid_t thread)
+{
+    char path[64], program[PATH_MAX] = "";
+
+    snprintf (path, sizeof path, "/proc/%d/exe", (int)thread);
+    return readlink (path, program, sizeof program - 1) > 0 &&
+           strstr (program, "/ganesha.nfsd");
+}
+
 bool caller_has (fuse_req_t req, int capability)
 {
     const struct fuse_ctx *caller = fuse_req_ctx (req);

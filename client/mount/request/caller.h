@@ -13,6 +13,8 @@
 bool caller_is_dying (pid_t thread);
 /* Returns true if THREAD has the name PROGRAM, or PROGRAM.SUFFIX. */
 bool caller_is_program (pid_t thread, const char *program);
+/* Returns true for any thread of nfs-ganesha, which renames its threads. */
+bool caller_is_ganesha (pid_t thread);
 /* Returns true if the caller is root and has CAPABILITY, such as CAP_FSETID. */
 bool caller_has (fuse_req_t req, int capability);
 /* Returns true if a change of the mode by the caller keeps the set-group-ID bit of a

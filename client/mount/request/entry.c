@@ -94,6 +94,8 @@ enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
 {
     enum report result;
 
+    if (S_ISREG (attr->mode)) /* ATTR is at least as recent as the cached result */
+        dir_attr_cache_invalidate (mount->dir_attr_cache, node->inode);
     if (mount->ganesha) /* the mode that the kernel needs also depends on the ACL */
         node->pages_suspect = true;
     do {

@@ -8,12 +8,17 @@
 #include "client/mount/request/caller.h"
 #include "client/mount/request/invalidate.h"
 
-uint32_t setid_strip (uint32_t mode)
+uint32_t setid_strip (fuse_req_t req, const dfs_attr_t *attr)
 {
+    const uint32_t mode = attr->mode;
+
     if (S_ISDIR (mode))
         return mode;
-    /* Without group execute permission, the set-group-ID bit grants no privilege. */
-    return mode & ~(uint32_t)(S_ISUID | (mode & S_IXGRP ? S_ISGID : 0));
+    /* Without group execute permission, a member keeps the set-group-ID bit. */
+    const bool keeps_setgid =
+        (mode & (S_ISGID | S_IXGRP)) == S_ISGID &&
+        (attr->gid == UINT32_MAX || caller_may_keep_setgid (req, attr->gid));
+    return mode & ~(uint32_t)(S_ISUID | (keeps_setgid ? 0 : S_ISGID));
 }
 
 bool setid_may_keep (fuse_req_t req)
@@ -28,15 +33,16 @@ int setid_clear (request_t *request, const open_file_t *file)
 
     if (rc < 0)
         return rc;
+    const uint32_t stripped = setid_strip (request->req, &attr);
     /* Another machine may set the bits before the commit. */
-    if (setid_strip (attr.mode) == attr.mode)
+    if (stripped == attr.mode)
         return fuse_req_ctx (request->req)->uid == 0
                    ? 0
                    : dfs_file_setattr (file->file, &attr, DFS_ATTR_CLEAR_SETID,
                                        &request->err);
     if (setid_may_keep (request->req))
         return 0;
-    attr.mode = setid_strip (attr.mode);
+    attr.mode = stripped;
     rc = dfs_file_setattr (file->file, &attr, DFS_ATTR_MODE, &request->err);
     invalidate_attr (request->mount, file->node);
     return rc;

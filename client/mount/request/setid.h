@@ -8,8 +8,8 @@
 
 #include "client/mount/request/request.h"
 
-/* Returns MODE without the bits that such a change clears. */
-uint32_t setid_strip (uint32_t mode);
+/* Returns the mode of ATTR without the bits that such a change by REQ clears. */
+uint32_t setid_strip (fuse_req_t req, const dfs_attr_t *attr);
 /* Returns true if the caller of REQ may change a file's content without clearing the
  * bits. */
 bool setid_may_keep (fuse_req_t req);

@@ -2,8 +2,9 @@
 /* Caches the attributes of directories in which names are being created. The kernel
  * discards a directory's attributes with each change in it, and requests them again
  * before the next change. This cache predicts the cluster's reply, and callers use it
- * for as long as the kernel itself may cache attributes. Any thread may call these
- * functions. */
+ * for as long as the kernel itself may cache attributes. It also holds the attributes
+ * of a written file, from its close until the kernel receives them. Any thread may call
+ * these functions. */
 #ifndef CLIENT_MOUNT_STATE_DIR_ATTR_CACHE_H
 #define CLIENT_MOUNT_STATE_DIR_ATTR_CACHE_H
 

@@ -46,6 +46,9 @@ typedef struct node {
     atomic_ullong guarded_until, names_cached_until;
     atomic_bool enforced;     /* the node is in a tree that limits callers */
     atomic_bool checks_walks; /* the kernel must send a getattr for each path walk */
+    atomic_bool times_set;    /* by this mount, and no open has followed */
+    atomic_int lister;        /* the thread of nfs-ganesha that lists it, or 0 */
+    atomic_ullong lister_fh;  /* the directory handle of that thread */
     /* See node_table_keeps_pages. */
     atomic_ullong read_bytes;  /* that the kernel has received */
     atomic_bool pages_suspect; /* the kernel may have missed a change; never cleared */
