@@ -53,15 +53,15 @@ struct dfs_file {
     char *path;     /* the path that was opened; "" if INODE is set */
     uint64_t inode; /* 0 for a file of dfs_file_open, which stays at one version */
     bool writable;
-    bool opened;              /* the first version is loaded */
-    uint64_t key_id;          /* later replies of a broker cannot change the key */
-    uint64_t chunk_size;      /* runs of written data end at multiples of this size */
-    atomic_bool locks_lost;   /* the file must be reopened before it can be written */
+    bool opened;               /* the first version is loaded */
+    uint64_t key_id;           /* later replies of a broker cannot change the key */
+    uint64_t chunk_size;       /* runs of written data end at multiples of this size */
+    atomic_bool locks_lost;    /* the file must be reopened before it can be written */
     atomic_ullong own_version; /* see dfs_file_own_version */
-    atomic_bool key_outdated; /* the last open lacked the newest key generation */
-    atomic_bool just_created; /* this open has created it, and no sync has followed */
-    atomic_bool has_draft;    /* the current version may be a draft of this session */
-    atomic_bool wrote_draft;  /* this open file has made that draft */
+    atomic_bool key_outdated;  /* the last open lacked the newest key generation */
+    atomic_bool just_created;  /* this open has created it, and no sync has followed */
+    atomic_bool has_draft;     /* the current version may be a draft of this session */
+    atomic_bool wrote_draft;   /* this open file has made that draft */
     /* The draft DRAFT_VERSION has inherited all its data outside this range. These
      * members belong to the committing thread. */
     uint64_t draft_from, draft_to, draft_version;
@@ -70,12 +70,12 @@ struct dfs_file {
     unsigned refs;
     bool kept; /* the file is unlinked, and the session keeps it alive */
 
-    pthread_mutex_t lock; /* guards the remaining members */
-    dfs_attr_t attr;      /* of the newest known version */
+    pthread_mutex_t lock;      /* guards the remaining members */
+    dfs_attr_t attr;           /* of the newest known version */
     dfs_version_info_t object; /* as of the last load */
-    uint8_t handle[256];  /* authorizes reads of that version */
-    size_t handle_len;    /* 0 if the handle is missing or outdated */
-    extents_t extents;    /* a cache, filled by the reads that missed it */
+    uint8_t handle[256];       /* authorizes reads of that version */
+    size_t handle_len;         /* 0 if the handle is missing or outdated */
+    extents_t extents;         /* a cache, filled by the reads that missed it */
     read_ahead_t ahead;
     overlay_t dirty;
     overlay_t sending; /* the changes that are being committed */
@@ -87,15 +87,15 @@ struct dfs_file {
     /* A commit of SENDING whose result is unknown. It must be resolved before the next
      * commit starts. */
     file_commit_t *unresolved;
-    pthread_cond_t io_done;  /* a commit, upload or read-ahead ended */
-    bool commit_queued;      /* a background commit is queued */
-    bool store_queued;       /* a background upload of full chunks is queued */
-    atomic_ullong accounted; /* the overlays' share of the table's WRITTEN */
-    dfs_attr_t set;          /* attributes to send with the next commit */
-    int set_fields;          /* the valid fields of SET */
-    int sent_fields;         /* the fields that are being committed */
+    pthread_cond_t io_done;      /* a commit, upload or read-ahead ended */
+    bool commit_queued;          /* a background commit is queued */
+    bool store_queued;           /* a background upload of full chunks is queued */
+    atomic_ullong accounted;     /* the overlays' share of the table's WRITTEN */
+    dfs_attr_t set;              /* attributes to send with the next commit */
+    int set_fields;              /* the valid fields of SET */
+    int sent_fields;             /* the fields that are being committed */
     _Atomic local_user_t writer; /* the last one is the author of the commit */
-    int64_t changed_ns;      /* the time of the last local change */
+    int64_t changed_ns;          /* the time of the last local change */
 };
 
 /* file.c */

@@ -52,7 +52,7 @@ typedef struct node {
     /* See node_table_keeps_pages. */
     atomic_ullong read_bytes;  /* that the kernel has received */
     atomic_bool pages_suspect; /* the kernel may have missed a change; never cleared */
-    _Atomic uint64_t inode;   /* see node_table_rebind */
+    _Atomic uint64_t inode;    /* see node_table_rebind */
     node_origin_t origin;
     /* The kernel puts these two values into a file handle. */
     uint64_t id;
