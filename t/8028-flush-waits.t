@@ -10,6 +10,7 @@ if test -z "${NETWORK_READY-}" && unshare -n ip link set lo up 2>/dev/null; then
 fi
 test -z "${NETWORK_READY-}" || ip link set lo up
 . "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/carried.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/samba.sh"
 fuse_prereq
@@ -55,7 +56,7 @@ commit_all () {
 }
 
 test_expect_success 'three brokers and three workers serve two mounts' '
-    cluster_make c --brokers 3 --workers 3 --replicas 2 && patient &&
+    cluster_make c --brokers 3 --workers 3 --replicas 2 && slow_heartbeats &&
     LD_PRELOAD=$builddir/t/lib/baddisk.so BADDISK=/c/data/ BADDISK_SAYS=$PWD/fault \
         ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 dfs-cluster start c &&
     mount_key && mkdir default early && mount_at default && mount_at early close=replicated
