@@ -45,6 +45,11 @@ test_expect_success 'that backup also works while the workers have them' '
     dfs-cluster start c && offloaded && all_read_back && all_verified
 '
 
+test_expect_success 'verify still checks the replicas of a chunk that is carried again' '
+    restart_with_delay 1h && wait_until 60 health_is ok && cp files/1 files/twin &&
+    carries 1 dfs-client put files/twin /files/twin && dfs-client verify /files/1 >out && grep " [12] replicas: 0 corrupt" out
+'
+
 test_expect_success 'a crash of all nodes around the move loses nothing' '
     restart_with_delay 10ms && for i in 4 5 6; do
         wait_until 60 health_is ok && store $i && kill -KILL $(for node in b1 w1 w2; do cluster_pid c $node; done) &&

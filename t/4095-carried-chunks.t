@@ -99,16 +99,16 @@ test_expect_success OLD 'clients of all releases read, verify and copy them' '
     DFS_CONFIG=c/old.cfg release 4 load put /secret/python
 '
 
-test_expect_success 'an open file compresses and encrypts exactly as an upload does' '
+test_expect_success FUSE 'a mount compresses and encrypts exactly as an upload does' '
     for dir in secret vault; do
-        carries 0 anna put files/$dir/python /$dir/twin && cp files/$dir/python files/$dir/twin || return 1
+        carries 0 anna put files/$dir/mount /$dir/twin && cp files/$dir/mount files/$dir/twin || return 1
     done &&
-    before=$(json carried.bytes carried.json) && carries 1 store python /secret/more &&
+    before=$(json carried.bytes carried.json) && carries 1 store mount /secret/more &&
     test $(($(json carried.bytes carried.json) - before)) -lt 10000
 '
 
 test_expect_success 'the limit of 64 KiB includes the authentication tag' '
-    for interface in put python; do
+    for interface in $interfaces; do
         carries 1 store $interface /plain/$interface-at 65536 && carries 0 store $interface /plain/$interface-over 65537 &&
         carries 1 store $interface /vault/$interface-at 65520 && carries 0 store $interface /vault/$interface-over 65521 || return 1
     done

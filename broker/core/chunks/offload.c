@@ -16,6 +16,13 @@
 #define BATCH_TIMEOUT (10 * SEC)
 #define LEND_BYTES    (16 * MIB) /* in one LEND_PERIOD */
 #define LEND_PERIOD   (250 * MS)
+#define LEND_SLOTS    1024
+
+/* The chunks that were lent in the current period. */
+typedef struct loans {
+    uint64_t until, bytes;
+    uint64_t hashes[LEND_SLOTS]; /* of a chunk and its worker */
+} loans_t;
 
 typedef struct offload {
     uint64_t due; /* the time of the next step; 0: the table was empty */
@@ -25,7 +32,7 @@ typedef struct offload {
     bool more;         /* the pass continues after LAST */
     reclaim_row_t last;
     uint64_t stuck; /* chunks that this pass has failed to move */
-    uint64_t lent, lent_until;
+    loans_t loans;
 } offload_t;
 
 const core_part_t offload_part = {.size = sizeof (offload_t)};
@@ -124,14 +131,19 @@ static bool send_chunk (core_t *core, const core_chunk_t *found, const worker_t 
 
 bool offload_lend (core_t *core, const core_chunk_t *found, const worker_t *worker)
 {
-    offload_t *self = core->offload;
+    loans_t *loans = &core->offload->loans;
+    const uint64_t hash = copykey_hash (&found->key) + worker->member.id;
 
-    if (core->now >= self->lent_until) {
-        self->lent_until = core->now + LEND_PERIOD;
-        self->lent = 0;
-    }
-    self->lent += found->length;
-    return self->lent <= LEND_BYTES && send_chunk (core, found, worker, 0);
+    if (core->now >= loans->until)
+        *loans = (loans_t){.until = core->now + LEND_PERIOD};
+    /* If the worker has evicted the chunk, it makes the reader try again. */
+    if (loans->hashes[hash % LEND_SLOTS] == hash)
+        return true;
+    loans->bytes += found->length;
+    if (loans->bytes > LEND_BYTES || !send_chunk (core, found, worker, 0))
+        return false;
+    loans->hashes[hash % LEND_SLOTS] = hash;
+    return true;
 }
 
 /* Lists the workers that have confirmed FOUND since it was carried. An older replica

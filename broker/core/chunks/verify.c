@@ -294,7 +294,10 @@ void verify_event (core_t *core, const event_t *event)
         core_chunk_t found;
         int code = chunks_lookup (core, &request->keys[i], &found);
 
-        if (code == DFS_OK && found.carried) /* Locate reports it as inline */
+        /* A carried chunk needs no replica. However, the client may have located it
+         * before it was carried, and would take silence for a loss. */
+        if (code == DFS_OK && found.carried &&
+            health_replicas (core, &found, FOR_READ, NULL) == 0)
             continue;
         unknown |= code == DFS_EAGAIN || (code == DFS_OK && is_unknown (core, &found));
         if (code == DFS_OK)

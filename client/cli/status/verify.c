@@ -114,7 +114,7 @@ static void note_broken (verifier_t *v, const file_job_t *file,
                    .index = chunk->index,
                    .wanted = coded ? layout_width (layout) : replicas,
                    .good = coded ? intact->shards : intact->replicas,
-                   .lost = intact->workers == 0};
+                   .lost = intact->workers == 0 && !chunk->inlined};
     if (coded)
         layout_code_text (layout, broken->code);
     v->n_lost += broken->lost;

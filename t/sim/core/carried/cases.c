@@ -98,6 +98,9 @@ void test_carried_stuck (void **state)
 
         REQUIRE (site, site_carry (site, 0, "123") == DFS_OK);
         REQUIRE (site, site_fetch (site, piece, true).gathered == 1 && site->lent == 1);
+        for (int i = 0; i < 300; i++) /* small reads must not exhaust the loans */
+            REQUIRE (site, site_fetch (site, piece, true).gathered == 1);
+        REQUIRE (site, site->lent == 2);
         site_stop_worker (site, 1);
         site_run (site, 30 * SEC);
         require_healthy (site);
