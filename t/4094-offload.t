@@ -3,6 +3,7 @@
 test_description="Carried chunks reach the workers despite erasures, drains, crashes and restored backups"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/carried.sh"
+. "$srcdir/t/lib/stripes.sh"
 
 store () { # NUMBER
     random_file "files/$1" 20000 "$1" && dfs-client put -q "files/$1" "/files/$1"
@@ -48,6 +49,12 @@ test_expect_success 'that backup also works while the workers have them' '
 test_expect_success 'verify still checks the replicas of a chunk that is carried again' '
     restart_with_delay 1h && wait_until 60 health_is ok && cp files/1 files/twin &&
     carries 1 dfs-client put files/twin /files/twin && dfs-client verify /files/1 >out && grep " [12] replicas: 0 corrupt" out
+'
+
+test_expect_success 'a chunk outlives its first file, and follows a policy with more replicas' '
+    carries 1 store 7 && dfs-client cp /files/7 /files/copy && mv files/7 files/copy && dfs-client rm --purge /files/7 &&
+    dfs-client admin policy create gold --replicas 2 && dfs-client admin policy assign gold /files/copy && all_read_back &&
+    restart_with_delay 1s && offloaded && wait_until 120 is_replicated /files/copy 2 && all_read_back
 '
 
 test_expect_success 'a crash of all nodes around the move loses nothing' '
