@@ -47,7 +47,7 @@ def replies_early(cluster):
     faults = [cluster.nodes[name].disk_fault for name in BROKERS]
     for fault in faults:
         fault.write_text("sync hang journal")
-    with subprocess.Popen(["mktemp", "-d", "early/dated/XXXXXX"]) as change:
+    with subprocess.Popen(["mktemp", "-d", "early/dated/XXXXXX"], stdout=subprocess.DEVNULL) as change:
         returned = eventually(lambda: change.poll() == 0, 1)
         for fault in faults:
             fault.unlink()

@@ -7,6 +7,7 @@
 #include "broker/journal/raft/raft_private.h"
 #include "broker/state/storage_private.h"
 
+/* NOLINTBEGIN(*-reserved-identifier) */
 __typeof__ (driver_held) __real_driver_held, __wrap_driver_held;
 __typeof__ (tentative_read) __real_tentative_read, __wrap_tentative_read;
 lookup_f __real_lookup_settle, __wrap_lookup_settle;
@@ -46,3 +47,4 @@ int __wrap_lookup_settle (tables_t *tables, job_t *job, void *out, dfs_error_t *
         reply->has_committed = reply->committed = true;
     return rc;
 }
+/* NOLINTEND(*-reserved-identifier) */
