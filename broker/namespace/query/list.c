@@ -387,7 +387,8 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
     return rc;
 }
 
-/* The view is a copy, so that an error fails only this request, as on a reader. */
+/* The view is a copy, so that an error fails only this request, as on a reader. A
+ * long pattern could stall all changes, so the reader matches patterns. */
 int namespace_list_small (namespace_t *self, const Dfs__List *asked, uint32_t user,
                           arena_t *arena, Dfs__Listing **out, dfs_error_t *err)
 {
@@ -395,13 +396,13 @@ int namespace_list_small (namespace_t *self, const Dfs__List *asked, uint32_t us
     const tentative_t *tentative = self->view.observer;
 
     if (asked->index || asked->at || asked->recursive || asked->objects ||
-        asked->removed || asked->lost || asked->contents || !self->seeded ||
-        self->view.broken || check_request (asked, err) < 0 ||
-        state_begin (self, err) < 0)
+        asked->removed || asked->lost || asked->contents ||
+        (asked->pattern && *asked->pattern) || !self->seeded || self->view.broken ||
+        check_request (asked, err) < 0 || state_begin (self, err) < 0)
         return 0;
     snapshot_t snapshot = {self->view, self->applied};
     if (tentative) /* after a loss, another entry gets the index of a tentative one */
-        snapshot.index = MAX (tentative->first - 1, tentative->settled);
+        snapshot.index = tentative_committed (tentative, self->applied);
     snapshot.view.ways = self->ways;
     arena_reset (self->scratch);
     const int rc = list_page (&l, &snapshot, self->scratch);

@@ -265,6 +265,10 @@ static void a_small_listing_has_one_page_and_no_tentative_index (void **state)
     assert_int_equal (page->n_entries, 2);
     assert_int_equal (page->index, committed);
     assert_int_equal (tentative.needs, committed + 1);
+    asked.pattern = (char[]){"*"};
+    assert_int_equal (namespace_list_small (fx->ns, &asked, 0, fx->arena, &page, NULL),
+                      0);
+    asked.pattern = NULL;
     asked.limit = 1;
     assert_int_equal (namespace_list_small (fx->ns, &asked, 0, fx->arena, &page, NULL),
                       0);
