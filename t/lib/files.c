@@ -7,6 +7,8 @@
  * - files frozen|awake PATH: plays one of two programs that compete for a lock. The
  *   frozen program stops while it holds the lock.
  * - files many PATH COUNT: creates a file of COUNT extents and writes into it.
+ * - files refresh PATH OTHER: prints the last byte of PATH before and after OTHER
+ *   replaces it.
  * - files speed PATH MIB: times sequential writes and reads of a file. */
 #include <fcntl.h>
 #include <signal.h>
@@ -390,6 +392,20 @@ static void names (dfs_t *dfs, const char *path)
     want ("room", space.bytes >= space.bytes_free && space.bytes_free > 0, true);
 }
 
+static void refresh (dfs_t *dfs, const char *path, const char *other)
+{
+    dfs_file_t *file = dfs_file_open (dfs, path, &err);
+    char last[2];
+
+    want ("open", file != NULL, true);
+    WANT (dfs_file_read (file, last, 1, dfs_file_size (file) - 1, &err), 1);
+    WANT (dfs_rename (dfs, other, path, false, &err), 0);
+    want ("refresh", dfs_file_refresh (file, &err) >= 0, true);
+    WANT (dfs_file_read (file, last + 1, 1, dfs_file_size (file) - 1, &err), 1);
+    printf ("%.2s\n", last);
+    dfs_file_close (&file);
+}
+
 static void log_line (int level, const char *line, void *arg)
 {
     (void)arg;
@@ -416,6 +432,8 @@ int main (int argc, char **argv)
         names (dfs, argv[2]);
     else if (strcmp (argv[1], "many") == 0)
         many (dfs, argv[2], strtoull (argv[3], NULL, 10));
+    else if (strcmp (argv[1], "refresh") == 0)
+        refresh (dfs, argv[2], argv[3]);
     else if (strcmp (argv[1], "speed") == 0)
         speed (dfs, argv[2], strtoull (argv[3], NULL, 10));
     else {

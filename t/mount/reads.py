@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Cases of t/5152-mount-reads.t. usage: reads.py CASE PID_OF_MOUNT_A"""
+"""Cases of t/5152-mount-reads.t. usage: reads.py CASE PID_OF_MOUNT"""
 import errno
 import fcntl
 import itertools
@@ -13,6 +13,7 @@ import sys
 from tools import A, B, DIR, MIB, fails, noise, outlast_cache, put_by_client, read, run, run_case, wait_for
 
 BLOCK = 4096
+RWF_NOAPPEND = 0x20
 FLOCK = struct.Struct("hhqqi4x")
 
 
@@ -25,8 +26,8 @@ def kernel_bytes() -> float:
     return float(re.findall(rb"^dfs_mount_read_bytes_total (\S+)", read("a/.dfs-stats"), re.M)[0])
 
 
-def network_bytes() -> int:
-    found = re.findall(rf"pid={sys.argv[2]},.* bytes_received:(\d+)", run("ss", "-tinpO").decode())
+def network_bytes(counter: str = "received") -> int:
+    found = re.findall(rf"pid={sys.argv[2]},.* bytes_{counter}:(\d+)", run("ss", "-tinpO").decode())
     return sum(map(int, found))
 
 
@@ -149,6 +150,19 @@ def failed_commit_drops_pages() -> None:
     wait_for(lambda: read(A + "/f") == data)  # the kernel does not wait for the release
 
 
+def displaced_append_drops_pages() -> None:
+    """The kernel caches the bytes at their offset, but the mount appends them."""
+    data = upload("/f", MIB)
+    assert read(A + "/f") == data
+    with open(A + "/f", "ab") as file:
+        try:
+            os.pwritev(file.fileno(), [b"misplaced"], 0, RWF_NOAPPEND)
+        except OSError as error:  # before Linux 6.9
+            assert error.errno == errno.EOPNOTSUPP
+        os.ftruncate(file.fileno(), MIB)
+    assert read(A + "/f") == data
+
+
 def fragmented_reads() -> None:
     data, rng = upload("/f", 16 * MIB), random.Random(1)
     patch(B + "/f", data, rng.sample(range(0, len(data), BLOCK), 700))
@@ -176,8 +190,10 @@ def merges_in_proportion() -> None:
     patch(path, data, [len(data)], 10)
     # The dense chunk, the last chunk and the appended bytes have one extent each.
     wait_for(lambda: extents() == 2 * len(sparse) + 1 + 3)
+    assert network_bytes("acked") // MIB == 4
     assert read(path) == data
     wait_for(lambda: extents() == 4)
+    assert network_bytes("acked") // MIB == 8
     assert read(B + "/f") == data
 
 

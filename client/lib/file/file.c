@@ -63,7 +63,9 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
             self->size_before_append = file_base_size (self);
         if (result->attr->version != self->attr.version)
             self->own_version = 0;
-        if (attr_layout (result->attr) != self->attr.layout)
+        /* A path may now lead to another file that the same entry has written. */
+        if (attr_layout (result->attr) != self->attr.layout ||
+            result->attr->inode != self->attr.inode)
             extents_clear (&self->extents);
         attr_take (result->attr, &self->attr);
         version_info_of_attr (result->attr, &self->object);

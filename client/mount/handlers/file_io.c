@@ -98,8 +98,10 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
 
     request_begin (&request, req, id);
     dfs_file_t *file = file_of (fi)->file;
-    /* The page cache keeps a refused page of a mapping, and can miss a direct write. */
-    if (fi->writepage || fi->flags & O_DIRECT)
+    /* The page cache keeps a refused page of a mapping, and can miss a direct write.
+     * With RWF_NOAPPEND, it has the appended bytes at another offset. */
+    if (fi->writepage || fi->flags & O_DIRECT ||
+        (fi->flags & O_APPEND && (uint64_t)offset != dfs_file_size (file)))
         request.node->pages_suspect = true;
     if (!begin_change (&request, fi))
         return;
