@@ -24,12 +24,19 @@ test_expect_success FUSE 'without a majority a change waits, and gives the error
     { sh -c "echo kept >a/new" & } && writes=$! && dfs-cluster start c && wait $writes && wait_until 30 grep kept b/new
 '
 
+# Succeeds if F_GETLK reports the lock type $2 for the file $1.
+lock_is () {
+    perl -MFcntl -e 'open F, "+<", shift and $_ = pack "s x30", F_WRLCK and fcntl F, F_GETLK, $_ or die $!;
+        exit (unpack ("s") != eval shift)' "$@"
+}
 test_expect_success FUSE 'a mount that was frozen loses its locks: it can write nothing that they protected' '
-    echo 1 >a/data && mkfifo go && { perl -e "use Fcntl q(:flock); open F, q(+<a/data); flock F, LOCK_EX; open G, q(>held); open G, q(<go); <G>;
+    echo 1 >a/data && mkfifo go && { perl -e "use Fcntl qw(:DEFAULT :flock); open F, q(+<a/data); flock F, LOCK_EX;
+        fcntl F, F_SETLK, \$_ = pack q(s x30), F_WRLCK; open G, q(>held); open G, q(<go); <G>;
         print F 2; close F and exit 1" 2>err & } && frozen=$! &&
-    wait_until 10 test -e held && test_must_fail flock -n b/data true && kill -STOP $(mount_pid a) &&
+    wait_until 10 test -e held && test_must_fail flock -n b/data true && lock_is b/data F_WRLCK &&
+    kill -STOP $(mount_pid a) && wait_until 120 lock_is b/data F_UNLCK &&
     flock b/data sh -c "echo 3 >b/data" && kill -CONT $(mount_pid a) && echo go >go && wait $frozen &&
-    test "$(cat b/data)" = 3 && echo 4 >a/data && test "$(cat b/data)" = 4
+    lock_is a/data F_UNLCK && test "$(cat b/data)" = 3 && echo 4 >a/data && test "$(cat b/data)" = 4
 '
 
 test_expect_success FUSE 'it stops cleanly' 'umount a && umount b && umount hasty && cluster_down c'
