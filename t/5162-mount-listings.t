@@ -77,6 +77,11 @@ test_expect_success 'lookups do not list a large directory' '
     umount mnt && office_mount mnt && count stat $(seq -f mnt/large/%g 101 160) && test $lists = 0
 '
 
+test_expect_success 'a link to a file that another client has removed fails with ENOENT' '
+    : >mnt/gone && stat mnt/gone && rm uncached/gone && test_must_fail link mnt/gone mnt/link 2>err &&
+    grep "No such file" err
+'
+
 test_expect_success "random changes leave no wrong listing (MODEL_SEED=$seed repeats them)" '
     search mnt $seed $steps 30
 '

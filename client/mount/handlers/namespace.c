@@ -94,6 +94,11 @@ static void do_link (fuse_req_t req, fuse_ino_t id, fuse_ino_t parent, const cha
                                         FILE_USE_NAME, &request.err);
     if (rc == 0)
         rc = dfs_at_link (request.mount->dfs, from, at, &attr, &request.err);
+    /* The brokers may deny access to a source that another machine has removed. The
+     * kernel must look up its name again. */
+    if (rc == DFS_EPERM &&
+        dfs_at_stat (request.mount->dfs, from, false, &attr, NULL) == DFS_ESTALE)
+        rc = DFS_ESTALE;
     name_cache_invalidate (request.mount->name_cache, from.inode);
     open_files_links_changed (request.mount->open_files);
     note_created (request.mount, at, rc, &attr);
