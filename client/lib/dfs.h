@@ -595,7 +595,7 @@ int dfs_file_setattr (dfs_file_t *file, const dfs_attr_t *attr, int fields,
  * keeps its old content, and writes at an offset fail with DFS_ESTALE. */
 int dfs_file_refresh (dfs_file_t *file, dfs_error_t *err);
 
-/* What is written stays in memory (64 MiB for all files of a handle) until it is
+/* What is written stays in memory (128 MiB for all files of a handle) until it is
  * committed: by dfs_file_sync, by dfs_file_close, or before, to make room. Others see
  * it then. These wait for room; they fail when what has to make it cannot be committed.
  */

@@ -11,6 +11,10 @@
 #define SESSIONS_MAX 65536U
 #define WINDOW_TIME  (500 * MS) /* the window adds the bytes stored in this time */
 #define WINDOW_CHUNK (4 * MIB)  /* a larger chunk counts as this size */
+/* A session that has stored more than FAST_BYTES in that time soon gets FAST_EXTRA more,
+ * which covers the chunks that the workers collect for hashing and for flushes. */
+#define FAST_BYTES (8 * MIB)
+#define FAST_EXTRA (32 * MIB)
 
 /* Before its first chunk is durable, a session is assumed to be as slow as this. */
 static const latency_sample_t first_sample = {.latency = 150 * MS, .load = 256 * KIB};
@@ -69,8 +73,10 @@ bool sessions_window_is_open (const core_t *core, core_session_t *session,
                               uint64_t length)
 {
     fade (core, session);
+    const uint64_t excess = MAX (session->recent, FAST_BYTES) - FAST_BYTES;
+
     return session->in_flight[credit_class_of (length)] <
-           core->config.session_window + session->recent;
+           core->config.session_window + session->recent + MIN (4 * excess, FAST_EXTRA);
 }
 
 void sessions_granted (core_session_t *session, uint64_t length)

@@ -13,7 +13,7 @@
 
 #include "broker/journal/engine/journal_private.h"
 
-#define SEGMENT_SIZE (64u * 1024 * 1024)
+#define SEGMENT_SIZE (16u * 1024 * 1024)
 
 static int refuse (journal_t *self, uint64_t applied, dfs_error_t *err)
 {

@@ -15,8 +15,8 @@
 
 #define FILL (1024 * 1024)
 /* Zeros go to the disk in pieces, so that the writer's own small syncs do not have to
- * wait for 64 MiB. */
-#define FILL_SYNC (8 * FILL)
+ * wait for a whole segment. */
+#define FILL_SYNC (4 * FILL)
 #define FIRST_SIZE (4u * 1024 * 1024)
 
 _Static_assert (FIRST_SIZE >= SEGMENT_HEADER + RECORD_HEADER + RECORD_MAX_DATA,

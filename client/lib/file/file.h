@@ -216,8 +216,9 @@ void file_store_early (dfs_file_t *self);
 int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t *err);
 
 /* file_commit.c: Commits the changes that were made before the call. A BACKGROUND
- * commit covers at most about FILE_WRITEBACK_BYTES, and omits a last run that may still
- * grow. If another commit is running, a BACKGROUND call only waits for that one. */
+ * commit covers about FILE_WRITEBACK_BYTES and any stored runs that follow, and omits a
+ * last run that may still grow. If another commit is running, a BACKGROUND call only
+ * waits for that one. */
 int file_commit (dfs_file_t *self, bool background, dfs_error_t *err);
 /* Commits SENDING. The caller holds the lock, which is released during the commit.
  * After a failure, the rest of SENDING becomes dirty again. If FALLBACK is not NULL,

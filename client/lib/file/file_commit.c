@@ -321,7 +321,9 @@ static uint64_t background_bytes (const overlay_t *runs)
 {
     uint64_t bytes = 0;
 
-    for (size_t i = 0; i < runs->n && bytes < FILE_WRITEBACK_BYTES; i++) {
+    for (size_t i = 0; i < runs->n; i++) {
+        if (!runs->runs[i].stored && bytes >= FILE_WRITEBACK_BYTES)
+            break;
         if (runs->runs[i].storing && bytes >= runs->memory / 2)
             break;
         bytes += runs->runs[i].capacity;

@@ -11,7 +11,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define BUDGET     (64 * MIB)
+#define BUDGET     (128 * MIB)
 #define RESERVE    (4 * MIB) /* of the budget; see fits_budget */
 #define SMALL_FILE (1 * MIB)
 #define WRITE_STEP (1 * MIB) /* bytes buffered in one step */

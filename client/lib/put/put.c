@@ -17,12 +17,14 @@
 #define PAGES_MAX   8          /* of one file, not yet staged */
 #define BESIDE_NS   (40 * MS)  /* that a chunk waits for each other one, to be hashed */
 #define LAST_NS     (3 * MS)   /* … the last of a put, while there are other puts */
+#define STREAM_NS   (10 * MS)  /* replaces LAST_NS while a file has a backlog */
 
 void put_submit (put_t *put, job_t *job)
 {
     put->working++;
     if (job->together) {
         put->batched = true;
+        put->streaming = ((put_chunk_t *)job)->file->task->placement.streaming;
         job_batch_add (&put->dfs->puts->reads, put->dfs->pool, job,
                        ((put_chunk_t *)job)->length, BESIDE_NS);
         return;
@@ -45,8 +47,9 @@ static void flush_jobs (put_t *put)
     bool more = put->next_item < put->n_items || !TAILQ_EMPTY (&put->big);
     if (!put->batched || (more && !put->aborting))
         return;
+    const uint64_t delay = put->streaming ? STREAM_NS : LAST_NS;
     job_batch_limit_delay (&put->dfs->puts->reads, put->dfs->pool,
-                           loop_transfers (put->dfs, TRANSFER_PUT) > 1 ? LAST_NS : 0);
+                           loop_transfers (put->dfs, TRANSFER_PUT) > 1 ? delay : 0);
     put->batched = false;
 }
 

@@ -213,6 +213,7 @@ struct put {
     job_t *jobs;    /* to submit at the end of this turn */
     job_t **jobs_tail;
     bool batched;    /* others may be in the engine's batch */
+    bool streaming;  /* the placement of the last batched job says so */
     uint64_t stored; /* chunks that were sent and became durable */
     atomic_bool cancel;
     bool aborting;

@@ -31,7 +31,6 @@ struct statfs_cache {
     pthread_mutex_t lock; /* protects the following members */
     pthread_cond_t filled;
     uint64_t busy_since; /* start of the task's current request; 0 if it is idle */
-    struct statvfs last;
     slot_t slots[SLOTS];
 };
 
@@ -59,10 +58,8 @@ static uint64_t fill_slots (void *arg)
         dfs_set_author (slot->uid);
         int rc = dfs_statfs (self->dfs, (dfs_at_t){slot->directory, ""}, &space, NULL);
         pthread_mutex_lock (&self->lock);
-        if (rc == 0) {
+        if (rc == 0)
             convert (&space, &slot->value);
-            self->last = slot->value;
-        }
         slot->pending = false;
         self->busy_since = 0;
         pthread_cond_broadcast (&self->filled);
@@ -77,8 +74,6 @@ statfs_cache_t *statfs_cache_new (dfs_t *dfs)
     pthread_condattr_t clock;
 
     self->dfs = dfs;
-    self->last =
-        (struct statvfs){.f_bsize = BLOCK, .f_frsize = BLOCK, .f_namemax = 255};
     pthread_mutex_init (&self->lock, NULL);
     pthread_condattr_init (&clock);
     pthread_condattr_setclock (&clock, CLOCK_MONOTONIC);
@@ -101,6 +96,20 @@ void statfs_cache_destroy (statfs_cache_t **self_p)
     *self_p = NULL;
 }
 
+/* Returns the newest figures of UID, for use while the cluster does not reply. Those of
+ * other users would show their quotas. The caller holds the lock. */
+static struct statvfs last_known (const statfs_cache_t *self, uint32_t uid)
+{
+    static const slot_t unknown = {
+        .value = {.f_bsize = BLOCK, .f_frsize = BLOCK, .f_namemax = 255}};
+    const slot_t *newest = &unknown;
+
+    for (const slot_t *slot = self->slots; slot < self->slots + SLOTS; slot++)
+        if (slot->uid == uid && slot->requested_at > newest->requested_at)
+            newest = slot;
+    return newest->value;
+}
+
 /* Returns the slot of DIRECTORY and UID, or reuses the oldest slot. Returns NULL if all
  * slots are waiting for the cluster. The caller holds the lock. */
 static slot_t *find_slot (statfs_cache_t *self, uint64_t directory, uint32_t uid)
@@ -114,7 +123,8 @@ static slot_t *find_slot (statfs_cache_t *self, uint64_t directory, uint32_t uid
             oldest = slot;
     }
     if (oldest)
-        *oldest = (slot_t){.directory = directory, .uid = uid, .value = self->last};
+        *oldest = (slot_t){
+            .directory = directory, .uid = uid, .value = last_known (self, uid)};
     return oldest;
 }
 
@@ -135,7 +145,8 @@ void statfs_cache_get (statfs_cache_t *self, uint64_t directory, uint32_t uid,
     while (slot && slot->pending &&
            pthread_cond_timedwait (&self->filled, &self->lock, &until) == 0)
         continue;
-    *out = slot && slot->directory == directory && slot->uid == uid ? slot->value
-                                                                    : self->last;
+    *out = slot && slot->directory == directory && slot->uid == uid
+               ? slot->value
+               : last_known (self, uid);
     pthread_mutex_unlock (&self->lock);
 }

@@ -379,6 +379,9 @@ int volume_reserve (disk_t *self, const record_t *rec, volume_t **vol, uint64_t 
         *vol = NULL;
         return rc;
     }
+    /* The data bypasses the cache, so the sync would have to seek back to the header. */
+    if (rec->stored_len > MIB)
+        io_writeback ((*vol)->fd, *offset, sizeof page);
     volume_direct (self, *vol);
     *promised = allocated ? 0 : len - EXTENT_DATA;
     self->promised += *promised;

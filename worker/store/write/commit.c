@@ -18,7 +18,7 @@
 #define PENDING_WORK 16384 /* … before the keeper is woken */
 #define SOON         (3 * MS)
 #define LATER_FACTOR 2
-#define LATER_MAX    (250 * MS)
+#define LATER_MAX    (120 * MS)
 
 /* --- what others call --- */
 

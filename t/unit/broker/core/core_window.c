@@ -66,8 +66,8 @@ static void test_window_follows_the_speed (void **state)
     (void)state;
     start (&up, &(core_config_t){.seed = 1});
     assert_int_equal (up.granted, 4);
-    assert_in_range (store (&up, 60, 30 * MS), 16, 23); /* half a second's worth */
-    store (&up, 25, 300 * MS);
+    assert_in_range (store (&up, 60, 30 * MS), 24, 31); /* 0.5 s, and 48 MiB */
+    store (&up, 33, 300 * MS);
     assert_in_range (store (&up, 10, 300 * MS), 5, 7);
     cluster_free (&up.c);
 }

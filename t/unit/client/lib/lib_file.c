@@ -343,7 +343,7 @@ static void test_early (void **state)
 static void test_budget (void **state)
 {
     world_t *world = *state;
-    size_t len = 3 * MIB / 2, n = 60;
+    size_t len = 3 * MIB / 2, n = 110;
     dfs_file_t *files[2] = {open_at (world, "/a", O_RDWR | O_CREAT),
                             open_at (world, "/b", O_RDWR | O_CREAT)};
     dfs_error_t err;
@@ -351,7 +351,7 @@ static void test_budget (void **state)
     for (size_t i = 0; i < n; i++) {
         uint8_t *data = bytes_of (len, i);
         good (dfs_file_write (files[i % 2], data, len, i / 2 * len, &err), &err);
-        assert_true (world->dfs->files->written <= 64 * MIB);
+        assert_true (world->dfs->files->written <= 128 * MIB);
         free (data);
     }
     for (size_t i = 0; i < 2; i++) {

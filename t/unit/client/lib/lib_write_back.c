@@ -9,7 +9,7 @@
 #include "client/lib/file/file.h"
 #include "t/unit/client/lib/fake/lib_world.h"
 
-enum { LARGE_MIB = 72, BUFFER_MIB = 60 };
+enum { LARGE_MIB = 136, BUFFER_MIB = 124 };
 
 typedef struct writer {
     dfs_file_t *file;
@@ -91,7 +91,7 @@ static void test_small_file_waits_for_no_commit_of_a_large_one (void **state)
     const uint64_t buffered = world->dfs->files->written;
     finish (world, &writer);
     assert_int_equal (code, 0);
-    assert_in_range (buffered, BUFFER_MIB * MIB, 64 * MIB);
+    assert_in_range (buffered, BUFFER_MIB * MIB, 128 * MIB);
     assert_int_equal (dfs_file_finish (&small, NULL), 0);
 }
 
@@ -102,7 +102,7 @@ static void test_truncated_file_may_fill_the_buffer (void **state)
     uint8_t *data = bytes_of (MIB, 1);
 
     assert_int_equal (dfs_file_truncate (file, 0, NULL), 0);
-    for (uint64_t i = 0; i < 63; i++)
+    for (uint64_t i = 0; i < 127; i++)
         assert_int_equal (dfs_file_write (file, data, MIB, i * MIB, NULL), 0);
     assert_int_equal (world->fake->counts.writes, 0);
     assert_int_equal (dfs_file_finish (&file, NULL), 0);
