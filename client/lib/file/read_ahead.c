@@ -246,9 +246,9 @@ void read_ahead_advance (dfs_file_t *file, uint64_t offset, size_t len)
         self->bytes < (self->next - self->start) / 2)
         return;
     uint64_t window = window_size (file), until = self->next + window;
-    /* A wide window is refilled by halves, because chunks that are requested together
+    /* A wide window is refilled by quarters, because chunks that are requested together
      * are hashed in one batch. */
-    if (window > WINDOW_MAX && requested_end (file) > until - window / 2)
+    if (window > WINDOW_MAX && requested_end (file) > until - window / 4)
         return;
     for (uint64_t end; (end = requested_end (file)) < until && end < file->attr.size;) {
         uint64_t piece = PIECE_MAX - end % PIECE_MAX, left = file->attr.size - end;
