@@ -13,7 +13,7 @@
 #define WINDOW_CHUNK (4 * MIB)  /* a larger chunk counts as this size */
 /* A session that has stored more than FAST_BYTES in that time soon gets FAST_EXTRA more,
  * which covers the chunks that the workers collect for hashing and for flushes. */
-#define FAST_BYTES (8 * MIB)
+#define FAST_BYTES (10 * MIB)
 #define FAST_EXTRA (32 * MIB)
 
 /* Before its first chunk is durable, a session is assumed to be as slow as this. */
