@@ -38,7 +38,8 @@ reserve_has_grown () {
 test_expect_success LARGE_DISK 'the journal and the namespace reserve of a broker grow with the metadata' '
     test_must_fail reserve_has_grown b1 && random_file all 18000000 2 && mkdir small && split -a 3 -b 4000 all small/ &&
     dfs-client put -r small /small && for b in b1 b2 b3; do
-        wait_until 30 has_mib 32 c/data/$b/journal/0000000000000004.wal && wait_until 30 reserve_has_grown $b || return 1
+        segment=c/data/$b/journal/0000000000000004.wal && wait_until 30 has_mib 16 $segment &&
+        test "$(stat -c %s $segment)" = $((16 << 20)) && wait_until 30 reserve_has_grown $b || return 1
     done
 '
 

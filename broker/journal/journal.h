@@ -118,7 +118,7 @@ typedef struct journal_config {
     const char *dir;  /* marked data directory; the log is in DIR/journal */
     uint64_t applied; /* durable applied index of the namespace: replay starts behind */
     bool discarded;   /* the namespace is empty after damage, so a copy is fetched */
-    uint64_t segment_size;  /* the largest; 0: 64 MiB */
+    uint64_t segment_size;  /* the largest; 0: 16 MiB */
     uint64_t applied_term;  /* of the entry APPLIED; 0: not known */
     uint64_t trailing;      /* entries kept before the oldest needed one; 0: 16384 */
     uint64_t log_bytes;     /* size limit, unless the state is larger; 0: 2 GiB */
