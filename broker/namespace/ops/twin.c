@@ -179,7 +179,7 @@ int twin_end (op_t *op, const place_t *from, const place_t *to, dfs_error_t *err
     int rc =
         stays < 0 ? stays : inode_must (op->view, op->scratch, to->inode, &twin, err);
 
-    if (rc < 0)
+    if (rc < 0 || (!stays && (rc = bucket_check_rmdir (op, from, err)) < 0))
         return rc;
     set_field (op->result, inode, stays ? from->inode : to->inode);
     message_tell (op->result, size, !empty);
@@ -188,7 +188,6 @@ int twin_end (op_t *op, const place_t *from, const place_t *to, dfs_error_t *err
     inode_stamp (op, twin, false);
     if ((rc = inode_amend (op, to->inode, twin, err)) < 0 || stays)
         return rc;
-    if ((rc = bucket_check_rmdir (op, from, err)) == 0)
-        rc = bucket_forget (op, from->inode, err);
+    rc = bucket_forget (op, from->inode, err);
     return rc < 0 ? rc : take_away (op, from, err);
 }
