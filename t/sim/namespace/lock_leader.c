@@ -169,6 +169,17 @@ static void idle (world_t *w, uint64_t time)
     }
 }
 
+static void expire_sessions (world_t *w)
+{
+    idle (w, HOUR);
+    for (int actor = ADMIN; actor < ACTORS; actor++) {
+        Dfs__OpSessionExpire *body = message_new (w->arena, op_session_expire);
+        body->n_sessions = 1;
+        body->sessions = arena_dup (w->arena, &w->sessions[actor], sizeof (uint64_t));
+        world_apply (w, LEADER, world_op (w, body));
+    }
+}
+
 /* Ends the snapshot schedules, and the sessions with their uploads and open files. */
 static void stop_clients (world_t *w)
 {
@@ -183,13 +194,8 @@ static void stop_clients (world_t *w)
         if (policies[i]->keep)
             world_apply (w, LEADER, world_op (w, body));
     }
-    idle (w, HOUR);
-    for (int actor = ADMIN; actor < ACTORS; actor++) {
-        Dfs__OpSessionExpire *body = message_new (w->arena, op_session_expire);
-        body->n_sessions = 1;
-        body->sessions = arena_dup (w->arena, &w->sessions[actor], sizeof (uint64_t));
-        world_apply (w, LEADER, world_op (w, body));
-    }
+    expire_sessions (w);
+    expire_sessions (w); /* if log time had gone back, the first one only began the wait */
 }
 
 /* Rules would keep adding to the history. */
