@@ -84,17 +84,19 @@ static set_t version_holders (const review_t *r, unsigned content)
     return holders;
 }
 
-/* Returns the owners of the version INODE who lacked only the mode bit for listings, if
- * its key has just got a deeper directory. */
+/* Returns the owners of the version INODE whom only the mode of its key's deepest
+ * directory excluded, if that has just been deleted or has got a deeper one. */
 static set_t unhidden_owners (const review_t *r, unsigned inode)
 {
     const node_t *node = old_node (r, inode);
 
-    if (node->kind != VERSION || !IS (r, MKDIR))
+    if (node->kind != VERSION)
         return 0;
-    const node_t *dir =
-        old_node (r, model_deepest (r->before, node->parent, node->name));
-    return node->shared[READ] & dir->enters & model_owners (r->before, node);
+    const unsigned dir = model_deepest (r->before, node->parent, node->name);
+    const set_t owners = node->shared[READ] & model_owners (r->before, node);
+    if (!r->after->nodes[dir].exists)
+        return owners;
+    return IS (r, MKDIR) ? owners & old_node (r, dir)->enters : 0;
 }
 
 static void check_source (const review_t *r, const source_t *source,

@@ -48,6 +48,15 @@ static void remove_tree (world_t *w, const char *path)
     must (w, ADMIN, body);
 }
 
+static void enable_versions (world_t *w, const char *path)
+{
+    Dfs__OpBucket *body = NEW (op_bucket);
+
+    ns_text (&body->path, path);
+    message_set (body, versioning, DFS__VERSIONING__VERSIONING_ENABLED);
+    must (w, ADMIN, body);
+}
+
 /* Returns a restore in place to the present state. */
 static Dfs__OpRestore *restore_point (world_t *w, const char *path)
 {
@@ -239,6 +248,31 @@ static void use_an_abandoned_twin (world_t *w)
     assert_ok (enter_twin (w));
 }
 
+static void move_shares_over_a_version (world_t *w)
+{
+    enable_versions (w, "/p");
+    must (w, ANNA, new_file (w, "/p/f"));
+    remove_tree (w, "/p/f");
+    make_dir (w, "/p/a");
+    must (w, ADMIN, new_share (w, "/p/a", BEN, CAN_MANAGE));
+    must (w, BEN, new_share (w, "/p/a", DAN, CAN_READ));
+    Dfs__OpRename *begin =
+        new_move_step (w, "/p/a", "/p/f", DFS__RENAME_STEP__RENAME_BEGIN, false);
+    assert_code (world_apply (w, BEN, begin), DFS_EPERM);
+    must (w, ADMIN, begin);
+}
+
+static void delete_the_directory_of_a_version (world_t *w)
+{
+    enable_versions (w, "/o");
+    make_dir (w, "/o/a");
+    set_mode (w, "/o/a", 0777);
+    must (w, ANNA, new_file (w, "/o/a/f"));
+    remove_tree (w, "/o/a/f");
+    set_mode (w, "/o/a", 0700);
+    remove_tree (w, "/o/a");
+}
+
 #define SEQUENCE(run)                                                                  \
     {                                                                                  \
 #run, run                                                                      \
@@ -258,4 +292,6 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (close_the_old_place),
     SEQUENCE (restore_a_directory_that_stays),
     SEQUENCE (use_an_abandoned_twin),
+    SEQUENCE (move_shares_over_a_version),
+    SEQUENCE (delete_the_directory_of_a_version),
 };

@@ -102,7 +102,7 @@ typedef struct sequence {
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 14 };
+enum { SEQUENCES = 16 };
 extern const sequence_t sequences[SEQUENCES];
 
 /* --- script.c --- */
