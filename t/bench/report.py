@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MPL-2.0
-"""Measures the figures of the performance page, and writes its tables, its charts and the table in the README.
+"""Measures the figures of the performance page, and writes its tables, its chart and the table in the README.
 
 The run needs root, an idle machine and about two hours. The output of each benchmark is kept in BUILD/report, and a benchmark
 whose output exists there does not run again. Remove that directory to repeat all measurements.

@@ -130,17 +130,12 @@ def verdict(rates: dict[str, float]) -> str:
 def render(outputs: dict[str, str]) -> tuple[dict[str, str], dict[str, str]]:
     """Returns the generated blocks of the pages, and the charts."""
     faults = {title: find(outputs["faults"], f"{name}: put #, get #, small #") for name, title in FAULTS.items()}
-    scale_out: Results = json.loads(outputs["scale-out"].splitlines()[-1])
-    scale = {f"{n} workers and {n} clients at {link_mbit(n)} Mbit/s":
-             [median(scale_out["dfs"][f"{title}, {n} workers"]) for title in SCALE_ROWS[:3]] for n in (3, 6, 12)}
-    sent = [median(scale_out["dfs"][f"{SCALE_ROWS[3]}, {n} workers"]) for n in (3, 6, 12)]
     s3: dict[str, dict[str, float]] = json.loads(outputs["s3"].splitlines()[-1])
     stores = {"dfs": "dfs", "seaweedfs": "SeaweedFS", "minio": "MinIO", "garage": "Garage"}
     rows = local(outputs)
     blocks = {
         **{name: medians(json.loads(outputs[name].splitlines()[-1])) for name in ("office", "scale-out", "put")},
         "background": background(outputs["background"]),
-        "sent": f"The workers send {min(sent):.2f} to {max(sent):.2f} bytes for each byte that is read.",
         "local": table(["Measurement", "dfs", "For comparison"], rows),
         "options": table(["Measurement", "Relative speed"],
                          [[title, f"{find(outputs['space'] + outputs['encryption'], f'{key} +#')[0]:.2f}"] for key, title in OPTIONS.items()]),
@@ -151,7 +146,5 @@ def render(outputs: dict[str, str]) -> tuple[dict[str, str], dict[str, str]]:
     charts = {
         "network-faults": report_chart.draw("Seconds with one network fault (shorter is better)",
                                             ["Upload, 200 MB", "Download, 200 MB", "Ten small uploads"], faults),
-        "scale-out": report_chart.draw("Throughput as a fraction of the links' limit (longer is better)",
-                                       SCALE_ROWS[:3], scale),
     }
     return blocks, charts
