@@ -265,11 +265,16 @@ X (GATEWAY_DOWN, WARNING, NONE, 15, "A gateway is down, or cannot reach the lead
 X (CERTIFICATE_EXPIRING, WARNING, NONE, 0,
    "The TLS certificate of a gateway is in the last tenth of its lifetime, and expires "
    "within 14 days.",
-   "Renew the certificate file of gateway NAME, which loads it without a restart.")
+   "Install a new certificate with 'dfs-cluster gateway renew DIR NAME'.")
 X (CERTIFICATE_INVALID, WARNING, NONE, 0,
    "Clients reject the TLS certificate of a gateway, because it has expired or is not "
    "valid yet.",
-   "Check the clock of gateway NAME, and replace its certificate file.")
+   "Check the gateway's clock, and install a new certificate with 'dfs-cluster gateway "
+   "renew DIR NAME'.")
+X (CERTIFICATE_MISMATCH, WARNING, NONE, 0,
+   "The TLS certificate of a gateway lacks a name under which clients reach it.",
+   "Install a certificate for that name with 'dfs-cluster gateway renew DIR NAME'. If "
+   "clients use another name, set 'web-url' and 's3-url' in cluster.cfg.")
 X (MIRROR_DAEMON_DOWN, WARNING, NONE, 15,
    "A dfs-link is down, or cannot reach the leader.",
    "Start the daemon with 'dfs-cluster start DIR NAME'. If it runs, check its log.")
