@@ -66,7 +66,9 @@ typedef struct cluster {
     char *keys_dir; /* absolute */
     char *run_dir;  /* absolute: ready files, pids */
     char *log_dir;
-    char *service_dir; /* the cluster's directory on hosts with systemd, or NULL */
+    char *service_dir;      /* the cluster's directory on hosts with systemd, or NULL */
+    char *web_url, *s3_url; /* of all gateways, without a final slash; or NULL */
+    char *public_address;   /* the IP address that keepalived moves, or NULL */
     /* The source of the master key, for brokers. All three are unset by default. */
     char *master_key_file; /* absolute */
     char *master_key_command;
