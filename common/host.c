@@ -2,12 +2,17 @@
 /* Reads the files of /proc and /sys, for both versions of cgroups. */
 #include "common/host.h"
 
+#include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
+#include <linux/btrfs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #define UNKNOWN UINT64_MAX
 
@@ -32,19 +37,55 @@ static uint64_t read_number (const char *path, const char *key)
     return number;
 }
 
+/* Each subvolume has an anonymous device number, so the device comes from sysfs. */
+static dev_t btrfs_device (int fd)
+{
+    struct btrfs_ioctl_fs_info_args info = {0};
+    char pattern[96] = "/sys/fs/btrfs/";
+    unsigned high = 0, low = 0;
+    glob_t found = {0};
+
+    if (ioctl (fd, BTRFS_IOC_FS_INFO, &info) < 0)
+        return 0;
+    for (size_t i = 0; i < sizeof info.fsid; i++)
+        sprintf (strchr (pattern, 0), "%s%02x",
+                 i == 4 || i == 6 || i == 8 || i == 10 ? "-" : "", info.fsid[i]);
+    strcat (pattern, "/devices/*/uevent");
+    if (glob (pattern, 0, NULL, &found) == 0) {
+        high = (unsigned)read_number (found.gl_pathv[0], "MAJOR=");
+        low = (unsigned)read_number (found.gl_pathv[0], "MINOR=");
+    }
+    globfree (&found);
+    return high == UINT_MAX || low == UINT_MAX ? 0 : makedev (high, low);
+}
+
+dev_t host_block_device (const char *path)
+{
+    struct stat st;
+
+    if (stat (path, &st) < 0)
+        return 0;
+    if (major (st.st_dev) != 0)
+        return st.st_dev;
+    const int fd = open (path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    const dev_t device = btrfs_device (fd);
+    close (fd);
+    return device;
+}
+
 int host_disk_rotates (const char *path)
 {
     /* A partition has no queue of its own, but its parent has one. */
     static const char *const queues[] = {"queue", "../queue"};
-    struct stat st;
+    const dev_t device = host_block_device (path);
 
-    if (stat (path, &st) < 0)
-        return -1;
     for (size_t i = 0; i < sizeof queues / sizeof queues[0]; i++) {
         char name[96];
 
         snprintf (name, sizeof name, "/sys/dev/block/%u:%u/%s/rotational",
-                  major (st.st_dev), minor (st.st_dev), queues[i]);
+                  major (device), minor (device), queues[i]);
         const uint64_t flag = read_number (name, "");
         if (flag <= 1)
             return (int)flag;

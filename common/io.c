@@ -246,16 +246,11 @@ int io_fallocate (int fd, uint64_t offset, uint64_t len, dfs_error_t *err)
               (unsigned long long)len);
 }
 
-static int punch (int fd, uint64_t offset, uint64_t len)
-{
-    int rc = fallocate (fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset,
-                        (off_t)len);
-    return rc < 0 && errno == EOPNOTSUPP ? 0 : rc;
-}
-
 int io_punch (int fd, uint64_t offset, uint64_t len, dfs_error_t *err)
 {
-    ONE_CALL (IO_PUNCH, fd, NULL, NULL, offset, len, punch (fd, offset, len),
+    ONE_CALL (IO_PUNCH, fd, NULL, NULL, offset, len,
+              fallocate (fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset,
+                         (off_t)len),
               "punch a hole of %llu bytes at offset %llu", (unsigned long long)len,
               (unsigned long long)offset);
 }

@@ -41,7 +41,7 @@ int io_ftruncate (int fd, uint64_t size, dfs_error_t *err);
 /* Room for LEN bytes, or why not; where the file system cannot say so (ext3, NFS):
  * DFS_ESYS. */
 int io_fallocate (int fd, uint64_t offset, uint64_t len, dfs_error_t *err);
-/* FALLOC_FL_PUNCH_HOLE; DFS_OK where the file system cannot (space is then kept). */
+/* Punches a hole. It fails if the file system does not support that. */
 int io_punch (int fd, uint64_t offset, uint64_t len, dfs_error_t *err);
 int io_rename (const char *from, const char *to, dfs_error_t *err);
 int io_unlink (const char *path, dfs_error_t *err);

@@ -33,6 +33,12 @@ finds LONG early-fsync "synced changes are lost" "cut=all mounts=cut stall=broke
 finds LONG hidden-loss "\(hides a loss\|in flight failed\|no prefix\|synced changes\)" "cut=all mounts=survive stall=brokers"
 finds LONG unsynced-replicas "lacks a chunk" "cut=all mounts=cut stall=workers"
 
+for type in xfs btrfs; do
+    test_expect_success LONG,XFS_BTRFS "$((count / 5 + 1)) clusters on $type survive ten random cuts each" '
+        seq -f "fs=$type seed=%.0f" "$first" $((first + count / 5)) | all_cases_pass "$(nproc)" power
+    '
+done
+
 test_expect_success LONG "$count clusters survive ten random cuts each" '
     seq -f seed=%.0f "$first" $((first + count - 1)) | all_cases_pass "$(nproc)" power
 '

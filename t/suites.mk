@@ -157,7 +157,7 @@ EXTRA_DIST += t/copies
 
 # One bad disk or clock, and power cuts. make check-faults runs the tests with time limits.
 EXTENDED_TESTS += t/4500-known-faults.t
-EXTENDED_TESTS += t/4510-power-search.t
+EXTENDED_TESTS += t/3105-file-systems.t t/4510-power-search.t
 FAULT_TESTS = t/4501-fault-search.t t/4502-soak.t
 
 # make lint

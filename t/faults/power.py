@@ -22,6 +22,11 @@ CLONE_NEWNS = 0x20000
 EXTRA_CUTS = 45  # to reach the hits
 STALL_SECONDS = 2  # the leader tries to move its chunks to the workers within this time
 STALLS: dict[str, list[str]] = {"none": [], "brokers": BROKERS, "workers": WORKERS, "all": BROKERS + WORKERS}
+MKFS_OPTIONS = {
+    "ext4": ["-b", "4096", "-N", "1000", "-E", "nodiscard,assume_storage_prezeroed=1"],
+    "xfs": ["-K", "-s", "size=4096"],
+    "btrfs": ["-K"],
+}
 CHOICES = {
     "cut": ["leader", "leader", "follower", "all", "all", "all"],
     "mounts": ["cut", "survive"],
@@ -33,16 +38,21 @@ CHOICES = {
 
 
 class Disk:
-    """The data directory of a node, on ext4 on a disk with a volatile write cache."""
+    """The data directory of a node, on a disk with a volatile write cache."""
 
     def __init__(self, node: Node, speed: str) -> None:
         self.file, self.directory = Path(f"{node.name}.img"), node.data
         self.file.touch()
         run(f"{os.environ['builddir']}/t/bench/rack/disk", speed, 2, self.file)
 
-    def format(self) -> None:
-        run("mkfs.ext4", "-q", "-b", 4096, "-N", 1000, "-E", "nodiscard,assume_storage_prezeroed=1", "-d", self.directory, self.file)
+    def format(self, file_system: str) -> None:
+        run(f"mkfs.{file_system}", "-q", *MKFS_OPTIONS[file_system], self.file)
+        self.directory.rename("moved")
+        self.directory.mkdir()
         self.mount()
+        run("cp", "-a", "moved/.", self.directory)
+        run("sync", "-f", self.directory)
+        run("rm", "-r", "moved")
 
     def mount(self) -> None:
         device = run("losetup", "--show", "-f", "--direct-io=on", "-b", 4096, self.file).stdout.decode().strip()
@@ -73,7 +83,7 @@ class Rack(Cluster):
         # If a killed disk were the last process in the namespace of its file system, it would wait for itself.
         require(ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0, "cannot create a mount namespace")
         for name, node in self.nodes.items():
-            self.disks[name].format()
+            self.disks[name].format(given["fs"])
             node.use_bad_disk()
             if self.plant and name in BROKERS:
                 node.command[0], node.env["PLANTED"] = f"{os.environ['builddir']}/t/lib/planted_broker", self.plant
@@ -224,7 +234,7 @@ class Cut:
 def main() -> None:
     given = {"seed": "1", "cuts": "10", "hits": "", **dict(word.split("=", 1) for word in sys.argv[1:])}
     rng, number = random.Random(given["seed"]), 0
-    given = {"disk": rng.choice(["hdd", "fast"]), "encrypt": rng.choice(["yes", "no", "no"]), **given}
+    given = {"disk": rng.choice(["hdd", "fast"]), "encrypt": rng.choice(["yes", "no", "no"]), "fs": "ext4", **given}
     try:
         rack = Rack(given)
         while (missing := set(given["hits"].split(",")) - {"", *rack.hits}) or number < int(given["cuts"]):

@@ -14,7 +14,8 @@
  * - "any ERROR": reads, writes and syncs fail.
  *
  * A third word limits the fault to the paths that contain it too. io_uring bypasses
- * this library, so $BADDISK_NO_URING makes it unavailable. */
+ * this library, so $BADDISK_NO_URING makes it unavailable. $BADDISK_NO_FALLOCATE
+ * imitates a file system that can neither preallocate nor punch holes. */
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
@@ -185,6 +186,10 @@ ssize_t writev (int fd, const struct iovec *iov, int n)
 
 int fallocate (int fd, int mode, off_t offset, off_t len)
 {
+    if (getenv ("BADDISK_NO_FALLOCATE")) {
+        errno = EOPNOTSUPP;
+        return -1;
+    }
     if (!(mode & 2 /* punch */) && no_room (fd, offset + len))
         return -1;
     return (int)syscall (SYS_fallocate, fd, mode, offset, len);

@@ -9,11 +9,13 @@ if test -z "${MOUNTS_READY-}" && unshare -m --propagation private true 2>/dev/nu
     exec unshare -m --propagation private "${TEST_SHELL_PATH:-sh}" "$0" "$@"
 fi
 
-# mounts_loop IMAGE DIR [mkfs option…]: an ext4 on DIR in the file IMAGE, which exists.
+# mounts_loop IMAGE DIR [mkfs option…]: creates a file system in the existing file IMAGE, and mounts it at DIR.
+# MOUNTS_TYPE selects xfs or btrfs instead of ext4. XFS needs 300 MiB.
 mounts_loop () {
     mounts_image=$1 mounts_dir=$2
     shift 2
-    mkfs.ext4 -q -m 0 "$@" "$mounts_image" && mkdir -p "$mounts_dir" &&
+    test "${MOUNTS_TYPE:-ext4}" != ext4 || set -- -m 0 "$@"
+    "mkfs.${MOUNTS_TYPE:-ext4}" -q "$@" "$mounts_image" && mkdir -p "$mounts_dir" &&
         mount -o loop "$mounts_image" "$mounts_dir"
 }
 
@@ -31,6 +33,10 @@ mounts_prereq () {
             test_set_prereq EXT4ERR; } &&
         umount mounts.try && test_set_prereq MOUNTS
     rm -rf mounts.try mounts.img
+    ! test_have_prereq MOUNTS || ! has_file_system xfs || ! has_file_system btrfs || test_set_prereq XFS_BTRFS
+}
+has_file_system () { # TYPE
+    command -v "mkfs.$1" >/dev/null && { grep -qw "$1" /proc/filesystems || modinfo "$1" >/dev/null 2>&1; }
 }
 
 # worker_condition NODE: as status says.

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "common/host.h"
 #include "common/units.h"
 #include "worker/links/pulse.h"
 
@@ -28,17 +28,17 @@ struct pulse {
 
 static void add_disk (pulse_t *self, const char *dir)
 {
-    struct stat st;
+    const dev_t device = host_block_device (dir);
 
-    if (stat (dir, &st) < 0 || major (st.st_dev) == 0)
+    if (device == 0)
         return;
     for (size_t i = 0; i < self->n; i++)
-        if (self->disks[i].device == st.st_dev)
+        if (self->disks[i].device == device)
             return;
     disk_t *disk = &self->disks[self->n++];
-    disk->device = st.st_dev;
+    disk->device = device;
     snprintf (disk->path, sizeof disk->path, "/sys/dev/block/%u:%u/stat",
-              major (st.st_dev), minor (st.st_dev));
+              major (device), minor (device));
 }
 
 /* Those that this process may use. */

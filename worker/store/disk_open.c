@@ -53,6 +53,8 @@ static int open_all (disk_t *self, const disk_t *before, dfs_error_t *err)
         rc = disk_recover (self, before, err);
     if (rc == 0)
         rc = disk_settle_index (self, err);
+    if (rc == 0)
+        disk_probe_file_system (self);
     return rc;
 }
 

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "common/bytes.h"
@@ -147,6 +150,24 @@ static uint64_t reserve_of (const disk_t *self)
     if (self->reserve)
         return self->reserve;
     return share < RESERVE_MAX ? share : RESERVE_MAX;
+}
+
+void disk_probe_file_system (disk_t *self)
+{
+    const int punch = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+    struct statfs st;
+
+    self->copy_on_write =
+        fstatfs (self->lock_fd, &st) == 0 && (uint32_t)st.f_type == BTRFS_SUPER_MAGIC;
+    /* The range is beyond the end of the file. */
+    self->no_holes =
+        fallocate (self->lock_fd, punch, MIB, VOLUME_ALIGN) < 0 && errno == EOPNOTSUPP;
+    if (!self->no_holes)
+        return;
+    /* On a full disk, compaction must fit the rest of a volume into the reserve. */
+    look_at_space (self);
+    self->volume_size =
+        MIN (self->volume_size, volume_align (MAX (reserve_of (self), MIB)));
 }
 
 uint64_t disk_capacity (disk_t *self)

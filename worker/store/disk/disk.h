@@ -102,6 +102,9 @@ typedef struct disk {
     uint32_t cache_id; /* new at each opening, after which change numbers may recur */
     int lock_fd;
     int disk_class; /* DISK_SSD or DISK_HDD */
+    /* btrfs overwrites nothing in place, and frees an allocation only as a whole. */
+    bool copy_on_write;
+    bool no_holes; /* only compaction can free space */
 
     /* tiers: no lock */
     atomic_uint_fast64_t acknowledged; /* the last change that the leader has applied */
@@ -254,6 +257,8 @@ void disk_close (disk_t **self_p);
 
 /* --- disk.c --- */
 
+/* Finds out how the file system frees space, after the volumes have been listed. */
+void disk_probe_file_system (disk_t *self);
 /* A write or fsync failed with CODE: nothing is written from now on, reads go on. An
  * fsync is never tried again: the kernel may have dropped what it could not write.
  * Locked. */

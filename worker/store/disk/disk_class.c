@@ -6,7 +6,7 @@
 #include "worker/store/disk/store_private.h"
 
 /* Returns the class of the block device that holds DIR, or DISK_AUTO if the file system
- * has no single device, as with tmpfs, ZFS or btrfs. */
+ * has no device, as with tmpfs or ZFS. */
 static int ask_kernel (const char *dir)
 {
     const int rotates = host_disk_rotates (dir);

@@ -301,7 +301,8 @@ int volume_prepare_commits (disk_t *self, volume_t *vol, uint64_t bytes,
 
     vol->small_run = bytes <= SMALL_COMMIT ? vol->small_run + bytes : 0;
     if (vol->small_run == 0 || vol != self->active || vol->end <= vol->zeroed ||
-        vol->end >= self->volume_size || self->config->memory_durability)
+        vol->end >= self->volume_size || self->config->memory_durability ||
+        self->copy_on_write)
         return DFS_OK;
     len = MIN (len, disk_capacity (self) / AHEAD_SHARE);
     len = MIN (len, self->volume_size - vol->end) / VOLUME_ALIGN * VOLUME_ALIGN;
@@ -326,7 +327,12 @@ static int allocate (disk_t *self, volume_t *vol, uint64_t offset, uint64_t len,
     *allocated = offset + len <= vol->allocated;
     if (*allocated || vol->scattered)
         return DFS_OK;
-    uint64_t step = ahead (self, vol, offset, len);
+    if (self->copy_on_write) {
+        /* The allocation must be exactly the range that will become a hole. */
+        offset += EXTENT_DATA;
+        len -= EXTENT_DATA;
+    }
+    uint64_t step = self->copy_on_write ? len : ahead (self, vol, offset, len);
     int rc = step > len ? io_fallocate (vol->fd, offset, step, &mine) : DFS_ENOSPC;
     if (rc < 0) {
         if (step > len && error_full (rc))

@@ -38,8 +38,13 @@ static record_t record_of (const copykey_t *key, const entry_t *entry)
 
 /* --- choosing --- */
 
-static uint64_t held_bytes (const volume_t *vol)
+/* On btrfs, a hole frees nothing if it shares an allocation with another chunk, as in
+ * volumes that were defragmented, copied, or written by release 0.4.0. The kernel does
+ * not reveal that, so its holes count as waste. */
+static uint64_t held_bytes (const disk_t *disk, const volume_t *vol)
 {
+    if (disk->copy_on_write)
+        return vol->end;
     return vol->end > vol->punched ? vol->end - vol->punched : 0;
 }
 
@@ -51,7 +56,7 @@ static bool worth_it (const disk_t *disk, const volume_t *vol, unsigned live_per
         return false;
     if (vol->cursor || vol->live_count == 0)
         return true;
-    return vol->live_bytes * 100 < held_bytes (vol) * live_percent;
+    return vol->live_bytes * 100 < held_bytes (disk, vol) * live_percent;
 }
 
 /* The active volume is not compacted; when enough of it is dead, another one takes its
@@ -61,7 +66,7 @@ static void leave_sparse (disk_t *disk, unsigned live_percent)
 {
     pthread_mutex_lock (&disk->lock);
     const volume_t *vol = disk->active;
-    uint64_t held = vol ? held_bytes (vol) : 0;
+    uint64_t held = vol ? held_bytes (disk, vol) : 0;
     uint64_t wanted = vol ? vol->live_bytes + vol->carried : 0;
     bool roll = vol && vol->inflight == 0 && !vol->bad && held >= wanted + ROLL_MIN &&
                 wanted * 100 < held * live_percent && disk_writable (disk, NULL) == 0;
@@ -77,7 +82,8 @@ static void leave_sparse (disk_t *disk, unsigned live_percent)
         commit_drain (disk);
 }
 
-/* One that is begun goes on; else the one with the least to move. Held. */
+/* Returns the volume with the least to move, in use. One that is begun gets no
+ * priority, because a full disk may have no space for the rest of it. */
 static volume_t *choose (disk_t *disk, unsigned live_percent, uint32_t below)
 {
     volume_t *best = NULL;
@@ -85,8 +91,7 @@ static volume_t *choose (disk_t *disk, unsigned live_percent, uint32_t below)
         volume_t *vol = disk->volumes[i];
         if (!worth_it (disk, vol, live_percent, below))
             continue;
-        if (!best || (vol->cursor && !best->cursor) ||
-            (!best->cursor && vol->live_bytes < best->live_bytes))
+        if (!best || vol->live_bytes < best->live_bytes)
             best = vol;
     }
     return best ? volume_use (disk, best->number, NULL) : NULL;

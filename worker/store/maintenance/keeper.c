@@ -22,7 +22,7 @@
 #define ROOM_MAX_SHARE   4 /* … but a small disk may be filled to three quarters */
 #define COMPACT_RATE     (32 * MIB)
 #define COMPACT_PERCENT  50 /* volumes of which less is live are compacted */
-#define CROWDED_PERCENT  80 /* … when the disk fills up */
+#define CROWDED_PERCENT  80 /* the same, on a disk that is filling up or has no holes */
 #define SCRUB_EVERY      (30ULL * 24 * 3600 * SEC)
 #define ROUND_EVERY      (3600 * SEC) /* a fresh copy waits so long for its first check */
 #define SAVE_EVERY       (60 * SEC)   /* a crash repeats so much of the scrub */
@@ -179,7 +179,7 @@ static void tend (disk_t *self, const clock_watch_t *clock, uint64_t since, bool
     quarantine (self, clock);
     pthread_mutex_lock (&self->lock);
     uint64_t capacity = disk_capacity (self);
-    bool crowded = self->used > capacity / 100 * 85;
+    bool crowded = self->no_holes || self->used > capacity / 100 * 85;
     volume_trim_idle (self);
     pthread_mutex_unlock (&self->lock);
     uint64_t budget = rate / SEC * since + rate % SEC * since / SEC;
