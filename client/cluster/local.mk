@@ -20,6 +20,7 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/stop.c \
 	client/cluster/upgrade.c \
 	client/cluster/verbs.c client/cluster/verbs.h
+include client/cluster/exchange/local.mk
 include client/cluster/membership/local.mk
 include client/cluster/recovery/local.mk
 include client/cluster/shutdown/local.mk

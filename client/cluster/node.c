@@ -20,6 +20,22 @@ char *node_path (const char *dir, const char *name, const char *suffix)
     return path;
 }
 
+static cluster_t *load (const char *path, dfs_error_t *err)
+{
+    if (access (path, F_OK) < 0 && errno == ENOENT) {
+        fail (err, DFS_ENOENT,
+              "%s: no such file (create a cluster with 'dfs-cluster init', or copy it "
+              "to this host with 'dfs-cluster deploy')",
+              path);
+        return NULL;
+    }
+    /* Daemons are told the absolute path. */
+    char *real = realpath (path, NULL);
+    cluster_t *cluster = cluster_load (real ? real : path, err);
+    free (real);
+    return cluster;
+}
+
 cluster_t *node_cluster (const char *dir)
 {
     struct stat st;
@@ -30,18 +46,7 @@ cluster_t *node_cluster (const char *dir)
     char *path = found && S_ISDIR (st.st_mode) ? node_path (dir, "cluster", ".cfg")
                                                : strdup (dir);
     assert (path);
-    cluster_t *cluster = NULL;
-    if (access (path, F_OK) < 0)
-        fail (&err, DFS_ENOENT,
-              "%s: no such file (create a cluster with 'dfs-cluster init', or copy it "
-              "to this host with 'dfs-cluster deploy')",
-              path);
-    else {
-        /* Daemons are told the absolute path. */
-        char *real = realpath (path, NULL);
-        cluster = cluster_load (real ? real : path, &err);
-        free (real);
-    }
+    cluster_t *cluster = load (path, &err);
     free (path);
     if (!cluster)
         exit (tool_fail (NULL, &err));
@@ -126,6 +131,13 @@ static nodes_t *list_nodes (cluster_t *c, bool here)
 nodes_t *nodes_of (cluster_t *cluster)
 {
     return list_nodes (cluster, false);
+}
+
+nodes_t *nodes_here (const char *config, dfs_error_t *err)
+{
+    cluster_t *cluster = load (config, err);
+
+    return cluster ? list_nodes (cluster, true) : NULL;
 }
 
 nodes_t *nodes_new (const char *dir, char **names, int n, bool here)

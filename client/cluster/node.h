@@ -47,6 +47,8 @@ cluster_t *node_cluster (const char *dir);
 nodes_t *nodes_new (const char *dir, char **names, int n, bool here);
 /* Takes CLUSTER, which may be a draft from seed_try, and chooses all of its nodes. */
 nodes_t *nodes_of (cluster_t *cluster);
+/* Loads the file CONFIG, and treats all of its nodes as local. May return NULL. */
+nodes_t *nodes_here (const char *config, dfs_error_t *err);
 void nodes_destroy (nodes_t **self_p);
 /* Whether HOST is this machine. */
 bool node_is_local (const char *host);

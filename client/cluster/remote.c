@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -93,13 +94,19 @@ static char *local_script (const remote_t *r)
 }
 
 static int prepare (const remote_t *r, posix_spawn_file_actions_t *actions,
-                    posix_spawnattr_t *attributes, const int out[2], const int err[2])
+                    posix_spawnattr_t *attributes, int in, const int out[2],
+                    const int err[2])
 {
     sigset_t pipe_signal;
     sigemptyset (&pipe_signal);
     sigaddset (&pipe_signal, SIGPIPE);
     int rc = 0;
-    if (!r->input)
+    if (r->text) {
+        const size_t len = strlen (r->text);
+        rc = pwrite (in, r->text, len, 0) == (ssize_t)len
+                 ? posix_spawn_file_actions_adddup2 (actions, in, 0)
+                 : EIO;
+    } else if (!r->input)
         rc = posix_spawn_file_actions_addopen (actions, 0, "/dev/null", O_RDONLY, 0);
     if (rc == 0)
         rc = posix_spawn_file_actions_adddup2 (actions, out[1], 1);
@@ -135,12 +142,15 @@ static int start (remote_t *r)
     posix_spawnattr_t attributes;
     posix_spawn_file_actions_init (&actions);
     posix_spawnattr_init (&attributes);
-    int rc = prepare (r, &actions, &attributes, out, err);
+    const int in = r->text ? memfd_create ("request", MFD_CLOEXEC) : -1;
+    int rc = prepare (r, &actions, &attributes, in, out, err);
     if (rc == 0)
         rc = posix_spawn (&r->pid, "/bin/sh", &actions, &attributes, argv, environ);
     posix_spawn_file_actions_destroy (&actions);
     posix_spawnattr_destroy (&attributes);
     free (text);
+    if (in >= 0)
+        close (in);
     close (out[1]);
     close (err[1]);
     r->fds[0] = out[0];
@@ -238,9 +248,9 @@ static void give_up (remote_t *r)
     }
 }
 
-/* The last line of TEXT. */
-static const char *last_line (char *text)
+const char *remote_last_error (remote_t *self)
 {
+    char *text = self->err;
     if (!text)
         return "";
     size_t len = strlen (text);
@@ -250,7 +260,7 @@ static const char *last_line (char *text)
     return line ? line + 1 : text;
 }
 
-static void run_all (remote_t *all, size_t n, unsigned timeout_ms)
+void remote_run_quietly (remote_t *all, size_t n, unsigned timeout_ms)
 {
     uint64_t end = clock_mono () + timeout_ms * MS;
     signal (SIGPIPE, SIG_IGN);
@@ -277,11 +287,12 @@ int remote_here (char *command, unsigned timeout_ms, char **out, dfs_error_t *er
     remote_t r = {.command = command};
     int rc = 0;
 
-    run_all (&r, 1, timeout_ms);
+    remote_run_quietly (&r, 1, timeout_ms);
     if (!r.answered)
         rc = fail (err, DFS_ETIMEOUT, "timed out waiting for '%.100s'", command);
     else if (r.status)
-        rc = fail (err, DFS_ESYS, "'%.100s' failed: %s", command, last_line (r.err));
+        rc = fail (err, DFS_ESYS, "'%.100s' failed: %s", command,
+                   remote_last_error (&r));
     if (out)
         *out = memory_strdup (r.out ? r.out : "");
     remote_clear (&r);
@@ -290,11 +301,11 @@ int remote_here (char *command, unsigned timeout_ms, char **out, dfs_error_t *er
 
 void remote_run (remote_t *all, size_t n, unsigned timeout_ms)
 {
-    run_all (all, n, timeout_ms);
+    remote_run_quietly (all, n, timeout_ms);
     for (size_t i = 0; i < n; i++) {
         if (all[i].answered)
             continue;
-        const char *words = last_line (all[i].err);
+        const char *words = remote_last_error (&all[i]);
         tool_error (all[i].host, "%s failed or timed out%s%s",
                     all[i].host ? "ssh" : "a local command", *words ? ": " : "", words);
     }
@@ -304,6 +315,7 @@ void remote_clear (remote_t *self)
 {
     free (self->command);
     free (self->input);
+    free (self->text);
     free (self->out);
     free (self->err);
     memset (self, 0, sizeof *self);

@@ -13,6 +13,7 @@ typedef struct remote {
     const char *host; /* borrowed; NULL: this machine, without ssh */
     char *command;    /* for the host's shell; owned */
     char *input;      /* local shell command whose output it reads, or NULL; owned */
+    char *text;       /* its standard input instead of INPUT, or NULL; owned */
     bool stream;      /* its output goes to stdout line by line, nothing is kept */
     char *out, *err;  /* what it said, with a NUL behind; owned */
     size_t out_len, err_len;
@@ -27,6 +28,9 @@ void remote_exclude (const char *host);
 /* Runs all N; those that are not done in TIMEOUT_MS (0: no bound) count as silent.
  * Names each host that did not answer on stderr. */
 void remote_run (remote_t *all, size_t n, unsigned timeout_ms);
+void remote_run_quietly (remote_t *all, size_t n, unsigned timeout_ms);
+/* Returns the last line of the command's standard error, which may be empty. */
+const char *remote_last_error (remote_t *self);
 void remote_clear (remote_t *self);
 /* COMMAND for the shell of HOST (NULL: this machine) as one for that of this machine.
  * Returns owned. */
