@@ -28,6 +28,7 @@ const level_field_t level_fields[] = {
     {&dfs__welcome__descriptor, "carry_replicas", LEVEL_FIRST},
     {&dfs__envelope__descriptor, "store_order", 5},
     {&dfs__rec_seed__descriptor, "backups", 5},
+    {&dfs__rec_seed__descriptor, "file_servers", 5},
     {&dfs__op_restore__descriptor, "permissions", 5},
     {&dfs__rec_restore__descriptor, "permissions", 5},
     {&dfs__restore_report__descriptor, "permissions", 5},

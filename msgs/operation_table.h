@@ -178,6 +178,9 @@
     X (BACKUP_REPORT, backup_report, 5, BY_CLIENT, check_nothing, admit_all, \
        content_none, cost_exempt, need_admin, TRANSFER_NONE, LOCKS_UNAFFECTED, \
        CATALOG_CHANGES, op_backup_report, audit_backup_report) \
+    X (FILE_SERVER, file_server, 5, BY_CLIENT, check_nothing, admit_file_server, \
+       content_none, cost_exempt, need_admin, TRANSFER_NONE, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_file_server, audit_file_server) \
     X (OFFLOADED, offloaded, 5, BY_LEADER, check_nothing, admit_all, \
        content_none, cost_release, need_admin, TRANSFER_NONE, LOCKS_UNAFFECTED, \
        CATALOG_STAYS, op_offloaded, not_audited) \

@@ -712,6 +712,15 @@
     X (3601, NO_SCHEDULED_BACKUP, (), "no such backup is scheduled", NOT_FROZEN) \
     X (3602, TOO_MANY_BACKUPS, (NUMBER), \
        "the cluster already has {1} scheduled backups", NOT_FROZEN) \
+    /* File servers. */ \
+    X (3650, FILE_SERVER_NOT_MOUNTED, (), \
+       "no such mount is connected: give HOST:MOUNTPOINT of exactly one running " \
+       "mount with a key from 'key add --mount', and HOST as 'hostname' prints it", \
+       NOT_FROZEN) \
+    X (3651, NO_FILE_SERVER, (), \
+       "no such file server: see 'dfs-client admin file-server list'", NOT_FROZEN) \
+    X (3652, TOO_MANY_FILE_SERVERS, (NUMBER), \
+       "the cluster already watches {1} mounts", NOT_FROZEN) \
     /* Public grants. */ \
     X (267, PUBLIC_SYMLINK, (), "public access does not follow symbolic links", \
        NOT_FROZEN) \
@@ -1046,6 +1055,8 @@
        "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN) \
     X (13600, AUDIT_BACKUP_SCHEDULE, (NUMBER, TEXT), \
        "backup {1:unschedule|schedule} {2.300}", NOT_FROZEN) \
+    X (13650, AUDIT_FILE_SERVER, (NUMBER, TEXT), \
+       "file-server {1:add|remove} {2.300}", NOT_FROZEN) \
     X (10034, AUDIT_MAINTENANCE, (TEXT, DURATION), \
        "admin maintenance {2?start|end} {1}{2? --for {2}}", NOT_FROZEN) \
     X (13250, AUDIT_PUBLIC_ACL, (NUMBER, NUMBER, PATH, NUMBER, PATH), \

@@ -223,6 +223,7 @@ typedef struct journal_word {
     bool damage_repeats;     /* see incidents_repeated */
     bool recheck_stalled;    /* the check of those files hangs */
     bool lacks_cache;        /* its metadata on a rotating disk exceeds the cache */
+    bool disk_low;           /* its journal or metadata disk is nearly full */
     bool locations_complete; /* all live workers have reported their replicas to it */
     bool locations_fail;     /* it cannot store its location table */
     bool relays_fail;        /* it cannot open new connections to the leader */

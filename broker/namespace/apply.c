@@ -8,6 +8,7 @@
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/admin/catalog_ops.h"
 #include "broker/namespace/admin/cluster_keys.h"
+#include "broker/namespace/admin/file_servers.h"
 #include "broker/namespace/admin/leap.h"
 #include "broker/namespace/admin/mutes.h"
 #include "broker/namespace/admin/scheduled_backups.h"

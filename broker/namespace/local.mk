@@ -161,6 +161,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/admin/cluster_keys.c broker/namespace/admin/cluster_keys.h \
 	broker/namespace/admin/leap.c broker/namespace/admin/leap.h broker/namespace/log_clock.h \
 	broker/namespace/admin/mutes.c broker/namespace/admin/mutes.h \
+	broker/namespace/admin/file_servers.c broker/namespace/admin/file_servers.h \
 	broker/namespace/admin/scheduled_backups.c broker/namespace/admin/scheduled_backups.h \
 	broker/namespace/admin/seed.c \
 	broker/namespace/admin/upgrade.c broker/namespace/admin/upgrade.h \

@@ -409,9 +409,11 @@ const Dfs__ClusterKeys *namespace_cluster_keys (const namespace_t *self);
 uint64_t namespace_hmac_id (const namespace_t *self);
 /* Copies the mutes, including expired ones, into ARENA. Returns their number. */
 size_t namespace_mutes (const namespace_t *self, arena_t *arena, Dfs__Mute **mutes);
-/* Does the same for the scheduled backups. */
+/* These do the same for the scheduled backups and the file servers. */
 size_t namespace_scheduled_backups (const namespace_t *self, arena_t *arena,
                                     Dfs__ScheduledBackup **backups);
+size_t namespace_file_servers (const namespace_t *self, arena_t *arena,
+                               Dfs__FileServer **servers);
 /* Reads the directory key with the lowest ID above AFTER, which is borrowed until the
  * next lookup. Returns 1, 0 if there is none, or a negative code. */
 int namespace_next_key (namespace_t *self, uint64_t after, Dfs__DirKey **out,

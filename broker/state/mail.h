@@ -209,6 +209,8 @@ typedef struct mail_directory {
     size_t n_mutes;
     Dfs__ScheduledBackup *backups;
     size_t n_backups;
+    Dfs__FileServer *file_servers;
+    size_t n_file_servers;
 } mail_directory_t;
 
 enum { TOTALS_QUOTAS = 8 };

@@ -66,6 +66,8 @@ enum storage_room storage_room (const storage_t *self);
 /* Any thread: returns true if the databases are on a rotating disk, and larger than the
  * page cache that the broker can use. */
 bool storage_lacks_cache (const storage_t *self);
+/* Any thread: returns true if a disk of the broker is nearly full. */
+bool storage_disk_low (const storage_t *self);
 /* By how much the namespace may grow for an entry of LEN bytes: its data, and pages of
  * several tables that are written anew. */
 uint64_t storage_growth (size_t len);

@@ -87,7 +87,7 @@ struct storage {
     atomic_int room;         /* enum storage_room */
     atomic_uint_fast64_t left; /* of AHEAD, after the last commit */
     uint64_t room_at;          /* when that was last looked at */
-    atomic_bool lacks_cache;
+    atomic_bool lacks_cache, disk_low;
     uint64_t cache_checked_at;
     atomic_bool stopping;      /* nobody waits for room any more */
     uint32_t marked;           /* the directory is used at this level */

@@ -176,6 +176,10 @@ int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err);
  * 512. Requires an administrator and format level 5. */
 int client_report_backup (dfs_t *dfs, const char *name, Dfs__BackupEvent event,
                           uint64_t max_age_ns, const char *error, dfs_error_t *err);
+/* Starts or stops watching the mount NAME, which is HOST:MOUNTPOINT. Requires an
+ * administrator and format level 5. */
+int client_watch_file_server (dfs_t *dfs, const char *name, bool watch,
+                              dfs_error_t *err);
 
 typedef struct test_chunk_times {
     uint64_t write_ns, read_ns; /* 0: the step has not succeeded */

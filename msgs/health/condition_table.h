@@ -34,6 +34,10 @@ X (BROKER_DISK_FAULT, WARNING, BLOCKS, 0,
    "The journal or metadata disk of a broker is full or does not respond.",
    "Free space on the disk of broker NAME, or replace the disk if the kernel log "
    "shows errors.")
+X (BROKER_DISK_LOW, WARNING, NONE, 0,
+   "The journal or metadata disk of a broker is nearly full.",
+   "Free space on the disk of broker NAME, or enlarge it. A broker with a full disk "
+   "cannot store changes.")
 X (BROKER_DISK_UNRELIABLE, WARNING, DEGRADES, 0,
    "A broker has found damage in its files three times, less than a week apart.",
    "Check the disk and the memory of the host. Then run 'dfs-cluster stop DIR NAME', "
@@ -131,6 +135,10 @@ X (BACKUP_FAILED, WARNING, NONE, 0, "The last run of a scheduled backup has fail
 X (BACKUP_OVERDUE, WARNING, NONE, 0, "A scheduled backup has not succeeded in time.",
    "Check the machine that runs the backup, and the log of its service. If the backup "
    "is no longer needed, run 'dfs-client backup unschedule NAME'.")
+X (ALARM_FAILED, WARNING, NONE, 0,
+   "The alarm command has failed, so changes of the health are not delivered.",
+   "Read the output of the command in the log of broker NAME, and fix the mail server "
+   "or alarm/command in cluster.cfg. The broker repeats the command until it succeeds.")
 X (JOB_STUCK, WARNING, DEGRADES, 10,
    "A background job, such as a restore or the removal of a tree, makes no progress.",
    "Continue or end any suspended restore command, and resolve the conditions about "
@@ -260,6 +268,10 @@ X (MOUNT_LOST_CHANGES, WARNING, NONE, 0,
    "its last unsynced changes after a failure.",
    "Unmount the file system and mount it again. Then check the files that the log of "
    "the mount lists as change_unconfirmed.")
+X (FILE_SERVER_DOWN, WARNING, NONE, 15,
+   "The mount of a file server is down, or cannot reach the leader.",
+   "Start the host and its mount, or switch to the standby server. If the server is no "
+   "longer needed, run 'dfs-client admin file-server remove NAME'.")
 X (GATEWAY_DOWN, WARNING, NONE, 15, "A gateway is down, or cannot reach the leader.",
    "Start the gateway with 'dfs-cluster start DIR NAME'. If it runs, check its log.")
 X (CERTIFICATE_EXPIRING, WARNING, NONE, 0,

@@ -39,6 +39,7 @@ typedef struct admission {
 } admission_t;
 
 #define admit_all(self, body, err) DFS_OK
+#define admit_file_server admit_all
 #define admit_dir_key(self, body, err)                                                 \
     frontend_keys_prepare ((self)->links, (self)->job, body, err)
 

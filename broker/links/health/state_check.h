@@ -20,6 +20,7 @@ typedef struct state_check {
     bool cannot_restart;     /* as last published */
     bool damage_repeats;     /* likewise */
     bool recheck_stalled;    /* likewise */
+    bool disk_low;           /* likewise */
     bool lacks_cache;        /* likewise */
     bool locations_complete; /* likewise; see location_check.h */
     bool locations_fail;     /* likewise */

@@ -355,6 +355,12 @@ static int audit_backup_report (op_t *op, const Dfs__OpBackupReport *report,
     return RECORD (REASON_AUDIT_BACKUP_SCHEDULE, begins, report->name);
 }
 
+static int audit_file_server (op_t *op, const Dfs__OpFileServer *server,
+                              dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_FILE_SERVER, server->remove != 0, server->name);
+}
+
 static int audit_member_set (op_t *op, const Dfs__OpMemberSet *set, dfs_error_t *err)
 {
     const Dfs__Member *m = set->member;

@@ -268,6 +268,7 @@ typedef struct row {
 #define ROW_policy_remove   ADMINS, 1, draw_policy_remove
 #define ROW_cluster_keys    ADMINS, 1, draw_cluster_keys
 #define ROW_mute            ADMINS, 1, NULL
+#define ROW_file_server     ADMINS, 1, NULL
 #define ROW_backup_report   ADMINS, 1, NULL
 #define ROW_condemn         ADMINS, 1, NULL
 #define ROW_uncondemn       ADMINS, 1, NULL

@@ -66,6 +66,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_CREDENTIALS:
     case DFS__OP__OP_MUTE:
     case DFS__OP__OP_BACKUP_REPORT:
+    case DFS__OP__OP_FILE_SERVER:
         return ADMINS;
     case DFS__OP__OP_JOIN:
         return INVITED;
