@@ -104,6 +104,7 @@ struct links {
     arena_t *broker_list_arena;
 
     map_t *faults;       /* the state of conditions.c */
+    char alarm_error[96]; /* of the last run of the alarm command, or empty */
     map_t *node_reports; /* the state of node_reports.c */
 
     /* The last distinct sessions with a lookup, newest first (frontend_follower.c). */

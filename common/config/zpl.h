@@ -36,6 +36,8 @@ void zpl_destroy (zpl_t **self_p);
 /* The root, whose children are the top-level sections. Returned borrowed. */
 const zpl_node_t *zpl_root (const zpl_t *self);
 const zpl_node_t *zpl_child (const zpl_node_t *node, const char *name);
+/* Detaches CHILD from PARENT, before the tree is shared. CHILD stays readable. */
+void zpl_remove (zpl_t *self, const zpl_node_t *parent, const zpl_node_t *child);
 
 /* Prints VALUE as it reads back, in quotes where it needs them. */
 void zpl_print (FILE *file, const char *value);

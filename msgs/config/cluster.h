@@ -114,6 +114,8 @@ typedef struct cluster {
 /* Loads and checks PATH. Errors read "PATH:LINE: …" (DFS_ECONFIG). Returns owned. */
 cluster_t *cluster_load (const char *path, dfs_error_t *err);
 /* The same, but there may be no workers in it: clients hear of them from brokers. */
+cluster_t *cluster_load_service (const char *path, dfs_error_t *err);
+/* Also skips unknown settings, unless they resemble a setting that clients need. */
 cluster_t *cluster_load_client (const char *path, dfs_error_t *err);
 void cluster_destroy (cluster_t **self_p);
 /* --config, else $DFS_CONFIG, else ~/.config/dfs/cluster.cfg, else SYSCONFDIR; GIVEN
