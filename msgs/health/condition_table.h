@@ -198,9 +198,8 @@ X (BUCKET_FAILING, WARNING, DEGRADES, 3,
    "The worker then recovers by itself.")
 X (BUCKET_NOT_OWNER, WARNING, DEGRADES, 0,
    "A worker does not own its objects in the bucket, so it only reads them.",
-   "In a copy of a cluster, do nothing. In the real cluster, run 'dfs-cluster stop DIR "
-   "NAME', then 'dfs-worker --node NAME --take-over' on its host, and 'dfs-cluster "
-   "start DIR NAME'.")
+   "In a copy of a cluster, do nothing. In the real cluster, run 'dfs-cluster replace "
+   "--take-over --apply DIR NAME'.")
 X (RESTART_WOULD_FAIL, WARNING, BLOCKS, 0, "A node runs, but could not start again.",
    "Restore the file or its permissions before node NAME stops.")
 X (RESTART_UNCHECKED, UNKNOWN, BLOCKS, 3,

@@ -135,7 +135,7 @@ row SCRUB_OVERDUE 'configure --replicas 3 && no_scrub && launch' 'age_scrub' 'pr
 row BUCKET_UNREADABLE 'bucket 2' 'echo archived >s3/mode' 'rm s3/mode' object=cold
 row BUCKET_UNREADABLE.hanging 'bucket 2' 'echo hang >s3/mode' 'rm s3/mode' object=cold
 row BUCKET_FAILING 'bucket 3' 'echo archived >s3/mode' 'rm s3/mode' object=cold
-row BUCKET_NOT_OWNER 'bucket 2' 'replace_bucket_directory' 'printed stop && printed take-over && printed start' object=cold
+row BUCKET_NOT_OWNER 'bucket 2' 'replace_bucket_directory' 'printed take-over' object=cold
 
 row RESTART_WOULD_FAIL 'cluster' 'chmod 644 c/keys/worker-w1_secret' 'chmod 600 c/keys/worker-w1_secret' object=w1
 row RESTART_WOULD_FAIL.permission 'unprivileged' 'chmod 400 c/data/w1/index/data.mdb' \
