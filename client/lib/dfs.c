@@ -207,7 +207,7 @@ static const client_hooks_t hooks = {.reopen = reopen,
                                      .receive_frames = get_receive};
 
 static dfs_t *open_handle (const dfs_options_t *options, const char *as,
-                           const char *broker, dfs_error_t *err)
+                           const char *broker, session_state_t *state, dfs_error_t *err)
 {
     static const dfs_options_t none = {0};
     dfs_error_t local;
@@ -231,6 +231,7 @@ static dfs_t *open_handle (const dfs_options_t *options, const char *as,
     self->timeout_ms = options->timeout_ms;
     self->timeout_ns = options->timeout_ms ? options->timeout_ms * MS : TIMEOUT_DEFAULT;
     self->hooks = &hooks;
+    self->early.state = state ? state : &self->early.own_state;
     pthread_mutex_init (&self->lock, NULL);
     self->calls = call_table_new ();
     self->routes = routes_new (dfs_open, dfs_close);
@@ -239,8 +240,8 @@ static dfs_t *open_handle (const dfs_options_t *options, const char *as,
     self->files = file_table_new ();
     self->xattrs = xattr_cache_new ();
     self->locks = lock_table_new ();
-    if (load (self, options, err) < 0 || loop_start (self, err) < 0 ||
-        connect_first (self, options, err) < 0) {
+    if (load (self, options, err) < 0 || early_resume (self, err) < 0 ||
+        loop_start (self, err) < 0 || connect_first (self, options, err) < 0) {
         dfs_close (&self);
         return NULL;
     }
@@ -249,18 +250,48 @@ static dfs_t *open_handle (const dfs_options_t *options, const char *as,
 
 dfs_t *dfs_open (const dfs_options_t *options, dfs_error_t *err)
 {
-    return open_handle (options, NULL, "", err);
+    return open_handle (options, NULL, "", NULL, err);
 }
 
 dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *err)
 {
-    return open_handle (options, as, "", err);
+    return open_handle (options, as, "", NULL, err);
 }
 
 dfs_t *client_open_broker (const dfs_options_t *options, const char *broker,
                            dfs_error_t *err)
 {
-    return open_handle (options, NULL, broker, err);
+    return open_handle (options, NULL, broker, NULL, err);
+}
+
+dfs_t *client_open_session (const dfs_options_t *options, session_state_t *state,
+                            dfs_error_t *err)
+{
+    return open_handle (options, NULL, "", state, err);
+}
+
+/* Even an empty release raises done_below above all requests of the dead process. If
+ * the brokers refuse the release or a rotated key, their timeouts end the session. */
+int client_end_session (const dfs_options_t *options, session_state_t *state,
+                        uint64_t *inodes, size_t n, dfs_error_t *err)
+{
+    if (state->session && !state->lost) {
+        dfs_t *dfs = client_open_session (options, state, err);
+        if (!dfs && err->code != DFS_EAUTH)
+            return err->code;
+        if (dfs)
+            client_hold (dfs);
+        const bool failed =
+            dfs && (dfs_settle (dfs, err) < 0 ||
+                    dfs_error_status (lock_release_inodes (dfs, inodes, n, err)) ==
+                        dfs_error_status (DFS_EUNAVAIL));
+        dfs_close (&dfs);
+        if (failed && !state->lost)
+            return err->code;
+    }
+    state->lost = state->lost || state->tentative;
+    state->session = 0;
+    return 0;
 }
 
 void dfs_close (dfs_t **dfs_p)

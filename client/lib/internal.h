@@ -161,6 +161,31 @@ int archive_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
                  const dfs_get_options_t *options, const archive_get_hooks_t *hooks,
                  dfs_error_t *err);
 
+/* --- continuing the work of a process that has ended --- */
+
+/* The state of a session, in memory that outlives its process. */
+typedef struct session_state {
+    atomic_ullong cluster, session;
+    atomic_ullong request; /* the last number that a change has used */
+    atomic_ullong
+        tentative;    /* the last early reply while a change is unsettled, or 0 */
+    atomic_bool lost; /* as in early_t */
+} session_state_t;
+
+/* Works like dfs_open, but continues the session of STATE unless that is 0. The handle
+ * keeps STATE current. */
+dfs_t *client_open_session (const dfs_options_t *options, session_state_t *state,
+                            dfs_error_t *err);
+/* Ends the session of a dead process: settles its early replies, stops its changes in
+ * flight, and releases its locks, drafts and unlinked files among the N INODES. */
+int client_end_session (const dfs_options_t *options, session_state_t *state,
+                        uint64_t *inodes, size_t n, dfs_error_t *err);
+/* Works like dfs_file_open_last for the inode, generation and key of ATTR. */
+int file_reopen (dfs_t *dfs, const dfs_attr_t *attr, dfs_file_t **file_p,
+                 dfs_error_t *err);
+/* Returns true if FILE has attributes that wait for a commit. */
+bool file_has_saved_attributes (dfs_file_t *file);
+
 /* --- diagnosing a cluster --- */
 
 /* Works like dfs_open, but the handle uses only BROKER. */

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "client/lib/dfs_admin.h"
-#include "client/mount/mount.h"
+#include "client/mount/recovery.h"
 #include "common/error.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
@@ -54,16 +54,18 @@ static int check_privileges (dfs_t *dfs, const options_t *options, dfs_error_t *
 static int attempt (connector_t *self, dfs_error_t *err)
 {
     const char *source = self->options->source;
+    const uint64_t known = shared_header ()->root; /* it may have been renamed */
     dfs_attr_t *root = &self->root;
 
-    self->dfs = dfs_open (self->dfs_options, err);
+    self->dfs = recovery_connect (self->dfs_options, err);
     if (!self->dfs)
         return err->code;
     /* Other clusters do not know the users of the mount, so do not follow remote
      * links. */
     mount_configure_handle (self->dfs, self->options->shared);
     dfs_read_at (self->dfs, self->options->backup);
-    int rc = dfs_at_stat (self->dfs, (dfs_at_t){.path = source}, true, root, err);
+    int rc = dfs_at_stat (self->dfs, (dfs_at_t){known, known ? "" : source}, true, root,
+                          err);
     if (rc == 0 && !S_ISDIR (root->mode))
         rc = fail (err, DFS_ENOTDIR, "%s", dfs_error_text (DFS_ENOTDIR));
     /* All later requests address files by inode. Fail now if the cluster does not
@@ -71,9 +73,12 @@ static int attempt (connector_t *self, dfs_error_t *err)
     if (rc == 0)
         rc = dfs_at_stat (self->dfs, (dfs_at_t){.inode = root->inode, .path = ""},
                           false, root, err);
-    if (rc == 0)
+    if (rc == 0 && !known)
         rc = check_privileges (self->dfs, self->options, err);
-    if (rc == 0)
+    /* After a loss of changes, the mount only reports that loss. */
+    if (shared_header ()->session.lost)
+        *root = (dfs_attr_t){.inode = known, .mode = S_IFDIR};
+    if (rc == 0 || shared_header ()->session.lost)
         return 1;
     dfs_close (&self->dfs);
     return wrap (err, "%s", source);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The kernel knows only the root directory at this stage, so every request is small and
- * has a blocked caller. */
+/* At the first start, the kernel knows only the root directory. After a restart, any
+ * request can arrive. A forget is dropped, which only keeps its node for too long. */
 #include "client/mount/early_requests.h"
 
 #include <errno.h>
@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include "client/mount/background/shutdown.h"
+#include "client/mount/device.h"
 #include "client/mount/request/caller.h"
 #include "client/mount/request/statx.h"
 #include "common/clock.h"
@@ -32,13 +32,7 @@ static atomic_int released; /* the number of requests left for the FUSE threads 
 static void reply (const mount_t *mount, const struct fuse_in_header *request,
                    int errnum, void *body, size_t size)
 {
-    struct fuse_out_header header = {.len = (uint32_t)(sizeof header + size),
-                                     .error = -errnum,
-                                     .unique = request->unique};
-    const struct iovec parts[] = {{&header, sizeof header}, {body, size}};
-
-    if (statx_write_reply (fuse_session_fd (mount->session), parts, 2) < 0 &&
-        errno != ENOENT)
+    if (!device_reply (mount, request, errnum, body, size) && errno != ENOENT)
         fuse_session_exit (mount->session);
 }
 
@@ -53,8 +47,9 @@ static bool changes_mode (const struct fuse_in_header *request)
 static void receive (const mount_t *mount, const struct fuse_buf *buf)
 {
     const struct fuse_in_header *request = buf->mem;
+    const bool top = request->nodeid == FUSE_ROOT_ID;
 
-    if (request->opcode == FUSE_INTERRUPT)
+    if (!device_needs_reply (request))
         return;
     if (request->opcode == FUSE_INIT)
         fuse_session_process_buf (mount->session, buf);
@@ -62,7 +57,7 @@ static void receive (const mount_t *mount, const struct fuse_buf *buf)
         struct fuse_statfs_out empty = {
             .st = {.bsize = 4096, .frsize = 4096, .namelen = 255}};
         reply (mount, request, 0, &empty, sizeof empty);
-    } else if (request->opcode == FUSE_GETATTR && request->uid == getuid ()) {
+    } else if (top && request->opcode == FUSE_GETATTR && request->uid == getuid ()) {
         /* systemd and umount(8) must not block when they inspect the mount point. Other
          * users wait for the real mode, because it decides on their access. */
         struct fuse_attr_out root = {.attr = {.ino = FUSE_ROOT_ID,
@@ -71,11 +66,14 @@ static void receive (const mount_t *mount, const struct fuse_buf *buf)
                                               .uid = getuid (),
                                               .gid = getgid ()}};
         reply (mount, request, 0, &root, sizeof root);
-    } else if (queued == QUEUE_MAX || changes_mode (request))
+    } else if (queued == QUEUE_MAX || device_is_release (request) ||
+               (top && changes_mode (request)))
         reply (mount, request, EIO, NULL, 0);
     else {
         queue[queued].request =
             memcpy (memory_zalloc (request->len), request, request->len);
+        if (!top && statx_is_pending ()) /* it is converted again later */
+            queue[queued].request->opcode = OPCODE_STATX;
         queue[queued++].deadline = clock_mono () + mount->dfs_options->timeout_ms * MS;
     }
 }
@@ -102,7 +100,8 @@ static void expire (const mount_t *mount, uint64_t now)
 static void release (const mount_t *mount)
 {
     for (int i = queued; i-- > 0;)
-        if (queue[i].request->opcode == FUSE_GETATTR)
+        if (queue[i].request->opcode == FUSE_GETATTR &&
+            queue[i].request->nodeid == FUSE_ROOT_ID)
             reject (mount, i, ESTALE);
     released = queued;
 }
@@ -134,7 +133,7 @@ static void log_failure (const mount_t *mount, const dfs_error_t *err)
 bool early_requests_serve (const mount_t *mount, connector_t *connector)
 {
     struct pollfd device = {.fd = fuse_session_fd (mount->session), .events = POLLIN};
-    const int flags = fcntl (device.fd, F_GETFL);
+    const int flags = fcntl (device.fd, F_GETFL) & ~O_NONBLOCK;
     struct fuse_buf buf = {0};
     dfs_error_t err;
     int result, logged = 0;

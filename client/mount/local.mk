@@ -11,6 +11,9 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/offset_names.c client/mount/state/offset_names.h \
 	client/mount/state/open_files.c client/mount/state/open_files.h \
 	client/mount/state/readdir_index.c client/mount/state/readdir_index.h \
+	client/mount/state/handles.c client/mount/state/handles.h \
+	client/mount/state/shared.c client/mount/state/shared.h \
+	client/mount/state/node_records.c \
 	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
 	client/mount/background/async_tasks.c client/mount/background/async_tasks.h \
 	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
@@ -57,10 +60,12 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/change_feed.c client/mount/change_feed.h \
 	client/mount/connector.c client/mount/connector.h \
 	client/mount/early_requests.c client/mount/early_requests.h \
-	client/mount/features.c client/mount/features.h \
+	client/mount/device.c client/mount/device.h \
 	client/mount/main.c \
 	client/mount/mount.h \
 	client/mount/options.c client/mount/options.h \
+	client/mount/recovery.c client/mount/recovery.h \
+	client/mount/supervisor.c client/mount/supervisor.h \
 	client/mount/readahead.c client/mount/readahead.h
 client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS)
 client_dfs_mount_LDADD = client/tool/libdfstool.a $(libdfs_libs) $(FUSE_LIBS)

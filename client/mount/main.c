@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "client/mount/connector.h"
@@ -19,15 +18,16 @@
 #include "client/mount/system/service_manager.h"
 #include "client/mount/background/shutdown.h"
 #include "client/mount/change_feed.h"
-#include "client/mount/features.h"
+#include "client/mount/device.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/lock_waiters.h"
 #include "client/mount/handlers/stats.h"
 #include "client/mount/mount.h"
 #include "client/mount/options.h"
+#include "client/mount/recovery.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/watchdog.h"
-#include "common/daemon/daemon.h"
+#include "client/mount/supervisor.h"
 #include "common/log.h"
 #include "common/memory.h"
 
@@ -57,53 +57,6 @@ static void write_log (int level, const char *line, void *arg)
     else
         syslog (level == 0 ? LOG_ERR : LOG_WARNING, "%s", line);
 }
-
-/* --- daemonizing --- */
-
-/* Forks, and returns in the child a descriptor for notify_ready. The parent exits with
- * 0 when the child reports readiness, and otherwise with the child's status. */
-static int daemonize (void)
-{
-    int ends[2];
-    char byte;
-    if (pipe (ends) < 0) {
-        perror ("dfs-mount: pipe");
-        exit (1);
-    }
-    pid_t child = fork ();
-    if (child < 0) {
-        perror ("dfs-mount: fork");
-        exit (1);
-    }
-    if (child > 0) {
-        int status = 0;
-        close (ends[1]);
-        if (read (ends[0], &byte, 1) == 1)
-            _exit (0);
-        waitpid (child, &status, 0);
-        _exit (WIFEXITED (status) && WEXITSTATUS (status) ? WEXITSTATUS (status) : 1);
-    }
-    close (ends[0]);
-    setsid ();
-    return ends[1];
-}
-
-/* Reports that the file system is mounted: to systemd, and to the parent process
- * through FD unless FD is -1. */
-static void notify_ready (int fd)
-{
-    daemon_notify ("READY=1");
-    if (fd < 0)
-        return;
-    if (chdir ("/") < 0 || !freopen ("/dev/null", "r", stdin) ||
-        !freopen ("/dev/null", "w", stdout) || !freopen ("/dev/null", "w", stderr))
-        exit (1);
-    if (write (fd, "", 1) < 0)
-        exit (1);
-    close (fd);
-}
-
-/* --- the mount --- */
 
 static void do_init (void *arg, struct fuse_conn_info *conn)
 {
@@ -136,9 +89,10 @@ static void finish_tasks (mount_t *mount)
            async_tasks_pending (mount->tasks) > 0) {
         if (poll (&device, 1, 10) <= 0)
             continue;
-        if (fuse_session_receive_buf (mount->session, &request) > 0)
+        const int size = fuse_session_receive_buf (mount->session, &request);
+        if (size > 0)
             fuse_session_process_buf (mount->session, &request);
-        else
+        else if (size != -EINTR)
             device.fd = -1; /* the file system is unmounted */
     }
     free (request.mem);
@@ -186,13 +140,6 @@ static struct fuse_session *new_session (mount_t *mount, const options_t *option
     return session;
 }
 
-static void close_session (const mount_t *mount)
-{
-    fuse_session_unmount (mount->session);
-    fuse_remove_signal_handlers (mount->session);
-    fuse_session_destroy (mount->session);
-}
-
 /* If the kernel has forgotten the base of AT, the path starts with its inode number. */
 static void log_unconfirmed (dfs_at_t at, void *arg)
 {
@@ -214,9 +161,13 @@ static void log_unconfirmed (dfs_at_t at, void *arg)
 
 static int serve (mount_t *mount, const options_t *options, connector_t *connector)
 {
+    shared_header_t *shared = shared_header ();
+    const bool resumes = shared->root != 0;
     dfs_attr_t attr;
 
+    shared->starting = resumes;
     mount->dfs = connector_finish (&connector, &attr);
+    shared->root = attr.inode;
     mount->nodes = node_table_new (mount->dfs, &attr, mount->cache_ns);
     mount->offset_names = options->dir32 ? NULL : offset_names_new ();
     mount->walk_retry = walk_retry_new ();
@@ -228,16 +179,20 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     mount->tasks = async_tasks_new (mount->dfs);
     mount->dir_attr_cache = dir_attr_cache_new ();
     mount->history = history_reader_new (mount->dfs_options);
+    if (resumes)
+        recovery_restore (mount, true);
+    shared->starting = false;
     mount->merge = extent_merge_new (mount->dfs, mount->nodes, mount->open_files,
                                      options->merge_ns);
     mount->writeback = writeback_start (mount->dfs, mount->open_files);
     dfs_report_unconfirmed (mount->dfs, log_unconfirmed, mount);
-    dfs_accept_early_replies (mount->dfs, options->replicated && !options->ganesha);
+    dfs_accept_early_replies (mount->dfs, options->replicated && !mount->ganesha);
     mount->watchdog = watchdog_new (mount);
     shutdown_t *shutdown =
         shutdown_new (mount->dfs, mount->open_files, options->target);
     int rc = run (mount);
-    close_session (mount);
+    supervisor_unmount (mount->session);
+    fuse_session_destroy (mount->session);
     shutdown_detach (shutdown);
     watchdog_destroy (&mount->watchdog);
     periodic_task_destroy (&mount->writeback);
@@ -280,17 +235,37 @@ static int attach (mount_t *mount, const options_t *options, connector_t *connec
                  options->target);
     /* A service that runs dfs-mount itself supervises the process. */
     if (!options->foreground && (options->helper || !getenv ("INVOCATION_ID")) &&
-        service_manager_detach (options->target, &err) < 0)
+        service_manager_detach (options->target, shared_header ()->supervisor, &err) <
+            0)
         fprintf (stderr, "dfs-mount: warning: %s\n", err.text);
-    if (fuse_set_signal_handlers (mount->session) < 0 ||
-        fuse_session_mount (mount->session, options->target) < 0)
+    supervisor_catch_signals (mount->session);
+    if (fuse_session_mount (mount->session, options->target) < 0)
         return 1;
     readahead_init (&mount->readahead, options->target);
-    rc = features_negotiate (mount->session);
+    shared_header ()->major = mount->readahead.major;
+    shared_header ()->minor = mount->readahead.minor;
+    rc = device_attach (mount->session, fuse_session_fd (mount->session));
     if (rc < 0)
         fprintf (stderr, "dfs-mount: cannot set up the FUSE session: %s\n",
                  strerror (-rc));
+    else
+        supervisor_mounted (fuse_session_fd (mount->session));
     return rc < 0;
+}
+
+/* Takes the place of a dead server. */
+static void resume (mount_t *mount)
+{
+    supervisor_watch ();
+    shared_adopt ();
+    mount->readahead.major = shared_header ()->major;
+    mount->readahead.minor = shared_header ()->minor;
+    if (device_attach (mount->session, supervisor_device ()) < 0)
+        _exit (1);
+    device_resume (mount);
+    device_fail_requests (mount);
+    supervisor_catch_signals (mount->session);
+    shared_header ()->starting = false;
 }
 
 /* Runs an action that starts no mount in this process. */
@@ -327,16 +302,26 @@ static void anchor_config (options_t *options)
 int main (int argc, char **argv)
 {
     static options_t options;
+    static dfs_options_t dfs_options = {.log = write_log,
+                                        .log_arg = &options.foreground};
+    const enum role role = supervisor_init (argv, &options, &dfs_options);
     dfs_error_t err = {0};
     memory_disable_core_dumps ();
-    options_parse (&options, argc, argv);
+    options_parse (&options, argc, argv,
+                   role == ROLE_FIRST ? NULL : shared_header ()->target);
     if (options.action != ACTION_MOUNT)
         return administer (&options, &err) < 0 ? fail_with (&err) : 0;
-    if (mount_point_check (options.target, &err) < 0)
-        return fail_with (&err);
-    if (options.permanent && geteuid () == 0)
-        mount_point_protect (options.target);
-    anchor_config (&options);
+    if (role == ROLE_SUPERVISOR)
+        supervisor_run ();
+    if (role == ROLE_FIRST) {
+        if (mount_point_check (options.target, &err) < 0)
+            return fail_with (&err);
+        if (options.permanent && geteuid () == 0)
+            mount_point_protect (options.target);
+        anchor_config (&options);
+        supervisor_start (); /* the threads of libdfs would not survive its forks */
+    } else if (*shared_header ()->config)
+        options.config = shared_header ()->config;
     /* Write buffers are as large as a chunk, and the mmap threshold returns each of
      * them to the kernel when it is freed. The threshold is above 1 MiB, because
      * mapping memory for each incoming MiB takes longer than copying the data. Arenas
@@ -344,32 +329,29 @@ int main (int argc, char **argv)
     mallopt (M_MMAP_THRESHOLD, 2 * 1024 * 1024);
     mallopt (M_TRIM_THRESHOLD, 16 * 1024 * 1024);
     mallopt (M_ARENA_MAX, 2);
-    /* Fork first, because the threads of libdfs would not survive a fork. */
-    int ready = options.foreground ? -1 : daemonize ();
-    dfs_options_t dfs_options = {.config = options.config,
-                                 .user = options.user,
-                                 .log = write_log,
-                                 .log_arg = &options.foreground,
-                                 .timeout_ms = options.wait_ms};
+    dfs_options.config = options.config;
+    dfs_options.user = options.user;
+    dfs_options.timeout_ms = options.wait_ms;
     mount_t mount = {.dfs_options = &dfs_options,
                      .source = options.source,
                      .shared = options.shared,
                      .owner = getuid (),
                      .backup = options.backup != 0,
                      .indexed = options.indexed,
-                     .ganesha = options.ganesha,
+                     .ganesha = options.ganesha || shared_header ()->ganesha,
                      .gmt_names = options.gmt_names,
                      .cache_ns = options.cache_ns};
     mount.session = new_session (&mount, &options);
     if (!mount.session)
         return 1;
+    if (role == ROLE_RESTART)
+        resume (&mount);
     connector_t *connector = connector_start (&options, &dfs_options);
-    int status = attach (&mount, &options, connector);
-    if (status == 0) {
-        notify_ready (ready);
-        if (early_requests_serve (&mount, connector))
-            return serve (&mount, &options, connector);
-    }
-    fuse_session_unmount (mount.session);
+    const int status = role == ROLE_FIRST ? attach (&mount, &options, connector) : 0;
+    if (role == ROLE_RESTART) /* only an outage justifies provisional replies */
+        connector_wait (connector, FIRST_REPLY_TIMEOUT, &err);
+    if (status == 0 && early_requests_serve (&mount, connector))
+        return serve (&mount, &options, connector);
+    supervisor_unmount (mount.session);
     _exit (status); /* exit handlers must not run while the connector uses libdfs */
 }

@@ -390,7 +390,7 @@ static void choose_connect (options_t *self)
                                                                     : CONNECT_WAIT;
 }
 
-void options_parse (options_t *self, int argc, char **argv)
+void options_parse (options_t *self, int argc, char **argv, const char *target)
 {
     static const struct option long_options[] = {
         {"config", required_argument, NULL, 'c'},
@@ -426,13 +426,15 @@ void options_parse (options_t *self, int argc, char **argv)
     if (argc - optind > 2)
         usage_error ("unexpected argument '%s': give at most one PATH and one DIR",
                      argv[optind + 2]);
-    self->target = fstab_resolve (argv[argc - 1]);
+    self->target = target ? target : fstab_resolve (argv[argc - 1]);
     self->has_source = argc - optind == 2;
-    choose_connect (self);
     if (!self->user)
         self->user = self->plain_user;
-    add_privilege (self, &self->suid, "suid", helper);
-    add_privilege (self, &self->dev, "dev", helper);
+    if (!target) {
+        choose_connect (self);
+        add_privilege (self, &self->suid, "suid", helper);
+        add_privilege (self, &self->dev, "dev", helper);
+    }
     const char *source = self->has_source ? argv[optind] : "/";
     bool prefixed = strncmp (source, PREFIX, strlen (PREFIX)) == 0;
     self->source = prefixed ? source + strlen (PREFIX) : source;

@@ -60,6 +60,7 @@ typedef struct options {
 } options_t;
 
 /* Fills SELF from the arguments. Prints a message and exits with status 2 on a usage
- * error, and exits with status 0 after --help or --version. */
-void options_parse (options_t *self, int argc, char **argv);
+ * error, and exits with status 0 after --help or --version. A running mount passes its
+ * TARGET, because it must not inspect its own mount point. */
+void options_parse (options_t *self, int argc, char **argv, const char *target);
 #endif

@@ -71,9 +71,17 @@ mount_at () {
     test ! -e "${DFS_CONFIG%/*}/keys/user-machine_secret" || mount_options=user=machine,$mount_options
     dfs-mount -o "$mount_options" "$PWD/$1"
 }
-# mount_pid DIR: the process behind it.
+# supervisor_pid DIR, mount_pid DIR: the process that supervises the mount, and the one that serves it.
+supervisor_pid () {
+    pgrep -l -f "dfs-mount .*$PWD/$1\$" | sed -n 's/ dfs-supervisor$//p' | grep .
+}
 mount_pid () {
-    pgrep -f "dfs-mount .*$PWD/$1\$"
+    pgrep -l -f "dfs-mount .*$PWD/$1\$" | sed -n 's/ dfs-mount$//p' | grep .
+}
+# mount_kill DIR: kills both processes, as a power cut does. Neither can replace the other.
+mount_kill () {
+    set -- "$(mount_pid "$1")" "$(supervisor_pid "$1")" && kill -STOP "$@" &&
+        wait_until 60 eval "! ps -L -o state= -p $1,$2 | grep -q '[RS]'" && kill -KILL "$@"
 }
 
 # helper_prereq: lets mount(8) find dfs-mount, in this mount namespace only. Sets HELPER.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "client/lib/file/file.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 
 int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
@@ -104,7 +105,7 @@ static int chown_before_commit (dfs_file_t *self, dfs_attr_t to, int fields,
                  : 0;
 }
 
-static bool has_saved_attributes (dfs_file_t *self)
+bool file_has_saved_attributes (dfs_file_t *self)
 {
     pthread_mutex_lock (&self->lock);
     const bool any = self->set_fields & ~DFS_ATTR_CLEAR_SETID;
@@ -126,7 +127,7 @@ int dfs_file_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields,
     if (rc < 0 || fields == 0 || defer_setattr (self, attr, fields))
         return rc;
     /* Attributes that were saved earlier must not overwrite these later. */
-    if (has_saved_attributes (self) && (rc = file_commit (self, false, err)) < 0)
+    if (file_has_saved_attributes (self) && (rc = file_commit (self, false, err)) < 0)
         return rc;
     rc = dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, attr, fields, &after,
                          err);

@@ -11,7 +11,7 @@
 
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
-#include "client/lib/dfs_admin.h"
+#include "client/lib/internal.h"
 #include "client/lib/namespace/at_ops.h"
 #include "client/lib/put/split.h"
 #include "client/lib/session/at.h"
@@ -226,6 +226,22 @@ dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
     else
         finish_open (self, true);
     return self;
+}
+
+int file_reopen (dfs_t *dfs, const dfs_attr_t *attr, dfs_file_t **file_p,
+                 dfs_error_t *err)
+{
+    dfs_file_t *self = *file_p = file_new (dfs, (dfs_at_t){attr->inode, ""});
+    int rc = file_load (self, &attr->generation, err);
+
+    if (rc == 0 && (self->attr.generation != attr->generation ||
+                    self->attr.key_id != attr->key_id))
+        rc = fail (err, DFS_ESTALE, "the file was replaced");
+    if (rc < 0)
+        file_free (file_p);
+    else
+        finish_open (self, true);
+    return rc;
 }
 
 dfs_file_t *dfs_file_open_known (dfs_t *dfs, const dfs_attr_t *attr, dfs_error_t *err)

@@ -185,19 +185,29 @@ void lock_table_keep_alive (dfs_t *dfs)
     }
 }
 
-void lock_table_release_all (dfs_t *dfs)
+int lock_release_inodes (dfs_t *dfs, uint64_t *inodes, size_t n, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
+
+    op.op_case = DFS__OP__OP_RELEASE;
+    op.release = &body;
+    for (body.inodes = inodes;; body.inodes += RELEASE_MAX, n -= RELEASE_MAX) {
+        body.n_inodes = n < RELEASE_MAX ? n : RELEASE_MAX;
+        const int rc = at_change (dfs, &op, (dfs_at_t){0, ""}, NULL, err);
+        if (rc < 0 || n <= RELEASE_MAX)
+            return rc;
+    }
+}
+
+void lock_table_release_all (dfs_t *dfs)
+{
     uint64_t inodes[RELEASE_MAX];
 
     if (dfs->timeout_ns > CLOSE_TIMEOUT)
         dfs->timeout_ns = CLOSE_TIMEOUT;
-    body.inodes = inodes;
-    op.op_case = DFS__OP__OP_RELEASE;
-    op.release = &body;
-    while ((body.n_inodes = remove_inodes (dfs, inodes)) > 0)
-        if (at_change (dfs, &op, (dfs_at_t){0, ""}, NULL, NULL) < 0)
+    for (size_t n; (n = remove_inodes (dfs, inodes)) > 0;)
+        if (lock_release_inodes (dfs, inodes, n, NULL) < 0)
             return; /* the brokers release the locks after their timeout */
 }
 

@@ -18,5 +18,8 @@ void lock_table_keep_alive (struct dfs *dfs);
 void lock_table_mark_lost (struct dfs *dfs);
 /* Releases all locks in the cluster, when the handle is closed. */
 void lock_table_release_all (struct dfs *dfs);
+/* Releases everything that the session holds of the N INODES, in at least one request.
+ */
+int lock_release_inodes (dfs_t *dfs, uint64_t *inodes, size_t n, dfs_error_t *err);
 
 #endif

@@ -38,7 +38,6 @@ struct changes {
     requests_t *requests;
     early_t *early;
     arena_t *arena;
-    uint64_t next_id;
     struct change_queue live; /* all that are not answered, by id */
     struct change_queue wait; /* to send */
     size_t n_live, n_wait;
@@ -82,7 +81,7 @@ void changes_add (changes_t *self, op_t *op, change_t *change)
     change->op = op;
     change->caller = op->call ? op->call->caller : (local_user_t){0};
     change->since = clock_mono ();
-    change->id = ++self->next_id;
+    change->id = ++self->early->state->request;
     change->message = 0;
     change->sent = false;
     map_put (self->by_id, change->id, change);

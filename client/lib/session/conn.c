@@ -17,10 +17,12 @@
 #include "msgs/transport/envelope.h"
 
 conn_t *conn_new (void *ctx, const cluster_t *cluster, const sock_identity_t *id,
-                  const char *user, const char *as, bool stale, const char *only)
+                  const char *user, const char *as, bool stale, const char *only,
+                  uint64_t session)
 {
     conn_t *self = calloc (1, sizeof *self);
     assert (self);
+    self->facts.session = session;
     self->ctx = ctx;
     self->cluster = cluster;
     self->id = id;
@@ -163,8 +165,8 @@ static int greet (conn_t *self)
 {
     const hello_t who = {self->cluster, self->id, self->user,  self->as,
                          self->stale,   false,    self->leader};
-    self->resumes =
-        self->facts.session && !(self->fresh && self->fresh (self->fresh_arg));
+    self->resumes = self->facts.session &&
+                    !(self->welcomes && self->fresh && self->fresh (self->fresh_arg));
     self->drained = false;
     return hello_send (self->sock, &who, self->resumes ? self->facts.session : 0);
 }

@@ -44,9 +44,11 @@ enum conn_news {
 };
 
 /* Borrows everything. AS: what shows for whom USER speaks; NULL: for nobody. STALE:
- * reads that may be old do, any broker is good. ONLY is as in leader_new. */
+ * reads that may be old do, any broker is good. ONLY is as in leader_new. The
+ * first connection continues SESSION, unless that is 0. */
 conn_t *conn_new (void *ctx, const cluster_t *cluster, const sock_identity_t *id,
-                  const char *user, const char *as, bool stale, const char *only);
+                  const char *user, const char *as, bool stale, const char *only,
+                  uint64_t session);
 void conn_destroy (conn_t **self_p);
 
 /* FRESH says, before each hello, whether nothing is under way in the session: then the

@@ -15,6 +15,23 @@
 
 #define CHECK_DELAY (100 * MS) /* one check covers all results of this period */
 
+int early_resume (dfs_t *dfs, dfs_error_t *err)
+{
+    early_t *self = &dfs->early;
+    uint64_t cluster;
+
+    memcpy (&cluster, dfs->cluster->id, sizeof cluster);
+    if (self->state->cluster && self->state->cluster != cluster)
+        return fail (err, DFS_ECONFLICT, "the configuration now names another cluster");
+    self->state->cluster = cluster;
+    dfs->session = self->state->session;
+    self->lost = self->state->lost;
+    self->changes = self->lost || self->state->tentative;
+    self->latest =
+        (early_mark_t){self->lost ? 0 : self->state->tentative, self->changes};
+    return 0;
+}
+
 bool early_accepts (const early_t *self, const Dfs__Op *op)
 {
     return op->op_case == DFS__OP__OP_LOCK ? self->locks : self->files;
@@ -63,6 +80,8 @@ void early_note (early_t *self, uint64_t request, const Dfs__Op *op, uint64_t no
         self->due = now + CHECK_DELAY;
     self->changes += op->op_case ? op->op_case != DFS__OP__OP_LOCK : self->files;
     self->latest = (early_mark_t){request, self->changes};
+    if (self->changes > self->settled)
+        self->state->tentative = request;
     add_name (self, member_of (op, "path_base"), member_of (op, "path"));
     add_name (self, member_of (op, "from_base"), member_of (op, "from"));
     add_name (self, member_of (op, "to_base"), member_of (op, "to"));
@@ -88,7 +107,7 @@ static void give_up (dfs_t *dfs)
     early_t *self = &dfs->early;
 
     self->latest.request = 0;
-    self->lost = self->changes > self->settled;
+    self->lost = self->state->lost = self->changes > self->settled;
     if (self->lost)
         client_log (dfs, LOG_ERROR, "changes_lost at_most=%llu",
                     (unsigned long long)(self->changes - self->settled));
@@ -115,6 +134,8 @@ static void on_checked (void *arg, int code, const Dfs__Envelope *reply,
     } else if (reply->settle->committed || !self->reconnected) {
         /* No connection outlasts a loss, but an abandoned request loses its result. */
         self->settled = checked.changes;
+        if (self->settled == self->changes)
+            self->state->tentative = 0;
         early_drop_names (self, false);
     } else
         give_up (dfs);

@@ -8,6 +8,7 @@
 
 #include <stdatomic.h>
 
+#include "client/lib/internal.h"
 #include "client/lib/session/op.h"
 #include "msgs/control.pb-c.h"
 
@@ -38,8 +39,11 @@ typedef struct early {
     early_name_t *names, *last_name; /* the window of requests limits their number */
     void (*report) (dfs_at_t at, void *arg);
     void *report_arg;
+    session_state_t *state, own_state; /* see client_open_session */
 } early_t;
 
+/* Takes over the session and the unsettled changes of STATE, before the loop starts. */
+int early_resume (dfs_t *dfs, dfs_error_t *err);
 /* Returns true if the request for OP may get an early reply. */
 bool early_accepts (const early_t *self, const Dfs__Op *op);
 /* Records the successful, tentative result of REQUEST. OP is empty if it is unknown. */

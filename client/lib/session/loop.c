@@ -46,7 +46,7 @@ static void on_connect (dfs_t *dfs)
         client_log (dfs, LOG_INFO, "relayed follower=%s", conn_relay (dfs->conn));
     if (new_session)
         dfs->hooks->session_lost (dfs);
-    dfs->session = facts->session;
+    dfs->session = dfs->early.state->session = facts->session;
     dfs->early.reconnected = early_pending (&dfs->early);
     follower_reset (dfs->follower);
     client_set_facts (dfs, facts);
@@ -458,7 +458,8 @@ int loop_start (dfs_t *dfs, dfs_error_t *err)
                      zmq_strerror (errno));
     dfs->loop->cpus = cpus < 1 ? 1 : (size_t)cpus;
     dfs->conn = conn_new (dfs->loop->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as,
-                          dfs->stale, *dfs->only_broker ? dfs->only_broker : NULL);
+                          dfs->stale, *dfs->only_broker ? dfs->only_broker : NULL,
+                          dfs->session);
     dfs->follower = follower_new (dfs->loop->ctx, dfs);
     dfs->requests = requests_new (dfs->conn, dfs->follower);
     dfs->changes = changes_new (dfs->conn, dfs->requests, &dfs->early);

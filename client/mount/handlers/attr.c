@@ -225,7 +225,7 @@ static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_
                           int set, handle_t *handle)
 {
     if (handle && to->size == 0) /* the writer starts again */
-        handle->error = 0;
+        handle_set_error (handle, 0);
     int rc = rewrite_begin_change (request->mount, open, handle);
     if (rc == 0) {
         open_files_note_truncate (request->mount->open_files, open, to->size);
@@ -250,6 +250,8 @@ static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t
     rewrite_settle (request->mount, open, false);
     rc = set & DFS_ATTR_SIZE ? truncate_open (request, open, to, set, handle)
                              : dfs_file_setattr (open->file, to, set, &request->err);
+    if (file_has_saved_attributes (open->file)) /* the attributes wait for a commit */
+        open->saved->changes++;
     open_files_mark_dirty (open, handle);
     if (rc == 0 && !handle && (set & DFS_ATTR_SIZE))
         rc = open_files_commit (open, &request->err);

@@ -4,7 +4,7 @@
 #ifndef CLIENT_MOUNT_HANDLERS_HANDLERS_H
 #define CLIENT_MOUNT_HANDLERS_HANDLERS_H
 
-#include "client/mount/mount.h"
+#include "client/mount/request/request.h"
 
 void lookup_register (struct fuse_lowlevel_ops *ops);
 void attr_register (struct fuse_lowlevel_ops *ops);
@@ -19,5 +19,10 @@ void xattr_register (struct fuse_lowlevel_ops *ops);
 void history_register (struct fuse_lowlevel_ops *ops);
 /* Wraps the lookup handler, and must be called last. */
 void export_register (struct fuse_lowlevel_ops *ops);
+
+/* These functions set *OBJECT for a handle of the request's node. They do not check the
+ * caller, so a restart can use them for the handles that exist. */
+int readdir_open_handle (request_t *request, bool resumed, void **object);
+int history_open_handle (request_t *request, void **object);
 
 #endif

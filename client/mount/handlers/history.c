@@ -145,49 +145,60 @@ static void history_readlink (fuse_req_t req, fuse_ino_t node)
 
 /* --- files --- */
 
+static void close_handle (history_file_t *self)
+{
+    dfs_file_close (&self->file);
+    free (self);
+}
+
+int history_open_handle (request_t *request, void **object)
+{
+    dfs_attr_t attr = {0};
+    dfs_t *dfs = NULL;
+    int rc = history_reader_acquire (request, request->node->origin, &dfs);
+
+    if (rc < 0)
+        return rc;
+    history_file_t *self = *object = memory_zalloc (sizeof *self);
+    self->file = dfs_file_open_at (dfs, at_name (request->node, ""), O_RDONLY, NULL,
+                                   &request->err);
+    history_reader_release (request, dfs);
+    rc = self->file ? dfs_file_stat (self->file, &attr, &request->err)
+                    : request->err.code;
+    self->version = attr.version;
+    self->uid = request->uid;
+    if (rc < 0 || (rc = vaults_check_file (request, NULL, self->file)) < 0)
+        close_handle (self);
+    return rc;
+}
+
 static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
     request_t request;
-    dfs_attr_t attr = {0};
-    dfs_t *dfs = NULL;
+    void *self = NULL;
 
     if (!is_history_node (req, node)) {
         history_live_ops.open (req, node, fi);
         return;
     }
     request_begin (&request, req, node);
-    history_file_t *self = memory_zalloc (sizeof *self);
     int rc = (fi->flags & O_ACCMODE) != O_RDONLY || fi->flags & O_TRUNC
                  ? DFS_EROFS
                  : history_access_check (&request,
                                          fi->flags & OPEN_FOR_EXEC ? S_IXOTH : S_IROTH);
-    self->uid = request.uid;
     if (rc == 0)
-        rc = verdicts_require (&request, self->uid, VERDICT_FRESH | DFS_CALLER_READ);
-    if (rc == 0)
-        rc = history_reader_acquire (&request, request.node->origin, &dfs);
-    if (rc == 0) {
-        self->file = dfs_file_open_at (dfs, at_name (request.node, ""), O_RDONLY, NULL,
-                                       &request.err);
-        history_reader_release (&request, dfs);
-        rc = self->file ? dfs_file_stat (self->file, &attr, &request.err)
-                        : request.err.code;
-    }
-    if (rc == 0)
-        rc = vaults_check_file (&request, NULL, self->file);
-    if (rc < 0) {
-        dfs_file_close (&self->file);
-        free (self);
+        rc = verdicts_require (&request, request.uid, VERDICT_FRESH | DFS_CALLER_READ);
+    if (rc < 0 || (rc = history_open_handle (&request, &self)) < 0) {
         request_reply (&request, rc);
         return;
     }
-    self->version = attr.version;
-    fi->fh = (uintptr_t)self;
+    fi->fh = handles_add ((saved_handle_t){
+        .kind = HANDLE_HISTORY, .node = node, .object = self, .uid = request.uid});
     fi->keep_cache = 1; /* an old version never changes */
     request_end (&request);
     if (fuse_reply_open (req, fi) < 0) { /* the kernel will not release the file */
-        dfs_file_close (&self->file);
-        free (self);
+        shared_free (handles_get (fi->fh));
+        close_handle (self);
     }
 }
 
@@ -201,7 +212,7 @@ static void history_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t of
         history_live_ops.read (req, node, size, offset, fi);
         return;
     }
-    const history_file_t *self = (const history_file_t *)(uintptr_t)fi->fh;
+    const history_file_t *self = handles_get (fi->fh)->object;
     char *buf = memory_alloc (size);
     request_begin (&request, req, node);
     ssize_t n = verdicts_require (&request, self->uid, DFS_CALLER_READ);
@@ -231,7 +242,8 @@ static void history_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int wh
         return;
     }
     request_begin (&request, req, node);
-    file_io_seek (&request, ((const history_file_t *)(uintptr_t)fi->fh)->file, offset,
+    file_io_seek (&request,
+                  ((const history_file_t *)handles_get (fi->fh)->object)->file, offset,
                   whence);
 }
 
@@ -241,9 +253,7 @@ static void history_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_i
         history_live_ops.release (req, node, fi);
         return;
     }
-    history_file_t *self = (history_file_t *)(uintptr_t)fi->fh;
-    dfs_file_close (&self->file);
-    free (self);
+    close_handle (handles_get (fi->fh)->object);
     fuse_reply_err (req, 0);
 }
 

@@ -196,6 +196,12 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
     handle_t *handle = memory_zalloc (sizeof *handle);
     handle->file = file;
     handle->uid = request->uid;
+    handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
+    fi->fh = handle->fh = handles_add ((saved_handle_t){.kind = HANDLE_FILE,
+                                                        .node = file->node->id,
+                                                        .object = handle,
+                                                        .uid = handle->uid,
+                                                        .writable = handle->writable});
     if (truncate) {
         rewrite_begin_change (request->mount, file, NULL);
         open_files_note_truncate (request->mount->open_files, file, 0);
@@ -204,15 +210,14 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
             rc = dfs_file_truncate (file->file, 0, &request->err);
         rewrite_end_change (file, rc < 0 ? NULL : handle);
         if (rc < 0) {
+            shared_free (handles_get (fi->fh));
             free (handle);
             return rc;
         }
     }
     dfs_file_stat (file->file, &attr, NULL);
-    handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
     handle->wrote = truncate;
     handle->version = attr.version;
-    fi->fh = (uintptr_t)handle;
     fi->keep_cache =
         node_table_keeps_pages (request->mount->nodes, file->node) ||
         (!file->written &&
@@ -230,6 +235,7 @@ static void drop_handle (mount_t *mount, const struct fuse_file_info *fi)
     rewrite_leave (mount, handle_of (fi->fh));
     open_files_put (mount->open_files, handle_of (fi->fh)->file);
     free (handle_of (fi->fh));
+    shared_free (handles_get (fi->fh));
 }
 
 static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)

@@ -47,7 +47,7 @@ static void restart (dir_t *self)
     self->name_index = readdir_index_new ();
     listings_release (&self->cached);
     self->base = self->misses = 0;
-    self->adopted = false;
+    self->adopted = self->resumed = false;
 }
 
 /* Returns the offset that follows self->entry. */
@@ -95,7 +95,9 @@ static int resolve_offset (request_t *request, dir_t *self, dfs_t *dfs, uint64_t
     if (!request->mount->offset_names ||
         request->node->origin.time_id == TIME_ID_AT_DIR) {
         *number = offset - DOT_ENTRIES;
-        return 0;
+        /* Counting the names again would skip some after a removal. */
+        return self->resumed && *number > 0 && !request->node->origin.time_id ? DFS_EIO
+                                                                              : 0;
     }
     if (tag == 0) { /* the offset follows .., or no mount has issued it */
         if (self->adopted)
@@ -165,11 +167,31 @@ static void free_dir (dir_t *self)
     free (self);
 }
 
+int readdir_open_handle (request_t *request, bool resumed, void **object)
+{
+    dir_t *self = *object = memory_zalloc (sizeof *self);
+    dfs_t *dfs;
+    int rc = 0;
+
+    self->resumed = resumed;
+    pthread_mutex_init (&self->lock, NULL);
+    self->name_index = readdir_index_new ();
+    if (request->node->origin.time_id == TIME_ID_AT_DIR &&
+        (rc = history_reader_acquire (request, request->node->origin, &dfs)) == 0) {
+        rc = dfs_snapshots (
+            dfs, request->mount->gmt_names ? add_snapshot_time : add_snapshot, self,
+            &request->err);
+        history_reader_release (request, dfs);
+    }
+    if (rc < 0)
+        free_dir (self);
+    return rc;
+}
+
 static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
     request_t request;
-    dir_t *self = memory_zalloc (sizeof *self);
-    dfs_t *dfs;
+    void *self = NULL;
 
     request_begin (&request, req, id);
     int rc = history_access_check (&request, S_IROTH);
@@ -183,29 +205,22 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     /* nfs-ganesha opens the mount point before it exports a directory of the mount. */
     if (id == FUSE_ROOT_ID && !request.mount->ganesha && fuse_req_ctx (req)->uid == 0 &&
         caller_is_program (request.caller, "ganesha")) {
-        request.mount->ganesha = true;
+        request.mount->ganesha = shared_header ()->ganesha = true;
         dfs_accept_early_replies (request.mount->dfs, false);
         log_warn ("option_enabled",
                   "option=ganesha reason=\"nfs-ganesha has opened the mount\"");
     }
-    pthread_mutex_init (&self->lock, NULL);
-    self->name_index = readdir_index_new ();
-    if (rc == 0 && request.node->origin.time_id == TIME_ID_AT_DIR &&
-        (rc = history_reader_acquire (&request, request.node->origin, &dfs)) == 0) {
-        rc = dfs_snapshots (dfs,
-                            request.mount->gmt_names ? add_snapshot_time : add_snapshot,
-                            self, &request.err);
-        history_reader_release (&request, dfs);
-    }
-    if (rc < 0) {
-        free_dir (self);
+    if (rc < 0 || (rc = readdir_open_handle (&request, false, &self)) < 0) {
         request_reply (&request, rc);
         return;
     }
-    fi->fh = (uintptr_t)self;
+    fi->fh = handles_add (
+        (saved_handle_t){.kind = HANDLE_DIRECTORY, .node = id, .object = self});
     request_end (&request);
-    if (fuse_reply_open (req, fi) < 0)
-        free_dir (self); /* interrupted, so the kernel will not release it */
+    if (fuse_reply_open (req, fi) < 0) { /* the kernel will not release it */
+        shared_free (handles_get (fi->fh));
+        free_dir (self);
+    }
 }
 
 static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
@@ -214,7 +229,7 @@ static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info 
 
     if (node->lister_fh == fi->fh)
         node->lister = 0;
-    free_dir ((dir_t *)(uintptr_t)fi->fh);
+    free_dir (handles_get (fi->fh)->object);
     fuse_reply_err (req, 0);
 }
 
@@ -335,7 +350,7 @@ static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                       struct fuse_file_info *fi, bool plus)
 {
     request_t request;
-    dir_t *self = (dir_t *)(uintptr_t)fi->fh;
+    dir_t *self = handles_get (fi->fh)->object;
     reply_t reply = {
         .plus = plus, .first = offset == 0, .buf = memory_alloc (size), .size = size};
     dfs_t *dfs;

@@ -11,6 +11,7 @@ typedef struct dir {
     readdir_index_t *name_index;
     uint64_t base;     /* the names of another descriptor that precede the index */
     bool adopted;      /* the listing began with the offset of another descriptor */
+    bool resumed;      /* the listing began before a restart of the mount */
     dfs_dir_t *cursor; /* NULL until the first read */
     name_cache_stamp_t stamp; /* taken when the cursor was opened */
     const dfs_entry_t *entry; /* the entry that the cursor returned last, or NULL */

@@ -26,8 +26,9 @@ typedef struct text {
     size_t len;
 } text_t;
 
-static void write_text (const mount_t *mount, text_t *text)
+void *stats_render (const mount_t *mount)
 {
+    text_t *text = memory_zalloc (sizeof *text);
     const mount_counters_t *counters = &mount->counters;
     FILE *file = open_memstream (&text->data, &text->len);
 
@@ -45,6 +46,7 @@ static void write_text (const mount_t *mount, text_t *text)
                     (double)counters->changed_inodes);
     metrics_process (file);
     fclose (file);
+    return text;
 }
 
 /* The file's node is the .at of inode 0, which belongs to no directory. It is therefore
@@ -96,9 +98,10 @@ static void stats_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *
         fuse_reply_err (req, EROFS);
         return;
     }
-    text_t *text = memory_zalloc (sizeof *text);
-    write_text (fuse_req_userdata (req), text);
-    fi->fh = (uintptr_t)text;
+    fi->fh = handles_add (
+        (saved_handle_t){.kind = HANDLE_STATS,
+                         .node = node,
+                         .object = stats_render (fuse_req_userdata (req))});
     fi->direct_io = 1; /* the size is not known in advance */
     fuse_reply_open (req, fi);
 }
@@ -110,7 +113,7 @@ static void stats_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offs
         next_ops.read (req, node, size, offset, fi);
         return;
     }
-    const text_t *text = (const text_t *)(uintptr_t)fi->fh;
+    const text_t *text = handles_get (fi->fh)->object;
     size_t from = (size_t)offset < text->len ? (size_t)offset : text->len;
     size_t left = text->len - from;
     fuse_reply_buf (req, text->data + from, left < size ? left : size);
@@ -131,7 +134,7 @@ static void stats_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_inf
         next_ops.release (req, node, fi);
         return;
     }
-    text_t *text = (text_t *)(uintptr_t)fi->fh;
+    text_t *text = handles_get (fi->fh)->object;
     free (text->data);
     free (text);
     fuse_reply_err (req, 0);

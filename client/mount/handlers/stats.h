@@ -9,5 +9,7 @@
 /* Wraps the handlers in OPS to add the file. Its node counts as a history node, so the
  * handlers that keep the history read-only protect this file too. */
 void stats_register (struct fuse_lowlevel_ops *ops);
+/* Returns the object of a new handle. */
+void *stats_render (const mount_t *mount);
 
 #endif

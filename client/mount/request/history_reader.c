@@ -53,6 +53,15 @@ void history_reader_destroy (history_reader_t **self_p)
     *self_p = NULL;
 }
 
+void history_reader_adopt (history_reader_t *self, node_origin_t origin)
+{
+    if (origin.time_id > TIME_IDS)
+        return;
+    self->versions[origin.time_id] = origin.version;
+    if (origin.time_id > self->last)
+        self->last = origin.time_id;
+}
+
 int history_reader_acquire (request_t *request, node_origin_t origin, dfs_t **dfs)
 {
     history_reader_t *self = request->mount->history;
@@ -183,7 +192,7 @@ int history_reader_resolve (request_t *request, const char *name, node_origin_t 
     if (rc < 0)
         return rc == DFS_EINVAL || rc == DFS_EUSAGE ? DFS_ENOENT : rc;
     origin->version = search.version;
-    for (unsigned i = 1; i <= TIME_IDS && self->versions[i] != 0; i++)
+    for (unsigned i = 1; i <= (self->versions[TIME_IDS] ? TIME_IDS : self->last); i++)
         if (self->versions[i] == search.version) {
             origin->time_id = i;
             return 0;

@@ -10,6 +10,8 @@
 /* The reader borrows OPTIONS and its strings, and connects on first use. */
 history_reader_t *history_reader_new (const dfs_options_t *options);
 void history_reader_destroy (history_reader_t **self_p);
+/* Reserves the time ID of a node that has survived a restart. */
+void history_reader_adopt (history_reader_t *self, node_origin_t origin);
 
 /* Sets *DFS to a handle that reads at ORIGIN, which may be the live tree. After a
  * success, the caller must call history_reader_release. */

@@ -33,7 +33,7 @@ static void fail_writers (open_file_t *file, int code)
     pthread_mutex_lock (&rewriters_lock);
     for (handle_t *h = LIST_FIRST (&file->rewriters); h; h = LIST_NEXT (h, link))
         if (handle_rewrites (h)) {
-            h->error = code;
+            handle_set_error (h, code);
             h->wrote = false;
         }
     pthread_mutex_unlock (&rewriters_lock);
@@ -64,6 +64,7 @@ int rewrite_begin_change (mount_t *mount, open_file_t *file, const handle_t *han
 
 void rewrite_end_change (open_file_t *file, handle_t *handle)
 {
+    file->saved->changes++;
     if (handle && !handle->error && file->rewriting) {
         file->rewriter_closed = false;
         pthread_mutex_lock (&rewriters_lock);

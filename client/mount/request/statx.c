@@ -10,7 +10,6 @@
 #include "common/units.h"
 
 /* The headers before Linux 6.6 lack the opcode and the reply. */
-enum { OPCODE_STATX = 52 };
 typedef struct reply {
     struct fuse_out_header header;
     uint64_t valid;

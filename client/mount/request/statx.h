@@ -10,6 +10,8 @@
 #include <stdint.h>
 #include <sys/uio.h>
 
+enum { OPCODE_STATX = 52 };
+
 /* Receives each REQUEST from the kernel, and may change its opcode. */
 void statx_convert_request (void *request);
 /* Returns true if the calling thread's getattr stands for a statx. */

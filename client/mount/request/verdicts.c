@@ -234,5 +234,6 @@ void verdicts_limit_entry (mount_t *mount, uint64_t dir, node_t *node,
         if (!guarded && name_ns) /* the kernel starts later, and rounds up */
             parent->names_cached_until = now + name_ns + 100 * MS;
     }
+    node_table_save (mount->nodes, node);
     node_table_put (mount->nodes, parent, 1);
 }

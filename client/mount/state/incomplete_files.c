@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/queue.h>
 
+#include "client/mount/state/shared.h"
 #include "common/error.h"
 #include "common/map.h"
 #include "common/memory.h"
@@ -14,6 +15,7 @@
 enum { RECORDS_MAX = 65536 };
 
 typedef struct record {
+    shared_record_t shared;
     uint64_t inode;
     file_failure_t failure;
     bool changed; /* the file was written after the failure */
@@ -30,6 +32,34 @@ struct incomplete_files {
     TAILQ_HEAD (, record) records; /* the oldest first */
 };
 
+/* The caller holds the lock. */
+static void remove_record (incomplete_files_t *self, uint64_t inode)
+{
+    record_t *record = map_remove (self->by_inode, inode);
+
+    if (record)
+        TAILQ_REMOVE (&self->records, record, link);
+    shared_free (record);
+}
+
+/* Takes RECORD. The caller holds the lock. */
+static void insert_record (incomplete_files_t *self, record_t *record)
+{
+    const record_t *old = map_get (self->by_inode, record->inode);
+    if (old && old->failure.generation == record->failure.generation) {
+        record->failure.lost |= old->failure.lost;
+        record->failure.outdated |= old->failure.outdated;
+        record->failure.is_new |=
+            old->failure.is_new && old->failure.version == record->failure.version;
+    }
+    shared_publish (record, SHARED_INCOMPLETE);
+    remove_record (self, record->inode);
+    if (map_count (self->by_inode) == RECORDS_MAX)
+        remove_record (self, TAILQ_FIRST (&self->records)->inode);
+    map_put (self->by_inode, record->inode, record);
+    TAILQ_INSERT_TAIL (&self->records, record, link);
+}
+
 incomplete_files_t *incomplete_files_new (dfs_t *dfs, node_table_t *nodes)
 {
     incomplete_files_t *self = memory_zalloc (sizeof *self);
@@ -39,6 +69,10 @@ incomplete_files_t *incomplete_files_new (dfs_t *dfs, node_table_t *nodes)
     pthread_mutex_init (&self->lock, NULL);
     self->by_inode = map_new (0);
     TAILQ_INIT (&self->records);
+    record_t **saved = shared_list (SHARED_INCOMPLETE);
+    for (size_t i = 0; saved[i]; i++)
+        insert_record (self, saved[i]);
+    free (saved);
     return self;
 }
 
@@ -48,44 +82,23 @@ void incomplete_files_destroy (incomplete_files_t **self_p)
 
     if (!self)
         return;
-    map_destroy (&self->by_inode, free);
+    map_destroy (&self->by_inode, shared_free);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
 }
 
-/* The caller holds the lock. */
-static void remove_record (incomplete_files_t *self, uint64_t inode)
-{
-    record_t *record = map_remove (self->by_inode, inode);
-
-    if (record)
-        TAILQ_REMOVE (&self->records, record, link);
-    free (record);
-}
-
 void incomplete_files_add (incomplete_files_t *self, node_t *node,
                            file_failure_t failure)
 {
-    record_t *record = memory_zalloc (sizeof *record);
+    record_t *record = shared_alloc (sizeof *record);
 
     record->inode = node->inode;
     record->failure = failure;
     record->n_ancestors =
         node_table_ancestors (self->nodes, node, record->ancestors, ANCESTORS_MAX);
     pthread_mutex_lock (&self->lock);
-    const record_t *old = map_get (self->by_inode, node->inode);
-    if (old && old->failure.generation == failure.generation) {
-        record->failure.lost |= old->failure.lost;
-        record->failure.outdated |= old->failure.outdated;
-        record->failure.is_new |=
-            old->failure.is_new && old->failure.version == failure.version;
-    }
-    remove_record (self, node->inode);
-    if (map_count (self->by_inode) == RECORDS_MAX)
-        remove_record (self, TAILQ_FIRST (&self->records)->inode);
-    map_put (self->by_inode, node->inode, record);
-    TAILQ_INSERT_TAIL (&self->records, record, link);
+    insert_record (self, record);
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -93,6 +106,15 @@ void incomplete_files_forget (incomplete_files_t *self, uint64_t inode)
 {
     pthread_mutex_lock (&self->lock);
     remove_record (self, inode);
+    pthread_mutex_unlock (&self->lock);
+}
+
+void incomplete_files_note_reported (incomplete_files_t *self, uint64_t inode)
+{
+    pthread_mutex_lock (&self->lock);
+    record_t *record = map_get (self->by_inode, inode);
+    if (record)
+        record->failure.reported = true;
     pthread_mutex_unlock (&self->lock);
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Remembers the closed files that lack data, because a write or the last commit has
  * failed. Many programs ignore these errors, so a later rename, link or fsync reports
- * them. A record is independent of the kernel's caches. It ends when its file is
- * removed, replaced or rewritten. Any thread may call these functions. */
+ * them. A record is independent of the kernel's caches, and survives a restart. It ends
+ * when its file is removed, replaced or rewritten. Any thread may call these functions.
+ */
 #ifndef CLIENT_MOUNT_STATE_INCOMPLETE_FILES_H
 #define CLIENT_MOUNT_STATE_INCOMPLETE_FILES_H
 
@@ -35,6 +36,8 @@ void incomplete_files_destroy (incomplete_files_t **self_p);
 void incomplete_files_add (incomplete_files_t *self, node_t *node,
                            file_failure_t failure);
 void incomplete_files_forget (incomplete_files_t *self, uint64_t inode);
+/* Records that a close or an fsync of a writer has reported the failure. */
+void incomplete_files_note_reported (incomplete_files_t *self, uint64_t inode);
 
 /* Returns the error that forbids USE of the file INODE, or 0. The function sends a
  * request only if the file has a record. */

@@ -6,9 +6,9 @@
 
 #include "common/memory.h"
 
-void lock_owners_init (lock_owners_t *self)
+void lock_owners_init (lock_owners_t *self, bool *locked)
 {
-    *self = (lock_owners_t){0};
+    *self = (lock_owners_t){.locked = locked};
     pthread_mutex_init (&self->lock, NULL);
 }
 
@@ -27,6 +27,16 @@ static lock_owner_t *find_or_add (lock_owners_t *self, uint64_t id, bool flock)
     ARRAY_GROW (self->list, self->cap, self->n);
     self->list[self->n] = (lock_owner_t){.id = id, .flock = flock};
     return &self->list[self->n++];
+}
+
+/* The caller holds the lock. */
+static void update_locked (lock_owners_t *self)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < self->n; i++)
+        any |= self->list[i].holds && self->list[i].handle;
+    *self->locked = any;
 }
 
 lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock,
@@ -51,6 +61,7 @@ void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock,
         owner->exclusive |= lock->type == DFS_LOCK_WRITE;
     } else if (lock->offset == 0 && lock->length == 0)
         owner->holds = owner->exclusive = false;
+    update_locked (self);
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -70,6 +81,7 @@ bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock,
         if (!owner->holds)
             *owner = self->list[--self->n];
     }
+    update_locked (self);
     pthread_mutex_unlock (&self->lock);
     return any;
 }

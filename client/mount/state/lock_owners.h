@@ -21,9 +21,10 @@ typedef struct lock_owners {
     pthread_mutex_t lock;
     lock_owner_t *list;
     size_t n, cap;
+    bool *locked; /* borrowed; true while an owner holds a lock */
 } lock_owners_t;
 
-void lock_owners_init (lock_owners_t *self);
+void lock_owners_init (lock_owners_t *self, bool *locked);
 void lock_owners_clear (lock_owners_t *self);
 
 /* Records that the owner of LOCK is about to request it through HANDLE, and returns a

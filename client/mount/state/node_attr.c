@@ -69,6 +69,7 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
         entry->mode = attr->mode;
         entry->uid = attr->uid;
         entry->gid = attr->gid;
+        node_records_save (entry);
         node->names_estimate = attr->below_files ? attr->below_files + attr->nlink : 0;
     }
     pthread_mutex_unlock (&self->lock);

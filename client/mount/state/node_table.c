@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/mount/state/shared.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/rng.h"
@@ -72,24 +73,20 @@ static bool expire_name (node_table_t *self, dfs_at_t at)
 
     if (entry && entry->named_until > entry->ambiguous_until)
         entry->ambiguous_until = entry->named_until;
+    if (entry)
+        node_records_save (entry);
     return entry != NULL;
 }
 
-static void set_last_name (entry_t *entry, const node_t *parent, const char *name)
-{
-    free (entry->last_name);
-    entry->last_name = memory_strdup (name);
-    entry->last_parent = *parent;
-}
-
-static void set_name (node_table_t *self, entry_t *entry, dfs_at_t at)
+void node_table_set_name (node_table_t *self, entry_t *entry, dfs_at_t at)
 {
     clear_name (self, entry);
     expire_name (self, at);
     entry->parent = at.inode;
-    set_last_name (entry, &(node_t){.inode = at.inode}, at.path);
+    node_records_set_name (entry, &(node_t){.inode = at.inode}, at.path);
     entry->name = entry->last_name;
     map_add (self->named, hash_name (self, at), entry);
+    node_records_save (entry);
 }
 
 static entry_t *find (const node_table_t *self, const node_t *key)
@@ -108,15 +105,15 @@ static uint64_t choose_id (node_table_t *self, const node_t *key)
     return NODE_ID_TRANSIENT | self->next_transient++;
 }
 
-/* Adds an entry, which is retired if KEY has a current entry already. */
-static entry_t *add (node_table_t *self, const node_t *key, uint64_t id)
+entry_t *node_table_add (node_table_t *self, const node_t *key, uint64_t id,
+                         bool retired)
 {
     entry_t *entry = memory_zalloc (sizeof *entry);
 
     entry->node = *key;
     entry->node.id = id;
     entry->node.epoch = id == NODE_ID_ROOT ? 0 : (uint32_t)dfs_inode_epoch (self->dfs);
-    entry->retired = find (self, key) != NULL;
+    entry->retired = retired || find (self, key) != NULL;
     if (!entry->retired)
         map_add (self->current, hash_key (key), entry);
     map_put (self->all, id, entry);
@@ -128,8 +125,9 @@ static entry_t *find_or_add (node_table_t *self, const node_t *key)
     entry_t *entry = find (self, key);
 
     if (!entry)
-        entry = add (self, key, choose_id (self, key));
+        entry = node_table_add (self, key, choose_id (self, key), false);
     entry->refs++;
+    node_records_save (entry);
     return entry;
 }
 
@@ -138,6 +136,7 @@ static void retire (node_table_t *self, entry_t *entry)
     if (entry->retired)
         return;
     entry->retired = true;
+    node_records_save (entry);
     map_take (self->current, hash_key (&entry->node), &entry->node);
 }
 
@@ -145,7 +144,8 @@ static void free_entry (void *arg)
 {
     entry_t *entry = arg;
 
-    free (entry->last_name);
+    shared_free (entry->saved_name);
+    shared_free (entry->saved);
     free (entry->target);
     free (entry);
 }
@@ -164,6 +164,7 @@ node_table_t *node_table_new (dfs_t *dfs, const dfs_attr_t *root, uint64_t cache
     self->current = map_new_keyed (has_key);
     self->named = map_new_keyed (has_name);
     self->all = map_new (self->seed);
+    node_records_restore (self);
     self->root = find_or_add (self, &(node_t){.inode = root->inode});
     node_table_report_attr (self, &self->root->node, root, false);
     return self;
@@ -209,12 +210,13 @@ node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t nam
         renamed->former.path = entry->renamed ? strdup (entry->name) : NULL;
     }
     if (new_name)
-        set_name (self, entry, name);
+        node_table_set_name (self, entry, name);
     if (!(new_name && revalidates)) {
         renamed->needs_retry = entry->renamed && now < entry->ambiguous_until;
         entry->renamed = false;
     }
     entry->named_until = self->cache_ns ? now + self->cache_ns + WALK_SLACK : 0;
+    node_records_save (entry);
     pthread_mutex_unlock (&self->lock);
     return &entry->node;
 }
@@ -225,8 +227,9 @@ node_t *node_table_get_history (node_table_t *self, uint64_t inode,
 {
     pthread_mutex_lock (&self->lock);
     entry_t *entry = find_or_add (self, &(node_t){.inode = inode, .origin = origin});
-    set_last_name (entry, parent, name);
+    node_records_set_name (entry, parent, name);
     entry->parent = parent->inode;
+    node_records_save (entry);
     pthread_mutex_unlock (&self->lock);
     return &entry->node;
 }
@@ -236,10 +239,12 @@ node_t *node_table_get_by_id (node_table_t *self, uint64_t id, uint64_t parent)
     pthread_mutex_lock (&self->lock);
     entry_t *entry = map_get (self->all, id);
     if (!entry) {
-        entry = add (self, &(node_t){.inode = id % NODE_ID_ALIAS}, id);
+        entry =
+            node_table_add (self, &(node_t){.inode = id % NODE_ID_ALIAS}, id, false);
         entry->parent = parent;
     }
     entry->refs++;
+    node_records_save (entry);
     pthread_mutex_unlock (&self->lock);
     return &entry->node;
 }
@@ -266,6 +271,7 @@ void node_table_ref (node_table_t *self, node_t *node)
 {
     pthread_mutex_lock (&self->lock);
     entry_of (node)->refs++;
+    node_records_save (entry_of (node));
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -275,6 +281,7 @@ void node_table_put (node_table_t *self, node_t *node, uint64_t count)
 
     pthread_mutex_lock (&self->lock);
     entry->refs -= count < entry->refs ? count : entry->refs;
+    node_records_save (entry);
     if (entry->refs == 0 && entry != self->root) {
         clear_name (self, entry);
         map_remove (self->all, node->id);
@@ -292,7 +299,7 @@ bool node_table_move_name (node_table_t *self, dfs_at_t from, const dfs_at_t *to
     pthread_mutex_lock (&self->lock);
     entry_t *entry = to ? detach_name (self, from) : NULL;
     if (entry)
-        set_name (self, entry, *to);
+        node_table_set_name (self, entry, *to);
     bool had = entry || expire_name (self, from);
     pthread_mutex_unlock (&self->lock);
     return had;
@@ -303,9 +310,9 @@ void node_table_swap_names (node_table_t *self, dfs_at_t a, dfs_at_t b)
     pthread_mutex_lock (&self->lock);
     entry_t *first = detach_name (self, a), *second = detach_name (self, b);
     if (first)
-        set_name (self, first, b);
+        node_table_set_name (self, first, b);
     if (second)
-        set_name (self, second, a);
+        node_table_set_name (self, second, a);
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -325,13 +332,17 @@ void node_table_rebind (node_table_t *self, const map_t *twins)
             map_take (self->current, hash_key (&entry->node), &entry->node);
             entry->node.inode = *twin;
             map_add (self->current, hash_key (&entry->node), entry);
+            node_records_save (entry);
         }
         if (!(twin = map_get (twins, entry->parent)))
             continue;
         char *name = entry->name ? memory_strdup (entry->name) : NULL;
         if (name)
-            set_name (self, entry, (dfs_at_t){*twin, name});
-        entry->last_parent.inode = entry->parent = *twin;
+            node_table_set_name (self, entry, (dfs_at_t){*twin, name});
+        else if (entry->last_name)
+            node_records_set_name (entry, &(node_t){.inode = *twin}, entry->last_name);
+        entry->parent = *twin;
+        node_records_save (entry);
         free (name);
     }
     pthread_mutex_unlock (&self->lock);

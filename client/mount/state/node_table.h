@@ -66,10 +66,15 @@ typedef struct cached_path {
     char buffer[PATH_MAX];
 } cached_path_t;
 
-/* ROOT is the mounted directory. The kernel caches a name for at most CACHE_NS. */
+/* ROOT is the mounted directory. The kernel caches a name for at most CACHE_NS. The
+ * table starts with the nodes that a previous server has left in shared memory. */
 node_table_t *node_table_new (dfs_t *dfs, const dfs_attr_t *root, uint64_t cache_ns);
 void node_table_destroy (node_table_t **self_p);
 node_t *node_table_root (node_table_t *self);
+/* Iterates like map_next. No other thread may use the table meanwhile. */
+node_t *node_table_next (node_table_t *self, size_t *cursor);
+/* Makes ENFORCED and CHECKS_WALKS of NODE survive a restart. */
+void node_table_save (node_table_t *self, node_t *node);
 
 /* --- references: one for each entry sent to the kernel, and for each local user --- */
 

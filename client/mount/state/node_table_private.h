@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The types that node_table.c shares with node_attr.c. The table's lock protects the
- * maps and the entries. */
+/* The types that node_table.c shares with node_attr.c and node_records.c. The table's
+ * lock protects the maps and the entries. */
 #ifndef CLIENT_MOUNT_STATE_NODE_TABLE_PRIVATE_H
 #define CLIENT_MOUNT_STATE_NODE_TABLE_PRIVATE_H
 
@@ -12,6 +12,8 @@
 typedef struct entry {
     node_t node; /* must be first, because callers get a pointer to it */
     uint64_t refs;
+    struct saved_node *saved;
+    struct saved_name *saved_name; /* holds LAST_NAME */
     /* The last name that the kernel received. NAME is NULL if there is none. */
     uint64_t parent;
     const char *name;
@@ -52,5 +54,17 @@ static inline entry_t *entry_of (node_t *node)
 {
     return (entry_t *)node;
 }
+
+/* The callers of these functions hold the lock. */
+
+/* Adds an entry, which is retired if KEY has a current entry already. */
+entry_t *node_table_add (node_table_t *self, const node_t *key, uint64_t id,
+                         bool retired);
+void node_table_set_name (node_table_t *self, entry_t *entry, dfs_at_t at);
+/* Updates the shared record of ENTRY. */
+void node_records_save (entry_t *entry);
+void node_records_set_name (entry_t *entry, const node_t *parent, const char *name);
+/* Adds the nodes of the previous server. */
+void node_records_restore (node_table_t *self);
 
 #endif

@@ -57,6 +57,7 @@ static void free_file (void *arg)
     lock_owners_clear (&file->owners);
     pthread_mutex_destroy (&file->releasing);
     pthread_rwlock_destroy (&file->changing);
+    shared_free (file->saved);
     free (file);
 }
 
@@ -99,14 +100,14 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
     if (!file) {
         file = memory_zalloc (sizeof *file);
         file->node = node;
-        file->is_new = attr.size == 0;
+        node_table_ref (self->nodes, node);
+        file->saved = saved_file_new (node->id, &attr, dfs_inode_epoch (self->dfs));
         file->file = opened;
         file->validated_at = validated_at;
-        lock_owners_init (&file->owners);
+        lock_owners_init (&file->owners, &file->saved->locked);
         pthread_mutex_init (&file->releasing, NULL);
         pthread_rwlock_init (&file->changing, NULL);
         map_put (self->files, (uintptr_t)node, file);
-        node_table_ref (self->nodes, node);
         node_table_set_open (self->nodes, node, opened, attr.generation);
         opened = NULL;
     }
@@ -151,7 +152,7 @@ static void record_incomplete (open_files_t *self, const open_file_t *file, int 
                                     .lost = code < 0 && !open_file_is_outdated (file),
                                     .outdated = open_file_is_outdated (file),
                                     .reported = file->error_reported,
-                                    .is_new = file->is_new,
+                                    .is_new = file->saved->is_new,
                                     .version = attr.version,
                                     .generation = attr.generation};
     file->node->pages_suspect = true;
@@ -174,6 +175,7 @@ void open_files_put (open_files_t *self, open_file_t *file)
     if (last && (rc < 0 || file->write_error))
         record_incomplete (self, file, rc);
     if (last) {
+        file->saved->node = 0;
         node_table_set_open (self->nodes, node, NULL, 0);
         map_remove (self->files, (uintptr_t)node);
     }
@@ -253,6 +255,7 @@ void open_files_note_write (open_file_t *file, uint64_t end, int code)
     file->changes++;
     file->error_reported = code < 0;
     if (code < 0) {
+        file->saved->changes++;
         file->node->pages_suspect = true;
         file->failed_end = end;
         file->write_error = code;
@@ -291,11 +294,14 @@ int open_files_commit (open_file_t *file, dfs_error_t *err)
                      dfs_error_text (write_error));
     file->dirty_since = 0; /* cleared first, so that a concurrent write sets it again */
     bool rewriting = atomic_exchange (&file->rewriting, false);
-    const bool was_new = rewriting && atomic_exchange (&file->is_new, true);
+    const bool was_new = rewriting && atomic_exchange (&file->saved->is_new, true);
+    const uint64_t covered = file->saved->changes;
     int rc = dfs_file_sync (file->file, NULL, err);
+    if (rc == 0 && !file->write_error)
+        saved_file_note_commit (file->saved, covered);
     file->commit_failed = rc < 0;
     if (rc < 0 && rewriting)
-        file->is_new = was_new;
+        file->saved->is_new = was_new;
     if (rc < 0 && rc != DFS_ESTALE) {
         if (rewriting)
             file->rewriting = true;
@@ -319,7 +325,7 @@ int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use
             rc = file->write_error;
         /* The name of a replaced file leads to the content of another client. */
         const bool replaced = rc == DFS_ESTALE && !dfs_file_lost_locks (file->file);
-        const bool movable = use == FILE_USE_NAME && !file->is_new &&
+        const bool movable = use == FILE_USE_NAME && !file->saved->is_new &&
                              (!file->rewriting || open_file_is_outdated (file));
         if (replaced || (movable && rc != DFS_ECANCELED))
             rc = 0;

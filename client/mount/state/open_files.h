@@ -9,6 +9,7 @@
 #include <sys/queue.h>
 
 #include "client/lib/dfs.h"
+#include "client/mount/state/handles.h"
 #include "client/mount/state/incomplete_files.h"
 #include "client/mount/state/lock_owners.h"
 #include "client/mount/state/name_cache.h"
@@ -17,6 +18,7 @@
 typedef struct open_files open_files_t;
 
 typedef struct open_file {
+    saved_file_t *saved;
     node_t *node;
     dfs_file_t *file;
     unsigned refs;
@@ -42,7 +44,7 @@ typedef struct open_file {
      * until a truncation. */
     atomic_int write_error;
     atomic_ullong failed_end;
-    atomic_bool is_new, error_reported; /* as in file_failure_t */
+    atomic_bool error_reported; /* as in file_failure_t */
     /* The size that the quotas allow, and its monotonic expiry; see request/quota.h. */
     atomic_ullong size_limit, size_limit_until;
     lock_owners_t owners;
@@ -52,6 +54,7 @@ typedef struct open_file {
 /* The state of one open(2), which dup and fork share. */
 typedef struct handle {
     open_file_t *file;
+    uint64_t fh;
     bool writable;
     uint32_t uid;      /* request_t.uid of the open */
     atomic_bool wrote; /* written through this handle since its last commit */
@@ -63,7 +66,12 @@ typedef struct handle {
 
 static inline handle_t *handle_of (uint64_t fh)
 {
-    return (handle_t *)(uintptr_t)fh;
+    return handles_get (fh)->object;
+}
+
+static inline void handle_set_error (handle_t *self, int code)
+{
+    self->error = handles_get (self->fh)->error = code;
 }
 
 /* Returns the error of a failed write if the file is being rewritten, or else 0. */

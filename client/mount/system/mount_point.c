@@ -5,7 +5,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +15,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/io.h"
@@ -50,6 +53,25 @@ int mount_point_check (const char *dir, dfs_error_t *err)
                          dir);
     }
     return 0;
+}
+
+void mount_point_unmount (const char *dir, int device, unsigned major, unsigned minor)
+{
+    const char *const argv[] = {"fusermount3", "-uqz", "--", dir, NULL};
+    struct statx st;
+    pid_t pid;
+    const bool mounted =
+        poll (&(struct pollfd){.fd = device}, 1, 0) <= 0 &&
+        statx (AT_FDCWD, dir, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, 0, &st) == 0 &&
+        st.stx_dev_major == major && st.stx_dev_minor == minor;
+    const int null = open ("/dev/null", O_RDWR | O_CLOEXEC);
+
+    dup2 (null, device); /* no request of the unmount may wait for a reply */
+    close (null);
+    if (mounted && umount2 (dir, MNT_DETACH | UMOUNT_NOFOLLOW) < 0 &&
+        posix_spawnp (&pid, argv[0], NULL, NULL, (char *const *)(uintptr_t)argv,
+                      environ) == 0)
+        waitpid (pid, NULL, 0);
 }
 
 bool mount_point_has_files (const char *dir)

@@ -12,6 +12,9 @@ bool mount_point_find (const char *dir, fstab_entry_t *entry);
 /* Fails if dfs is mounted on DIR. A mount whose process has died is detached instead.
  */
 int mount_point_check (const char *dir, dfs_error_t *err);
+/* Disconnects the FUSE descriptor DEVICE, and unmounts DIR if it still has that device
+ * number. libfuse can unmount only in the process that has mounted. */
+void mount_point_unmount (const char *dir, int device, unsigned major, unsigned minor);
 /* Returns true if DIR is a directory that is not empty. */
 bool mount_point_has_files (const char *dir);
 /* Makes the bare directory DIR immutable, so that not even root can create files in it.

@@ -49,15 +49,17 @@ bool service_manager_in_mount_unit (void)
     return found;
 }
 
-int service_manager_detach (const char *dir, dfs_error_t *err)
+int service_manager_detach (const char *dir, int supervisor, dfs_error_t *err)
 {
     static const char script[] =
         "busctl --quiet call org.freedesktop.systemd1 /org/freedesktop/systemd1 "
         "org.freedesktop.systemd1.Manager StartTransientUnit 'ssa(sv)a(sa(sv))' "
-        "dfs-mount-$PPID.scope fail 4 PIDs au 1 $PPID Description s 'dfs mount' "
+        "dfs-mount-$1.scope fail 4 PIDs au 2 $1 $PPID Description s 'dfs mount' "
         "DefaultDependencies b false IgnoreOnIsolate b true 0";
+    char pid[16];
 
-    if (!has_systemd () || service_manager_in_mount_unit () || run (script, dir))
+    snprintf (pid, sizeof pid, "%d", supervisor);
+    if (!has_systemd () || service_manager_in_mount_unit () || run (script, pid))
         return 0;
     return fail (
         err, DFS_ESYS,

@@ -13,7 +13,7 @@ bool service_manager_in_mount_unit (void);
 /* Moves this process, which serves DIR, out of the control group of a login or a
  * service into its own scope. It then runs until DIR is unmounted, also during a
  * shutdown. */
-int service_manager_detach (const char *dir, dfs_error_t *err);
+int service_manager_detach (const char *dir, int supervisor, dfs_error_t *err);
 /* Makes systemd read /etc/fstab again. */
 int service_manager_reload (dfs_error_t *err);
 /* Mounts the entry of /etc/fstab for DIR. */

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The kernel itself copies the start of a request into shared memory, so no crash can
+ * leave a request that is neither in the kernel's queue nor in a record. */
+#include "client/mount/device.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/uio.h>
+
+#include "client/mount/early_requests.h"
+#include "client/mount/request/entry.h"
+#include "client/mount/request/statx.h"
+
+#define WANTED     (FUSE_HANDLE_KILLPRIV_V2 | FUSE_PARALLEL_DIROPS)
+#define SAVED_SIZE (sizeof (saved_request_t) - sizeof (shared_record_t))
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static map_t *unanswered; /* saved_request_t by the ID of the request */
+
+static void track (saved_request_t *saved)
+{
+    pthread_mutex_lock (&lock);
+    map_put (unanswered, saved->header.unique, saved);
+    pthread_mutex_unlock (&lock);
+}
+
+static ssize_t write_reply (int fd, struct iovec *parts, int n, void *arg)
+{
+    const struct fuse_out_header *header = parts[0].iov_base;
+
+    (void)arg;
+    pthread_mutex_lock (&lock);
+    saved_request_t *saved = map_remove (unanswered, header->unique);
+    pthread_mutex_unlock (&lock);
+    const bool init = saved && saved->header.opcode == FUSE_INIT;
+    if (init && n == 2 && parts[1].iov_len >= FUSE_COMPAT_22_INIT_OUT_SIZE) {
+        const struct fuse_init_in *offer = (const void *)saved->body;
+        ((struct fuse_init_out *)parts[1].iov_base)->flags |= offer->flags & WANTED;
+    }
+    const ssize_t written = statx_write_reply (fd, parts, n);
+    if (saved && !init) {
+        /* In this order, no recorded release can name a handle that was reused. */
+        void *handle =
+            device_is_release (&saved->header) ? handles_get (saved->body[0]) : NULL;
+        shared_free (saved);
+        shared_free (handle);
+    }
+    return written;
+}
+
+bool device_reply (const mount_t *mount, const struct fuse_in_header *request,
+                   int errnum, void *body, size_t size)
+{
+    struct fuse_out_header header = {.len = (uint32_t)(sizeof header + size),
+                                     .error = -errnum,
+                                     .unique = request->unique};
+    struct iovec parts[] = {{&header, sizeof header}, {body, size}};
+
+    return write_reply (fuse_session_fd (mount->session), parts, 2, NULL) >= 0;
+}
+
+static bool uses_lost_handle (const struct fuse_in_header *request)
+{
+    const union {
+        uint64_t fh;
+        struct fuse_getattr_in getattr;
+        struct fuse_setattr_in setattr;
+        struct fuse_copy_file_range_in copy;
+    } *body = (const void *)(request + 1);
+
+    switch (request->opcode) {
+    case FUSE_GETATTR:
+        return body->getattr.getattr_flags & FUSE_GETATTR_FH &&
+               handles_get (body->getattr.fh)->lost;
+    case FUSE_SETATTR:
+        return body->setattr.valid & FATTR_FH && handles_get (body->setattr.fh)->lost;
+    case 53: /* FUSE_COPY_FILE_RANGE_64, from Linux 6.18 on */
+    case FUSE_COPY_FILE_RANGE:
+        return handles_get (body->copy.fh_in)->lost ||
+               handles_get (body->copy.fh_out)->lost;
+    case FUSE_READ:
+    case FUSE_WRITE:
+    case FUSE_FLUSH:
+    case FUSE_FSYNC:
+    case FUSE_RELEASE:
+    case FUSE_GETLK:
+    case FUSE_SETLK:
+    case FUSE_SETLKW:
+    case FUSE_FALLOCATE:
+    case FUSE_LSEEK:
+    case FUSE_READDIR:
+    case FUSE_READDIRPLUS:
+    case FUSE_RELEASEDIR:
+        return handles_get (body->fh)->lost;
+    default:
+        return false;
+    }
+}
+
+static void refuse (mount_t *mount, const struct fuse_in_header *request)
+{
+    const uint64_t *fh = (const void *)(request + 1);
+
+    if ((request->opcode == FUSE_FLUSH || request->opcode == FUSE_FSYNC) &&
+        handles_get (*fh)->writable && mount->incomplete)
+        incomplete_files_note_reported (mount->incomplete,
+                                        node_of (mount, request->nodeid)->inode);
+    mount->counters.failures += !device_is_release (request);
+    device_reply (mount, request, EIO, NULL, 0);
+}
+
+static ssize_t read_device (int fd, char *buf, size_t size)
+{
+    saved_request_t *saved = shared_alloc (sizeof *saved);
+    char *start = (char *)saved + sizeof saved->record;
+    const struct iovec parts[] = {{start, SAVED_SIZE},
+                                  {buf + SAVED_SIZE, size - SAVED_SIZE}};
+
+    shared_publish (saved, SHARED_REQUEST);
+    const ssize_t n = readv (fd, parts, 2);
+    memcpy (buf, start, SAVED_SIZE);
+    if (n > 0 && device_needs_reply (&saved->header))
+        track (saved);
+    else
+        shared_free (saved);
+    return n;
+}
+
+static ssize_t read_request (int fd, void *buf, size_t size, void *mount)
+{
+    const struct fuse_in_header *request = buf;
+    const size_t early = early_requests_take (buf);
+    const ssize_t n = early ? (ssize_t)early : read_device (fd, buf, size);
+
+    if (n < (ssize_t)sizeof *request)
+        return n;
+    handles_request = request->unique;
+    statx_convert_request (buf);
+    if (!uses_lost_handle (request))
+        return n;
+    refuse (mount, request);
+    errno = EINTR; /* libfuse reads the next request */
+    return -1;
+}
+
+int device_attach (struct fuse_session *session, int fd)
+{
+    static const struct fuse_custom_io io = {.read = read_request,
+                                             .writev = write_reply};
+
+    unanswered = map_new (0);
+    return fuse_session_custom_io (session, &io, fd);
+}
+
+/* The kernel ignores the reply, unless it still waits for it. */
+void device_resume (mount_t *mount)
+{
+    saved_request_t **all = shared_list (SHARED_REQUEST);
+
+    for (size_t i = 0; all[i]; i++)
+        if (all[i]->header.opcode == FUSE_INIT) {
+            track (all[i]);
+            fuse_session_process_buf (
+                mount->session,
+                &(struct fuse_buf){.mem = &all[i]->header, .size = SAVED_SIZE});
+        }
+    free (all);
+}
+
+void device_fail_requests (const mount_t *mount)
+{
+    saved_request_t **all = shared_list (SHARED_REQUEST);
+    saved_file_t **files = shared_list (SHARED_FILE);
+    saved_handle_t **handles = shared_list (SHARED_HANDLE);
+
+    for (size_t i = 0; all[i]; i++) {
+        const struct fuse_in_header request = all[i]->header;
+        if (request.opcode == FUSE_INIT)
+            continue;
+        if (!request.unique || !device_needs_reply (&request)) {
+            shared_free (all[i]);
+            continue;
+        }
+        /* The kernel keeps a refused page of a mapping, and considers it clean. */
+        for (size_t k = 0; request.opcode == FUSE_WRITE && files[k]; k++)
+            files[k]->changes += files[k]->node == request.nodeid;
+        track (all[i]);
+        const bool waited = device_reply (mount, &request, EIO, NULL, 0);
+        for (size_t k = 0; waited && handles[k]; k++)
+            if (handles[k]->request == request.unique)
+                shared_free (handles[k]);
+    }
+    free (handles);
+    free (files);
+    free (all);
+}

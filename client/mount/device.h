@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Wraps the reads and writes of libfuse on the FUSE device. The wrappers keep each
+ * unanswered request in shared memory, and refuse the requests for lost handles.
+ *
+ * They also enable two kernel features that libfuse 3.14 does not negotiate. With
+ * FUSE_HANDLE_KILLPRIV_V2, the mount clears the set-user-ID bit itself
+ * (request/setid.h). Without FUSE_PARALLEL_DIROPS, the lookups in one directory wait
+ * for each other in the kernel, where no signal can end the wait. */
+#ifndef CLIENT_MOUNT_DEVICE_H
+#define CLIENT_MOUNT_DEVICE_H
+
+#include <linux/fuse.h>
+
+#include "client/mount/mount.h"
+
+/* The start of a request. The record of INIT is never freed. */
+typedef struct saved_request {
+    shared_record_t record;
+    struct fuse_in_header header; /* zeroed until a request arrives */
+    uint64_t body[8];
+} saved_request_t;
+
+/* Makes SESSION use the device FD. Returns 0 or a negative errno. */
+int device_attach (struct fuse_session *session, int fd);
+/* Repeats the kernel's INIT request, which a previous server has received. */
+void device_resume (mount_t *mount);
+/* Answers the requests of a dead server with EIO. */
+void device_fail_requests (const mount_t *mount);
+/* Replies to REQUEST without libfuse. Returns false with errno set on failure. */
+bool device_reply (const mount_t *mount, const struct fuse_in_header *request,
+                   int errnum, void *body, size_t size);
+
+static inline bool device_is_release (const struct fuse_in_header *request)
+{
+    return request->opcode == FUSE_RELEASE || request->opcode == FUSE_RELEASEDIR;
+}
+
+static inline bool device_needs_reply (const struct fuse_in_header *request)
+{
+    return request->opcode != FUSE_FORGET && request->opcode != FUSE_BATCH_FORGET &&
+           request->opcode != FUSE_INTERRUPT;
+}
+
+#endif

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A file that cannot continue keeps its node, with the kernel's pages and the lost
+ * handles. Its name gets a new node, so none of those pages can reach the cluster. */
+#include "client/mount/recovery.h"
+
+#include <stdlib.h>
+
+#include "client/mount/connector.h"
+#include "client/mount/handlers/handlers.h"
+#include "client/mount/handlers/stats.h"
+#include "client/mount/request/entry.h"
+#include "client/mount/request/history_reader.h"
+#include "client/mount/request/invalidate.h"
+#include "common/log.h"
+#include "common/memory.h"
+
+typedef struct recovery {
+    mount_t *mount;
+    bool crashed;
+    bool offline;         /* a request has timed out, and no other one waits again */
+    open_file_t **opened; /* each with a reference, until its handles have theirs */
+    size_t n_opened, cap_opened;
+} recovery_t;
+
+dfs_t *recovery_connect (const dfs_options_t *options, dfs_error_t *err)
+{
+    session_state_t *session = &shared_header ()->session;
+    saved_file_t **files = shared_list (SHARED_FILE);
+    uint64_t *inodes = NULL;
+    size_t n = 0, cap = 0;
+
+    for (; files[n]; n++) {
+        ARRAY_GROW (inodes, cap, n);
+        inodes[n] = files[n]->inode;
+    }
+    if (!shared_header ()->root) /* no server has used the session */
+        *session = (session_state_t){0};
+    const int rc = client_end_session (options, session, inodes, n, err);
+    free (inodes);
+    free (files);
+    return rc < 0 ? NULL : client_open_session (options, session, err);
+}
+
+static bool succeeded (recovery_t *self, int rc)
+{
+    self->offline |= rc < 0 && !connector_is_refusal (rc);
+    return rc >= 0;
+}
+
+static void lose_file (const mount_t *mount, node_t *node, const char *reason)
+{
+    char quoted_path[512], quoted_reason[600];
+    char *path = node_table_path (mount->nodes, node, shared_header ()->target);
+    char *line = memory_printf (
+        "open_file_lost path=%s err=%s",
+        log_quote (quoted_path, sizeof quoted_path, path ? path : "unknown"),
+        log_quote (quoted_reason, sizeof quoted_reason, reason));
+
+    mount->dfs_options->log (LOG_ERROR, line, mount->dfs_options->log_arg);
+    node_table_retire (mount->nodes, node);
+    free (line);
+    free (path);
+}
+
+/* A program may sync or rename the file through another descriptor or by its name. */
+static void record_loss (recovery_t *self, node_t *node, const saved_file_t *saved)
+{
+    dfs_attr_t attr;
+    const bool known =
+        !self->offline &&
+        succeeded (self, dfs_at_stat (self->mount->dfs, at_name (node, ""), false,
+                                      &attr, NULL));
+
+    incomplete_files_add (self->mount->incomplete, node,
+                          (file_failure_t){.code = DFS_EIO,
+                                           .lost = true,
+                                           .is_new = saved->is_new,
+                                           .version = known ? attr.version : UINT64_MAX,
+                                           .generation = saved->generation});
+}
+
+static void restore_file (recovery_t *self, node_t *node, const saved_file_t *saved)
+{
+    mount_t *mount = self->mount;
+    const dfs_attr_t attr = {.inode = saved->inode,
+                             .generation = saved->generation,
+                             .key_id = saved->key_id};
+    dfs_error_t err = {.text = "the cluster is not available"};
+    dfs_file_t *file;
+
+    if (self->crashed && saved->changes != saved->committed) {
+        record_loss (self, node, saved);
+        lose_file (mount, node, "its last changes may not be stored");
+    } else if (self->crashed && saved->locked) {
+        lose_file (mount, node, "its locks have ended");
+        return; /* without its pages, a program that maps it would get SIGBUS */
+    } else if (saved->epoch != dfs_inode_epoch (mount->dfs))
+        lose_file (mount, node, "the metadata was restored from a backup");
+    else if (self->offline ||
+             !succeeded (self, file_reopen (mount->dfs, &attr, &file, &err)))
+        lose_file (mount, node, err.text);
+    else {
+        ARRAY_GROW (self->opened, self->cap_opened, self->n_opened);
+        self->opened[self->n_opened] =
+            open_files_add (mount->open_files, node, file, 0);
+        self->opened[self->n_opened++]->saved->is_new = saved->is_new;
+    }
+    invalidate_content (mount, node);
+}
+
+static bool restore_file_handle (const recovery_t *self, const node_t *node,
+                                 saved_handle_t *saved)
+{
+    open_file_t *file = open_files_find (self->mount->open_files, node);
+    dfs_attr_t attr;
+
+    if (!file)
+        return false;
+    dfs_file_stat (file->file, &attr, NULL);
+    /* A file without a name has ended with the session. The history serves its readers.
+     */
+    if (self->crashed && saved->writable && attr.nlink == 0) {
+        open_files_put (self->mount->open_files, file);
+        return false;
+    }
+    handle_t *handle = saved->object = memory_alloc (sizeof *handle);
+    *handle = (handle_t){.file = file,
+                         .fh = saved->record.id,
+                         .writable = saved->writable,
+                         .uid = saved->uid,
+                         .error = saved->error};
+    return true;
+}
+
+static bool restore_handle (recovery_t *self, saved_handle_t *saved)
+{
+    request_t request = {.mount = self->mount,
+                         .node = node_of (self->mount, saved->node),
+                         .uid = saved->uid};
+
+    if (saved->lost || !request.node || (self->offline && request.node->origin.time_id))
+        return false;
+    if (saved->kind == HANDLE_FILE)
+        return restore_file_handle (self, request.node, saved);
+    if (saved->kind == HANDLE_STATS)
+        return (saved->object = stats_render (self->mount)) != NULL;
+    return succeeded (self, saved->kind == HANDLE_HISTORY
+                                ? history_open_handle (&request, &saved->object)
+                                : readdir_open_handle (&request, true, &saved->object));
+}
+
+void recovery_restore (mount_t *mount, bool crashed)
+{
+    recovery_t self = {.mount = mount, .crashed = crashed};
+    saved_file_t **files = shared_list (SHARED_FILE);
+    saved_handle_t **handles = shared_list (SHARED_HANDLE);
+    node_t *node;
+
+    for (size_t cursor = 0; (node = node_table_next (mount->nodes, &cursor));) {
+        history_reader_adopt (mount->history, node->origin);
+        invalidate_attr (mount, node);
+    }
+    for (size_t i = 0; files[i]; i++)
+        if ((node = node_of (mount, files[i]->node)))
+            restore_file (&self, node, files[i]);
+    for (size_t i = 0; handles[i]; i++)
+        handles[i]->lost = !restore_handle (&self, handles[i]);
+    for (size_t i = 0; files[i]; i++) {
+        node = node_of (mount, files[i]->node);
+        shared_free (files[i]);
+        if (node)
+            node_table_put (mount->nodes, node, 1);
+    }
+    for (size_t i = 0; i < self.n_opened; i++)
+        open_files_put (mount->open_files, self.opened[i]);
+    free (self.opened);
+    free (handles);
+    free (files);
+}

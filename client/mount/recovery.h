@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Rebuilds the open files and the handles of a previous server from shared memory. Each
+ * step can be repeated after another crash. */
+#ifndef CLIENT_MOUNT_RECOVERY_H
+#define CLIENT_MOUNT_RECOVERY_H
+
+#include "client/mount/mount.h"
+
+/* Ends the broker session of a dead server, if there is one, and opens a new one. */
+dfs_t *recovery_connect (const dfs_options_t *options, dfs_error_t *err);
+/* Runs in the main thread before the FUSE loop. If the previous server has CRASHED, the
+ * handles of its dirty and locked files are lost. */
+void recovery_restore (mount_t *mount, bool crashed);
+
+#endif
