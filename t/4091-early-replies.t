@@ -87,6 +87,16 @@ test_expect_success 'a new mount ends the condition' '
     wait_until 60 eval "! reports_loss"
 '
 
+test_expect_success 'after a crash of the mount, fsync still waits for its early replies' '
+    waits "mount_crash mnt && sync mnt/other"
+'
+
+test_expect_success 'a crash of the mount hides no loss of the brokers, and neither does a second one' '
+    unsynced mnt/work/lost && mount_crash mnt && kill_brokers b1 b2 b3 && rm fault && early_start b1 b2 b3 &&
+    wait_until 60 reports_loss && ! sync mnt && mount_crash mnt && ! sync mnt && ! mkdir mnt/stray &&
+    umount mnt && wait_until 60 eval "! mount_pid mnt" && mount_at mnt close=replicated && wait_until 60 eval "! reports_loss"
+'
+
 test_expect_success 'a default mount that loses a lock refuses only the writes under that lock' '
     (
         exec 7>>plain/other/doc && lose_change mnt/work/lost "flock 7" && mkdir plain/other/later &&

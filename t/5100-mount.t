@@ -195,7 +195,7 @@ test_expect_success FUSE 'told to end, it commits what a program still has open'
 '
 
 test_expect_success FUSE 'unmounted is unmounted; kill -9 loses nothing that was closed' '
-    echo safe >a/safe && kill -9 $(mount_pid a) && { umount -l a || :; } && test "$(cat b/safe)" = safe && umount b && test -z "$(ls -A b)" &&
+    echo safe >a/safe && mount_kill a && { umount -l a || :; } && test "$(cat b/safe)" = safe && umount b && test -z "$(ls -A b)" &&
     cluster_down c
 '
 

@@ -43,9 +43,9 @@ test_expect_success FUSE 'who reads what another machine removes reads on; who w
 '
 
 test_expect_success FUSE 'a file that is written anew is never empty, not even when the mount is killed' '
-    mkdir k && mount_at k && echo old >k/saved && pid=$(mount_pid k) &&
+    mkdir k && mount_at k && echo old >k/saved &&
     { perl -MPOSIX -e "open F, q(>k/saved); syswrite F, q(new); open G, q(>begun); pause" & } && writer=$! && wait_until 30 test -e begun &&
-    kill -9 $pid && kill $writer && { wait $writer || :; } && { umount -l k || :; } && test "$(cat b/saved)" = old
+    mount_kill k && kill $writer && { wait $writer || :; } && { umount -l k || :; } && test "$(cat b/saved)" = old
 '
 
 test_expect_success FUSE 'times of access are as somebody set them' '

@@ -40,6 +40,11 @@ test_expect_success SAMBA,SMB 'an office starts a file server' '
     echo lock >owner && for name in one two three; do head -c 300000 /dev/urandom >$name || return 1; done
 '
 
+test_expect_success SAMBA,SMB 'kills of the mount lose no acknowledged upload, and Samba needs no restart' '
+    office_mount witness cache=0s && mkdir $share/kills && crash_search /srv/office $share/kills witness/files/kills --smb=kills &&
+    rm -r $share/kills && umount witness && samba_kill && wait_until 60 umount /srv/office && samba_mount && samba_up
+'
+
 test_expect_success SAMBA,SMB 'two people save a document in turns, and the history names them' '
     smb anna "put one report.docx" && owner_is /office/files/report.docx anna && dfs-client snapshot create monday &&
     smb ben "$(save_commands two report.docx)" && owner_is /office/files/report.docx ben && reads anna REPORT.DOCX two &&
@@ -136,7 +141,8 @@ test_expect_success SAMBA,SMB 'one connection keeps saving while the leader and 
 
 test_expect_success SAMBA,SMB 'a standby serves the same files and Windows ACLs after a crash' '
     cacls anna report.docx --set-security-info=4 --add "ACL:FILES\\carl:ALLOWED/0/READ" && cacls anna report.docx >expected &&
-    tar -C /var/lib/samba -cf accounts.tar . && samba_kill && end_job $samba_mount_pid KILL && umount -l /srv/office &&
+    tar -C /var/lib/samba -cf accounts.tar . && samba_kill && kill_together $(pgrep -P $samba_mount_pid) $samba_mount_pid &&
+    ! wait $samba_mount_pid && umount -l /srv/office &&
     find /var/lib/samba /var/cache/samba /run/samba -mindepth 1 -delete && tar -C /var/lib/samba -xf accounts.tar &&
     samba_mount && samba_up && cacls anna report.docx >actual && test_cmp expected actual &&
     reads carl report.docx three && smb ben "$(save_commands one report.docx)"

@@ -32,7 +32,7 @@ test_expect_success FUSE 'without a cluster, only a background mount starts, and
     dfs-cluster stop c && test_expect_code 6 dfs-mount -o wait=200ms short &&
     late /open short ,wait=200ms && mountpoint short && df short &&
     test_must_fail touch short/file 2>err && grep "Input/output error" err &&
-    umount short && test -z "$(ls -A short)" && wait_until 60 eval "! mount_pid short"
+    umount short && test -z "$(ls -A short)" && wait_until 60 eval "! mount_pid short && ! supervisor_pid short"
 '
 
 test_expect_success FUSE 'a waiting program can be killed, and the provisional mode cannot be stored' '
@@ -59,7 +59,7 @@ test_expect_success FUSE 'a remount switches between ro and rw, and cannot add p
 '
 
 test_expect_success FUSE 'a second mount is refused, unless the process of the first has died' '
-    ln -s m link && test_expect_code 4 dfs-mount /open link/ && kill -9 $(mount_pid m) && wait_until 60 eval "! stat -f m" &&
+    ln -s m link && test_expect_code 4 dfs-mount /open link/ && mount_kill m && wait_until 60 eval "! stat -f m" &&
     test_must_fail touch m/lost && dfs-mount /open m/ && cat m/file && umount m && ! mountpoint m
 '
 

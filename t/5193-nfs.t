@@ -36,7 +36,7 @@ server_up () {
 }
 # The standby mounts first, so that it has another device number.
 switch_servers () {
-    office_mount "${active}2" ganesha && kill -KILL "$(mount_pid "$active")" && end_job "$server" KILL && umount "$active" && server_up "${active}2"
+    office_mount "${active}2" ganesha && mount_kill "$active" && end_job "$server" KILL && umount "$active" && server_up "${active}2"
 }
 kill_nodes () {
     victim=$(who_leads) && dfs-cluster kill c "$victim" KILL && dfs-cluster kill c w1 KILL

@@ -37,6 +37,12 @@ t_lib_otherhost_so_LDFLAGS = $(preload_flags)
 check_PROGRAMS += t/lib/badentry.so
 t_lib_badentry_so_SOURCES = t/lib/badentry.c
 t_lib_badentry_so_LDFLAGS = $(preload_flags)
+if FUSE
+check_PROGRAMS += t/lib/planted_mount
+t_lib_planted_mount_LDADD = $(client_dfs_mount_OBJECTS) $(client_dfs_mount_LDADD)
+t_lib_planted_mount_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=recovery_restore
+EXTRA_t_lib_planted_mount_DEPENDENCIES = client/dfs-mount$(EXEEXT)
+endif
 check_PROGRAMS += t/mount/badfeed.so
 t_mount_badfeed_so_SOURCES = t/mount/badfeed.c
 t_mount_badfeed_so_LDADD = msgs/libmsgs.a $(PROTOBUF_C_LIBS) $(ZMQ_LIBS)

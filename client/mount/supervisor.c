@@ -41,7 +41,7 @@ static struct {
     int ready;   /* the result of daemonize */
 } self = {.device = -1, .channel = -1, .ready = -1};
 
-static void log_event (const char *event, pid_t pid, const char *reason)
+static void log_death (const char *event, pid_t pid, const char *reason)
 {
     char path[512];
     char *line = memory_printf ("%s path=%s pid=%d reason=\"%s\"", event,
@@ -318,7 +318,7 @@ static void restart (pid_t server, int status)
         WIFSIGNALED (status) ? strsignal (WTERMSIG (status)) : "Exited";
 
     if (shared->partial || crashes_too_often (status)) {
-        log_event ("mount_abandoned", server, reason);
+        log_death ("mount_abandoned", server, reason);
         if (fstab_has_option (self.options->list, "auto_unmount"))
             unmount ();
         _exit (1);
@@ -327,7 +327,7 @@ static void restart (pid_t server, int status)
     const pid_t next = supervisor_spawn (OWN_PROGRAM, ROLE_RESTART);
     if (next > 0) {
         shared->server = next;
-        log_event ("mount_restarted", server, reason);
+        log_death ("mount_restarted", server, reason);
     } else
         sleep (1); /* the next round counts another crash */
 }
@@ -410,7 +410,7 @@ static void *replace_supervisor (void *arg)
         const pid_t next = supervisor_spawn (OWN_PROGRAM, ROLE_SUPERVISOR);
         if (next > 0) {
             shared->supervisor = next;
-            log_event ("supervisor_restarted", pid, "Ended");
+            log_death ("supervisor_restarted", pid, "Ended");
         } else
             sleep (1);
     }

@@ -106,9 +106,15 @@ class Node(Program):
     def has_exited(self):
         return self.process is not None and self.process.returncode is not None
 
+    def pid(self):
+        return self.process.pid
+
+    def send(self, number):
+        self.process.send_signal(number)
+
     def stop(self, kill=False):
         if self.process:
-            self.process.send_signal(signal.SIGKILL if kill else signal.SIGTERM)
+            self.send(signal.SIGKILL if kill else signal.SIGTERM)
             require(eventually(self.has_exited), f"{self.name} does not stop")
             self.process = None
 
@@ -135,6 +141,15 @@ class Mount(Node):
         os.makedirs(self.name, exist_ok=True)
         super().start()
         require(eventually(lambda: os.path.ismount(self.name)), "dfs-mount does not start")
+
+    def pid(self):
+        """Returns the ID of the serving process."""
+        return int(run("pgrep", "-P", self.process.pid).stdout)
+
+    def send(self, number):
+        """Signals the server together with its supervisor."""
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, number)
 
 
 class Cluster:

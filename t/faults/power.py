@@ -97,8 +97,8 @@ class Rack(Cluster):
         self.hits: collections.Counter[str] = collections.Counter()
 
     def send(self, name: str, number: int) -> None:
-        if process := self.nodes[name].process:
-            process.send_signal(number)
+        if self.nodes[name].process:
+            self.nodes[name].send(number)
 
     def cut(self, names: list[str]) -> None:
         """The programs are paused first, so that none can react to the loss of its disk."""

@@ -19,7 +19,7 @@ SLACK = {"RssAnon": 8192, "Threads": 2, "descriptors": 8}
 
 
 def measure(node):
-    process = Path(f"/proc/{node.process.pid}")
+    process = Path(f"/proc/{node.pid()}")
     status = dict(re.findall(r"(RssAnon|Threads):\s*(\d+)", (process / "status").read_text()))
     return {"descriptors": len(os.listdir(process / "fd")), **{key: int(value) for key, value in status.items()}}
 

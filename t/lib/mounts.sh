@@ -78,10 +78,22 @@ supervisor_pid () {
 mount_pid () {
     pgrep -l -f "dfs-mount .*$PWD/$1\$" | sed -n 's/ dfs-mount$//p' | grep .
 }
+# mount_crash DIR [supervisor_pid]: kills one process, and waits for its replacement.
+mount_crash () {
+    mount_victim=$(${2:-mount_pid} "$1") && kill -KILL "$mount_victim" &&
+        wait_until 60 eval "${2:-mount_pid} $1 | grep -vx $mount_victim"
+}
+# crash_search MOUNT DIRECTORY WITNESS [OPTION…]: runs t/mount/crash_search.py.
+crash_search () {
+    mount_kills=${DFS_LONG:+20}
+    python3 -BS "$srcdir/t/mount/crash_search.py" "$@" "${DFS_SEED:-1}" "${mount_kills:-4}"
+}
 # mount_kill DIR: kills both processes, as a power cut does. Neither can replace the other.
 mount_kill () {
-    set -- "$(mount_pid "$1")" "$(supervisor_pid "$1")" && kill -STOP "$@" &&
-        wait_until 60 eval "! ps -L -o state= -p $1,$2 | grep -q '[RS]'" && kill -KILL "$@"
+    kill_together "$(mount_pid "$1")" "$(supervisor_pid "$1")"
+}
+kill_together () { # PID PID
+    kill -STOP "$@" && wait_until 60 eval "! ps -L -o state= -p $1,$2 | grep -q '[RS]'" && kill -KILL "$@"
 }
 
 # helper_prereq: lets mount(8) find dfs-mount, in this mount namespace only. Sets HELPER.

@@ -5,6 +5,8 @@
 #ifndef CLIENT_LIB_FILE_LOCK_H
 #define CLIENT_LIB_FILE_LOCK_H
 
+#include "client/lib/dfs.h"
+
 struct dfs;
 
 struct lock_table *lock_table_new (void);

@@ -19,7 +19,11 @@ spawn () { # NAME HOST COMMAND…
 }
 halt () { # NAME…
     local name
-    for name; do kill -9 "${PID[$name]}"; done 2>/dev/null
+    for name; do # a mount has two processes, each of which would replace the other
+        pids="$(pgrep -x -P "${PID[$name]}" dfs-mount || :) ${PID[$name]}"
+        kill -STOP $pids
+        kill -9 $pids
+    done 2>/dev/null
     for name; do wait "${PID[$name]}"; unset "PID[$name]"; done 2>/dev/null
 }
 die () { echo "failed: $*" >&2; exit 1; }

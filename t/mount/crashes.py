@@ -1,0 +1,171 @@
+# SPDX-License-Identifier: MPL-2.0
+"""usage: crashes.py CASE. Kills the mount ./a under open files; ./b is a second mount with cache=0s.
+
+A case starts no program while it has a dirty file, because the close of an inherited descriptor would commit that file."""
+import contextlib
+import ctypes
+import errno
+import fcntl
+import mmap
+import os
+import signal
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any, Callable
+
+A, B = Path("a").absolute(), Path("b").absolute()
+
+
+def until(condition: Callable[[], Any]) -> Any:
+    deadline = time.monotonic() + 240
+    while not (result := condition()):
+        assert time.monotonic() < deadline, "the condition stays false"
+        time.sleep(0.05)
+    return result
+
+
+def find(mount: str, supervisor: bool) -> int:
+    """Returns the ID of a process of MOUNT in this mount namespace, or 0."""
+    names = ["dfs-supervisor\n"] if supervisor else ["dfs-mount\n", "planted_mount\n"]
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if ((process / "comm").read_text() in names and (process / "ns/mnt").samefile("/proc/self/ns/mnt")
+                    and (process / "cmdline").read_text().endswith(f"\0{mount}\0")):
+                return int(process.name)
+    return 0
+
+
+def kill(mount: str = str(A), supervisor: bool = False) -> None:
+    """Returns when the replacement serves."""
+    old = until(lambda: find(mount, supervisor))
+    os.kill(old, signal.SIGKILL)
+    until(lambda: find(mount, supervisor) not in (0, old))
+    os.listdir(mount)
+
+
+def fails(call: Callable[..., Any], *arguments: Any) -> None:
+    try:
+        call(*arguments)
+    except OSError as error:
+        assert error.errno == errno.EIO, error
+    else:
+        raise AssertionError(f"{call.__name__} has succeeded")
+
+
+def opened(name: str, flags: int = os.O_RDWR) -> int:
+    (A / name).write_bytes(b"old")
+    return os.open(A / name, flags)
+
+
+def clean() -> None:
+    reader, writer, log = opened("read", os.O_RDONLY), opened("synced"), opened("log", os.O_WRONLY | os.O_APPEND)
+    replaced, stats = opened("replaced", os.O_RDONLY), os.open(A / ".dfs-stats", os.O_RDONLY)
+    subprocess.run(["dfs-client", "put", "-", "/replaced"], input=b"other", check=True)
+    fcntl.flock(writer, fcntl.LOCK_EX)
+    fcntl.flock(writer, fcntl.LOCK_UN)
+    os.write(writer, b"one")
+    os.fsync(writer)
+    os.fchmod(writer, 0o600)
+    kill()
+    kill()
+    os.unlink(A / "read")
+    assert os.read(reader, 9) == os.read(replaced, 9) == b"old" and (A / "replaced").read_bytes() == b"other" and os.read(stats, 9)
+    for fd in writer, log:
+        os.write(fd, b"two")
+        os.close(fd)
+    assert (B / "synced").read_bytes() == b"onetwo" and (B / "log").read_bytes() == b"oldtwo"
+
+
+def listing() -> None:
+    names = [f"{number:0200}" for number in range(60)]
+    (A / "many").mkdir()
+    for name in names:
+        os.mknod(A / "many" / name)
+    fd, buffer = os.open(A / "many", os.O_RDONLY), ctypes.create_string_buffer(4096)
+    assert ctypes.CDLL(None).getdents64(fd, buffer, 4096) > 0
+    first = [name for name in names if name.encode() in buffer.raw]
+    os.unlink(A / "many" / first[0])
+    kill()
+    assert first + os.listdir(fd) == names
+
+
+def dirty() -> None:
+    writer, reader = opened("dirty"), os.open(A / "dirty", os.O_RDONLY)
+    (A / "good").write_bytes(b"good")
+    os.write(writer, b"new")
+    for _ in range(2):
+        kill()
+        with open(A / "dirty", "rb") as later:
+            assert later.read() == b"old"
+            for fd in later.fileno(), writer, reader:
+                fails(os.fsync, fd)
+    fails(os.write, writer, b"more")
+    fails(os.ftruncate, writer, 0)
+    fails(os.close, writer)
+    fails(os.rename, A / "dirty", A / "good")
+    assert (B / "dirty").read_bytes() == b"old"
+    os.fsync(opened("dirty"))
+    os.rename(A / "dirty", A / "good")
+
+
+def truncated() -> None:
+    files = {"emptied": opened("emptied", os.O_RDWR | os.O_TRUNC), "cut": opened("cut"), "grown": opened("grown")}
+    os.ftruncate(files["cut"], 1)
+    os.posix_fallocate(files["grown"], 0, 100)
+    kill()
+    for name, fd in files.items():
+        fails(os.close, fd)
+        assert (A / name).read_bytes() == b"old"
+
+
+def mapped() -> None:
+    kept, fd = mmap.mmap(opened("kept"), 3), opened("stale")
+    stale = mmap.mmap(fd, 3)
+    fcntl.flock(fd, fcntl.LOCK_EX)
+    kept[:] = stale[:] = b"new"
+    kill()
+    with open(A / "stale", "r+b") as later, mmap.mmap(later.fileno(), 3) as fresh:
+        fails(stale.flush)
+        assert fresh[:] == b"old"
+    assert (B / "stale").read_bytes() == b"old"
+    try:
+        kept.flush()
+    except OSError:  # A sync(2) elsewhere on the machine has passed the page to the dead process.
+        assert "/kept err=\"its last changes" in Path("a.log").read_text()
+    else:
+        assert (B / "kept").read_bytes() == b"new"
+
+
+def locked() -> None:
+    whole, part, waiter = opened("whole"), opened("part"), opened("awaited")
+    fcntl.flock(whole, fcntl.LOCK_EX)
+    fcntl.lockf(part, fcntl.LOCK_SH, 1)
+    with ThreadPoolExecutor() as pool, open(B / "awaited") as holder:
+        fcntl.flock(holder, fcntl.LOCK_EX)
+        waiting = pool.submit(fcntl.flock, waiter, fcntl.LOCK_EX)
+        until(lambda: any("request_wait" in path.read_text() for path in Path("/proc/self/task").glob("*/wchan")))
+        os.listdir(A)  # the mount reads its requests in order
+        kill()
+        fails(waiting.result)
+    for fd in whole, part:
+        fails(os.write, fd, b"new")
+    fcntl.flock(os.open(A / "whole", os.O_RDWR), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    fcntl.lockf(os.open(B / "part", os.O_RDWR), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    fcntl.flock(waiter, fcntl.LOCK_EX)
+
+
+def unlinked() -> None:
+    writer, reader = opened("scratch"), opened("program", os.O_RDONLY)
+    os.unlink(A / "scratch")
+    os.unlink(A / "program")
+    kill()
+    fails(os.write, writer, b"new")
+    fails(os.fsync, writer)
+    assert os.read(reader, 9) == b"old"
+
+
+if __name__ == "__main__":
+    globals()[sys.argv[1]]()
