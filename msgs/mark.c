@@ -84,6 +84,8 @@ int mark_read (const char *dir, mark_t *mark, dfs_error_t *err)
     int rc = mark_path (path, sizeof path, dir, err);
     if (rc < 0)
         return rc;
+    if (access (path, F_OK) < 0 && errno == EIO)
+        return fail_errno (err, "cannot read %s", path);
     if (access (dir, F_OK) < 0)
         return fail (err, DFS_ENOTMARKED, "%s does not exist (" HINT ")", dir);
     if (access (path, F_OK) < 0)

@@ -70,6 +70,14 @@ test_expect_success 'the objects are found again after the worker has moved with
     take_over cold && wait_until 60 status_is health ok && reads_back /new
 '
 
+test_expect_success 'replace takes over after the loss of the data directory, but only on request' '
+    dfs-cluster stop c cold && rm -r c/data/cold && dfs-cluster replace --apply c cold >out && grep -e --take-over out &&
+    dfs-cluster replace --take-over c cold >out && grep "take over http" out && is_fenced c "another data directory" &&
+    dfs-cluster replace --take-over --apply c cold && wait_until 60 status_is health ok &&
+    dfs-cluster stop c cold && rm -r c/data/cold && dfs-cluster replace --take-over --apply c cold &&
+    wait_until 60 status_is health ok && reads_back /new && test_expect_code 2 dfs-cluster replace --take-over c w1
+'
+
 test_expect_success 'remove-worker names the objects that remain' '
     dfs-cluster remove-worker --dry-run c cold >out && grep "would give up" out && ! grep "delete them" out &&
     dfs-client admin drain cold && wait_until 60 sh -c "dfs-cluster remove-worker c cold >out" &&

@@ -14,6 +14,7 @@
 #include "common/metrics/metrics_server.h"
 #include "config.h"
 #include "msgs/auth/node_files.h"
+#include "msgs/config/disk_guard.h"
 #include "msgs/mark.h"
 #include "msgs/node.h"
 #include "worker/bucket/bucket.h"
@@ -227,8 +228,9 @@ static int recheck (void *arg, dfs_error_t *err)
 
     if (!fresh)
         return err->code;
-    const cluster_bucket_t *bucket = &cluster_worker (fresh, self->node->name)->bucket;
-    int rc = bucket->url ? bucket_check (bucket, err) : DFS_OK;
+    const cluster_node_t *node = cluster_worker (fresh, self->node->name);
+    int rc = node->bucket.url ? bucket_check (&node->bucket, err)
+                              : disk_guard_kept (fresh, node, err);
     cluster_destroy (&fresh);
     return rc < 0 ? rc : recheck_disks (self, err);
 }
@@ -238,13 +240,15 @@ static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t
 {
     metrics_server_t *figures = NULL;
     char ready_path[4200];
-    dfs_error_t err = {0};
+    dfs_error_t err = {0}, why;
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);
     watched_t watched = {.cluster = cluster, .node = node, .worker = worker};
     recheck_disks (&watched, &err);
     recheck_set (recheck, &watched);
     int rc = io_mkdir (cluster->run_dir, 0755, &err);
+    if (disk_guard_record (cluster, node, NULL, &why) < 0)
+        log_warn ("disks_not_recorded", "err=\"%s\"", why.text);
     if (rc == DFS_OK || rc == DFS_EEXIST)
         rc = metrics_server_start (&figures, node->metrics, families, &err);
     if (rc == DFS_OK)
@@ -338,7 +342,7 @@ static int with_config (const cluster_t *cluster, const options_t *options,
     int status = 0;
     if (node->bucket.url)
         worker_set_store (worker, bucket_open);
-    if (worker_check (worker, &err) < 0 ||
+    if (worker_check (worker, &err) < 0 || disk_guard_kept (cluster, node, &err) < 0 ||
         (node->bucket.url && bucket_check (&node->bucket, &err) < 0))
         status = refuse_start (cluster, node, &err);
     else if (!options->common.check)

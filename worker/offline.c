@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/config/disk_guard.h"
 #include "msgs/mark.h"
 #include "worker/bucket/bucket.h"
 #include "worker/offline.h"
@@ -167,7 +168,9 @@ int offline_format (const cluster_t *cluster, const cluster_node_t *node,
                      node->name, cluster->path);
     if (dry_run)
         return preview_format (cluster, own, err);
-    int rc = store_format (own, cluster->id, node->name, force, err);
+    int rc = disk_guard_mounted (cluster, node, own, 0, err);
+    if (rc == DFS_OK)
+        rc = store_format (own, cluster->id, node->name, force, err);
     if (rc == DFS_OK)
         printf ("labeled %s: worker %s will use it after its next start\n", own,
                 node->name);

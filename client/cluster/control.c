@@ -88,9 +88,9 @@ int verb_restart (tool_call_t *call)
     nodes_t *nodes = choose_nodes (call);
     unsigned stop_ms = args->wait_ms ? args->wait_ms : LIFECYCLE_STOP_MS;
     unsigned start_ms = args->wait_ms ? args->wait_ms : LIFECYCLE_START_MS;
-    int status = 0;
-    if (args->rolling || args->dry_run)
-        status = preflight_hosts (nodes, PREFLIGHT_ANY_VERSION | PREFLIGHT_SERVING);
+    int status = preflight_hosts (nodes, args->rolling || args->dry_run
+                                             ? PREFLIGHT_ANY_VERSION | PREFLIGHT_SERVING
+                                             : PREFLIGHT_ONLY_KEPT | PREFLIGHT_LOCAL);
     if (status || args->dry_run) {
         for (size_t i = 0; status == 0 && i < nodes->n; i++)
             if (nodes->all[i].chosen)

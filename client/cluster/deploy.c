@@ -16,6 +16,7 @@
 #include "client/cluster/hosts.h"
 #include "client/cluster/membership/host_files.h"
 #include "client/cluster/seed.h"
+#include "client/cluster/service/preflight.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
@@ -340,6 +341,8 @@ static int check_hosts (nodes_t *nodes, const deploy_plan_t *plan, host_files_t 
             refused = tool_fail (all[k].host, &err);
     }
     end_step (nodes, &all, n);
+    if (!refused && !plan->only_files)
+        refused = preflight_hosts (nodes, PREFLIGHT_ONLY_KEPT);
     for (size_t i = 0; refused && i < nodes->n; i++)
         nodes->all[i].chosen = false;
     return refused;
@@ -354,7 +357,8 @@ int deploy_check (const char *dir)
     for (size_t i = 0; i < nodes->n; i++)
         nodes->all[i].chosen =
             i < nodes->cluster->n_brokers && keys_name (nodes->cluster);
-    const int status = check_hosts (nodes, &(deploy_plan_t){0}, files, &unreachable);
+    const int status =
+        check_hosts (nodes, &(deploy_plan_t){.only_files = true}, files, &unreachable);
     free (files);
     nodes_destroy (&nodes);
     return status;

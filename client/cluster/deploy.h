@@ -11,6 +11,7 @@ typedef struct deploy_plan {
     const char *prefix,
         *tree; /* with PREFIX, the programs in TREE/PREFIX are copied too */
     bool force, dry_run;
+    bool only_files; /* omits the check that no worker would lose a disk */
 } deploy_plan_t;
 
 /* Gives the hosts of the chosen nodes the configuration, keys and disk labels.
@@ -23,8 +24,6 @@ int deploy_check (const char *dir);
 /* These are the two steps of deploy_hosts. AGAIN has the meaning of "mark --new". */
 int deploy_files (nodes_t *nodes, const deploy_plan_t *plan);
 int deploy_mark (const nodes_t *nodes, bool again);
-/* "mark --dry-run" prints this text, and "replace" looks for it. */
-#define DEPLOY_UNLABELED "is empty or missing, and needs a label"
 /* NAME is a file in the keys directory. A node needs all public keys and its own secret
  * one, and a broker also the key that signs grants. */
 bool deploy_is_secret (const cluster_t *cluster, const char *name);

@@ -26,7 +26,8 @@ int lifecycle_roll (nodes_t *nodes, unsigned stop_ms, unsigned start_ms);
 int lifecycle_again (nodes_t *nodes, node_t *node, unsigned stop_ms, unsigned start_ms);
 /* Waits until every chunk has its copies and nobody is missing. */
 int lifecycle_whole (const nodes_t *nodes, unsigned timeout_ms);
-/* Works like lifecycle_whole, but also succeeds if the brokers count NODE as down. */
+/* Works like lifecycle_whole, but also succeeds if the brokers count NODE as down,
+ * and ignores the faults of single disks of NODE. */
 int lifecycle_spare (const nodes_t *nodes, const node_t *node, unsigned timeout_ms);
 /* Starts the node that an interrupted lifecycle_again has left stopped, if there is
  * one. No node may be chosen. */

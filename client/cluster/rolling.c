@@ -30,13 +30,23 @@ static bool is_down (const dfs_status_t *status, const char *name)
     return down;
 }
 
-/* Returns the first condition under which no node may be stopped, or NULL. */
-static const dfs_condition_t *obstacle (const dfs_status_t *status)
+/* A worker with several disks may need a restart to end the fault of one of them. */
+static bool is_own_disk (const dfs_condition_t *condition, const node_t *node)
+{
+    return node && condition->n_objects > 1 &&
+           strncmp (condition->code, "DISK_", strlen ("DISK_")) == 0 &&
+           strcmp (condition->objects[0], node->config->name) == 0;
+}
+
+/* Returns the first condition under which NODE (NULL: any node) must not stop, or NULL.
+ */
+static const dfs_condition_t *obstacle (const dfs_status_t *status, const node_t *node)
 {
     const dfs_health_t *health = dfs_status_health (status);
 
     for (size_t i = 0; i < health->n_conditions; i++)
-        if (health->conditions[i].blocks_restart)
+        if (health->conditions[i].blocks_restart &&
+            !is_own_disk (&health->conditions[i], node))
             return &health->conditions[i];
     return NULL;
 }
@@ -58,11 +68,11 @@ int lifecycle_spare (const nodes_t *nodes, const node_t *node, unsigned timeout_
         memset (&status, 0, sizeof status);
         dfs_t *dfs = dfs_open (&options, &err);
         int rc = dfs ? dfs_status (dfs, &status, &err) : -1;
-        bool healthy = rc == 0 && (!obstacle (&status) ||
+        bool healthy = rc == 0 && (!obstacle (&status, node) ||
                                    (node && is_down (&status, node->config->name)));
-        if (obstacle (&status))
+        if (obstacle (&status, node))
             snprintf (why, sizeof why, "health is %s: %s", status.health,
-                      obstacle (&status)->text);
+                      obstacle (&status, node)->text);
         else
             snprintf (why, sizeof why, "%s", err.text);
         dfs_status_clear (&status);

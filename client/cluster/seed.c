@@ -16,6 +16,7 @@
 #include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
+#include "msgs/config/disk_guard.h"
 #include "msgs/mark.h"
 
 #define LIST_MAX (1024 * 1024)
@@ -138,6 +139,30 @@ int seed_has_mark (const cluster_t *cluster, const char *role,
                        node->data[i]);
 }
 
+bool seed_is_dead (const cluster_t *cluster, const char *role,
+                   const cluster_node_t *node, size_t i)
+{
+    if (seed_has_mark (cluster, role, node, i, NULL) != DFS_EIO)
+        return false;
+    for (size_t k = 0; k < node->n_data; k++)
+        if (seed_has_mark (cluster, role, node, k, NULL) == 1)
+            return true;
+    return false;
+}
+
+static int guard_disks (const cluster_t *cluster, const cluster_node_t *node,
+                        dfs_error_t *err)
+{
+    const unsigned flags = host_mode_is_service (cluster) ? DISK_GUARD_SERVICE : 0;
+    int rc = disk_guard_kept (cluster, node, err);
+    mark_t mark;
+
+    for (size_t i = 0; rc == 0 && i < node->n_data; i++)
+        if (mark_read (node->data[i], &mark, NULL) == DFS_ENOTMARKED)
+            rc = disk_guard_mounted (cluster, node, node->data[i], flags, err);
+    return rc;
+}
+
 /* Root creates the parents of a data directory, and the user dfs must pass them. */
 static void make_parents (const char *dir)
 {
@@ -166,11 +191,16 @@ int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t
     if (rc == 0)
         rc = io_mkdir (cluster->run_dir, 0755, err);
     rc = rc == DFS_EEXIST ? 0 : rc;
+    if (rc == 0)
+        rc = guard_disks (cluster, node, err);
     if (rc == 0 && access (path, F_OK) == 0)
         rc = io_slurp (path, LIST_MAX, &list, &len, err);
     FILE *file = open_memstream (&fresh, &len);
     assert (file);
     for (size_t i = 0; rc == 0 && i < node->n_data; i++) {
+        fprintf (file, "%s\n", node->data[i]);
+        if (seed_is_dead (cluster, role, node, i))
+            continue;
         rng_secret (mark.disk_id, sizeof mark.disk_id);
         /* The user dfs would become the owner of the other files in the directory. */
         if (service && (rc = seed_has_mark (cluster, role, node, i, err)) < 0)
@@ -179,11 +209,13 @@ int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t
         if (service && (again || !before))
             make_parents (node->data[i]);
         rc = mark_one (node->data[i], &mark, before, again, err);
-        fprintf (file, "%s\n", node->data[i]);
     }
     fclose (file);
     if (rc == 0 && (!list || strcmp (list, fresh)))
         rc = io_replace (path, fresh, len, 0644, err);
+    /* A full system disk must not fail the command. A worker records its disks too. */
+    if (rc == 0 && node->n_data > 0)
+        disk_guard_record (cluster, node, NULL, NULL);
     if (service)
         unit_own_files (cluster, &(node_t){.config = node, .role = role});
     free (fresh);
@@ -258,6 +290,10 @@ int seed_check_unused (const cluster_t *cluster, dfs_error_t *err)
                 node_is_local (node->host))
                 return fail (err, DFS_ECLUSTER, "%s belongs to another cluster",
                              node->data[k]);
+    for (size_t i = 0; (node = cluster_member (cluster, i, NULL)); i++)
+        if (guard_disks (cluster, node, err) < 0 &&
+            node_runs_here (cluster, node->host))
+            return err->code;
     return DFS_OK;
 }
 

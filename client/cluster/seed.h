@@ -28,6 +28,9 @@ int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t
  * an error. */
 int seed_has_mark (const cluster_t *cluster, const char *role,
                    const cluster_node_t *node, size_t i, dfs_error_t *err);
+/* Returns true if data directory I has I/O errors, and NODE can run with another. */
+bool seed_is_dead (const cluster_t *cluster, const char *role,
+                   const cluster_node_t *node, size_t i);
 /* Returns true if data directory I of NODE has had a label on this host. */
 bool seed_was_marked (const cluster_t *cluster, const cluster_node_t *node, size_t i);
 /* Loads TEXT as if it were PATH, without leaving anything. Errors name the line of
@@ -38,7 +41,8 @@ cluster_t *seed_try (const char *path, const char *text, const char *source,
 /* Writes TEXT to PATH in one step; unless REPLACE, DFS_EEXIST when it is there. */
 int seed_commit (const char *path, const char *text, bool replace, dfs_error_t *err);
 
-/* Fails if the keys directory or a local disk of the new CLUSTER belongs to another. */
+/* Fails if the keys directory or a local disk of the new CLUSTER belongs to another,
+ * or if a disk is not mounted. */
 int seed_check_unused (const cluster_t *cluster, dfs_error_t *err);
 /* Takes the TEXT of a new cluster.cfg, and returns it with KEY_SEED_NOTE if MASTER_KEY
  * is true, or else without. */

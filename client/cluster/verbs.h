@@ -7,6 +7,7 @@
 
 extern const tool_info_t cluster_info;
 extern const tool_verb_t maintenance_verbs[], recovery_verbs[];
+extern const tool_option_t disk_remove_options[];
 extern const tool_option_t init_options[], add_options[], remove_options[],
     start_options[], restart_options[], here_options[], mark_options[], log_options[],
     deploy_options[], upgrade_options[], add_broker_options[], remove_broker_options[],
@@ -17,7 +18,7 @@ tool_run_f verb_init, verb_serve, verb_start, verb_stop, verb_restart,
     verb_cluster_status, verb_kill, verb_replace, verb_logs, verb_deploy, verb_export,
     verb_upgrade, verb_mark, verb_env;
 tool_run_f verb_host_add, verb_host_replace, verb_host_remove;
-tool_run_f verb_worker_add, verb_worker_remove;
+tool_run_f verb_worker_add, verb_worker_remove, verb_disk_remove;
 tool_run_f verb_broker_add, verb_broker_remove;
 tool_run_f verb_gateway_add, verb_gateway_remove;
 

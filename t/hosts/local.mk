@@ -16,7 +16,7 @@ hosts-packages:
 	$(MAKE) $(AM_MAKEFLAGS) dist
 	printf '%s\n' $(HOSTS_SUITES) | \
 		xargs -P 0 -I {} $(top_srcdir)/t/hosts/lib/build-packages {} $(distdir).tar.gz t/debian/{}/packages
-hosts-tests: t/lib/json t/lib/random t/lib/supervise $(hosts_scripts)
+hosts-tests: t/lib/json t/lib/random t/lib/supervise t/lib/otherclock.so $(hosts_scripts)
 	DFS_TEST_TIMEOUT=$${DFS_TEST_TIMEOUT:-1800} \
 		$(MAKE) $(AM_MAKEFLAGS) -j$(HOSTS_JOBS) check-TESTS TESTS='$(hosts_scripts)' TEST_SUITE_LOG=hosts.log
 # Each pair of a release and a test has its own script, and therefore its own log.

@@ -57,10 +57,11 @@ test_expect_success 'a closed port, a busy port, a missing sudo right and a wron
     sed "s/, 20000-20999//" rules | firewall store1 &&
     root_on store2 systemd-run -q -u squatter python3 -m http.server 9002 && wait_until 30 ws curl -so /dev/null store2:9002 &&
     root_on store3 "echo \"me ALL=(ALL) PASSWD: ALL\" >/etc/sudoers.d/zz" &&
-    root_on store1 "printf \"#!/bin/sh\nexec /bin/date -d 1hour +%%s\n\" >/usr/local/bin/date && chmod +x /usr/local/bin/date" &&
+    cp "$builddir/t/lib/otherclock.so" shared && root_on store1 "cd /usr/bin && mv dfs-cluster dfs-cluster.real &&
+        echo \"OTHERCLOCK=3600 LD_PRELOAD=/shared/otherclock.so exec dfs-cluster.real \\\$*\" >dfs-cluster && chmod +x dfs-cluster" &&
     refused "cannot reach port 20999 of store1" && grep "store2: b2 cannot use port 9002" err &&
     grep "store3: .*me cannot use sudo" err && grep "store1: its clock is .* ahead" err &&
-    firewall store1 <rules && root_on store1 rm /usr/local/bin/date && root_on store2 systemctl stop squatter &&
+    firewall store1 <rules && root_on store1 mv /usr/bin/dfs-cluster.real /usr/bin/dfs-cluster && root_on store2 systemctl stop squatter &&
     root_on store3 rm /etc/sudoers.d/zz
 '
 
@@ -69,7 +70,7 @@ test_expect_success 'a name that only ssh knows, an unmounted disk and another v
         sed -i -e \"s/host = store3/host = third/\" -e \"s|data/w1|/mnt/disk/w1|\" office/cluster.cfg" &&
     root_on store2 mv /usr/bin/dfs-cluster /root &&
     refused "third.*add the name to DNS" && grep "store1: /mnt/disk/w1 would be on the system disk" err &&
-    grep "store2: the host has no dfs" err &&
+    grep "store2: dfs is missing" err &&
     root_on store2 mv /root/dfs-cluster /usr/bin && ws cp saved office/cluster.cfg
 '
 

@@ -7,11 +7,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/io.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/config/disk_guard.h"
 #include "msgs/mark.h"
 #include "msgs/node.h"
 #include "worker/store/disk/disk.h"
@@ -53,6 +55,11 @@ static int open_all (disk_t *self, const disk_t *before, dfs_error_t *err)
         rc = disk_recover (self, before, err);
     if (rc == 0)
         rc = disk_settle_index (self, err);
+    self->draining = self->config->n_dirs > 1 && disk_has_file (self->dir, DISK_DRAIN);
+    snprintf (path, sizeof path, "%s/" DISK_DRAIN_STATE, self->dir);
+    if (rc == 0 && access (path, F_OK) == 0 &&
+        (!self->draining || index_chunks (self->index) > 0))
+        rc = io_unlink (path, err);
     if (rc == 0)
         disk_probe_file_system (self);
     return rc;

@@ -45,6 +45,7 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/maintenance/test_chunks.c worker/store/maintenance/test_chunks.h \
 	worker/store/maintenance/unfinished.c worker/store/maintenance/unfinished.h \
 	worker/store/maintenance/watch.c \
+	worker/store/maintenance/drain.c worker/store/maintenance/drain.h \
 	worker/store/maintenance/tier_plan.c worker/store/maintenance/tier_plan.h \
 	worker/store/maintenance/tiers.c worker/store/maintenance/tiers.h \
 	worker/store/disk_open.c \

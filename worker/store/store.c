@@ -84,13 +84,15 @@ store_t *store_open (const store_config_t *config, dfs_error_t *err)
     self->n = config->n_dirs;
     pthread_mutex_init (&self->healing, NULL);
     open_disks (self);
-    size_t usable = 0;
-    for (size_t i = 0; i < self->n; i++)
+    size_t usable = 0, draining = 0;
+    for (size_t i = 0; i < self->n; i++) {
         usable += self->disks[i]->usable;
+        draining += self->disks[i]->draining;
+    }
     if (usable == 0) {
         fail (err, self->disks[0]->trouble_code, "%s", self->disks[0]->trouble);
         store_close (&self);
-    } else if (store_classify_disks (self)) {
+    } else if (store_classify_disks (self) || draining > 0) {
         self->moves = moves_new (self);
         self->tiers = tiers_new (self);
     }
@@ -277,7 +279,7 @@ void store_describe (disk_t *disk, store_disk_t *out)
             out->last_volume = disk->volumes[disk->n_volumes - 1]->number;
         out->first_seq = index_first_seq (disk->index);
         out->last_seq = disk->durable.next_seq - 1;
-        out->capacity = disk_capacity (disk);
+        out->capacity = disk->draining ? disk->used : disk_capacity (disk);
         out->used = disk->used;
         out->chunks = index_chunks (disk->index);
         out->digest = index_digest (disk->index);

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "client/cluster/exchange/exchange.h"
+#include "client/cluster/membership/disks.h"
+#include "client/cluster/service/preflight.h"
 #include "common/error.h"
 
 static const struct handler {
@@ -11,6 +13,10 @@ static const struct handler {
     exchange_handler_f *run;
     bool needs_config;
 } handlers[] = {
+    {"check", host_check_handler, false},
+    {"disks", disks_show_handler, true},
+    {"drain", disks_drain_handler, true},
+    {"take-over", disks_take_over_handler, true},
     {0},
 };
 

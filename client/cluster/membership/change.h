@@ -12,14 +12,14 @@
 /* The file run/HOST.stolen exists until that host has left the cluster. */
 #define CHANGE_STOLEN ".stolen"
 #define CHANGE_TAKE_OVER                                                               \
-    "%s only reads its bucket until you stop it and run 'dfs-worker --node %s "        \
-    "--take-over' on its host\n"
+    "%s only reads its bucket until you run 'dfs-cluster replace --take-over --apply " \
+    "DIR %s'\n"
 #define EACH_CHOSEN(node, nodes)                                                       \
     for (node_t * (node) = NULL; ((node) = change_next (nodes, node));)
 
 typedef struct change {
     const char *dir;
-    bool force, dry_run, stolen;
+    bool force, dry_run, stolen, take_over;
     bool relabel;       /* as in "mark --new" */
     cluster_t *cluster; /* the configuration before the change */
     int lock;

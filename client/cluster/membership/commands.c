@@ -119,6 +119,26 @@ static const tool_topic_t broker_topics[] = {
     {0},
 };
 
+static const tool_verb_t disk_commands[] = {
+    {.name = "remove",
+     .args = "DIR NODE PATH",
+     .help = "drain a disk, and remove it from its worker",
+     .options = disk_remove_options,
+     .run = verb_disk_remove,
+     .description =
+         "Move all replicas from the data directory PATH of the worker NODE to its "
+         "other disks, and delete PATH from cluster.cfg. Without --apply, the command "
+         "only shows its plan. Repeat it to continue after an interruption.",
+     .details = "The worker restarts twice. The directory is not deleted.",
+     .examples = "dfs-cluster disk remove --apply /srv/dfs w2 /mnt/disk2/w2\n"},
+    {0},
+};
+
+static const tool_topic_t disk_topics[] = {
+    {"Subcommands", NULL, disk_commands},
+    {0},
+};
+
 const tool_verb_t maintenance_verbs[] = {
     {.name = "host",
      .args = TOOL_SUBCOMMAND,
@@ -141,6 +161,12 @@ const tool_verb_t maintenance_verbs[] = {
      .description = "Add or remove a single broker.",
      .examples = "dfs-cluster broker add --host s2 /srv/dfs b2\n",
      .subcommands = broker_topics},
+    {.name = "disk",
+     .args = TOOL_SUBCOMMAND,
+     .help = "remove a disk from a worker",
+     .description = "Remove a single disk. To add one, edit 'data', and run 'apply'.",
+     .examples = "dfs-cluster disk remove /srv/dfs w2 /mnt/disk2/w2\n",
+     .subcommands = disk_topics},
     {.name = "replace",
      .args = "DIR NODE",
      .help = "put a node back into service with new disks or a new host",

@@ -16,6 +16,7 @@
 #include "client/tool/tool.h"
 #include "common/config/zpl.h"
 #include "common/memory.h"
+#include "msgs/config/disk_guard.h"
 
 enum { BROKERS_MAX = 15, WORKER_OFFSET = 10, NAME_SIZE = 64 };
 
@@ -84,9 +85,8 @@ static void set_entry (draft_t *self, const char *const *keys, int depth,
     free (line);
 }
 
-/* Sets KEY of the node NAME. Without KEY, it creates or deletes the node's section. */
-static void set (draft_t *self, const char *role, const char *name, const char *key,
-                 const char *value)
+void draft_set (draft_t *self, const char *role, const char *name, const char *key,
+                const char *value)
 {
     char section[16];
 
@@ -167,7 +167,7 @@ static void set_port (draft_t *self, const char *role, const char *name, unsigne
     char text[16];
 
     snprintf (text, sizeof text, "%u", port);
-    set (self, role, name, "port", text);
+    draft_set (self, role, name, "port", text);
 }
 
 static void set_stream_ports (draft_t *self, const char *name, const char *host)
@@ -183,7 +183,7 @@ static void set_stream_ports (draft_t *self, const char *name, const char *host)
     while (is_taken (cluster, host, port, count))
         port += count;
     snprintf (text, sizeof text, "%u-%u", port, port + count - 1);
-    set (self, "worker", name, "stream-ports", text);
+    draft_set (self, "worker", name, "stream-ports", text);
 }
 
 /* --- adding and removing --- */
@@ -264,21 +264,23 @@ void draft_add (draft_t *self, draft_node_t node, const char *const *settings)
     char *location = default_location (self->cluster, &node);
     if (worker && self->cluster->n_workers == 0)
         set_entry (self, (const char *[]){"workers", NULL}, 1, "");
-    set (self, role, node.name, NULL, "");
-    set (self, role, node.name, "host", node.host);
+    draft_set (self, role, node.name, NULL, "");
+    draft_set (self, role, node.name, "host", node.host);
     set_port (self, role, node.name,
               node.port < 0 ? choose_port (self->cluster, role, node.host)
                             : (unsigned)node.port);
-    set (self, role, node.name, "data", node.data ? node.data : data);
+    draft_set (self, role, node.name, "data", node.data ? node.data : data);
     if (cluster_is_loopback (node.host))
-        set (self, role, node.name, "bind", seed_bind (node.host));
+        draft_set (self, role, node.name, "bind", seed_bind (node.host));
     else if (worker)
         set_stream_ports (self, node.name, node.host);
     if (worker)
-        set (self, role, node.name, "location",
-             node.location ? node.location : location);
+        draft_set (self, role, node.name, "location",
+                   node.location ? node.location : location);
+    if (node.inherits)
+        draft_inherit_disks (self, node.name);
     for (; settings && *settings; settings += 2)
-        set (self, role, node.name, settings[0], settings[1]);
+        draft_set (self, role, node.name, settings[0], settings[1]);
     validate (self);
     free (location);
     free (data);
@@ -286,33 +288,11 @@ void draft_add (draft_t *self, draft_node_t node, const char *const *settings)
 
 void draft_remove (draft_t *self, const node_t *node)
 {
-    set (self, node->role, node->config->name, NULL, NULL);
+    draft_set (self, node->role, node->config->name, NULL, NULL);
     validate (self);
 }
 
 /* --- moving --- */
-
-/* Returns the list of paths TEXT with TO in place of each component FROM. */
-static char *substitute (const char *text, const char *from, const char *to)
-{
-    char *result = NULL;
-    size_t size;
-    FILE *file = open_memstream (&result, &size);
-
-    assert (file);
-    while (*text) {
-        const size_t len = strcspn (text, "/, ");
-        if (len == strlen (from) && strncmp (text, from, len) == 0)
-            fputs (to, file);
-        else
-            fwrite (text, 1, len, file);
-        text += len;
-        if (*text)
-            fputc (*text++, file);
-    }
-    fclose (file);
-    return result;
-}
 
 /* Puts the node NAME, which has the settings of NODE, on HOST. */
 static void set_host (draft_t *self, const node_t *node, const char *name,
@@ -322,22 +302,22 @@ static void set_host (draft_t *self, const node_t *node, const char *name,
     const size_t len = strlen (old->host);
     const bool from_loopback = cluster_is_loopback (old->host);
 
-    set (self, node->role, name, "host", host);
+    draft_set (self, node->role, name, "host", host);
     /* An address of the old host is useless, but a hidden gateway stays hidden. */
     if (old->bind && (old->n_data > 0 || !cluster_is_loopback (old->bind)))
-        set (self, node->role, name, "bind",
-             cluster_is_loopback (host) ? seed_bind (host) : NULL);
+        draft_set (self, node->role, name, "bind",
+                   cluster_is_loopback (host) ? seed_bind (host) : NULL);
     if (old->metrics && !from_loopback && strncmp (old->metrics, old->host, len) == 0 &&
         old->metrics[len] == ':') {
         char *metrics = memory_printf ("%s%s", host, old->metrics + len);
-        set (self, node->role, name, "metrics", metrics);
+        draft_set (self, node->role, name, "metrics", metrics);
         free (metrics);
     }
     if (strcmp (node->role, "worker") == 0) {
         const bool grows = from_loopback && !cluster_is_loopback (host);
-        char *renamed = substitute (old->location, old->name, name);
-        char *location = substitute (renamed, grows ? "local" : old->host, host);
-        set (self, node->role, name, "location", location);
+        char *renamed = draft_substitute (old->location, old->name, name);
+        char *location = draft_substitute (renamed, grows ? "local" : old->host, host);
+        draft_set (self, node->role, name, "location", location);
         free (location);
         free (renamed);
     }
@@ -351,7 +331,7 @@ void draft_move (draft_t *self, const node_t *node, const char *host,
     if (strcasecmp (node->config->host, host) != 0)
         set_host (self, node, node->config->name, host);
     if (location)
-        set (self, node->role, node->config->name, "location", location);
+        draft_set (self, node->role, node->config->name, "location", location);
     validate (self);
 }
 
@@ -371,11 +351,11 @@ void draft_clone (draft_t *self, const node_t *node, const char *host)
     snprintf (section, sizeof section, "%ss", node->role);
     const zpl_node_t *old =
         zpl_child (zpl_child (zpl_root (zpl), section), node->config->name);
-    set (self, node->role, name, NULL, "");
+    draft_set (self, node->role, name, NULL, "");
     for (const zpl_node_t *key = old->child; key; key = key->next) {
-        char *renamed = substitute (key->value, old->name, name);
-        set (self, node->role, name, key->name,
-             strcmp (key->name, "data") == 0 ? renamed : key->value);
+        char *renamed = draft_substitute (key->value, old->name, name);
+        draft_set (self, node->role, name, key->name,
+                   strcmp (key->name, "data") == 0 ? renamed : key->value);
         free (renamed);
     }
     set_host (self, node, name, host);
@@ -452,6 +432,12 @@ void draft_print (const draft_t *self)
         if (strcmp (role, "worker") == 0)
             tool_say (", location %s", node->location);
         tool_say ("\n");
+        for (size_t k = 0; k < node->n_data; k++)
+            tool_say ("    data in %s\n",
+                      disk_portable_path (self->cluster, node->data[k]));
+        if (node->index)
+            tool_say ("    indexes in %s\n",
+                      disk_portable_path (self->cluster, node->index));
     }
 }
 

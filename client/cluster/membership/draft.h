@@ -23,6 +23,7 @@ typedef struct draft {
 typedef struct draft_node {
     const char *role, *name, *host, *data, *location;
     int port;
+    bool inherits; /* the worker gets the disks of the others instead of DATA */
 } draft_node_t;
 
 draft_t draft_open (const char *dir);
@@ -39,6 +40,17 @@ void draft_clone (draft_t *self, const node_t *node, const char *host);
 /* Gives all nodes on loopback addresses the network name HOST and fixed ports, and sets
  * the service directory. */
 void draft_leave_loopback (draft_t *self, const char *host);
+
+/* The next three edits are validated by the following edit, or by draft_commit. */
+/* Sets KEY of the node NAME. Without KEY, it creates or deletes the node's section. */
+void draft_set (draft_t *self, const char *role, const char *name, const char *key,
+                const char *value);
+/* Gives the new worker NAME the layout of disks that most other workers have. */
+void draft_inherit_disks (draft_t *self, const char *name);
+/* Deletes the disk with this INDEX from each list of the worker NAME. */
+void draft_remove_disk (draft_t *self, const char *name, size_t index);
+/* Returns the list of paths TEXT with TO in place of each component FROM. */
+char *draft_substitute (const char *text, const char *from, const char *to);
 
 /* These return an exit status. The second also checks the hosts of new and moved
  * nodes. */

@@ -43,9 +43,9 @@ static bool has_node (const cluster_t *cluster, const char *host, const char *ro
     return false;
 }
 
-static int show_plan (draft_t *draft)
+static int show_plan (const request_t *self, draft_t *draft)
 {
-    const int status = draft_preflight (draft, 0);
+    const int status = draft_preflight (draft, self->data ? 0 : PREFLIGHT_INHERITED);
 
     if (status == 0) {
         tool_say ("plan:\n");
@@ -80,6 +80,7 @@ static void add_nodes (const request_t *self, draft_t *draft)
             draft_add (draft, node, NULL);
         node.role = "worker";
         node.data = self->data;
+        node.inherits = !self->data;
         node.location = self->location;
         if (!self->no_worker && !has_node (draft->cluster, node.host, "worker"))
             draft_add (draft, node, NULL);
@@ -110,7 +111,7 @@ static int add_hosts (request_t *self)
     if (self->this_host)
         draft_leave_loopback (&draft, self->this_host);
     add_nodes (self, &draft);
-    int status = show_plan (&draft);
+    int status = show_plan (self, &draft);
     draft_clear (&draft);
     if (status != 0 || change->dry_run ||
         (self->this_host && (status = leave_loopback (self)) != 0))
@@ -245,8 +246,8 @@ static int renew_host (request_t *self, const char *from, const char *to)
     if (status == 0)
         status = change_check_lost (change, nodes);
     if (status == 0 && strcasecmp (from, to) == 0)
-        status = preflight_hosts (nodes, 0);
-    if (status == 0 && (status = show_plan (&draft)) == 0) {
+        status = preflight_hosts (nodes, PREFLIGHT_INHERITED);
+    if (status == 0 && (status = show_plan (self, &draft)) == 0) {
         EACH_CHOSEN (node, nodes)
             tool_say ("  start %s %s with a new key\n", node->role, node->config->name);
         status = record (self, "renew");
@@ -289,7 +290,7 @@ static int migrate_host (request_t *self, const char *from, char *to)
             draft_clone (&plan, node, to);
         }
     int status = change_check_lost (change, nodes);
-    if (status == 0 && (status = show_plan (&plan)) == 0) {
+    if (status == 0 && (status = show_plan (self, &plan)) == 0) {
         EACH_CHOSEN (node, nodes)
             if (node->config->n_data > 0)
                 print_removal (node);
@@ -347,7 +348,7 @@ const tool_option_t host_add_options[] = {
     {0, "no-broker", NULL, "add no broker", TOOL_FLAG (request_t, no_broker)},
     {0, "no-worker", NULL, "add no worker", TOOL_FLAG (request_t, no_worker)},
     {0, "data", "DIR,…",
-     "store chunks in these directories (default: data/NAME, next to cluster.cfg)",
+     "store chunks in these directories (default: those of most other workers)",
      TOOL_TEXT (request_t, data)},
     {0, "location", "PLACE",
      "set the worker's failure domains, such as rack1/host1 (default: HOST/NAME)",

@@ -4,7 +4,10 @@ client_cluster_libcluster_a_SOURCES += \
 	client/cluster/membership/change.c \
 	client/cluster/membership/change.h \
 	client/cluster/membership/commands.c \
+	client/cluster/membership/disk_remove.c \
+	client/cluster/membership/disks.h \
 	client/cluster/membership/draft.c \
+	client/cluster/membership/draft_disks.c \
 	client/cluster/membership/draft.h \
 	client/cluster/membership/host.c \
 	client/cluster/membership/host_files.c \

@@ -3,27 +3,60 @@
 #include <stdio.h>
 
 #include "client/cluster/deploy.h"
-#include "client/cluster/hosts.h"
+#include "client/cluster/membership/change.h"
+#include "client/cluster/membership/disks.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
+#include "msgs/config/disk_guard.h"
 
-static int show_marks (const nodes_t *nodes)
+int disks_show_handler (const exchange_host_t *host, json_t *request, json_t *reply,
+                        dfs_error_t *err)
 {
-    int status = 0;
+    const cluster_t *cluster = host->nodes->cluster;
+    bool has_new = false;
+    int result = DFS_OK;
 
-    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
-        for (size_t i = 0; node->chosen && node->local && i < node->config->n_data;
-             i++) {
-            dfs_error_t err = {0};
-            int rc = seed_has_mark (nodes->cluster, node->role, node->config, i, &err);
-            if (rc < 0)
-                tool_worst (&status, tool_fail (node->config->name, &err));
+    (void)request;
+    EACH_CHOSEN (node, host->nodes)
+        for (size_t i = 0; i < node->config->n_data; i++) {
+            const char *dir = node->config->data[i];
+            dfs_error_t why;
+            int rc = seed_has_mark (cluster, node->role, node->config, i, &why);
+
+            if (rc == 0)
+                rc = disk_guard_mounted (cluster, node->config, dir,
+                                         host->systemd ? DISK_GUARD_SERVICE : 0, &why);
+            if (rc < 0 && !seed_is_dead (cluster, node->role, node->config, i))
+                result = fail_from (err, rc, &why);
             else
-                printf ("%s: %s\n", node->config->data[i],
-                        rc ? "has its label, and is kept" : DEPLOY_UNLABELED);
+                tool_say ("%s: %s\n", dir,
+                          rc < 0   ? "has I/O errors, and stays out of use"
+                          : rc > 0 ? "has its label, and is kept"
+                                   : "is empty or missing, and needs a label");
+            has_new |= rc == 0;
         }
-    tool_worst (&status,
-                hosts_do (nodes, NULL, "mark", "--dry-run", "", DEPLOY_MARK_MS));
+    json_object_set_new (reply, "has_new", json_boolean (has_new));
+    EACH_CHOSEN (node, host->nodes)
+        if (result == DFS_OK)
+            result = disk_guard_kept (cluster, node->config, err);
+    return result;
+}
+
+int disks_show (const nodes_t *nodes, bool *has_new)
+{
+    size_t n;
+    exchange_t *all = exchange_plan (nodes, NULL, &n);
+    int found = 0;
+
+    for (size_t i = 0; nodes->here && i < n; i++)
+        all[i].host = "localhost";
+    exchange_run (nodes->cluster, "disks", all, n, DISKS_MS);
+    for (exchange_t *host = all; host < all + n; host++)
+        if (host->reply &&
+            exchange_read (host->reply, &host->err, "{s:b}", "has_new", &found) == 0)
+            *has_new |= found != 0;
+    const int status = exchange_report (all, n);
+    exchange_free (all, n);
     return status;
 }
 
@@ -49,7 +82,8 @@ int verb_mark (tool_call_t *call)
         tool_usage ("--new requires a NODE: name each node whose disks were replaced");
     nodes_t *nodes =
         nodes_new (call->operands[0], call->operands + 1, call->n - 1, args->here);
-    int status = args->dry_run ? show_marks (nodes) : deploy_mark (nodes, args->again);
+    int status = args->dry_run ? disks_show (nodes, &(bool){false})
+                               : deploy_mark (nodes, args->again);
     nodes_destroy (&nodes);
     return status;
 }

@@ -14,6 +14,7 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/auth/keys.h"
+#include "msgs/config/disk_guard.h"
 
 #define ANSWER_MS 30000
 
@@ -31,8 +32,11 @@ void reconfigure_drop_keys (const cluster_t *cluster, const char *role,
                             const char *name)
 {
     char *marks = node_path (cluster->run_dir, name, ".marks");
+    char *disks = node_path (cluster->run_dir, name, DISK_RECORD);
 
     unlink (marks);
+    unlink (disks);
+    free (disks);
     keys_forget (cluster->keys_dir, role, name);
     free (marks);
 }

@@ -191,7 +191,7 @@ static int take_over (change_t *self, const nodes_t *old, bool retired)
         tool_worst (&status, change_join (self, nodes));
     }
     EACH_CHOSEN (node, nodes)
-        if (status == 0 && node->config->bucket.url)
+        if (status == 0 && node->config->bucket.url && !self->take_over)
             tool_say (CHANGE_TAKE_OVER, node->config->name, node->config->name);
     nodes_destroy (&nodes);
     return status == 0 && verify ? check_chunks (self) : status;

@@ -3,16 +3,17 @@
  * host. The command runs on the main thread. It prints its plan, acts only with
  * --apply, and never deletes data. */
 #include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
 
-#include "client/cluster/deploy.h"
-#include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/membership/change.h"
+#include "client/cluster/membership/disks.h"
+#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/program.h"
+#include "client/cluster/remote.h"
 #include "client/cluster/service/preflight.h"
 #include "client/cluster/verbs.h"
-
-enum { INSPECT_MS = 30000 };
+#include "common/memory.h"
 
 typedef struct replacement {
     change_t change;
@@ -23,33 +24,51 @@ typedef struct replacement {
     bool has_new_disk;
 } replacement_t;
 
-/* Prints the state of each data directory, as the node's host sees it. */
-static int inspect_disks (replacement_t *self, dfs_error_t *err)
+int disks_take_over_handler (const exchange_host_t *host, json_t *request,
+                             json_t *reply, dfs_error_t *err)
 {
-    size_t n;
-    remote_t *hosts = hosts_plan (self->nodes, NULL, "mark", "--dry-run", "", &n);
-    remote_t local = {.command =
-                          hosts_local_command (self->nodes, "mark", "--dry-run")};
-    remote_t *host = n > 0 ? hosts : &local;
-    int rc = 0;
+    char *program = program_find ("worker", err);
+    int rc = DFS_OK;
 
-    remote_run (host, 1, INSPECT_MS);
-    if (!host->answered)
-        rc = fail (err, DFS_EUNAVAIL,
-                   "cannot inspect the disks; if the host is lost, use 'dfs-cluster "
-                   "host replace'");
-    else if (host->status != 0) {
-        fputs (host->err ? host->err : "", stderr);
-        rc = fail (err, DFS_ENOTMARKED,
-                   "mount an empty file system in place of the failed disk, and run "
-                   "the command again");
-    } else if (host->out) {
-        tool_say ("%s", host->out);
-        self->has_new_disk = strstr (host->out, DEPLOY_UNLABELED) != NULL;
-    }
-    remote_clear (&local);
-    hosts_free (&hosts, n);
+    (void)request;
+    (void)reply;
+    if (!program)
+        return err->code;
+    char *quoted = tool_quoted (program), *config = tool_quoted (host->config);
+    EACH_CHOSEN (node, host->nodes)
+        rc = remote_here (memory_printf ("%s --config %s --node %s --take-over", quoted,
+                                         config, node->config->name),
+                          0, NULL, err);
+    free (config);
+    free (quoted);
+    free (program);
     return rc;
+}
+
+/* The worker starts again after a failure too, because it can still serve reads. */
+static int take_over_bucket (replacement_t *self)
+{
+    nodes_t *nodes = nodes_new (self->change.dir, &self->name, 1, false);
+    size_t n;
+    exchange_t *host = exchange_plan (nodes, NULL, &n);
+    int status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
+
+    if (status == 0 && exchange_run (nodes->cluster, "take-over", host, n, 0) == DFS_OK)
+        tool_say ("%s now owns its objects in the bucket\n", self->name);
+    tool_worst (&status, exchange_report (host, n));
+    tool_worst (&status, lifecycle_ensure (nodes));
+    exchange_free (host, n);
+    nodes_destroy (&nodes);
+    return status;
+}
+
+static void print_takeover (const replacement_t *self)
+{
+    if (self->change.take_over)
+        tool_say (
+            "  take over %s, and let reclaim delete the objects that this cluster "
+            "does not use (never do this in a copy of a cluster)\n",
+            self->node->config->bucket.url);
 }
 
 static int move (replacement_t *self)
@@ -65,10 +84,12 @@ static int move (replacement_t *self)
     draft_t draft = draft_open (change->dir);
     draft_move (&draft, self->node, self->host, self->location);
     int status = change_check_lost (change, self->nodes);
-    if (status == 0 && (status = draft_preflight (&draft, PREFLIGHT_NEW_DISKS)) == 0) {
+    if (status == 0 && (status = draft_preflight (
+                            &draft, PREFLIGHT_NEW_DISKS | PREFLIGHT_INHERITED)) == 0) {
         tool_say ("plan for %s %s:\n", self->node->role, self->name);
         draft_print (&draft);
         tool_say ("  start it, and keep the old machine from running it\n");
+        print_takeover (self);
         status = change->dry_run ? 0 : change_renew (change, self->nodes, &draft);
     }
     draft_clear (&draft);
@@ -78,11 +99,17 @@ static int move (replacement_t *self)
 static int replace_disks (replacement_t *self)
 {
     change_t *change = &self->change;
-    dfs_error_t err = {0};
 
-    if (inspect_disks (self, &err) < 0)
-        return tool_fail (self->name, &err);
-    if (!self->has_new_disk && change_in_service (change, self->name)) {
+    if (disks_show (self->nodes, &self->has_new_disk) != 0) {
+        const bool answers = reconfigure_host_answers (self->node->config->host);
+        tool_error (self->name, answers ? "cannot use the data directories; a new disk "
+                                          "must be mounted and empty"
+                                        : "cannot inspect the disks; if the host is "
+                                          "lost, use 'dfs-cluster host replace'");
+        return dfs_error_status (answers ? DFS_ENOTMARKED : DFS_EUNAVAIL);
+    }
+    if (!self->has_new_disk && !change->take_over &&
+        change_in_service (change, self->name)) {
         tool_error (
             self->name,
             "the node is running and has no new disk: stop it, mount an "
@@ -99,13 +126,15 @@ static int replace_disks (replacement_t *self)
     tool_say ("  start it, and %s\n", change_is (self->node, "worker")
                                           ? "let repair recreate the missing replicas"
                                           : "give it the metadata and its vote");
+    print_takeover (self);
     if (change->dry_run)
         return 0;
     if (self->has_new_disk)
         status = lifecycle_stop (self->nodes, LIFECYCLE_STOP_MS);
     if (status == 0)
         status = change_join (change, self->nodes);
-    if (status == 0 && self->has_new_disk && self->node->config->bucket.url)
+    if (status == 0 && self->has_new_disk && self->node->config->bucket.url &&
+        !change->take_over)
         tool_say (CHANGE_TAKE_OVER, self->name, self->name);
     return status;
 }
@@ -121,6 +150,10 @@ const tool_option_t replace_options[] = {
      TOOL_TEXT (replacement_t, location)},
     {0, "force", NULL, "continue even if some chunks have no other replica",
      TOOL_FLAG (replacement_t, change.force)},
+    {0, "take-over", NULL,
+     "make a bucket worker the owner of its objects; never use this in a copy of a "
+     "cluster",
+     TOOL_FLAG (replacement_t, change.take_over)},
     {TOOL_DEFAULTS (replacement_t, .change = {.dry_run = true, .relabel = true})},
 };
 
@@ -139,12 +172,15 @@ int verb_replace (tool_call_t *call)
     if (self.host && change_is (self.node, "broker"))
         tool_usage ("to move a broker, use 'host replace', or 'broker add' and then "
                     "'broker remove'");
+    if (self.change.take_over && !self.node->config->bucket.url)
+        tool_usage ("--take-over requires a worker with a bucket");
     int status = change_begin (&self.change);
     if (status == 0 && (status = change_refresh (&self.change)) == 0)
         status = self.host ? move (&self) : replace_disks (&self);
+    if (status == 0 && self.change.take_over && !self.change.dry_run)
+        status = take_over_bucket (&self);
     if (status == 0 && self.change.dry_run)
-        tool_say ("nothing was changed; check that all disks are mounted, and run the "
-                  "command again with --apply\n");
+        tool_say ("nothing was changed; run the command again with --apply\n");
     else if (status == 0)
         tool_say ("%s is running; wait until 'dfs-client status' reports ok before you "
                   "work on another node\n",

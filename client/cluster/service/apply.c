@@ -365,7 +365,9 @@ static int run (apply_t *self)
 {
     const apply_plan_t *plan = self->plan;
     nodes_t *nodes = self->nodes;
-    int status = plan->unchecked ? 0 : preflight_hosts (nodes, PREFLIGHT_KEEP_DATA);
+    int status =
+        preflight_hosts (nodes, plan->unchecked ? PREFLIGHT_ONLY_KEPT | PREFLIGHT_LOCAL
+                                                : PREFLIGHT_KEEP_DATA);
 
     if (status) {
         tool_error (NULL, "no host was changed");

@@ -79,8 +79,8 @@ const tool_verb_t configure_verbs[] = {
          "within 10 seconds of the local one. It must resolve the other hosts and "
          "reach their ports, and the ports of its stopped nodes must be free.\n\n"
          "A new data directory must be empty and writable, with 64 MiB of free space. "
-         "Under systemd, a directory below /mnt or /media must not be on the system "
-         "disk.",
+         "Its disk must be mounted. A worker must keep each directory that has "
+         "replicas.",
      .examples = "dfs-cluster check ~/office\n"},
     {.name = "reload",
      .args = "DIR [NODE…]",

@@ -1,28 +1,26 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "check", and the checks with which other commands begin. Each host
- * receives the configuration on its standard input, because it has not been deployed
+ * receives the configuration in the request, because it has not been deployed
  * yet. */
 #include "client/cluster/service/preflight.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "client/cluster/hosts.h"
 #include "client/cluster/service/commands.h"
 #include "client/cluster/service/host_mode.h"
-#include "common/io.h"
 #include "common/memory.h"
 #include "config.h"
 #include "msgs/config/cluster_settings.h"
+#include "msgs/config/disk_guard.h"
 
 enum { CHECK_MS = 180000, CLOCK_TOLERANCE_S = 10 };
 
 typedef struct verdict {
     unsigned flags;
-    remote_t *hosts;
+    exchange_t *hosts;
     size_t n_hosts, failures;
     bool has_metadata, has_chunks;
     time_t begun, ended;
@@ -45,7 +43,7 @@ static void report_peer (verdict_t *self, const char *host, const char *peer,
 
     while (k < self->n_hosts && strcmp (self->hosts[k].host, peer) != 0)
         k++;
-    if (k == self->n_hosts || self->hosts[k].answered)
+    if (k == self->n_hosts || !self->hosts[k].unreachable)
         report (self, host,
                 (k < self->n_hosts || node_is_local (peer)) &&
                     !(self->flags & PREFLIGHT_SERVING),
@@ -64,23 +62,24 @@ static void report_clock (verdict_t *self, const char *host, long long seconds)
         report (self, host, !(self->flags & PREFLIGHT_SERVING), message);
 }
 
-static void read_findings (verdict_t *self, const char *host, char *findings)
+static void read_findings (verdict_t *self, const char *host, json_t *findings)
 {
-    for (char *message; (message = strsep (&findings, "\n"));) {
-        const char *kind = strsep (&message, " ");
-        if (!message)
-            continue;
-        if (*kind == '@')
-            report_peer (self, host, kind + 1, message);
+    for (size_t i = 0; i < json_array_size (findings); i++) {
+        const char *kind, *message, *peer = NULL;
+        dfs_error_t err;
+
+        if (exchange_read (json_array_get (findings, i), &err, "{s:s, s:s, s?s}",
+                           "kind", &kind, "text", &message, "peer", &peer) < 0)
+            report (self, host, true, err.text);
+        else if (peer)
+            report_peer (self, host, peer, message);
         else if (strcmp (kind, "used") == 0)
             *(strcmp (message, "broker") == 0 ? &self->has_metadata
                                               : &self->has_chunks) = true;
         else if (strcmp (kind, "abandon") == 0)
             report (self, host, self->flags & PREFLIGHT_KEEP_DATA, message);
-        else if (strcmp (kind, "clock") == 0)
-            report_clock (self, host, strtoll (message, NULL, 10));
-        else if (strcmp (kind, "version") == 0)
-            report (self, host, !(self->flags & PREFLIGHT_ANY_VERSION), message);
+        else if (strcmp (kind, "fatal") == 0)
+            report (self, host, true, message);
         else if (strcmp (kind, "warning") == 0)
             report (self, host, false, message);
         else if (strcmp (kind, "error") == 0 ||
@@ -89,83 +88,67 @@ static void read_findings (verdict_t *self, const char *host, char *findings)
     }
 }
 
-#define CHECK_SERVICE                                                                  \
-    "test -z \"$why\" || echo \"error cannot use systemd, because $why; to run the "   \
-    "nodes "                                                                           \
-    "without systemd, delete 'service-directory' in cluster.cfg\"; "
-
-static char *host_command (const nodes_t *nodes, const char *host)
+static void read_reply (verdict_t *self, exchange_t *host)
 {
-    char *origin = tool_quoted (nodes->cluster->dir), *script = NULL;
-    size_t len;
-    FILE *file = open_memstream (&script, &len);
+    const bool only_kept = self->flags & PREFLIGHT_ONLY_KEPT;
+    const char *version;
+    json_t *findings;
+    json_int_t clock;
 
-    if (!file)
-        abort ();
-    fprintf (file,
-             "config=$(cat); printf '\\0'; echo clock $(date +%%s); "
-             "found=$(dfs-cluster --version 2>/dev/null) || found='no dfs'; "
-             "test \"${found##* }\" = " PACKAGE_VERSION
-             " || exec echo \"version the host has $found: install dfs " PACKAGE_VERSION
-             " there\"; " CHECK_SERVICE
-             "printf '%%s\\n' \"$config\" | dfs-cluster check --here %s",
-             origin);
-    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
-        if (node->chosen && strcmp (node->config->host, host) == 0)
-            fprintf (file, " %s", node->config->name);
-    fclose (file);
-    char *command = remote_script (nodes->cluster, script);
-    free (script);
-    free (origin);
-    return command;
+    if (host->reply &&
+        exchange_read (host->reply, &host->err, "{s:s, s:I, s:o}", "version", &version,
+                       "clock", &clock, "findings", &findings) == DFS_OK) {
+        read_findings (self, host->host, findings);
+        if (!only_kept)
+            report_clock (self, host->host, clock);
+        if (strcmp (version, PACKAGE_VERSION) != 0)
+            fail (&host->err, DFS_EVERSION,
+                  "the host has dfs %s: install dfs " PACKAGE_VERSION " there",
+                  version);
+    }
+    if (host->err.code == DFS_EVERSION && !only_kept)
+        report (self, host->host, !(self->flags & PREFLIGHT_ANY_VERSION),
+                host->err.text);
+    else if (host->err.code && host->err.code != DFS_EVERSION)
+        report (self, host->host, true, host->err.text);
 }
 
 static void check_other_hosts (verdict_t *self, const nodes_t *nodes)
 {
+    const bool only_kept = self->flags & PREFLIGHT_ONLY_KEPT;
     char *dump = settings_dump (nodes->cluster);
-    char *path =
-        memory_printf ("%s/check%d.cfg", nodes->cluster->run_dir, (int)getpid ());
-    char *quoted = tool_quoted (path);
-    dfs_error_t err = {0};
+    json_t *request =
+        json_pack ("{s:o, s:o, s:b, s:b}", "config", json_string_nocheck (dump),
+                   "origin", json_string_nocheck (nodes->cluster->dir), "only_kept",
+                   only_kept, "inherited", (self->flags & PREFLIGHT_INHERITED) != 0);
+    size_t n;
 
-    io_mkdir (nodes->cluster->run_dir, 0755, NULL);
-    if (io_replace (path, dump, strlen (dump), 0600, &err) < 0)
-        exit (tool_fail (NULL, &err));
-    self->hosts = hosts_plan (nodes, NULL, "", "", "", &self->n_hosts);
-    for (remote_t *host = self->hosts; host < self->hosts + self->n_hosts; host++) {
-        free (host->command);
-        host->command = host_command (nodes, host->host);
-        host->input = memory_printf ("cat %s", quoted);
+    self->hosts = exchange_plan (nodes, only_kept ? "worker" : NULL, &n);
+    for (exchange_t *host = self->hosts; host < self->hosts + n; host++) {
+        json_object_update (host->request, request);
+        if (node_runs_here (nodes->cluster, host->host))
+            json_decref (host->request);
+        else
+            self->hosts[self->n_hosts++] = *host;
     }
-    tool_say ("checking %zu host%s\n", self->n_hosts, self->n_hosts == 1 ? "" : "s");
+    if (!only_kept)
+        tool_say ("checking %zu host%s\n", self->n_hosts,
+                  self->n_hosts == 1 ? "" : "s");
     self->begun = time (NULL);
-    remote_run (self->hosts, self->n_hosts, CHECK_MS);
+    exchange_run (nodes->cluster, "check", self->hosts, self->n_hosts, CHECK_MS);
     self->ended = time (NULL);
-    for (const remote_t *host = self->hosts; host < self->hosts + self->n_hosts;
-         host++) {
-        char *start = host->out ? memchr (host->out, 0, host->out_len) : NULL;
-        if (start)
-            read_findings (self, host->host, start + 1);
-        if (host->status && host->answered && host->err)
-            fprintf (stderr, "%s: %s", host->host, host->err);
-        self->failures += host->status != 0;
-    }
-    unlink (path);
-    free (quoted);
-    free (path);
+    for (size_t i = 0; i < self->n_hosts; i++)
+        read_reply (self, &self->hosts[i]);
+    json_decref (request);
     free (dump);
 }
 
-static void check_this_machine (verdict_t *self, const nodes_t *nodes)
+static void check_this_machine (const nodes_t *nodes, json_t *findings)
 {
     const cluster_t *cluster = nodes->cluster;
     const node_t *loopback = NULL, *elsewhere = NULL, *local = NULL;
-    char *findings = NULL, *obstacle = NULL;
-    size_t len;
-    FILE *file = open_memstream (&findings, &len);
+    char *obstacle = NULL;
 
-    if (!file)
-        abort ();
     for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
         const cluster_node_t *config = node->config;
         if (config->n_data &&
@@ -177,41 +160,44 @@ static void check_this_machine (verdict_t *self, const nodes_t *nodes)
             elsewhere = node;
     }
     if (loopback && elsewhere)
-        fprintf (file,
-                 "error %s has a loopback address as its 'host' or 'bind', which other "
-                 "hosts cannot reach\n",
-                 loopback->config->name);
+        host_finding (findings, "error",
+                      "%s has a loopback address as its 'host' or 'bind', which other "
+                      "hosts cannot reach",
+                      loopback->config->name);
     if (cluster->service_dir && host_mode_is_hidden (cluster->service_dir))
-        fprintf (file,
-                 "error a service cannot use %s: set 'service-directory' to a path "
-                 "such as " HOST_SERVICE_DIR "\n",
-                 cluster->service_dir);
-    if (local && cluster->service_dir) {
-        remote_here (remote_script (cluster, CHECK_SERVICE), CHECK_MS, &obstacle, NULL);
-        fputs (obstacle, file);
-    }
-    host_check_nodes (nodes, host_mode_is_service (cluster), file);
+        host_finding (findings, "error",
+                      "a service cannot use %s: set 'service-directory' to a path "
+                      "such as " HOST_SERVICE_DIR,
+                      cluster->service_dir);
+    if (local && cluster->service_dir)
+        remote_here (remote_script (cluster, "printf %s \"$why\""), CHECK_MS, &obstacle,
+                     NULL);
+    host_check_service (obstacle, findings);
+    host_check_nodes (nodes, host_mode_is_service (cluster) ? DISK_GUARD_SERVICE : 0,
+                      findings);
     if (elsewhere)
-        host_check_peers (nodes, file);
-    fclose (file);
-    read_findings (self, "this machine", findings);
-    free (findings);
+        host_check_peers (nodes, findings);
     free (obstacle);
 }
 
 int preflight_hosts (nodes_t *nodes, unsigned flags)
 {
     verdict_t self = {.flags = flags};
+    json_t *findings = json_array ();
 
-    if (hosts_any (nodes))
+    if (hosts_any (nodes) && !(flags & PREFLIGHT_LOCAL))
         check_other_hosts (&self, nodes);
-    check_this_machine (&self, nodes);
+    host_check_kept (nodes, findings);
+    if (!(flags & PREFLIGHT_ONLY_KEPT))
+        check_this_machine (nodes, findings);
+    read_findings (&self, "this machine", findings);
+    json_decref (findings);
     if ((flags & PREFLIGHT_KEEP_DATA) && self.failures == 0 && self.has_chunks &&
         !self.has_metadata)
         report (&self, NULL, true,
                 "the workers have data, but the brokers would start without metadata: "
                 "mount the brokers' disks, or run 'dfs-cluster recover'");
-    hosts_free (&self.hosts, self.n_hosts);
+    exchange_free (self.hosts, self.n_hosts);
     if (self.failures > 0)
         tool_error (NULL, "%zu check%s failed", self.failures,
                     self.failures == 1 ? "" : "s");
@@ -220,69 +206,12 @@ int preflight_hosts (nodes_t *nodes, unsigned flags)
 
 /* --- the command --- */
 
-/* Takes PATH. */
-static void set_path (char **field, char *path)
-{
-    free (*field);
-    *field = path;
-}
-
-static void relocate (char **path, const char *from, const char *to)
-{
-    const char *rest = *path ? node_path_below (from, *path) : NULL;
-
-    if (rest)
-        set_path (path, node_path (to, rest, ""));
-}
-
-/* The configuration on standard input has the paths of the directory ORIGIN. The
- * environment comes from remote_script. */
-static int check_here (const char *origin, char **names, int n)
-{
-    const char *dir = getenv ("dir"), *mode = getenv ("mode");
-    dfs_error_t err = {0};
-
-    if (!dir || !mode)
-        tool_usage ("--here is for internal use");
-    cluster_t *cluster = cluster_load ("/dev/stdin", &err);
-    if (!cluster)
-        return tool_fail (NULL, &err);
-    set_path (&cluster->dir, memory_strdup (dir));
-    set_path (&cluster->path, node_path (dir, "cluster.cfg", ""));
-    set_path (&cluster->run_dir, node_path (dir, "run", ""));
-    relocate (&cluster->keys_dir, origin, dir);
-    nodes_t nodes = {.cluster = cluster, .n = cluster_members (cluster), .here = true};
-    nodes.all = memory_zalloc (nodes.n * sizeof *nodes.all);
-    for (size_t i = 0; i < nodes.n; i++) {
-        node_t *node = &nodes.all[i];
-        cluster_node_t *config =
-            (cluster_node_t *)(uintptr_t)cluster_member (cluster, i, &node->role);
-        node->config = config;
-        for (int k = 0; k < n; k++)
-            node->local = node->chosen |= strcmp (names[k], config->name) == 0;
-        for (size_t k = 0; k < config->n_data; k++)
-            relocate (&config->data[k], origin, dir);
-        relocate (&config->index, origin, dir);
-        relocate (&config->gateway.certificate, origin, dir);
-        relocate (&config->gateway.certificate_key, origin, dir);
-        relocate (&config->bucket.credentials, origin, dir);
-        relocate (&config->bucket.ca, origin, dir);
-    }
-    host_check_nodes (&nodes, strcmp (mode, "plain") != 0, stdout);
-    host_check_peers (&nodes, stdout);
-    free (nodes.all);
-    cluster_destroy (&cluster);
-    return 0;
-}
-
 int verb_check (tool_call_t *call)
 {
     const bool here = TOOL_ARGS (call, here_args_t)->here;
 
-    if (here)
-        return check_here (call->operands[0], call->operands + 1, call->n - 1);
     nodes_t *nodes =
-        nodes_new (call->operands[0], call->operands + 1, call->n - 1, false);
+        nodes_new (call->operands[0], call->operands + 1, call->n - 1, here);
     const int status = preflight_hosts (nodes, 0);
     if (status == 0)
         tool_say ("all checks passed\n");

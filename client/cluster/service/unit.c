@@ -18,6 +18,7 @@
 #include "client/tool/tool.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "msgs/config/disk_guard.h"
 
 #define UNIT          "dfs-%s@%s.service"
 #define UNIT_OF(node) (node)->role, (node)->config->name
@@ -175,9 +176,9 @@ void unit_own_files (const cluster_t *cluster, const node_t *node)
 
 /* --- the drop-in --- */
 
-static void print_path (FILE *file, const char *setting, const char *path)
+/* Prints the rest of a quoted word, and ends the line. */
+static void print_escaped (FILE *file, const char *path)
 {
-    fprintf (file, "%s=\"-", setting);
     for (; *path; path++)
         fprintf (file, "%s%c",
                  *path == '%'             ? "%"
@@ -185,6 +186,32 @@ static void print_path (FILE *file, const char *setting, const char *path)
                                           : "",
                  *path);
     fputs ("\"\n", file);
+}
+
+static void print_path (FILE *file, const char *setting, const char *path)
+{
+    fprintf (file, "%s=\"-", setting);
+    print_escaped (file, path);
+}
+
+/* systemd skips a missing path, but fails the start if a path has an I/O error. SETTING
+ * therefore names links, which root creates at each start for the disks that respond.
+ */
+static void print_disks (FILE *file, const char *setting, const node_t *unit,
+                         const cluster_node_t *owner)
+{
+    for (size_t i = 0; i < owner->n_data + (owner->index != NULL); i++) {
+        char *link = memory_printf ("/run/dfs-%s.disk%zu@%s", unit->config->name, i + 1,
+                                    owner->name);
+        fprintf (
+            file,
+            "ExecStartPre=+:/bin/sh -c 'rm -f $0; test ! -e \"$1\" || ln -s \"$1\" "
+            "$0' %s \"",
+            link);
+        print_escaped (file, i < owner->n_data ? owner->data[i] : owner->index);
+        print_path (file, setting, link);
+        free (link);
+    }
 }
 
 /* Orders the node after every mount unit that could hold PATH. RequiresMountsFor= would
@@ -214,10 +241,7 @@ static void print_hidden (FILE *file, const cluster_t *cluster, const node_t *ga
     for (size_t i = 0; (other = cluster_member (cluster, i, NULL)); i++) {
         if (strcasecmp (other->host, gateway->config->host) != 0)
             continue;
-        for (size_t k = 0; k < other->n_data; k++)
-            print_path (file, "InaccessiblePaths", other->data[k]);
-        if (other->index)
-            print_path (file, "InaccessiblePaths", other->index);
+        print_disks (file, "InaccessiblePaths", gateway, other);
         if (other->bucket.credentials)
             print_path (file, "InaccessiblePaths", other->bucket.credentials);
     }
@@ -243,10 +267,7 @@ static char *drop_in_text (const cluster_t *cluster, const node_t *node)
         print_mounts (file, config->index);
     fputs ("[Service]\nStateDirectory=\nConfigurationDirectory=\n", file);
     print_path (file, "ReadWritePaths", cluster->run_dir);
-    for (size_t i = 0; i < config->n_data; i++)
-        print_path (file, "ReadWritePaths", config->data[i]);
-    if (config->index)
-        print_path (file, "ReadWritePaths", config->index);
+    print_disks (file, "ReadWritePaths", node, config);
     if (strcmp (node->role, "broker") == 0) {
         print_path (file, "ReadWritePaths", cluster->keys_dir);
         print_path (file, "ReadWritePaths", cluster->log_dir); /* for the alarm */
@@ -285,8 +306,9 @@ int unit_install (const cluster_t *cluster, const node_t *node, dfs_error_t *err
 
 char *unit_removal (const node_t *node)
 {
-    return memory_printf ("test $mode = service || exit 0; unit=" UNIT " file=" DROP_IN
+    return memory_printf ("rm -f \"$dir\"/run/%s" DISK_RECORD "; "
+                          "test $mode = service || exit 0; unit=" UNIT " file=" DROP_IN
                           "; rm -f $file; { rmdir ${file%%/*}; systemctl reset-failed "
                           "$unit; } 2>/dev/null; systemctl -q disable $unit",
-                          UNIT_OF (node), UNIT_OF (node));
+                          node->config->name, UNIT_OF (node), UNIT_OF (node));
 }

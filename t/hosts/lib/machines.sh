@@ -93,11 +93,15 @@ host_rollback () {
 }
 
 # host_add_disk HOST PATH [SIZE [OPTIONS]]: mounts a new ext4 disk at PATH, and adds it to fstab.
+# HOSTS_DISK_TYPE=xfs selects that file system.
 host_add_disk () {
     local disk
     # The mount outside the host keeps the loop device until the test ends.
     disk=$(mktemp -d "/run/hosts/$1/disk-XXXX") && make_image "$disk.image" "${3:-32G}" &&
-        mount -o loop,noinit_itable "$disk.image" "$disk" &&
+        case ${HOSTS_DISK_TYPE-} in
+        xfs) mkfs.xfs -qf "$disk.image" && mount -o loop "$disk.image" "$disk" ;;
+        *) mount -o loop,noinit_itable "$disk.image" "$disk" ;;
+        esac &&
         root_on "$1" "mknod -m 600 /${disk##*/} b $(mountpoint -d "$disk" | tr : ' ') && mkdir -p $2 &&
-            echo '/${disk##*/} $2 ext4 ${4:-nofail}' >>/etc/fstab && systemctl daemon-reload && mount $2 && sync -f /"
+            echo '/${disk##*/} $2 ${HOSTS_DISK_TYPE:-ext4} ${4:-nofail}' >>/etc/fstab && systemctl daemon-reload && mount $2 && sync -f /"
 }

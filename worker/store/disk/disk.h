@@ -102,6 +102,7 @@ typedef struct disk {
     uint32_t cache_id; /* new at each opening, after which change numbers may recur */
     int lock_fd;
     int disk_class; /* DISK_SSD or DISK_HDD */
+    bool draining;  /* it takes no chunks: see maintenance/drain.h */
     /* btrfs overwrites nothing in place, and frees an allocation only as a whole. */
     bool copy_on_write;
     bool no_holes; /* only compaction can free space */

@@ -31,7 +31,7 @@ struct store {
     pthread_mutex_t healing; /* guards the replacement of TIERS */
     size_t n;
     cache_t *cache;
-    moves_t *moves; /* both are NULL unless the store has SSDs and HDDs */
+    moves_t *moves; /* both are NULL unless the store has tiers or drains a disk */
     tiers_t *tiers;
     /* Counts the copies that moves have removed. A search of the disks can miss a chunk
      * that moves to a disk already searched, so it is repeated if this number changed.

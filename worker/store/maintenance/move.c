@@ -414,7 +414,8 @@ static int count_release (moves_t *self, move_t *move, dfs_error_t *err)
         return DFS_OK;
     if (disk_lookup (from, &move->key, &entry, NULL) != 0)
         return fail (err, DFS_EIO, "the old copy is still there");
-    atomic_fetch_add (&from->moved_bytes, move->bytes);
+    if (from->disk_class != move->to->disk_class)
+        atomic_fetch_add (&from->moved_bytes, move->bytes);
     log_debug ("chunk_moved", "chunk=%s from=%s to=%s", copykey_text (&move->key, text),
                from->dir, move->to->dir);
     end_move (self, move);

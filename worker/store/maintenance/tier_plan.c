@@ -131,7 +131,7 @@ static disk_t *choose_target (tier_plan_t *self, int disk_class, const copykey_t
 
     for (size_t i = 0; i < self->store->n; i++) {
         disk_t *disk = self->store->disks[i];
-        if (disk->disk_class != disk_class)
+        if (disk->disk_class != disk_class || disk->draining)
             continue;
         space_t space = measure (self, disk);
         if (space.free == 0 || space.free < extent_length (bytes) ||

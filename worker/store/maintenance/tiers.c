@@ -13,6 +13,7 @@
 #include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
+#include "worker/store/maintenance/drain.h"
 #include "worker/store/maintenance/move.h"
 #include "worker/store/maintenance/tier_plan.h"
 
@@ -24,6 +25,7 @@ struct tiers {
     store_t *store;
     moves_t *moves;
     tier_plan_t *plan;
+    drain_t drain;
     uint64_t retry_at; /* no batch is planned before this time */
     pthread_t thread;
     pthread_mutex_t lock;
@@ -35,7 +37,9 @@ enum step { STEP_IDLE, STEP_WAITING, STEP_BUSY };
 
 static int start_batch (tiers_t *self, bool *busy, dfs_error_t *err)
 {
-    int planned = tier_plan_batch (self->plan, err);
+    int planned = drain_plan_batch (&self->drain, self->store);
+    if (planned == DRAIN_NONE)
+        planned = tier_plan_batch (self->plan, err);
     int rc = moves_copy (self->moves, err);
 
     *busy = planned == 1;
@@ -57,6 +61,7 @@ static int run_step (tiers_t *self, dfs_error_t *err)
     }
     if (rc == DFS_OK)
         return busy ? STEP_BUSY : before > 0 ? STEP_WAITING : STEP_IDLE;
+    fail (&self->drain.obstacle, rc, "%s", err ? err->text : "");
     tier_plan_rescan (self->plan);
     self->retry_at = clock_mono () + RETRY_DELAY;
     return rc;

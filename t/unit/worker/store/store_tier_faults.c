@@ -3,12 +3,16 @@
  * After a restart, every chunk must be intact and end on exactly one disk. DFS_LONG=1
  * repeats the power losses with more seeds. */
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "common/io.h"
+#include "msgs/config/disk_guard.h"
 #include "t/lib/iofault.h"
 #include "t/unit/worker/store/tier_fixture.h"
 
 enum fault { FAULT_EIO, FAULT_ENOSPC, FAULT_KILL, FAULT_POWER };
+enum cause { MOVE_DOWN, MOVE_UP, MOVE_DRAIN, CAUSES };
 enum { FAULT_CHUNKS = 4 };
 
 static size_t size_of (uint64_t seed)
@@ -16,10 +20,50 @@ static size_t size_of (uint64_t seed)
     return seed % 2 ? LARGE : SMALL;
 }
 
+/* From the next opening on, both disks have one class, and the disk SSD drains. */
+static void request_drain (storetest_t *t)
+{
+    static const uint8_t same[] = {DISK_HDD, DISK_HDD};
+    char path[1024];
+
+    snprintf (path, sizeof path, "%s/" DISK_DRAIN, t->dirs[SSD]);
+    assert_int_equal (io_mkdir (path, 0700, NULL), 0);
+    assert_int_equal (io_sync_dir (t->dirs[SSD], NULL), 0);
+    t->config.classes = same;
+}
+
+static void a_drain_without_space_keeps_its_replicas (void **state)
+{
+    dfs_error_t obstacle;
+    storetest_t t;
+
+    (void)state;
+    prepare (&t, 64 * MIB);
+    storetest_open (&t);
+    put_range (&t, 1, 20, LARGE);
+    request_drain (&t);
+    capacity[HDD] = MIB;
+    resize_ssd (&t, 64 * MIB);
+    for (int pass = 0; pass < 5; pass++)
+        settle (&t);
+    assert_in_range (disk_drain_state (t.dirs[SSD], &obstacle), 1, 19);
+    assert_non_null (strstr (obstacle.text, "lack space"));
+    assert_int_equal (storetest_put_wait (&t, 21, 2 * LARGE, 21), DFS_ENOSPC);
+    capacity[HDD] = 64 * MIB;
+    resize_ssd (&t, 64 * MIB);
+    assert_int_equal (settle (&t), 0);
+    assert_int_equal (disk_drain_state (t.dirs[SSD], NULL), 0);
+    for (uint64_t i = 1; i <= 20; i++)
+        assert_int_equal (storetest_check (&t, i, LARGE), 0);
+    storetest_close (&t);
+    storetest_end (&t);
+}
+
 /* Moves a large and a small chunk in one direction, and hits the K-th operation.
  * Returns false if the moves need fewer operations. */
-static bool run_round (enum fault fault, bool up, uint64_t k, uint64_t seed)
+static bool run_round (enum fault fault, enum cause cause, uint64_t k, uint64_t seed)
 {
+    const bool up = cause == MOVE_UP;
     store_disk_t disks[2];
     dfs_error_t err;
     storetest_t t;
@@ -32,7 +76,9 @@ static bool run_round (enum fault fault, bool up, uint64_t k, uint64_t seed)
         day = DAY_ONE;
         read_daily (&t, key_of (i, size_of (i)), up ? 3 : 0);
     }
-    resize_ssd (&t, up ? 64 * MIB : 1000);
+    if (cause == MOVE_DRAIN)
+        request_drain (&t);
+    resize_ssd (&t, cause == MOVE_DOWN ? 1000 : 64 * MIB);
     iofault_arm (k, fault == FAULT_ENOSPC ? ENOSPC : EIO, fault >= FAULT_KILL);
     if (settle (&t) == DFS_OK)
         store_reclaim (t.store, SEC, &err);
@@ -50,6 +96,7 @@ static bool run_round (enum fault fault, bool up, uint64_t k, uint64_t seed)
         assert_int_equal (storetest_check (&t, i, size_of (i)), 0);
         assert_int_equal (info_of (&t, i, size_of (i)).birth, i);
     }
+    assert_true (cause != MOVE_DRAIN || disk_drain_state (t.dirs[SSD], NULL) == 0);
     store_disks (t.store, disks, 2);
     assert_int_equal (disks[up ? HDD : SSD].usage[FORM_PLAIN].stored_bytes, 0);
     assert_int_equal (disks[up ? SSD : HDD].usage[FORM_PLAIN].stored_bytes,
@@ -65,10 +112,10 @@ static void fail_each_operation (void **state)
     enum fault fault = *(const enum fault *)*state;
     uint64_t seeds = fault != FAULT_POWER ? 1 : getenv ("DFS_LONG") ? 30 : 3;
 
-    for (uint64_t round = 0; round < 2 * seeds; round++) {
+    for (uint64_t round = 0; round < CAUSES * seeds; round++) {
         uint64_t k = 1;
 
-        while (run_round (fault, round % 2, k, 1000 * round + k))
+        while (run_round (fault, round % CAUSES, k, 1000 * round + k))
             k++;
         assert_true (k > 10);
     }
@@ -82,6 +129,7 @@ int main (void)
         {"a_full_disk_loses_nothing", fail_each_operation, NULL, NULL, &faults[1]},
         {"a_kill_loses_nothing", fail_each_operation, NULL, NULL, &faults[2]},
         {"a_power_loss_loses_nothing", fail_each_operation, NULL, NULL, &faults[3]},
+        cmocka_unit_test (a_drain_without_space_keeps_its_replicas),
     };
     storetest_quiet ();
     if (!getenv ("TMPDIR") && access ("/dev/shm", W_OK) == 0)
