@@ -26,3 +26,5 @@ dfsalarmdir = $(pkgdatadir)
 dist_dfsalarm_SCRIPTS = etc/alarm/alarm-mail etc/alarm/alarm-webhook
 dfslogrotatedir = $(pkgdatadir)/logrotate
 dist_dfslogrotate_DATA = etc/logrotate/dfs
+# The programs of the units dfs-file-server and dfs-remount@.
+dist_pkgdata_SCRIPTS = etc/mount/file-server etc/mount/remount

@@ -53,6 +53,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/handlers/readdir_cursor.c client/mount/handlers/readdir_cursor.h \
 	client/mount/handlers/stats.c client/mount/handlers/stats.h \
 	client/mount/handlers/xattr.c \
+	client/mount/system/file_server.c client/mount/system/file_server.h \
 	client/mount/system/fstab.c client/mount/system/fstab.h \
 	client/mount/system/install.c client/mount/system/install.h \
 	client/mount/system/mount_point.c client/mount/system/mount_point.h \
@@ -67,7 +68,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/recovery.c client/mount/recovery.h \
 	client/mount/supervisor.c client/mount/supervisor.h \
 	client/mount/readahead.c client/mount/readahead.h
-client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS)
+client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS) -DPKGDATADIR=\"$(pkgdatadir)\"
 client_dfs_mount_LDADD = client/tool/libdfstool.a $(libdfs_libs) $(FUSE_LIBS)
 dist_man_MANS += doc/man/dfs-mount.8
 

@@ -13,6 +13,7 @@
 
 #include "client/mount/connector.h"
 #include "client/mount/early_requests.h"
+#include "client/mount/system/file_server.h"
 #include "client/mount/system/install.h"
 #include "client/mount/system/mount_point.h"
 #include "client/mount/system/service_manager.h"
@@ -238,6 +239,8 @@ static int attach (mount_t *mount, const options_t *options, connector_t *connec
         service_manager_detach (options->target, shared_header ()->supervisor, &err) <
             0)
         fprintf (stderr, "dfs-mount: warning: %s\n", err.text);
+    if (options->permanent)
+        service_manager_watch (options->target, shared_header ()->supervisor);
     supervisor_catch_signals (mount->session);
     if (fuse_session_mount (mount->session, options->target) < 0)
         return 1;
@@ -271,6 +274,8 @@ static void resume (mount_t *mount)
 /* Runs an action that starts no mount in this process. */
 static int administer (const options_t *options, dfs_error_t *err)
 {
+    if (options->action == ACTION_HOLD)
+        return file_server_hold (options, err);
     if (geteuid () != 0)
         return fail (err, DFS_EPERM,
                      "only root can do this: run the command with sudo");
@@ -278,6 +283,8 @@ static int administer (const options_t *options, dfs_error_t *err)
         return mount_point_remount (options, err);
     if (options->action == ACTION_PROTECT)
         return mount_point_protect_all (err);
+    if (options->action == ACTION_SERVE)
+        return service_manager_serve (options->target, options->argument, err);
     if (options->action == ACTION_UNINSTALL)
         return install_remove (options, err);
     struct fuse_session *session = new_session (NULL, options);

@@ -33,6 +33,8 @@ static const char help[] =
     "                     mount the directory of its key now and at each boot\n"
     "  --uninstall        unmount DIR, and remove its fstab entry and its key\n"
     "  --dry-run          show the steps of these two commands, and change nothing\n"
+    "  --serve ADDRESS    run Samba and NFS on ADDRESS whenever no other machine\n"
+    "                     serves the tree of the installed mount DIR\n"
     "  --protect          make all dfs mount points in /etc/fstab immutable\n"
     "  -h, --help         print this help\n"
     "  -V, --version      print the version\n"
@@ -233,12 +235,20 @@ static void add_privilege (options_t *self, const privilege_t *privilege,
 
 /* --- the command line --- */
 
-enum { KEY_INSTALL = 256, KEY_UNINSTALL, KEY_PROTECT, KEY_DRY_RUN };
+enum {
+    KEY_INSTALL = 256,
+    KEY_UNINSTALL,
+    KEY_PROTECT,
+    KEY_DRY_RUN,
+    KEY_SERVE,
+    KEY_HOLD
+};
 
 static void set_action (options_t *self, enum action action)
 {
     if (self->action != ACTION_MOUNT && self->action != action)
-        usage_error ("give only one of --install, --uninstall, --protect and remount");
+        usage_error (
+            "give only one of --install, --uninstall, --serve, --protect and remount");
     self->action = action;
 }
 
@@ -328,6 +338,11 @@ static void parse_flag (options_t *self, int key)
         set_action (self, ACTION_INSTALL);
         self->token = optarg;
         break;
+    case KEY_SERVE:
+    case KEY_HOLD:
+        set_action (self, key == KEY_SERVE ? ACTION_SERVE : ACTION_HOLD);
+        self->argument = optarg;
+        break;
     case KEY_UNINSTALL:
         set_action (self, ACTION_UNINSTALL);
         break;
@@ -362,6 +377,9 @@ static void check_action (const options_t *self, int operands)
         (self->config || self->user || self->plain_user || self->foreground))
         usage_error (
             "--config, --user and --foreground do not apply to an installed mount");
+    if (self->action == ACTION_SERVE &&
+        (operands > 1 || *self->list || self->config || self->user))
+        usage_error ("--serve takes only an ADDRESS and the mount point DIR");
     if (self->action == ACTION_UNINSTALL && operands > 1)
         usage_error ("--uninstall takes only the mount point DIR");
     if (self->action == ACTION_PROTECT && operands > 0)
@@ -402,6 +420,8 @@ void options_parse (options_t *self, int argc, char **argv, const char *target)
         {"protect", no_argument, NULL, KEY_PROTECT},
         {"dry-run", no_argument, NULL, KEY_DRY_RUN},
         {"help", no_argument, NULL, 'h'},
+        {"serve", required_argument, NULL, KEY_SERVE},
+        {"lock-for", required_argument, NULL, KEY_HOLD},
         {"version", no_argument, NULL, 'V'},
         {NULL, 0, NULL, 0}};
     const char *name = strrchr (argv[0], '/');

@@ -17,6 +17,8 @@ typedef struct privilege {
 enum action {
     ACTION_MOUNT,
     ACTION_REMOUNT,
+    ACTION_SERVE,
+    ACTION_HOLD,
     ACTION_INSTALL,
     ACTION_UNINSTALL,
     ACTION_PROTECT
@@ -33,6 +35,7 @@ typedef struct options {
     enum action action;
     const char *token; /* of --install; "-" for standard input */
     bool dry_run;
+    const char *argument; /* of --serve or --lock-for */
     enum connect connect;
     bool helper;     /* mount(8) runs the program */
     bool permanent;  /* the mount comes from /etc/fstab or a mount unit */

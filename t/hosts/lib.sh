@@ -78,6 +78,12 @@ healthy () {
     health_is ok
 }
 
+# kill_mount HOST DIR: kills all processes of a permanent mount. They are stopped first, or one would replace the other.
+kill_mount () {
+    root_on "$1" bash -c 'pids=$(for pid in $(pgrep -f "^[^ ]*mount.dfs "); do ! grep -qzxF "$0" /proc/$pid/cmdline || echo $pid; done) &&
+        kill -STOP $pids && kill -KILL $pids' "$2"
+}
+
 verifier="ws timeout 20 dfs-client"
 diagnose_more () {
     local host

@@ -81,8 +81,17 @@ test_expect_success 'after a boot without DNS and cluster, both lines are mounte
     wait $first && wait $second
 '
 
+test_expect_success 'a killed mount returns, also if it is busy, but an unmounted one does not' '
+    root_on desk systemd-run -u busy sh -c "cd /srv/old && exec sleep infinity" &&
+    for round in 1 2; do
+        kill_mount desk /srv/old && wait_until 30 writes desk /srv/old && test $(mounts_on /srv/old) = 1 &&
+        root_on desk umount /srv/old && wait_until 30 root_on desk "systemctl is-active dfs-remount@srv-old | grep -x inactive" &&
+        root_on desk "! mountpoint /srv/old && mount /srv/old" || return 1
+    done && root_on desk systemctl stop busy
+'
+
 test_expect_success 'nothing can be written after a kill or a stop, and mount(8) replaces a dead mount' '
-    root_on desk "kill -9 \$(cat /sys/fs/cgroup/system.slice/srv-projects.mount/cgroup.procs)" &&
+    root_on desk systemctl stop dfs-remount@srv-projects && kill_mount desk /srv/projects &&
     wait_until 30 root_on desk "! stat -f /srv/projects" && root_on desk "! touch /srv/projects/lost && mount /srv/projects" &&
     writes desk /srv/projects && test $(mounts_on /srv/projects) = 1 &&
     root_on desk "systemctl stop srv-projects.mount && ! touch /srv/projects/lost"

@@ -2,20 +2,10 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="An office loses every server, and the manual brings it back from the backup and its password"
 . "${srcdir:-.}/t/hosts/lib.sh"
+. "$srcdir/t/hosts/lib/file-server.sh"
 
 password="correct horse battery"
 
-# follow HOST PAGE HEADING [FILTER]: runs the commands that this section of the manual shows. FILTER is a
-# sed script. The hosts already have all packages.
-follow () {
-    awk -v heading="## $3" '/^## / { inside = $0 == heading }
-        { sub (/^ */, "") }
-        /^```/ { block = substr ($0, 4); next }
-        inside && (block == "sh" || (block == "console" && sub (/^[$>] /, "")))' "$srcdir/doc/$2" |
-        sed "/apt install/d; ${4-}" >commands && test -s commands &&
-        on "$1" "set -ex -o pipefail; TOKEN=${token-}; $(cat commands)" </dev/null
-}
-token_in () { token=$(grep -o 'dfs1_[-_[:alnum:]]*' "$1" | tail -n 1) && test -n "$token"; }
 attach_backup () { # HOST
     root_on "$1" mount --mkdir --bind /shared/usb /mnt/usb && on "$1" 'umask 077 && cat >backup-password' <backup-password
 }
@@ -55,9 +45,7 @@ permissions () {
 
 test_expect_success 'an office has a file server, as in the manual' '
     office_up && hosts_up files desk && add_gateway &&
-    root_on files "userdel other && groupadd -g 2000 team && useradd -u 1001 -g team anna && useradd -u 1002 -g team ben &&
-        install -d -o anna -g team -m 2770 /srv/old && cat >/etc/samba/smb.conf" <"$srcdir/etc/examples/smb.conf" &&
-    for name in anna ben; do printf "smb-%s\n" $name $name | root_on files smbpasswd -s -a $name || return 1; done &&
+    samba_prepare files &&
     follow workstation guide/file-server.md "Map the users" >out && token_in out &&
     follow files guide/file-server.md "Copy the files" && follow files guide/file-server.md "Serve SMB" "s/-U anna/&%smb-anna/" &&
     dfs-client mkdir /public && echo soup | dfs-client put - /public/menu && mount_on_desk

@@ -15,9 +15,9 @@ const axe = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 export const run = (command, input) => execSync(command, {encoding: "utf8", input}).trim();
 
 // The locale allows file names that are not ASCII. The disabled features take half of the CPU time of a start.
-export const launch = () => require("playwright-core").chromium.launch({executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+export const launch = (address = "127.0.0.1") => require("playwright-core").chromium.launch({executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
     timeout: 600000, env: {...process.env, LC_ALL: "C.UTF-8"},
-    args: ["--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--disable-software-rasterizer",
+    args: ["--disable-gpu", `--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${address}`, "--disable-software-rasterizer",
         "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,InitialWebUI,SpareRendererForSitePerProcess"]});
 
 /** @param {import("playwright-core").Browser} browser @param {string} role @param {number} width */

@@ -132,10 +132,12 @@ await step("what is there already is replaced only when one says so", async () =
 await step("a file whose answer got lost is there, and nobody is told that it is in its own way", async () => {
     let lost = 0;
     writeFileSync("once.txt", "once");
-    expected = /409|ERR_FAILED/;
+    expected = /409|503|ERR_FAILED/;
     await page.route(/api\/1\/file/, async (route) => {
-        if (route.request().method() !== "PUT" || lost++)
+        if (route.request().method() !== "PUT" || lost++ > 1)
             return route.continue();
+        if (lost === 2) /* the next gateway has no leader yet */
+            return route.fulfill({status: 503, json: {error: "DFS_EUNAVAIL", text: "unavailable"}});
         run("dfs-client", "put", "once.txt", "/once.txt"); /* all of it had arrived */
         return route.abort();
     });
@@ -143,7 +145,7 @@ await step("a file whose answer got lost is there, and nobody is told that it is
     await page.getByText("Connection lost").waitFor();
     await page.getByText("Connection lost").waitFor({state: "detached"});
     await page.getByText(/\d items? uploaded/).waitFor();
-    assert.equal(lost, 2);
+    assert.equal(lost, 3);
     assert.equal(await page.getByText("already exists").count(), 0);
     await page.unroute(/api\/1\/file/);
     expected = null;

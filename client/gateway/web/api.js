@@ -8,10 +8,11 @@ export class NotLoggedIn extends Error {}
 
 /** An error reply of the API. `code` is the name of a libdfs error, such as DFS_EEXIST. */
 class ApiError extends Error {
-    /** @param {string} message @param {string} code */
-    constructor(message, code) {
+    /** @param {string} message @param {string} code @param {number} status */
+    constructor(message, code, status) {
         super(message);
         this.code = code;
+        this.status = status;
     }
 }
 
@@ -21,6 +22,9 @@ export class Unreachable extends Error {
         super(message);
     }
 }
+
+/** Returns true if the gateway or its cluster is unavailable, as during a failover. @param {unknown} error */
+export const isTemporary = (error) => error instanceof Unreachable || (error instanceof ApiError && error.status === 503);
 
 /** @param {unknown} error @param {string} code */
 export const hasCode = (error, code) => error instanceof ApiError && error.code === code;
@@ -56,7 +60,7 @@ export function refusal(status, text) {
         return new Unreachable();
     try {
         const reply = JSON.parse(text);
-        return new ApiError(reply.error === "DFS_EVERSION" ? "This function is not available until an administrator upgrades the cluster." : sentence(reply.text), reply.error);
+        return new ApiError(reply.error === "DFS_EVERSION" ? "This function is not available until an administrator upgrades the cluster." : sentence(reply.text), reply.error, status);
     } catch {
         return new Error(text.trim() || `The request failed with HTTP status ${status}.`);
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // Files on their way to the cluster: a few at a time, each with its progress.
 
-import {Unreachable, alreadyExists, below, call, hasCode, lastName, numbered, parent, query} from "./api.js";
+import {alreadyExists, below, call, hasCode, isTemporary, lastName, numbered, parent, query} from "./api.js";
 import {make, need} from "./dom.js";
 import {isConflict, release, send} from "./send.js";
 import {count, moment, size} from "./words.js";
@@ -130,11 +130,11 @@ async function run(upload) {
             document.dispatchEvent(new CustomEvent("stored", {detail: parent(upload.ref)}));
         }
     } catch (error) {
-        upload.state = error instanceof Unreachable ? "paused" : "failed";
+        upload.state = isTemporary(error) ? "paused" : "failed";
         const text = error instanceof Error ? error.message : String(error);
-        upload.text = error instanceof Unreachable ? `${text} The upload will continue automatically.` : text;
+        upload.text = isTemporary(error) ? `${text} The upload will continue automatically.` : text;
         drawLine(upload);
-        if (error instanceof Unreachable) {
+        if (isTemporary(error)) {
             upload.broke = true;
             setTimeout(() => {
                 if (uploads.has(upload))

@@ -402,6 +402,8 @@ int install_remove (const options_t *options, dfs_error_t *err)
     if (!self.listed && !has_config)
         return fail (err, DFS_ENOENT, "no mount is installed on %s", self.dir);
     int rc = unmount (&self, err);
+    if (rc == 0 && !options->dry_run)
+        rc = service_manager_serve (self.dir, NULL, err);
     if (rc == 0 && step (&self, "make %s writable again\n", self.dir))
         rc = mount_point_unprotect (self.dir, err);
     if (rc == 0 && self.listed && step (&self, "remove its entry from %s\n", FSTAB))

@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "client/mount/system/service_manager.h"
 #include "common/io.h"
 
 /* <linux/fs.h> defines these, but conflicts with <sys/mount.h> in some versions of
@@ -155,12 +156,16 @@ int mount_point_protect_all (dfs_error_t *err)
 
     if (!file)
         return errno == ENOENT ? 0 : fail_errno (err, "cannot read %s", FSTAB);
-    for (const struct mntent *line; rc == 0 && (line = getmntent (file));) {
-        char *dir = fstab_is_dfs (line) ? fstab_resolve (line->mnt_dir) : NULL;
-        if (dir && (rc = uncover (dir, err)) == 0)
-            mount_point_protect (dir);
-        free (dir);
-    }
+    /* The second pass leaves the mount namespace of systemd. */
+    for (int pass = 0; pass < 2; pass++, rewind (file))
+        for (const struct mntent *line; rc == 0 && (line = getmntent (file));) {
+            char *dir = fstab_is_dfs (line) ? fstab_resolve (line->mnt_dir) : NULL;
+            if (dir && pass == 0)
+                service_manager_watch (dir, 0);
+            else if (dir && (rc = uncover (dir, err)) == 0)
+                mount_point_protect (dir);
+            free (dir);
+        }
     endmntent (file);
     return rc;
 }

@@ -21,8 +21,8 @@ bool mount_point_has_files (const char *dir);
  * Prints a warning if that is impossible. */
 void mount_point_protect (const char *dir);
 int mount_point_unprotect (const char *dir, dfs_error_t *err);
-/* Protects the directories of all dfs entries in /etc/fstab, even below a mount. The
- * process moves to a private mount namespace. */
+/* Protects the directories of all dfs entries in /etc/fstab, even below a mount, and
+ * has their mounts watched. The process moves to a private mount namespace. */
 int mount_point_protect_all (dfs_error_t *err);
 /* Changes the kernel's flags of an existing mount, such as ro. */
 int mount_point_remount (const options_t *options, dfs_error_t *err);

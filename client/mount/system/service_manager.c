@@ -3,6 +3,7 @@
  */
 #include "client/mount/system/service_manager.h"
 
+#include <arpa/inet.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,10 +24,9 @@ static bool has_systemd (void)
            stat ("/proc/1/ns/mnt", &init) == 0 && own.st_ino == init.st_ino;
 }
 
-/* Runs the shell code SCRIPT with DIR as $1, and returns true if it succeeds. */
-static bool run (const char *script, const char *dir)
+bool service_manager_run (const char *script, const char *argument)
 {
-    const char *const argv[] = {"sh", "-c", script, "dfs-mount", dir, NULL};
+    const char *const argv[] = {"sh", "-c", script, "dfs-mount", argument, NULL};
     pid_t pid;
     int status;
 
@@ -59,7 +59,8 @@ int service_manager_detach (const char *dir, int supervisor, dfs_error_t *err)
     char pid[16];
 
     snprintf (pid, sizeof pid, "%d", supervisor);
-    if (!has_systemd () || service_manager_in_mount_unit () || run (script, pid))
+    if (!has_systemd () || service_manager_in_mount_unit () ||
+        service_manager_run (script, pid))
         return 0;
     return fail (
         err, DFS_ESYS,
@@ -67,26 +68,58 @@ int service_manager_detach (const char *dir, int supervisor, dfs_error_t *err)
         dir);
 }
 
+void service_manager_watch (const char *dir, int supervisor)
+{
+    char *script = memory_printf (
+        "name=$(systemd-escape --path \"$1\") && mkdir -p -m 755 /run/dfs-remount && "
+        "umask 022 && echo %.0d >\"/run/dfs-remount/$name\" && "
+        "systemctl --no-block %s \"dfs-remount@$name.service\"",
+        supervisor, supervisor ? "restart" : "start");
+
+    if (has_systemd () && !service_manager_run (script, dir))
+        fprintf (stderr,
+                 "dfs-mount: warning: the mount on %s will not return if its processes "
+                 "are killed\n",
+                 dir);
+    free (script);
+}
+
+int service_manager_serve (const char *dir, const char *address, dfs_error_t *err)
+{
+    if (address && inet_pton (AF_INET, address, &(struct in_addr){0}) != 1)
+        return fail (err, DFS_EUSAGE, "'%s' is not an IPv4 address such as 192.0.2.20",
+                     address);
+    if (!has_systemd ())
+        return address ? fail (err, DFS_ESYS, "--serve needs systemd") : 0;
+    char *script =
+        memory_printf ("'" PKGDATADIR "/file-server' %s \"$1\" %s",
+                       address ? "install" : "remove", address ? address : "");
+    const bool done = service_manager_run (script, dir);
+    free (script);
+    return done ? 0 : fail (err, DFS_ESYS, "cannot configure the file server");
+}
+
 int service_manager_reload (dfs_error_t *err)
 {
-    if (!has_systemd () || run ("systemctl daemon-reload", ""))
+    if (!has_systemd () || service_manager_run ("systemctl daemon-reload", ""))
         return 0;
     return fail (err, DFS_ESYS, "cannot reload systemd");
 }
 
 int service_manager_mount (const char *dir, dfs_error_t *err)
 {
-    if (run (has_systemd () ? "systemctl start -- \"$(systemd-escape --path "
-                              "--suffix=mount \"$1\")\""
-                            : "mount \"$1\"",
-             dir))
+    if (service_manager_run (has_systemd ()
+                                 ? "systemctl start -- \"$(systemd-escape --path "
+                                   "--suffix=mount \"$1\")\""
+                                 : "mount \"$1\"",
+                             dir))
         return 0;
     return fail (err, DFS_ESYS, "cannot mount %s", dir);
 }
 
 int service_manager_unmount (const char *dir, dfs_error_t *err)
 {
-    if (run ("umount --no-canonicalize \"$1\"", dir))
+    if (service_manager_run ("umount --no-canonicalize \"$1\"", dir))
         return 0;
     return fail (
         err, DFS_EINUSE,

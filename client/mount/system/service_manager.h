@@ -8,12 +8,19 @@
 
 #include "common/error.h"
 
+/* Runs the shell code SCRIPT with ARGUMENT as $1, and returns true if it succeeds. */
+bool service_manager_run (const char *script, const char *argument);
 /* Returns true if systemd has started this process for a mount unit. */
 bool service_manager_in_mount_unit (void);
 /* Moves this process, which serves DIR, out of the control group of a login or a
  * service into its own scope. It then runs until DIR is unmounted, also during a
  * shutdown. */
 int service_manager_detach (const char *dir, int supervisor, dfs_error_t *err);
+/* Starts the service that replaces the permanent mount on DIR if it dies. SUPERVISOR
+ * is the process of a new mount, or 0 for a mount that may already be running. */
+void service_manager_watch (const char *dir, int supervisor);
+/* Makes this machine a file server for DIR on ADDRESS. NULL undoes that. */
+int service_manager_serve (const char *dir, const char *address, dfs_error_t *err);
 /* Makes systemd read /etc/fstab again. */
 int service_manager_reload (dfs_error_t *err);
 /* Mounts the entry of /etc/fstab for DIR. */

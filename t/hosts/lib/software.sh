@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-# Installs dfs on test hosts: the Debian packages, the build tree if DFS_HOSTS_BUILD is set, or release 3.
+# Installs dfs on test hosts: the Debian packages, the build tree if DFS_HOSTS_BUILD is set, or an earlier release.
 # shellcheck shell=bash
 
 software_prepare () {
@@ -22,12 +22,12 @@ stage_build () { # DIRECTORY
         objcopy --strip-debug "$builddir/$file" "$1/usr/bin/${file#*/}" || return
     done
     for file in "$srcdir"/etc/systemd/dfs*; do
-        sed 's|@bindir@|/usr/bin|g; s|@sysconfdir@|/etc|g' "$file" >"$1/usr/lib/systemd/system/$(basename "$file" .in)" || return
+        sed 's|@bindir@|/usr/bin|g; s|@sysconfdir@|/etc|g; s|@pkgdatadir@|/usr/share/dfs|g' "$file" >"$1/usr/lib/systemd/system/$(basename "$file" .in)" || return
     done
     ln -s ../bin/dfs-mount "$1/usr/sbin/mount.dfs" && ln -s mount.dfs "$1/usr/sbin/mount.fuse.dfs" &&
         cp "$(libraft)" "$1/usr/lib" &&
         cp "$srcdir/etc/systemd/sysusers.conf" "$1/usr/lib/sysusers.d/dfs.conf" &&
-        cp "$srcdir"/etc/alarm/* "$1/usr/share/dfs" && cp "$srcdir/etc/logrotate/dfs" "$1/etc/logrotate.d"
+        cp "$srcdir"/etc/{alarm,mount}/* "$1/usr/share/dfs" && cp "$srcdir/etc/logrotate/dfs" "$1/etc/logrotate.d"
 }
 libraft () {
     echo "$(pkg-config --variable=libdir raft)/libraft.so.0"
@@ -42,10 +42,18 @@ host_install () {
     fi
 }
 
-# host_install_release_3 HOST: installs release 3 at the paths of its packages, so host_install replaces it.
-host_install_release_3 () {
-    root_on "$1" 'cat >/usr/lib/libraft.so.0' <"$(libraft)" &&
-        xz -dc "$srcdir/t/data/release-3-root.tar.xz" | root_on "$1" 'tar -x --no-same-owner --strip-components=2 -C /usr &&
+# host_install_release N HOST: installs release N at the paths of its packages, so host_install replaces it.
+host_install_release () {
+    root_on "$2" 'cat >/usr/lib/libraft.so.0' <"$(libraft)" &&
+        xz -dc "$srcdir/t/data/release-$1-root.tar.xz" | root_on "$2" 'tar -x --no-same-owner --strip-components=2 -C /usr &&
             sed -i "s|/usr/local/etc|/etc|g; s|/usr/local|/usr|g" /usr/lib/systemd/system/dfs-* &&
             systemd-sysusers && systemctl daemon-reload && sync -f /'
+}
+host_install_release_3 () {
+    host_install_release 3 "$1"
+}
+
+# mount_script HOST SCRIPT ARGUMENT…: runs a maintainer script of dfs-mount, unless dpkg does that.
+mount_script () {
+    test_have_prereq PACKAGES || root_on "$1" sh -c "$(<"$srcdir/etc/debian/dfs-mount.$2")" "${@:2}"
 }
