@@ -46,6 +46,7 @@ common_libcommon_a_SOURCES = \
 	common/net/traffic.c common/net/traffic.h \
 	common/config/schema.c common/config/schema.h \
 	common/config/text.c common/config/text.h \
+	common/config/edit_distance.c common/config/edit_distance.h \
 	common/config/zpl.c common/config/zpl.h \
 	common/metrics/histogram.c common/metrics/histogram.h \
 	common/metrics/metrics.c common/metrics/metrics.h common/metrics/metric_table.h \

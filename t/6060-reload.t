@@ -18,6 +18,15 @@ test_expect_success 'the log level and the cache size change, and an invalid fil
     cp good c/cluster.cfg && dfs-client cat /x >x && test "$(cat x)" = x
 '
 
+test_expect_success 'clients skip the settings of a later release, which all servers refuse' '
+    { sed "s/^cluster\$/&\n    future = 1/" good && printf "later\n    size = 1\n"; } >c/later.cfg &&
+    dfs-client cat --config c/later.cfg /x &&
+    for server in broker worker gateway link; do
+        test_must_fail dfs-$server --config c/later.cfg --dump-config 2>err && grep "unknown section .later" err || return 1
+    done && test_must_fail dfs-cluster status c/later.cfg 2>err && grep "unknown section .later" err &&
+    sed -i s/future/usr/ c/later.cfg && test_must_fail dfs-client ls --config c/later.cfg / 2>err && grep "unknown key .usr" err
+'
+
 test_expect_success 'it stops' 'cluster_down c'
 
 test_done

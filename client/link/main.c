@@ -222,7 +222,7 @@ static int check_key (const cluster_t *cluster, dfs_error_t *err)
 
 static int recheck (void *arg, dfs_error_t *err)
 {
-    cluster_t *fresh = cluster_load_client (((supervisor_t *)arg)->cluster->path, err);
+    cluster_t *fresh = cluster_load_service (((supervisor_t *)arg)->cluster->path, err);
     const int rc = fresh ? check_key (fresh, err) : err->code;
 
     cluster_destroy (&fresh);
@@ -267,7 +267,7 @@ int main (int argc, char **argv)
     int signal_fd = daemon_signals ();
     mallopt (M_ARENA_MAX, 4);
     char *path = cluster_find (options.config, &err);
-    cluster_t *cluster = path ? cluster_load_client (path, &err) : NULL;
+    cluster_t *cluster = path ? cluster_load_service (path, &err) : NULL;
     int rc = cluster ? 0 : err.code;
     if (cluster && options.dump_config)
         cluster_dump (cluster, stdout);

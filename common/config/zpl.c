@@ -239,6 +239,15 @@ zpl_t *zpl_load (const char *path, dfs_error_t *err)
     return self;
 }
 
+void zpl_remove (zpl_t *self, const zpl_node_t *parent, const zpl_node_t *child)
+{
+    zpl_node_t **link = &self->nodes[parent - self->nodes].child;
+
+    while (*link != child)
+        link = &(*link)->next;
+    *link = child->next;
+}
+
 void zpl_destroy (zpl_t **self_p)
 {
     if (!self_p || !*self_p)

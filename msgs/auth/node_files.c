@@ -13,7 +13,7 @@ cluster_t *node_files_check (const cluster_t *running, const char *role,
 {
     const bool user = strcmp (role, "user") == 0;
     cluster_t *cluster =
-        (user ? cluster_load_client : cluster_load) (running->path, err);
+        (user ? cluster_load_service : cluster_load) (running->path, err);
     keypair_t pair;
     int rc = DFS_OK;
 

@@ -178,12 +178,7 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
     int rc;
     client = client && !zpl_child (root, "workers");
     for (const zpl_node_t *at = root->child; at; at = at->next) {
-        const schema_section_t *s = cluster_setting_sections;
-        while (s->name && strcmp (s->name, at->name))
-            s++;
-        if (!s->name && strcmp (at->name, "cluster") &&
-            strcmp (at->name, "brokers") && strcmp (at->name, "workers") &&
-            strcmp (at->name, "gateways") && strcmp (at->name, "links"))
+        if (!cluster_find_section (at->name, &(bool){false}))
             return zpl_fail (zpl, at->line, err, "unknown section '%s'", at->name);
         if (*at->value)
             return zpl_fail (zpl, at->line, err,
@@ -221,17 +216,21 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
     return cluster_check (zpl, c, err);
 }
 
-static cluster_t *load (const char *path, bool client, dfs_error_t *err)
+enum reader { FOR_NODE, FOR_SERVICE, FOR_CLIENT };
+
+static cluster_t *load (const char *path, enum reader reader, dfs_error_t *err)
 {
     zpl_t *zpl = zpl_load (path, err);
     if (!zpl)
         return NULL;
+    if (reader == FOR_CLIENT)
+        cluster_skip_unknown (zpl);
     cluster_t *self = NULL;
     draft_t draft = {0};
     draft.c.path = strdup (path);
     assert (draft.c.path);
     draft.c.dir = cluster_directory (path, err);
-    if (draft.c.dir && read_all (zpl, client, &draft, err) == 0) {
+    if (draft.c.dir && read_all (zpl, reader != FOR_NODE, &draft, err) == 0) {
         self = malloc (sizeof *self);
         assert (self);
         *self = draft.c;
@@ -244,12 +243,17 @@ static cluster_t *load (const char *path, bool client, dfs_error_t *err)
 
 cluster_t *cluster_load (const char *path, dfs_error_t *err)
 {
-    return load (path, false, err);
+    return load (path, FOR_NODE, err);
+}
+
+cluster_t *cluster_load_service (const char *path, dfs_error_t *err)
+{
+    return load (path, FOR_SERVICE, err);
 }
 
 cluster_t *cluster_load_client (const char *path, dfs_error_t *err)
 {
-    return load (path, true, err);
+    return load (path, FOR_CLIENT, err);
 }
 
 /* --- printing --- */

@@ -3,6 +3,7 @@
 #ifndef MSGS_CONFIG_CLUSTER_READ_H
 #define MSGS_CONFIG_CLUSTER_READ_H
 
+#include "common/config/schema.h"
 #include "common/config/zpl.h"
 #include "msgs/config/cluster_bucket.h"
 
@@ -16,6 +17,10 @@ int cluster_read_links (const zpl_t *zpl, cluster_t *self, dfs_error_t *err);
 void cluster_dump_gateways (const cluster_t *self, void *stdio_file);
 void cluster_dump_links (const cluster_t *self, void *stdio_file);
 void cluster_clear_gateway (cluster_gateway_t *gateway);
+/* Returns the top-level section NAME, or NULL. */
+const schema_section_t *cluster_find_section (const char *name, bool *has_nodes);
+/* Removes the sections and keys that may be server settings of a later release. */
+void cluster_skip_unknown (zpl_t *zpl);
 /* Names, ports, directories, replicas. DFS_ECONFIG with the line. */
 int cluster_check (const zpl_t *zpl, const cluster_t *self, dfs_error_t *err);
 /* Fills the disks of NODE from the values of its keys. CAPACITY and CLASSES may be

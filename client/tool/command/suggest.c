@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/tool/command/command.h"
+#include "common/config/edit_distance.h"
 
 #define SUGGESTIONS_MAX 3 /* a longer list would not help */
 
@@ -19,26 +20,6 @@ typedef struct suggestions {
 static size_t min (size_t a, size_t b)
 {
     return a < b ? a : b;
-}
-
-/* Counts the insertions, deletions, substitutions and transpositions that turn A into
- * B. Both lengths are below TOOL_NAME_MAX. */
-static size_t edit_distance (const char *a, size_t a_len, const char *b, size_t b_len)
-{
-    size_t cost[TOOL_NAME_MAX][TOOL_NAME_MAX];
-
-    for (size_t i = 0; i <= a_len; i++)
-        for (size_t k = 0; k <= b_len; k++) {
-            if (i == 0 || k == 0) {
-                cost[i][k] = i + k;
-                continue;
-            }
-            cost[i][k] = min (min (cost[i - 1][k], cost[i][k - 1]) + 1,
-                              cost[i - 1][k - 1] + (a[i - 1] != b[k - 1]));
-            if (i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1])
-                cost[i][k] = min (cost[i][k], cost[i - 2][k - 2] + 1);
-        }
-    return cost[a_len][b_len];
 }
 
 static void add (suggestions_t *self, size_t score, const char *prefix,

@@ -17,6 +17,7 @@
 #include "common/units.h"
 #include "common/config/zpl.h"
 #include "msgs/config/cluster.h"
+#include "msgs/config/cluster_schema.h"
 #include "msgs/usage.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
@@ -635,6 +636,63 @@ static void file_is_found_where_it_is_said (void **state)
     assert_int_equal (err.code, DFS_ENOENT);
 }
 
+/* Returns true if a client accepts TEXT, which servers must refuse. */
+static bool client_skips (const char *text)
+{
+    dfs_error_t err = {0};
+
+    assert_null (load (text, &err));
+    assert_null (cluster_load_service (file, &err));
+    cluster_t *c = cluster_load_client (file, &err);
+    const bool skips = c != NULL;
+
+    assert_true (c ? c->brokers[0].port == 9000 : strstr (err.text, "unknown") != NULL);
+    cluster_destroy (&c);
+    return skips;
+}
+
+static void clients_skip_only_server_settings (void **state)
+{
+    (void)state;
+    assert_true (client_skips ("caches\n    c1\n        host = a\n" HEAD B1));
+    assert_true (client_skips (HEAD "    a = 1\n    user-limit = 2\n" B1 W1));
+    assert_true (client_skips (HEAD "repair\n    window\n        from = 1\n" B1 W1));
+    assert_true (client_skips (HEAD B1 "        a = 1\n" W1 "        user = x\n"));
+    assert_true (client_skips (HEAD B1 "gateways\n    g1\n        a = 1\n"));
+    assert_true (client_skips (HEAD B1 "links\n    l1\n        a = 1\n"));
+    assert_false (client_skips (HEAD "    uesr = anna\n" B1 W1));
+    assert_false (client_skips (HEAD "    USER = anna\n" B1));
+    assert_false (client_skips (HEAD "    key = dir\n" B1));
+    assert_false (client_skips (HEAD "    secruty = none\n" B1));
+    assert_false (client_skips (HEAD "user = anna\n" B1));
+    assert_false (client_skips (HEAD B1 "        user = anna\n"));
+    assert_false (client_skips (HEAD B1 "        hostname = a\n"));
+    assert_false (client_skips (HEAD B1 "gateway\n    g1\n"));
+}
+
+/* Moves each key of SECTION behind START, where it is unknown, as to an old client. */
+static void expect_skipped (const schema_section_t *section, const char *start)
+{
+    char text[512];
+
+    for (size_t i = 0; i < section->n; i++) {
+        snprintf (text, sizeof text, " %s ", section->keys[i].name);
+        if (strstr (" name security keys user host port ", text))
+            continue;
+        snprintf (text, sizeof text, "%s%s = 1\n", start, section->keys[i].name);
+        if (!client_skips (text))
+            fail_msg ("released clients refuse the key %s", section->keys[i].name);
+    }
+}
+
+static void no_server_setting_looks_like_a_typo (void **state)
+{
+    (void)state;
+    expect_skipped (&cluster_section, HEAD B1 "        ");
+    expect_skipped (&cluster_broker_section, B1 HEAD "    ");
+    expect_skipped (&cluster_gateway_section, B1 HEAD "    ");
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -647,6 +705,8 @@ int main (void)
         cmocka_unit_test (values_and_comments),
         cmocka_unit_test (long_line_is_refused),
         cmocka_unit_test (unknown_and_duplicate_keys_have_a_line),
+        cmocka_unit_test (clients_skip_only_server_settings),
+        cmocka_unit_test (no_server_setting_looks_like_a_typo),
         cmocka_unit_test (bad_values_have_a_line),
         cmocka_unit_test (a_port_in_a_host_is_refused_where_it_stands),
         cmocka_unit_test (overlapping_ports_are_refused),
