@@ -54,9 +54,11 @@ broker_libbroker_a_SOURCES = \
 	broker/links/conditions/conditions_maintenance.c \
 	broker/links/conditions/conditions_mutes.c \
 	broker/links/conditions/node_mirrors.c broker/links/conditions/node_mirrors.h \
+	broker/links/conditions/node_file_servers.c broker/links/conditions/node_file_servers.h \
 	broker/links/conditions/node_services.c broker/links/conditions/node_services.h \
 	broker/links/conditions/conditions_network.c \
 	broker/links/conditions/node_reports.c broker/links/conditions/node_reports.h \
+	broker/links/status/alarm_message.c broker/links/status/alarm_message.h \
 	broker/links/status/alarm.c broker/links/status/alarm.h \
 	broker/links/status/lost_files.c broker/links/status/lost_files.h \
 	broker/links/status/status.c broker/links/status/status.h \

@@ -10,6 +10,12 @@
 int shell_spawn (char *command, const char *dir, int in, int out, int errors,
                  pid_t *pid)
 {
+    return shell_spawn_env (command, environ, dir, in, out, errors, pid);
+}
+
+int shell_spawn_env (char *command, char *const *env, const char *dir, int in, int out,
+                     int errors, pid_t *pid)
+{
     char *const argv[] = {(char *)"sh", (char *)"-c", command, NULL};
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
@@ -32,7 +38,7 @@ int shell_spawn (char *command, const char *dir, int in, int out, int errors,
     posix_spawnattr_setflags (&attributes, POSIX_SPAWN_SETPGROUP |
                                                POSIX_SPAWN_SETSIGMASK |
                                                POSIX_SPAWN_SETSIGDEF);
-    int rc = posix_spawn (pid, "/bin/sh", &actions, &attributes, argv, environ);
+    int rc = posix_spawn (pid, "/bin/sh", &actions, &attributes, argv, env);
     posix_spawnattr_destroy (&attributes);
     posix_spawn_file_actions_destroy (&actions);
     return rc;

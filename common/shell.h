@@ -10,5 +10,8 @@
  * 0 or an errno value. */
 int shell_spawn (char *command, const char *dir, int in, int out, int errors,
                  pid_t *pid);
+/* Does the same with the environment ENV instead of that of this process. */
+int shell_spawn_env (char *command, char *const *env, const char *dir, int in, int out,
+                     int errors, pid_t *pid);
 
 #endif

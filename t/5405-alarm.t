@@ -18,7 +18,8 @@ test_expect_success 'an alarm is configured without a restart, and a failed comm
     cluster_up c --brokers 3 --workers 3 --replicas 2 --chunk-size 64KiB && random_file file 2000000 1 &&
     dfs-client put file / && printf "alarm\n    command = \"sh hook\"\n    delay = 1s\n" >>c/cluster.cfg &&
     for node in b1 b2 b3; do dfs-cluster kill c $node HUP || return 1; done &&
-    wait_until 60 files_contain alarm_failed c/logs && echo "cat >new.\$\$ && mv new.\$\$ alarm.json" >hook && mv hook c/ &&
+    wait_until 60 files_contain alarm_failed c/logs && wait_until 60 check_says 1 ALARM_FAILED &&
+    echo "cat >new.\$\$ && mv new.\$\$ alarm.json" >hook && mv hook c/ &&
     wait_until 60 alarm_says "^DFS OK" && wait_until 60 check_says 0 "^DFS OK - .* | .*lost=0"
 '
 

@@ -75,7 +75,7 @@ EXTENDED_TESTS += t/6610-restic-faults.t
 EXTRA_DIST += t/lib/restic.sh t/bench/backup t/data/restic-empty.tar.gz
 
 # Metadata backups and recovery
-SHELL_TESTS += t/3600-resurrect.t t/3605-empty-brokers.t t/5409-backup-health.t t/6530-backup.t
+SHELL_TESTS += t/3600-resurrect.t t/3605-empty-brokers.t t/5403-file-servers.t t/5404-alarm-mail.t t/5409-backup-health.t t/6530-backup.t
 EXTENDED_TESTS += t/4094-offload.t
 EXTENDED_TESTS += t/3610-survivor.t t/3620-damaged-sources.t t/6531-slow-copies.t
 

@@ -201,6 +201,7 @@ void storage_do_totals (storage_t *self, mail_totals_t *mail)
     const bool for_reader = mail->use.policy && storage_commit (self);
 
     storage_check_cache (self);
+    storage_check_disks (self);
     if (!mail->use.policy)
         lookup_totals (&self->tables, mail);
     else if (!for_reader)

@@ -174,6 +174,8 @@ void storage_stop_reader (storage_t *self);
 bool storage_reader_knows (const storage_t *self, const job_t *job);
 void storage_push_directory (storage_t *self, uint64_t asked);
 void storage_mark_level (storage_t *self);
+/* storage_space.c. Updates storage_disk_low. */
+void storage_check_disks (storage_t *self);
 /* storage_cache.c. Updates storage_lacks_cache, unless that was done recently. */
 void storage_check_cache (storage_t *self);
 /* storage_space.c. */

@@ -6,6 +6,9 @@
  * reverts to the previous commit, and the entries are applied again once there is
  * space. */
 #include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/param.h>
 #include <sys/statvfs.h>
 #include <time.h>
 
@@ -22,6 +25,7 @@
 #define PAGES       (8 * KIB) /* the pages that one entry rewrites */
 #define RETRY_EVERY (200 * MS)
 #define ARENA       (64 * MIB) /* for results that are discarded */
+#define LOW_MAX     (2 * GIB)  /* a disk with more free space is never nearly full */
 
 static uint64_t ahead_limit (const char *dir)
 {
@@ -31,6 +35,31 @@ static uint64_t ahead_limit (const char *dir)
         return AHEAD_MIN;
     uint64_t share = (uint64_t)st.f_blocks * st.f_frsize / AHEAD_SHARE;
     return share < AHEAD_MIN ? AHEAD_MIN : share > AHEAD_MAX ? AHEAD_MAX : share;
+}
+
+/* The free space varies, so the warning ends only with a margin. */
+static bool is_low (const storage_t *self, const char *subdirectory)
+{
+    char path[PATH_MAX];
+    struct statvfs st;
+
+    snprintf (path, sizeof path, "%s/%s", self->config.dir, subdirectory);
+    if (statvfs (path, &st) < 0)
+        return storage_disk_low (self);
+    const uint64_t limit = MIN ((uint64_t)st.f_blocks * st.f_frsize / 10, LOW_MAX);
+    return (uint64_t)st.f_bavail * st.f_frsize <
+           limit + (storage_disk_low (self) ? limit / 4 : 0);
+}
+
+void storage_check_disks (storage_t *self)
+{
+    atomic_store (&self->disk_low,
+                  is_low (self, "namespace") || is_low (self, "journal"));
+}
+
+bool storage_disk_low (const storage_t *self)
+{
+    return atomic_load (&self->disk_low);
 }
 
 enum storage_room storage_room (const storage_t *self)

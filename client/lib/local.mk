@@ -26,6 +26,7 @@ libdfs_sources = \
 	client/lib/admin/locate.c \
 	client/lib/admin/master_key_request.c \
 	client/lib/admin/mutes.c \
+	client/lib/admin/file_servers.c \
 	client/lib/admin/scheduled_backups.c \
 	client/lib/admin/policy_variant.c \
 	client/lib/admin/raw.c \

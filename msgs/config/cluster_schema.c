@@ -203,8 +203,8 @@ static const schema_key_t alarm_keys[] = {
      .example = "\"/usr/share/dfs/alarm-mail root@localhost\"",
      .help = "A shell command, which receives the details as JSON on standard input. "
              "By default, there is none.\n"
-             "A command that fails, or runs for more than a minute, is logged as "
-             "'alarm_failed' and is tried again."},
+             "A command that fails, or runs for more than a minute, raises the "
+             "condition 'ALARM_FAILED' and is tried again."},
     {"delay", SCHEMA_DURATION, FIELD (alarm_delay_ns), "30s", .min = SEC,
      .max = 3600 * SEC,
      .help = "The time that a change must last before it is reported."},

@@ -29,6 +29,16 @@ disk_fault () {
     echo "$*" >fault && dfs-client mkdir /new
 }
 
+# small_disk DIRECTORY: starts three brokers, with this directory of c/data on the file system ./disk.
+small_disk () {
+    configure --brokers 3 --workers 2 && truncate -s 2G disk.img && mounts_loop "$PWD/disk.img" "$PWD/disk" &&
+        mkdir -p "c/data/$1" && mv "c/data/$1" disk/data && ln -s "$PWD/disk/data" "c/data/$1" && launch && lead b1
+}
+# Leaves 150 MiB, with which the broker still works.
+fill_disk () {
+    fallocate -l $(($(stat -f -c "%a * %S" disk) - 150 * 1048576)) disk/filler && dfs-client mkdir /new
+}
+
 # own_clock BROKER [INIT OPTION…]: starts a cluster in which clock_ahead sets the clock of that broker.
 own_clock () {
     cluster "${@:2}" && with_clock dfs-cluster restart c "$1"

@@ -9,7 +9,7 @@ cluster () {
 # configure [INIT OPTION…]: creates the cluster with the gateway g1 and an alarm command.
 configure () {
     cluster_make c --gateways 1 "$@" >init.out && { test -z "$HEALTH_BUSY" || patient; } &&
-        printf 'cd "%s" && cat >alarm.$$ && mv alarm.$$ alarm.json\n' "$PWD" >record-alarm &&
+        printf 'cd "%s" && printenv DFS_ALARM_BODY >alarm.txt; cat >alarm.$$ && mv alarm.$$ alarm.json\n' "$PWD" >record-alarm &&
         printf "\nalarm\n    command = \"sh '%s'\"\n    delay = 1s\n" "$PWD/record-alarm" >>"$DFS_CONFIG"
 }
 

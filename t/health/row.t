@@ -60,6 +60,11 @@ save_remedy () {
     field_of_condition remedy >remedy && test -s remedy && field_of_condition text >shown && echo "# $(cat shown). $(cat remedy)" >&5 &&
         case ,$except, in *,text,*) ;; *) grep -F "remedy: $(cat remedy)" seen/status.txt ;; esac
 }
+mail_explains () {
+    grep -A 1 -F "[$code]" alarm.txt >explained && grep "^  What to do: ." explained &&
+        case $object in [bwgl][0-9]*) grep "^  host [^:]" explained ;; esac &&
+        case $code in *DISK*) grep "^  host .* /" explained ;; esac
+}
 # A restart can hide a condition until its delay has passed again.
 stays_clear () {
     wait_clock && ! wait_at_most $((row_limit - (wait_now - each_start) / 100)) eval 'list_json | grep "^$code "'
@@ -73,6 +78,7 @@ step 'no interface shows the condition' 'all_is_well && each_interface lacks'
 step 'the fault occurs' "$row_fault"
 step 'each interface shows the condition' 'each_interface shows $row_limit && save_remedy'
 case ,$except, in *,metrics,*) ;; *) step 'Prometheus fires an alert' 'alerts_are 1' promtool ;; esac
+case ,$except, in *,alarm,*) ;; *) step 'the mail has the place and the remedy' 'wait_until 5 mail_explains' ;; esac
 step 'the condition persists' 'wait_until 5 shows json'
 step 'the remedy is applied' "$row_remedy"' && { test -n "$manual" || test -e remedy.used || test -z "$(printed_commands)"; }'
 step 'the condition clears in each interface' 'each_interface lacks $row_limit'

@@ -28,6 +28,10 @@ row BROKER_STALLED 'three_brokers --base-port 9000' 'block_port 9014 && dfs-clie
     object=b3 needs=HOSTS
 row BROKER_DISK_FAULT 'bad_disk_at b1/namespace' 'disk_fault sync hang' 'rm fault' object=b1
 row BROKER_DISK_FAULT.journal 'bad_disk_at b3/journal' 'disk_fault sync hang' 'rm fault' object=b3
+row BROKER_DISK_LOW 'small_disk b3' 'fill_disk' 'rm disk/filler' object=b3 needs=MOUNTS
+row BROKER_DISK_LOW.journal 'small_disk b1/journal' 'fill_disk' 'rm disk/filler' object=b1 needs=MOUNTS
+# A failing command delivers nothing.
+row ALARM_FAILED 'cluster' 'mv record-alarm away && dfs-cluster restart c b1' 'mv away record-alarm' object=b1 except=alarm
 row METADATA_DAMAGED 'three_brokers' 'alter_metadata b3' 'rmdir c/data/b3/state.part' object=b3 manual
 row BROKER_DISK_UNRELIABLE 'three_brokers && damage_metadata b3 && damage_metadata b3' 'damage_metadata b3' \
     'printed stop && mv c/data/b3 damaged && printed replace' object=b3
@@ -185,3 +189,6 @@ row MIRROR_UNCHECKED 'mirror' 'restart_old l1' 'dfs-cluster stop c l1 && printed
 subject mounts
 
 row MOUNT_LOST_CHANGES 'replicated_mount' 'lose_change mnt/lost' 'umount mnt && mount_at mnt && umount mnt' needs=FUSE
+row FILE_SERVER_DOWN 'file_server && quiet_restart' 'umount mnt' 'mount_at mnt' needs=FUSE manual
+row FILE_SERVER_DOWN.frozen 'file_server' 'kill -STOP $(mount_pid mnt)' 'kill -CONT $(mount_pid mnt)' needs=FUSE manual
+row FILE_SERVER_DOWN.retired 'file_server' 'umount mnt' 'printed remove NAME=\"\$server\"' needs=FUSE

@@ -246,6 +246,7 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
     known->word.locations_fail = bits & 128;
     known->word.lacks_cache = bits & 8;
     known->word.relays_fail = bits & 16;
+    known->word.disk_low = bits & 32;
     const uint8_t *more = len >= at + 15 ? note->bytes + HELLO_SIZE + at + 9 : NULL;
     known->word.connectivity = more ? get_le16 (more) : 0;
     known->word.reads = more ? get_le32 (more + 2) : 0;
@@ -380,8 +381,8 @@ void brokers_tick (journal_t *self, uint64_t now)
             hello[len + 9] = (uint8_t)(word.cannot_restart | word.recheck_stalled << 1 |
                                        word.locations_complete << 2 |
                                        word.lacks_cache << 3 | word.relays_fail << 4);
-            hello[len + 9] |=
-                (uint8_t)(word.damage_repeats << 6 | word.locations_fail << 7);
+            hello[len + 9] |= (uint8_t)(word.disk_low << 5 | word.damage_repeats << 6 |
+                                        word.locations_fail << 7);
             len += 10;
             if (len + 6 < HELLO_SIZE + JOURNAL_VERSION) {
                 put_le16 (hello + len, word.connectivity);

@@ -8,6 +8,7 @@
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/login.h"
+#include "broker/links/conditions/node_file_servers.h"
 #include "broker/links/limits/throttle.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
@@ -39,7 +40,8 @@ typedef struct admission {
 } admission_t;
 
 #define admit_all(self, body, err) DFS_OK
-#define admit_file_server admit_all
+#define admit_file_server(self, body, err)                                             \
+    node_file_servers_admit ((self)->links, (self)->job->out, body)
 #define admit_dir_key(self, body, err)                                                 \
     frontend_keys_prepare ((self)->links, (self)->job, body, err)
 

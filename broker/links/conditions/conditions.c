@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "broker/core/conditions.h"
+#include "broker/links/conditions/node_file_servers.h"
 #include "broker/links/conditions/node_mirrors.h"
 #include "broker/links/conditions/node_reports.h"
 #include "broker/links/conditions/node_services.h"
@@ -101,6 +102,10 @@ void conditions_fill_status (links_t *links, const mail_totals_t *mail, bool sho
 
     core_conditions (&mail->core, mail->workers, mail->n_workers, &list);
     node_services_list (links, &list);
+    node_file_servers_list (links, out, &list);
+    for (size_t i = 0; i < out->n_file_servers && !show_paths; i++)
+        out->file_servers[i]->name = out->file_servers[i]->key =
+            links_strdup (links, "(hidden)");
     node_mirrors_list (links, &list);
     node_reports_list (links, &list);
     list_mounts (links, &list);
@@ -119,4 +124,14 @@ void conditions_fill_status (links_t *links, const mail_totals_t *mail, bool sho
         if (list.items[i]->restricted && !show_paths)
             hide_paths (links, list.items[i]);
     condition_publish (&list, out);
+}
+
+bool conditions_pending (const links_t *links)
+{
+    const fault_t *fault;
+
+    for (size_t at = 0; (fault = map_next (links->faults, &at));)
+        if (!fault->listed)
+            return true;
+    return false;
 }

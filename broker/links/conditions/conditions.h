@@ -12,6 +12,8 @@
  * appear only with SHOW_PATHS. Call this function at least once a second. */
 void conditions_fill_status (links_t *links, const mail_totals_t *mail, bool show_paths,
                              Dfs__ClusterStatusReply *out);
+/* Returns true if a fault is present, but has not lasted for its delay yet. */
+bool conditions_pending (const links_t *links);
 
 typedef void (conditions_subject_f) (links_t *links, const mail_totals_t *mail,
                                      Dfs__ClusterStatusReply *out,

@@ -101,6 +101,12 @@ static void add_repeated_damage (const links_t *links, condition_list_t *list,
                        name, node->host, node->data[0]);
 }
 
+static void add_low_disk (condition_list_t *list, const char *name)
+{
+    condition_add (list, COND_BROKER_DISK_LOW, name,
+                   "the disk of broker %s is nearly full", name);
+}
+
 static void add_failing_table (condition_list_t *list, const char *name)
 {
     condition_add (list, COND_BROKER_DISK_FAULT, name,
@@ -125,6 +131,11 @@ static void check_self (links_t *links, const journal_stats_t *journal,
         add_repeated_damage (links, list, name);
     if (links->check->locations_fail)
         add_failing_table (list, name);
+    if (links->check->disk_low)
+        add_low_disk (list, name);
+    if (links->alarm_error[0])
+        condition_add (list, COND_ALARM_FAILED, name,
+                       "the alarm command of broker %s %s", name, links->alarm_error);
     if (links->check->lacks_cache)
         add_lack_of_cache (list, name);
     if (links->time.ahead)
@@ -166,6 +177,8 @@ static void check_peer (links_t *links, const journal_member_t *m,
         add_repeated_damage (links, list, m->name);
     if (m->word.locations_fail)
         add_failing_table (list, m->name);
+    if (m->word.disk_low)
+        add_low_disk (list, m->name);
     if (m->word.lacks_cache)
         add_lack_of_cache (list, m->name);
     if (m->clock_known && !links->time.ahead &&

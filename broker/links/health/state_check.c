@@ -26,6 +26,7 @@ void state_check_publish (links_t *links)
                            .damage_repeats = self->damage_repeats,
                            .recheck_stalled = self->recheck_stalled,
                            .lacks_cache = self->lacks_cache,
+                           .disk_low = self->disk_low,
                            .locations_complete = self->locations_complete,
                            .locations_fail = self->locations_fail,
                            .relays_fail = self->relays_fail,
@@ -243,9 +244,11 @@ void state_check_tick (links_t *links)
     self->cannot_restart = recheck_trouble (NULL, 0);
     const bool lacked_cache = self->lacks_cache;
     self->lacks_cache = storage_lacks_cache (links->storage);
+    const bool was_low = self->disk_low;
+    self->disk_low = storage_disk_low (links->storage);
     const uint32_t traffic = self->traffic.mbit;
     if (traffic_mbit (&self->traffic, links->now) != traffic ||
-        self->cannot_restart != could_not_restart ||
+        self->cannot_restart != could_not_restart || self->disk_low != was_low ||
         self->recheck_stalled != was_stalled || self->lacks_cache != lacked_cache)
         state_check_publish (links);
     state_check_count_votes (links);

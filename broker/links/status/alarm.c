@@ -15,6 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "broker/links/conditions/conditions.h"
+#include "broker/links/status/alarm_message.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/shell.h"
@@ -24,6 +26,7 @@
 
 #define COMMAND_TIMEOUT (60 * SEC)
 #define POLL_MS         50
+#define DISCOVERY_TIME  (30 * SEC) /* a new leader has listed all old faults by then */
 
 typedef struct verdict {
     uint32_t state;
@@ -32,19 +35,20 @@ typedef struct verdict {
 
 struct alarm {
     verdict_t reported;
+    json_t *delivered;      /* the details of REPORTED, or NULL */
     uint64_t differs_since; /* the state has differed from REPORTED since then, or 0 */
     bool running;           /* THREAD must be joined, and owns the members below */
     pthread_t thread;
     verdict_t sending;
-    char *command, *dir;
+    char *command, *dir, *subject, *body;
     json_t *details;
-    bool succeeded;
+    char *error; /* NULL if the command has succeeded */
     atomic_bool finished, cancel;
 };
 
 /* --- the helper thread --- */
 
-static bool await_command (alarm_t *self, pid_t pid)
+static void await_command (alarm_t *self, pid_t pid)
 {
     uint64_t deadline = clock_mono () + COMMAND_TIMEOUT;
     int status = -1;
@@ -55,11 +59,29 @@ static bool await_command (alarm_t *self, pid_t pid)
         poll (NULL, 0, POLL_MS);
     }
     if (status != 0)
-        log_error ("alarm_failed", "err=\"the command %s %d\"",
-                   WIFEXITED (status) ? "exited with status"
-                                      : "timed out or was killed by signal",
-                   WIFEXITED (status) ? WEXITSTATUS (status) : WTERMSIG (status));
-    return status == 0;
+        self->error = memory_printf (
+            "%s %d",
+            WIFEXITED (status) ? "exited with status"
+                               : "timed out or was killed by signal",
+            WIFEXITED (status) ? WEXITSTATUS (status) : WTERMSIG (status));
+}
+
+/* Returns 0 or an errno value. */
+static int spawn_command (const alarm_t *self, int input, pid_t *pid)
+{
+    size_t n = 0;
+
+    while (environ[n])
+        n++;
+    char **env = memcpy (memory_calloc (n + 3, sizeof *env), environ, n * sizeof *env);
+    env[n] = memory_printf ("DFS_ALARM_SUBJECT=%s", self->subject);
+    env[n + 1] = memory_printf ("DFS_ALARM_BODY=%s", self->body);
+    const int rc = shell_spawn_env (self->command, env, self->dir, input, STDERR_FILENO,
+                                    STDERR_FILENO, pid);
+    free (env[n]);
+    free (env[n + 1]);
+    free (env);
+    return rc;
 }
 
 static void *run_command (void *arg)
@@ -70,12 +92,12 @@ static void *run_command (void *arg)
 
     if (input < 0 || json_dumpfd (self->details, input, JSON_INDENT (2)) < 0 ||
         write (input, "\n", 1) != 1 || lseek (input, 0, SEEK_SET) < 0 ||
-        (errno = shell_spawn (self->command, self->dir, input, STDERR_FILENO,
-                              STDERR_FILENO, &pid)))
-        log_error ("alarm_failed", "err=\"cannot start the command: %s\"",
-                   strerror (errno));
+        (errno = spawn_command (self, input, &pid)))
+        self->error = memory_printf ("could not start: %s", strerror (errno));
     else
-        self->succeeded = await_command (self, pid);
+        await_command (self, pid);
+    if (self->error)
+        log_error ("alarm_failed", "err=\"the command %s\"", self->error);
     if (input >= 0)
         close (input);
     atomic_store (&self->finished, true);
@@ -88,12 +110,18 @@ static void end_run (alarm_t *self)
 {
     if (self->running)
         pthread_join (self->thread, NULL);
-    if (self->succeeded)
+    if (self->running && !self->error) {
         self->reported = self->sending;
+        json_decref (self->delivered);
+        self->delivered = json_incref (self->details);
+    }
+    free (self->error);
+    free (self->subject);
+    free (self->body);
     free (self->command);
     free (self->dir);
     json_decref (self->details);
-    *self = (alarm_t){.reported = self->reported};
+    *self = (alarm_t){.reported = self->reported, .delivered = self->delivered};
 }
 
 alarm_t *alarm_new (void)
@@ -108,6 +136,7 @@ void alarm_destroy (alarm_t **self_p)
 {
     atomic_store (&(*self_p)->cancel, true);
     end_run (*self_p);
+    json_decref ((*self_p)->delivered);
     free (*self_p);
     *self_p = NULL;
 }
@@ -188,6 +217,9 @@ static void start_run (links_t *links, const Dfs__ClusterStatusReply *status)
     self->command = memory_strdup (links->config.cluster->alarm_command);
     self->dir = memory_strdup (links->config.cluster->dir);
     self->details = describe (links, status);
+    self->subject =
+        alarm_subject (links->config.cluster, self->details, self->delivered);
+    self->body = alarm_body (links->config.cluster, self->details, self->delivered);
     self->running = thread_start (&self->thread, 0, run_command, self) == 0;
     if (!self->running)
         end_run (self);
@@ -204,27 +236,52 @@ static bool is_withheld (const links_t *links)
     return true;
 }
 
-void alarm_tick (links_t *links, const Dfs__ClusterStatusReply *status)
+/* A report that arrives disproves ALARM_FAILED, so no report has that condition. */
+static void omit_own_failure (links_t *links, Dfs__ClusterStatusReply *status)
+{
+    condition_list_t list = {.arena = links->scratch, .items = status->conditions};
+
+    for (size_t i = 0; i < status->n_conditions; i++)
+        if (strcmp (list.items[i]->code, condition_kinds[COND_ALARM_FAILED].code) != 0)
+            list.items[list.n++] = list.items[i];
+    condition_publish (&list, status);
+}
+
+/* The delay of a condition starts again on a new leader, which must not announce a
+ * recovery meanwhile. */
+static bool is_premature (const links_t *links, const Dfs__ClusterStatusReply *status)
+{
+    return status->state == SEVERITY_OK && conditions_pending (links) &&
+           links_time_since (links, links->role_at) < DISCOVERY_TIME;
+}
+
+void alarm_tick (links_t *links, Dfs__ClusterStatusReply *status)
 {
     const cluster_t *cluster = links->config.cluster;
     alarm_t *self = links->alarm;
 
-    if (atomic_load (&self->finished))
+    if (atomic_load (&self->finished)) {
+        snprintf (links->alarm_error, sizeof links->alarm_error, "%s",
+                  self->error ? self->error : "");
         end_run (self);
+    }
     if (self->running || links->stopping)
         return;
     if (!cluster->alarm_command ||
         (links->role != JOURNAL_LEADER && links_leader (links))) {
+        links->alarm_error[0] = 0;
+        json_decref (self->delivered);
         *self = (alarm_t){.reported.state = SEVERITY_UNKNOWN};
         return;
     }
+    omit_own_failure (links, status);
     self->sending = verdict_of (status);
-    if (self->sending.state == self->reported.state &&
+    if (!links->alarm_error[0] && self->sending.state == self->reported.state &&
         self->sending.conditions == self->reported.conditions)
         self->differs_since = 0;
     else if (self->differs_since == 0)
         self->differs_since = links->now;
     else if (links->now - self->differs_since >= cluster->alarm_delay_ns &&
-             !is_withheld (links))
+             !is_premature (links, status) && !is_withheld (links))
         start_run (links, status);
 }

@@ -12,7 +12,7 @@ typedef struct alarm alarm_t;
 alarm_t *alarm_new (void);
 /* Kills a command that is still running. */
 void alarm_destroy (alarm_t **self_p);
-/* Call this function once a second. */
-void alarm_tick (links_t *links, const Dfs__ClusterStatusReply *status);
+/* Call this function once a second. It may change STATUS. */
+void alarm_tick (links_t *links, Dfs__ClusterStatusReply *status);
 
 #endif

@@ -117,6 +117,7 @@ int dfs_flush_wait (dfs_t *dfs, const char *path, uint32_t uncommitted, uint64_t
 
     if (rc < 0)
         return rc;
+    client_hold (dfs); /* its pings show the leader that an idle mount is alive */
     gethostname (host, FLUSH_HOST_MAX);
     state.host = (ProtobufCBinaryData){strlen (host), (uint8_t *)host};
     state.path = (ProtobufCBinaryData){strnlen (path, FLUSH_PATH_MAX),
