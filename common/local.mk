@@ -37,6 +37,8 @@ common_libcommon_a_SOURCES = \
 	common/hash/sha256_sha_ni.c \
 	common/hash/sha256_vector.c \
 	common/net/addresses.c common/net/addresses.h \
+	common/net/interface.c \
+	common/net/interface.h \
 	common/net/listen.c common/net/listen.h \
 	common/net/peername.c common/net/peername.h \
 	common/net/resolve.c common/net/resolve.h \

@@ -47,6 +47,8 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/config/disk_guard.c msgs/config/disk_guard.h \
 	msgs/config/cluster_find.c \
 	msgs/config/cluster_gateway.c \
+	msgs/config/public_url.c \
+	msgs/config/public_url.h \
 	msgs/config/cluster_read.h \
 	msgs/config/cluster_refused.c \
 	msgs/config/cluster_unknown.c \

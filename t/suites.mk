@@ -114,7 +114,7 @@ EXTENDED_TESTS += t/5210-s3-clients.t t/5230-one-file.t t/5240-small-reads.t \
 	t/6580-versions.t t/6582-bucket-moves.t t/6585-locked-versions.t
 
 # The web interface
-SHELL_TESTS += t/5310-web-safety.t t/5340-web-login.t t/5320-web-admin.t
+SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5320-web-admin.t
 EXTENDED_TESTS += t/5300-web.t t/5350-web-files.t t/5360-web-journeys.t
 
 # Monitoring, health and diagnosis

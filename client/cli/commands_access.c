@@ -211,11 +211,9 @@ const tool_verb_t access_verbs[] = {
      .options = login_options,
      .run = verb_login,
      .description = "Print a link that logs you in to the web interface of GATEWAY. "
-                    "The default is the first gateway of the cluster. The link works "
-                    "once, and expires after five minutes.",
-     .details =
-         "If cluster.cfg has no gateway, the default is the first gateway that the "
-         "brokers know. All actions in the web session are performed as your user.",
+                    "The default is the cluster's 'web-url', or else the first running "
+                    "gateway. The link works once, and expires after five minutes.",
+     .details = "All actions in the web session are performed as your user.",
      .examples = "dfs-client login\n"
                  "dfs-client login --metrics g1\n"},
     {0},

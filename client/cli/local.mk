@@ -104,6 +104,8 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/doctor/doctor.h \
 	client/cli/doctor/command.c \
 	client/cli/doctor/findings.c \
+	client/cli/doctor/gateways.c \
+	client/cli/doctor/gateways.h \
 	client/cli/doctor/network.c \
 	client/cli/doctor/nodes.c \
 	client/cli/doctor/output.c \

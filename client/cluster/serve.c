@@ -18,6 +18,7 @@
 #include "common/rng.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/auth/names.h"
+#include "msgs/config/public_url.h"
 
 #define ID_VARIABLE     "DFS_ACCESS_KEY_ID"
 #define SECRET_VARIABLE "DFS_SECRET_ACCESS_KEY"
@@ -189,13 +190,13 @@ static int supervise (nodes_t *nodes, const sigset_t *signals)
 
 static void say_endpoints (const nodes_t *nodes)
 {
-    char endpoint[320];
+    const cluster_t *cluster = nodes->cluster;
 
-    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
-        if (strcmp (node->role, "gateway") == 0)
-            tool_say ("S3 endpoint: %s://%s\n",
-                      node->config->gateway.certificate ? "https" : "http",
-                      node_endpoint (nodes->cluster, node, endpoint, sizeof endpoint));
+    for (size_t i = 0; i < cluster->n_gateways; i++) {
+        char *url = public_url (cluster, &cluster->gateways[i], GATEWAY_S3, NULL);
+        tool_say ("S3 endpoint: %s\n", url ? url : "unknown");
+        free (url);
+    }
     fflush (stdout);
 }
 

@@ -31,6 +31,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/http/range.c client/gateway/http/range.h \
 	client/gateway/http/request.c client/gateway/http/request.h \
 	client/gateway/http/ring.c client/gateway/http/ring.h \
+	client/gateway/http/ports.c client/gateway/http/ports.h \
 	client/gateway/http/scheme.c client/gateway/http/scheme.h \
 	client/gateway/http/send.c client/gateway/http/send.h \
 	client/gateway/http/server.c client/gateway/http/server.h \
@@ -133,7 +134,8 @@ EXTRA_DIST += $(web_assets) client/gateway/web/assets.awk
 CLEANFILES += client/gateway/web/assets.c
 
 bin_PROGRAMS += client/dfs-gateway
-client_dfs_gateway_SOURCES = common/daemon/getpid.c client/gateway/main.c
+client_dfs_gateway_SOURCES = common/daemon/getpid.c client/gateway/main.c \
+	client/gateway/address.c client/gateway/address.h
 client_dfs_gateway_LDADD = $(gateway_libs)
 
 gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a msgs/s3/libs3.a client/link/liblink.a client/tool/libdfstool.a \
@@ -178,4 +180,4 @@ endif
 
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
 	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/web/uploader.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json \
-	t/web/browser.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs
+	t/web/browser.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs t/web/links.mjs

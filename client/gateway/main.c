@@ -9,7 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/gateway/address.h"
 #include "client/gateway/gateway.h"
+#include "client/gateway/http/ports.h"
 #include "client/gateway/http/server.h"
 #include "client/gateway/http/tls.h"
 #include "client/gateway/s3/router.h"
@@ -30,7 +32,28 @@
 
 const char *argp_program_version = "dfs-gateway " PACKAGE_VERSION;
 
+/* The systemd units run these steps before their main processes. */
+enum { STEP_PORTS = 256, STEP_KEEPALIVED };
+enum { CONDITION_UNMET = 1, CONDITION_FAILED = 255 }; /* for ExecCondition= */
+
+static const struct argp_option steps[] = {
+    {"store-ports", STEP_PORTS, NULL, OPTION_HIDDEN, NULL, 0},
+    {"keepalived", STEP_KEEPALIVED, NULL, OPTION_HIDDEN, NULL, 0},
+    {0},
+};
+
+static error_t parse_step (int key, char *arg, struct argp_state *state)
+{
+    (void)arg;
+    if (key != STEP_PORTS && key != STEP_KEEPALIVED)
+        return ARGP_ERR_UNKNOWN;
+    *(int *)state->input = key;
+    return 0;
+}
+
 static const struct argp argp = {
+    .options = steps,
+    .parser = parse_step,
     .doc = "Serve the web interface, the S3 API and Prometheus metrics of a dfs "
            "cluster.\vThe gateway takes its settings from the 'gateways' section of "
            "cluster.cfg. It serves the S3 API on the configured port, and the web "
@@ -123,12 +146,14 @@ static int start_web (void *ctx, dfs_error_t *err)
     self->web = server_new (&options, err);
     if (!self->web)
         return err->code;
+    address_join (self->gateway.cluster, self->gateway.node);
     return 0;
 }
 
 static void stop_web (void *ctx)
 {
     daemon_t *self = ctx;
+    address_leave (self->gateway.cluster, self->gateway.node, self->s3, self->web);
     self->stuck |= !server_destroy (&self->web);
 }
 
@@ -246,8 +271,21 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int signal
     return status;
 }
 
+static int run_step (const cluster_t *cluster, const cluster_node_t *node, int step)
+{
+    dfs_error_t err = {0};
+
+    if (step == STEP_KEEPALIVED && !cluster->public_address)
+        return CONDITION_UNMET;
+    if (step == STEP_KEEPALIVED)
+        address_configure (cluster, node, &err);
+    else if (node->port && ports_store (node->bind, node->port, &err) == 0)
+        ports_store (node->bind, (uint16_t)(node->port + 1), &err);
+    return err.code && failure (&err) ? CONDITION_FAILED : 0;
+}
+
 static int with_config (const cluster_t *cluster, const daemon_options_t *options,
-                        int signal_fd)
+                        int step, int signal_fd)
 {
     dfs_error_t err = {0};
     if (options->dump_config) {
@@ -260,6 +298,8 @@ static int with_config (const cluster_t *cluster, const daemon_options_t *option
               cluster->path, options->node);
         return failure (&err);
     }
+    if (step)
+        return run_step (cluster, node, step);
     log_setup (node->name,
                options->level < 0 ? cluster->log_level : (unsigned)options->level);
     uint8_t key[32];
@@ -274,9 +314,10 @@ int main (int argc, char **argv)
 {
     daemon_options_t options = {0};
     dfs_error_t err = {0};
+    int step = 0;
     memory_disable_core_dumps ();
     io_standard ();
-    daemon_options_parse (&options, &argp, NULL, argc, argv);
+    daemon_options_parse (&options, &argp, &step, argc, argv);
     int signal_fd = daemon_signals ();
     mallopt (M_ARENA_MAX, 4);
     /* Chunk buffers are allocated and freed constantly. Keep them on the heap, because
@@ -290,7 +331,7 @@ int main (int argc, char **argv)
     free (path);
     if (!cluster)
         return failure (&err);
-    int status = with_config (cluster, &options, signal_fd);
+    int status = with_config (cluster, &options, step, signal_fd);
     cluster_destroy (&cluster);
     close (signal_fd);
     return status;

@@ -28,7 +28,7 @@ static int open_one (const struct addrinfo *at)
     return -1;
 }
 
-static uint16_t port_of (int fd)
+uint16_t listen_port (int fd)
 {
     union {
         struct sockaddr any;
@@ -64,6 +64,6 @@ int listen_on (const char *host, uint16_t port, uint16_t *actual, dfs_error_t *e
         return listen_on ("0.0.0.0", port, actual, err);
     if (fd < 0)
         return fail_errno (err, "listen on %s, port %u", host, port);
-    *actual = port_of (fd);
+    *actual = listen_port (fd);
     return fd;
 }

@@ -12,5 +12,7 @@
  * The host "*" means all IPv4 and IPv6 addresses, and port 0 lets the kernel choose.
  * *ACTUAL receives the port. */
 int listen_on (const char *host, uint16_t port, uint16_t *actual, dfs_error_t *err);
+/* Returns the local port of the TCP socket FD. */
+uint16_t listen_port (int fd);
 
 #endif

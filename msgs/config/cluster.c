@@ -9,6 +9,7 @@
 #include "common/units.h"
 #include "msgs/config/cluster_read.h"
 #include "msgs/config/cluster_schema.h"
+#include "msgs/config/public_url.h"
 #include "msgs/usage.h"
 
 static void node_clear (cluster_node_t *node)
@@ -50,6 +51,9 @@ static void cluster_clear (cluster_t *self)
     free (self->run_dir);
     free (self->log_dir);
     free (self->service_dir);
+    free (self->web_url);
+    free (self->s3_url);
+    free (self->public_address);
 }
 
 void cluster_destroy (cluster_t **self_p)
@@ -213,6 +217,9 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
         (rc = cluster_read_links (zpl, c, err)) < 0)
         return rc;
     derive (c);
+    dfs_error_t why;
+    if (public_url_check (c, &why) < 0)
+        return zpl_fail (zpl, zpl_child (root, "cluster")->line, err, "%s", why.text);
     return cluster_check (zpl, c, err);
 }
 

@@ -37,6 +37,18 @@ static const schema_key_t cluster_keys[] = {
          "By default, the nodes are plain processes that do not start at boot.\n"
          "The path cannot be below '/home', '/root' or '/tmp', and cannot be changed "
          "later."},
+    {"web-url", SCHEMA_TEXT, DRAFT (c.web_url), .syntax = "url",
+     .example = "https://files.example.org",
+     .help = "The URL of the web interface in login links, invitations and download "
+             "links. It has no path. By default, a link names one running gateway."},
+    {"s3-url", SCHEMA_TEXT, DRAFT (c.s3_url), .syntax = "url",
+     .example = "https://files.example.org:442",
+     .help = "The S3 endpoint that is shown with a new access key. By default, it is "
+             "that of one running gateway."},
+    {"public-address", SCHEMA_TEXT, DRAFT (c.public_address), .syntax = "address",
+     .example = "192.0.2.10",
+     .help = "An IP address that keepalived keeps on the host of a working gateway. "
+             "'dfs-cluster address set' sets this key and the two URLs."},
     {"master-key-file", SCHEMA_TEXT, DRAFT (c.master_key_file), .syntax = "path",
      .example = "keys/master-key",
      .help =

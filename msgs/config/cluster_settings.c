@@ -19,6 +19,7 @@
 static const settings_rule_t rules[] = {
     {"cluster/@(service-directory|user) *", "", "", false},
     {"cluster/master-key-*", "b", "", false},
+    {"cluster/@(web-url|s3-url|public-address) *", "b", "g", false},
     {"policy/@(replicas|min-replicas|chunk-size|history|compress|inline-budget) *", "",
      "", true},
     {"policy/@(inline-max|carry-budget|carry-delay) *", "", "b", false},

@@ -135,6 +135,8 @@ int frontend_query (links_t *self, conn_t *conn, job_t *job)
         return fail (&job->err, DFS_EPROTO, "%s", problem);
     if (job->env->body_case == DFS__ENVELOPE__BODY_USERS && job->env->users->login)
         return login_request (self, conn, job);
+    if (job->env->body_case == DFS__ENVELOPE__BODY_USERS && job->env->users->gateways)
+        return login_list_gateways (self, job);
     if (job->env->body_case == DFS__ENVELOPE__BODY_USERS &&
         job->env->users->credentials && conn->session->acts_for)
         return fail (&job->err, DFS_EPERM, "a gateway cannot export credentials");

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "broker/links/conditions/node_services.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/transport/reply.h"
 #include "common/hash/digest.h"
@@ -19,13 +20,14 @@
 #include "msgs/auth/keys.h"
 #include "msgs/auth/token.h"
 #include "msgs/check.h"
+#include "msgs/config/public_url.h"
 #include "msgs/reason.h"
 
 #define LINK_SECONDS    (5 * 60)
 #define TOKEN_SECONDS   (12 * 3600)
 #define NAME_LEN        63
 #define SESSION_PURPOSE "speaks"
-#define LINK_PURPOSE    "login at %s"
+#define PURPOSE_LEN     (NAME_LEN + 16)
 
 /* Derives the key that signs the tokens of the machine with the public key MACHINE. */
 static void signing_key (const links_t *self, const uint8_t machine[32],
@@ -110,28 +112,70 @@ const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway,
     return NULL;
 }
 
+/* Behind `web-url`, a link may arrive at any gateway. */
+static void link_purpose (const links_t *self, const char *gateway,
+                          char out[PURPOSE_LEN])
+{
+    snprintf (out, PURPOSE_LEN, "login at %s",
+              self->config.cluster->web_url ? "" : gateway);
+}
+
+static Dfs__GatewayAt *describe_gateway (links_t *self, const cluster_node_t *node)
+{
+    Dfs__GatewayAt *at = links_new_message (self, gateway_at);
+
+    at->name = node->name;
+    at->host = node->host;
+    message_set (at, port, node->port);
+    message_set (at, tls, node->gateway.certificate != NULL);
+    message_set (at, plain, node->gateway.plain);
+    message_set (at, down, node_services_is_silent (self, node));
+    return at;
+}
+
+int login_list_gateways (links_t *self, job_t *job)
+{
+    const cluster_t *cluster = self->config.cluster;
+    Dfs__UsersReply *reply = links_new_message (self, users_reply);
+
+    reply->gateways =
+        links_alloc (self, (cluster->n_gateways + 1) * sizeof *reply->gateways);
+    for (size_t i = 0; i < cluster->n_gateways; i++)
+        reply->gateways[reply->n_gateways++] =
+            describe_gateway (self, &cluster->gateways[i]);
+    reply->web_url = cluster->web_url;
+    reply->s3_url = cluster->s3_url;
+    return reply_with (self, job, &reply->base);
+}
+
 static int send_token (links_t *self, job_t *job, const char *token,
                        const cluster_node_t *node)
 {
     Dfs__UsersReply *reply = links_new_message (self, users_reply);
+    const char *url = self->config.cluster->web_url;
+    url_parts_t parts;
 
     reply->secret = links_strdup (self, token);
-    if (node) {
-        Dfs__GatewayAt *at = links_new_message (self, gateway_at);
-        at->name = node->name;
-        at->host = node->host;
-        message_set (at, port, node->port);
-        message_set (at, tls, node->gateway.certificate != NULL);
-        message_set (at, plain, node->gateway.plain);
-        reply->gateway = at;
+    reply->gateway = node ? describe_gateway (self, node) : NULL;
+    /* From these fields, clients of earlier releases build the public URL too. */
+    if (node && !*job->env->users->login && url && public_url_parse (url, &parts)) {
+        reply->gateway->host = links_strdup (self, parts.host);
+        reply->gateway->port = parts.port - 1U;
+        reply->gateway->tls = parts.tls;
+        reply->gateway->plain = !parts.tls;
     }
     return reply_with (self, job, &reply->base);
 }
 
 /* Returns the gateway NAME from this broker's configuration, or NULL. An empty NAME
- * selects the first gateway. */
-static const cluster_node_t *find_gateway (const cluster_t *cluster, const char *name)
+ * selects the first gateway that reports, or else the first one. */
+static const cluster_node_t *find_gateway (const links_t *self, const char *name)
 {
+    const cluster_t *cluster = self->config.cluster;
+
+    for (size_t i = 0; !*name && i < cluster->n_gateways; i++)
+        if (!node_services_is_silent (self, &cluster->gateways[i]))
+            return &cluster->gateways[i];
     return *name                 ? cluster_gateway (cluster, name)
            : cluster->n_gateways ? &cluster->gateways[0]
                                  : NULL;
@@ -140,11 +184,11 @@ static const cluster_node_t *find_gateway (const cluster_t *cluster, const char 
 int login_request (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Users *request = job->env->users;
-    const cluster_node_t *node = find_gateway (self->config.cluster, request->login);
+    const cluster_node_t *node = find_gateway (self, request->login);
     const char *name = node ? node->name : request->login;
     const Dfs__User *requester = registry_user_by_id (self->registry, job->user);
     uint8_t machine[32] = {0};
-    char purpose[NAME_LEN + 16], token[TOKEN_USER];
+    char purpose[PURPOSE_LEN], token[TOKEN_USER];
 
     /* Otherwise a gateway could renew a user's session forever. */
     if (conn->session->acts_for || !requester || requester->owner)
@@ -155,7 +199,7 @@ int login_request (links_t *self, conn_t *conn, job_t *job)
         return fail (&job->err, DFS_ENOENT, "the cluster has no gateway");
     if (check_text (name, NAME_LEN, "the gateway name", &job->err) < 0)
         return job->err.code;
-    snprintf (purpose, sizeof purpose, LINK_PURPOSE, name);
+    link_purpose (self, name, purpose);
     if (!request->link) {
         make_token (self, purpose, job->user, conn->session->key, LINK_SECONDS, token);
         return send_token (self, job, token, node);
@@ -195,19 +239,24 @@ static int admit_session (links_t *self, Dfs__OpAccount *request, dfs_error_t *e
 static int admit_link (links_t *self, job_t *job, Dfs__OpAccount *request,
                        dfs_error_t *err)
 {
-    char purpose[NAME_LEN + 16], link[TOKEN_USER] = "";
+    char purpose[PURPOSE_LEN], link[TOKEN_USER] = "";
     uint8_t *machine = arena_need (job->out, 32);
 
     if (!request->session || !request->gateway || request->secret.len == 0 ||
         request->secret.len >= sizeof link)
         return fail_reason (err, DFS_EINVAL, REASON_ACCOUNT_MALFORMED);
     memcpy (link, request->secret.data, request->secret.len);
-    snprintf (purpose, sizeof purpose, LINK_PURPOSE, request->gateway);
+    link_purpose (self, request->gateway, purpose);
     const Dfs__User *user = check_token (self, purpose, link, machine);
     if (!user || user->id != request->user || user->disabled)
         return fail (err, DFS_EPERM, "this login link is invalid or has expired");
     request->session->has_machine = self->config.cluster->secure;
     request->session->machine = (ProtobufCBinaryData){32, machine};
+    /* A gateway knows only the links that it has accepted itself. */
+    uint64_t expires = 0;
+    request->has_for_ns = self->config.cluster->web_url &&
+                          token_parse (link, &request->session_id, &expires);
+    request->for_ns = expires * SEC;
     return DFS_OK;
 }
 
@@ -222,11 +271,11 @@ int login_admit (links_t *self, const session_t *session, job_t *job,
         return fail (err, DFS_EPERM, "only a gateway may start a web session");
     if (request->session && admit_session (self, request, err) < 0)
         return err->code;
+    if (request->step != DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION)
+        message_set (request, session_id, session->login_id);
     if (request->step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN &&
         admit_link (self, job, request, err) < 0)
         return err->code;
-    if (request->step != DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION)
-        message_set (request, session_id, session->login_id);
     if (request->secret.len > 0) {
         uint8_t *digest = arena_need (job->out, DIGEST_LEN);
 

@@ -10,6 +10,8 @@
 
 /* Handles Users.login: issues a login link, or exchanges a link for a token. */
 link_handler_f login_request;
+/* Handles Users.gateways. */
+int login_list_gateways (links_t *self, job_t *job);
 /* Returns the user for whom GATEWAY acts. AS is the value of Hello.as, which is a token
  * or the ID of an access key. The result is valid until the registry is replaced.
  * For a token, MACHINE receives the public key with which the user logged in.

@@ -21,7 +21,7 @@ static const char *report_name (const links_t *links, const cluster_node_t *node
                          node->name);
 }
 
-static bool is_silent (const links_t *links, const cluster_node_t *node)
+bool node_services_is_silent (const links_t *links, const cluster_node_t *node)
 {
     return node_reports_age (links, report_name (links, node)) > SILENCE;
 }
@@ -95,7 +95,7 @@ static void check_silent_gateway (const links_t *links, const cluster_node_t *no
 
     for (size_t i = 0; old > 0 && i < cluster->n_gateways; i++)
         silent += strcmp (cluster->gateways[i].gateway.user, user) == 0 &&
-                  is_silent (links, &cluster->gateways[i]);
+                  node_services_is_silent (links, &cluster->gateways[i]);
     if (old == 0)
         condition_add (list, COND_GATEWAY_DOWN, node->name,
                        "gateway %s on %s does not report to the leader", node->name,
@@ -120,7 +120,7 @@ void node_services_list (const links_t *links, condition_list_t *list)
     if (!links_is_serving (links))
         return;
     for (size_t i = 0; i < cluster->n_gateways; i++)
-        if (is_silent (links, &cluster->gateways[i]))
+        if (node_services_is_silent (links, &cluster->gateways[i]))
             check_silent_gateway (links, &cluster->gateways[i], list);
     /* Until the first mirror creates its user, a dfs-link cannot connect. */
     if (cluster->secure && !registry_user (links->registry, CLUSTER_LINK_USER))
@@ -128,7 +128,7 @@ void node_services_list (const links_t *links, condition_list_t *list)
     for (size_t i = 0; i < cluster->n_links; i++) {
         const cluster_node_t *node = &cluster->links[i];
 
-        if (!is_silent (links, node))
+        if (!node_services_is_silent (links, node))
             continue;
         if (count_old_sessions (links, link_user (links), false) > 0)
             condition_add (list, COND_NODE_UNCHECKED, node->name,
@@ -147,7 +147,7 @@ bool node_services_link_runs (const links_t *links)
     const cluster_t *cluster = links->config.cluster;
 
     for (size_t i = 0; i < cluster->n_links; i++)
-        if (!is_silent (links, &cluster->links[i]))
+        if (!node_services_is_silent (links, &cluster->links[i]))
             return true;
     return node_reports_age (links, UNLISTED_LINK) <= SILENCE;
 }

@@ -10,6 +10,8 @@
 link_handler_f node_services_report;
 /* Adds a condition for each such node of cluster.cfg that does not report. */
 void node_services_list (const links_t *links, condition_list_t *list);
+/* Returns true if NODE has not reported in the last few seconds. */
+bool node_services_is_silent (const links_t *links, const cluster_node_t *node);
 /* Returns true if any dfs-link reports, even one that cluster.cfg does not list. */
 bool node_services_link_runs (const links_t *links);
 

@@ -16,6 +16,7 @@
 #include "common/units.h"
 #include "msgs/auth/account.h"
 #include "msgs/auth/names.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 enum { SHARED_MAX = 200 }; /* directories in one reply */
@@ -148,6 +149,21 @@ static int authorize (const op_t *op, const Dfs__OpAccount *request,
                : fail_reason (err, DFS_EPERM, REASON_PASSWORD_WRONG);
 }
 
+/* Records a login link like an ended session, so that no other gateway accepts it. */
+static int spend_link (op_t *op, Dfs__User *user, const Dfs__OpAccount *request,
+                       dfs_error_t *err)
+{
+    Dfs__OpLogout *link = message_new (op->scratch, op_logout);
+
+    link->id = request->session_id;
+    link->expires = request->for_ns / SEC;
+    bool used = link->expires <= user->logged_out_until;
+    for (size_t i = 0; i < user->n_logouts; i++)
+        used |= user->logouts[i]->id == link->id;
+    logout_record (op, user, link);
+    return used ? refuse (err, DFS_EPERM) : 0;
+}
+
 int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err)
 {
     const Dfs__AccountStep step = request->step;
@@ -166,6 +182,9 @@ int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err)
         rc = invite (op, user.web, request, err);
     if (accepts || step == DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD)
         rc = set_password (user.web, request->password, err);
+    if (step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN && request->for_ns &&
+        op->ns->view.level >= FEATURE_ACCOUNT_STATE)
+        rc = spend_link (op, &user, request, err);
     if (rc == 0 && (accepts || step == DFS__ACCOUNT_STEP__ACCOUNT_LOGIN ||
                     step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN))
         rc = add_session (op, &user, request->session, err);

@@ -10,6 +10,26 @@
 
 enum { LOGOUTS_MAX = 64 };
 
+void logout_record (op_t *op, Dfs__User *user, const Dfs__OpLogout *request)
+{
+    Dfs__OpLogout **list =
+        arena_need (op->scratch, (user->n_logouts + 1) * sizeof *list);
+    size_t n = 0, first = 0;
+    for (size_t i = 0; i < user->n_logouts; i++)
+        if (user->logouts[i]->expires >= op_confirmed (op) / SEC)
+            list[n++] = user->logouts[i];
+    list[n++] = (Dfs__OpLogout *)(uintptr_t)request;
+    if (n > LOGOUTS_MAX) { /* replace the oldest logout by a cutoff time */
+        for (size_t i = 1; i < n; i++)
+            first = list[i]->expires < list[first]->expires ? i : first;
+        if (list[first]->expires > user->logged_out_until)
+            set_field (user, logged_out_until, list[first]->expires);
+        list[first] = list[--n];
+    }
+    user->logouts = list;
+    user->n_logouts = n;
+}
+
 int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err)
 {
     const Dfs__User *old = catalog_user (&op->ns->catalog, op->user);
@@ -24,22 +44,7 @@ int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err)
         return op_account (op, &end, err);
     }
     Dfs__User user = *old;
-    Dfs__OpLogout **list =
-        arena_need (op->scratch, (old->n_logouts + 1) * sizeof *list);
-    size_t n = 0, first = 0;
-    for (size_t i = 0; i < old->n_logouts; i++)
-        if (old->logouts[i]->expires >= op_confirmed (op) / SEC)
-            list[n++] = old->logouts[i];
-    list[n++] = (Dfs__OpLogout *)(uintptr_t)request;
-    if (n > LOGOUTS_MAX) { /* replace the oldest logout by a cutoff time */
-        for (size_t i = 1; i < n; i++)
-            first = list[i]->expires < list[first]->expires ? i : first;
-        if (list[first]->expires > user.logged_out_until)
-            set_field (&user, logged_out_until, list[first]->expires);
-        list[first] = list[--n];
-    }
-    user.logouts = list;
-    user.n_logouts = n;
+    logout_record (op, &user, request);
     set_field (op->result, version, op->index);
     int rc = catalog_write (op, T_USER, user.id, &user.base, err);
     return rc < 0 ? rc : catalog_reload (op, err);

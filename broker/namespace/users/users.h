@@ -9,6 +9,8 @@
 
 int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
 int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err);
+/* Adds REQUEST to the ended tokens of USER, which is a copy that the caller writes. */
+void logout_record (op_t *op, Dfs__User *user, const Dfs__OpLogout *request);
 int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err);
 /* Applies USER_FORGET to the account of USER, which is a copy. Revoking a machine ends
  * the sessions of the password, because any of them may be on that machine. Returns

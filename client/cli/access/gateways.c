@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* If cluster.cfg sets no port for a gateway, the port is read from its ready file. */
+/* The configuration of a machine that has joined lists no gateways. */
 #include "client/cli/access/gateways.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/session/client.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
+#include "common/net/resolve.h"
+#include "common/net/tcp_probe.h"
+#include "msgs/transport/envelope.h"
+
+enum { PROBE_MS = 2000 };
 
 cluster_t *gateways_load_config (dfs_error_t *err)
 {
@@ -17,16 +23,10 @@ cluster_t *gateways_load_config (dfs_error_t *err)
     return cluster;
 }
 
-const cluster_node_t *gateways_find (const cluster_t *cluster, const char *name)
-{
-    return name                  ? cluster_gateway (cluster, name)
-           : cluster->n_gateways ? &cluster->gateways[0]
-                                 : NULL;
-}
-
 const cluster_node_t *gateways_choose (const cluster_t *cluster, const char *name)
 {
-    const cluster_node_t *node = gateways_find (cluster, name);
+    const cluster_node_t *node =
+        name ? cluster_gateway (cluster, name) : cluster->gateways;
     if (!node && name)
         tool_error (name, "no such gateway in %s", cluster->path);
     else if (!node)
@@ -35,56 +35,97 @@ const cluster_node_t *gateways_choose (const cluster_t *cluster, const char *nam
     return node;
 }
 
-static unsigned port_of (const cluster_t *cluster, const cluster_node_t *node,
-                         enum gateways_endpoint endpoint, dfs_error_t *err)
+static void add_gateway (cluster_t *cluster, const Dfs__GatewayAt *at)
 {
-    cluster_ready_t ready;
-    if (node->port)
-        return node->port + (unsigned)endpoint;
-    if (cluster_ready_read (cluster, node->name, &ready, err) < 0)
-        return 0;
-    if (ready.n_ports <= (size_t)endpoint) {
-        fail (err, DFS_EUNAVAIL, "gateway %s is not listening", node->name);
-        return 0;
+    cluster->gateways = memory_realloc (
+        cluster->gateways, (cluster->n_gateways + 1) * sizeof *cluster->gateways);
+    cluster->gateways[cluster->n_gateways++] =
+        (cluster_node_t){.name = memory_strdup (at->name),
+                         .host = memory_strdup (at->host),
+                         .port = (uint16_t)at->port,
+                         .gateway = {.certificate = at->tls ? memory_strdup ("") : NULL,
+                                     .plain = at->plain}};
+}
+
+static void set_url (char **setting, const char *url)
+{
+    free (*setting);
+    *setting =
+        url && public_url_parse (url, &(url_parts_t){0}) ? memory_strdup (url) : NULL;
+}
+
+int gateways_fetch (dfs_t *dfs, cluster_t *cluster, dfs_error_t *err)
+{
+    Dfs__Users body = DFS__USERS__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+
+    message_set (&body, gateways, true);
+    message_set (&body, from, INT32_MAX); /* an older broker lists no user either */
+    env.body_case = DFS__ENVELOPE__BODY_USERS;
+    env.users = &body;
+    const int rc = client_query (dfs, &env, &reply, err);
+    if (rc == 0 && reply->body_case == DFS__ENVELOPE__BODY_USERS_REPLY) {
+        const Dfs__UsersReply *list = reply->users_reply;
+
+        for (int down = 0; down <= 1; down++)
+            for (size_t i = 0; i < list->n_gateways; i++)
+                if (list->gateways[i]->down == down &&
+                    !cluster_gateway (cluster, list->gateways[i]->name))
+                    add_gateway (cluster, list->gateways[i]);
+        set_url (&cluster->web_url, list->web_url);
+        set_url (&cluster->s3_url, list->s3_url);
     }
-    return ready.ports[endpoint];
+    dfs__envelope__free_unpacked (reply, NULL);
+    return rc == DFS_EVERSION ? DFS_OK : rc;
 }
 
-/* A gateway without a certificate listens only on the loopback address, unless plain
- * HTTP is enabled. */
-static bool is_loopback_only (const cluster_node_t *node)
+/* Returns the first gateway that accepts connections, or else the first one or NULL.
+ * The leader would notice a dead host only some seconds later. */
+static const cluster_node_t *find_running (const cluster_t *cluster)
 {
-    return !node->gateway.certificate && !node->gateway.plain;
+    for (size_t i = 0; cluster->n_gateways > 1 && i < cluster->n_gateways; i++) {
+        dfs_error_t err;
+        url_parts_t parts;
+        char address[64];
+        char *url =
+            public_url_of_node (cluster, &cluster->gateways[i], GATEWAY_WEB, &err);
+        const bool runs = url && public_url_parse (url, &parts) &&
+                          resolve_peer (parts.host, parts.port, address, sizeof address,
+                                        PROBE_MS, &err) == 0 &&
+                          tcp_probe (address, parts.port, PROBE_MS) == TCP_PORT_OPEN;
+
+        free (url);
+        if (runs)
+            return &cluster->gateways[i];
+    }
+    return cluster->gateways;
 }
 
-char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
-                    enum gateways_endpoint endpoint, dfs_error_t *err)
+int gateways_s3_url (dfs_t *dfs, char **url, dfs_error_t *err)
 {
-    unsigned port = port_of (cluster, node, endpoint, err);
-    const char *host = is_loopback_only (node) ? "127.0.0.1" : node->host;
-    bool bare6 = strchr (host, ':') && *host != '[';
-    char *url = NULL;
-    if (port)
-        url = memory_printf (bare6 ? "%s://[%s]:%u" : "%s://%s:%u",
-                             node->gateway.certificate ? "https" : "http", host, port);
-    return url;
+    cluster_t *cluster = gateways_load_config (err);
+    const int rc = cluster ? gateways_fetch (dfs, cluster, err) : err->code;
+
+    *url = NULL;
+    if (cluster && rc == 0 && cluster->n_gateways)
+        *url = public_url (cluster,
+                           cluster->s3_url ? cluster->gateways : find_running (cluster),
+                           GATEWAY_S3, NULL);
+    cluster_destroy (&cluster);
+    return rc;
 }
 
-unsigned gateways_tunnel_port (const cluster_t *cluster, const cluster_node_t *node,
-                               enum gateways_endpoint endpoint)
-{
-    return is_loopback_only (node) && strncmp (node->host, "127.", 4) != 0
-               ? port_of (cluster, node, endpoint, NULL)
-               : 0;
-}
-
-/* If the local configuration lacks the gateway, the broker's reply supplies its
- * address. */
-char *gateways_login (dfs_t *dfs, const cluster_t *cluster, const char *name,
+/* An older broker supplies the gateway's address only together with the token. */
+char *gateways_login (dfs_t *dfs, cluster_t *cluster, const char *name,
                       dfs_login_t *login, unsigned *tunnel, dfs_error_t *err)
 {
-    const cluster_node_t *node = gateways_find (cluster, name);
+    url_parts_t parts = {0};
 
+    if (gateways_fetch (dfs, cluster, err) < 0)
+        return NULL;
+    const cluster_node_t *node = name               ? cluster_gateway (cluster, name)
+                                 : cluster->web_url ? cluster->gateways
+                                                    : find_running (cluster);
     if (dfs_login (dfs, node ? node->name : name, login, err) < 0)
         return NULL;
     if (node)
@@ -99,6 +140,12 @@ char *gateways_login (dfs_t *dfs, const cluster_t *cluster, const char *name,
         .port = login->port,
         .gateway = {.certificate = login->tls ? login->host : NULL,
                     .plain = login->plain}};
-    *tunnel = gateways_tunnel_port (cluster, node ? node : &reported, GATEWAYS_WEB);
-    return gateways_url (cluster, node ? node : &reported, GATEWAYS_WEB, err);
+    node = node ? node : &reported;
+    char *url =
+        (name ? public_url_of_node : public_url) (cluster, node, GATEWAY_WEB, err);
+    if (url && (name || !cluster->web_url) && public_url_is_hidden (node) &&
+        strncmp (node->host, "127.", 4) != 0)
+        public_url_parse (url, &parts);
+    *tunnel = parts.port;
+    return url;
 }

@@ -114,23 +114,11 @@ static int list_keys (dfs_t *dfs, dfs_error_t *err)
     return 0;
 }
 
-/* Returns the URL of the S3 endpoint, or NULL if this machine does not know it. */
-static char *find_gateway (void)
-{
-    dfs_error_t err;
-    cluster_t *cluster = gateways_load_config (&err);
-    char *url = cluster && cluster->n_gateways
-                    ? gateways_url (cluster, &cluster->gateways[0], GATEWAYS_S3, NULL)
-                    : NULL;
-    cluster_destroy (&cluster);
-    return url;
-}
-
 /* SECRET is NULL if the user has chosen it. */
 static void show_access_key (const char *name, const dfs_program_options_t *options,
-                             const char *id, const char *secret, const char *dir)
+                             const char *id, const char *secret, const char *dir,
+                             const char *url)
 {
-    char *url = find_gateway ();
     if (tool_common.json)
         out_json (json_pack ("{s:o, s:s, s:s?, s:o, s:b, s:s?}", "name",
                              out_text (name), "id", id, "secret", secret, "dir",
@@ -142,19 +130,21 @@ static void show_access_key (const char *name, const dfs_program_options_t *opti
             secret ? secret : "(as given)",
             url ? url
                 : "- (unknown; ask an administrator for the address of the gateway)");
-    free (url);
 }
 
 static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
                 dfs_error_t *err)
 {
     dfs_access_t access = {0};
-    int rc = dfs_program_add (dfs, name, options, &access, err);
-    if (rc < 0)
-        return rc;
+    char *url = NULL;
+    if ((options->access && gateways_s3_url (dfs, &url, err) < 0) ||
+        dfs_program_add (dfs, name, options, &access, err) < 0) {
+        free (url);
+        return err->code;
+    }
     if (options->access)
         show_access_key (name, options, access.id, access.secret,
-                         options->n_grants ? options->dir : access.dir);
+                         options->n_grants ? options->dir : access.dir, url);
     else if (tool_common.json)
         out_json (json_pack ("{s:o, s:o, s:s}", "name", out_text (name), "dir",
                              out_text (options->dir), "right",
@@ -167,6 +157,7 @@ static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *optio
             name, permission_names[options->most], options->dir, name);
     explicit_bzero (access.secret, sizeof access.secret);
     free (access.dir);
+    free (url);
     return 0;
 }
 
@@ -185,14 +176,16 @@ static int add_chosen (dfs_t *dfs, const char *name,
                        const dfs_program_options_t *options, const char *id,
                        dfs_error_t *err)
 {
-    char *secret = read_secret (err);
-    const int rc = secret ? dfs_access_import (dfs, name, options, id,
-                                               token_input_trim (secret), err)
-                          : err->code;
+    char *secret = read_secret (err), *url = NULL;
+    const int rc =
+        secret && gateways_s3_url (dfs, &url, err) == 0
+            ? dfs_access_import (dfs, name, options, id, token_input_trim (secret), err)
+            : err->code;
 
     token_input_free (secret);
     if (rc == 0)
-        show_access_key (name, options, id, NULL, options->dir);
+        show_access_key (name, options, id, NULL, options->dir, url);
+    free (url);
     return rc;
 }
 

@@ -12,8 +12,7 @@
 #include "client/lib/dfs_people.h"
 #include "msgs/auth/token.h"
 
-static int print_login_link (const cluster_t *cluster, const char *name,
-                             dfs_error_t *err)
+static int print_login_link (cluster_t *cluster, const char *name, dfs_error_t *err)
 {
     dfs_login_t login;
     unsigned port;

@@ -2,7 +2,9 @@
 /* Implements `dfs-client doctor`, on the main thread. */
 #include <stdlib.h>
 
+#include "client/cli/access/gateways.h"
 #include "client/cli/doctor/doctor.h"
+#include "client/cli/doctor/gateways.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
 #include "common/clock.h"
@@ -27,6 +29,7 @@ static bool load (doctor_t *self)
         return dfs_error_status (self->error.code) == dfs_error_status (DFS_EUNAVAIL);
     self->has_identity = true;
     self->identity = *client_identity (dfs);
+    gateways_fetch (dfs, self->cluster, &self->gateways_error);
     dfs_close (&dfs);
     return true;
 }
@@ -41,6 +44,8 @@ static void examine (doctor_t *self)
     doctor_each (self, checked, DOCTOR_THREADS, doctor_check_network);
     doctor_check_links (self);
     doctor_check_transfers (self);
+    self->gateways = doctor_check_gateways (
+        self->cluster, (int)self->options.timeout_ms, &self->gateways_error);
     doctor_compare (self);
 }
 

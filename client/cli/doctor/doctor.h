@@ -83,6 +83,8 @@ typedef struct doctor {
     const doctor_node_t *leader; /* according to that status, or NULL */
     bool rate_limited;           /* a rate limit may apply to this user */
     int64_t clock_offset_ns; /* of the majority of the clocks, if this one is wrong */
+    json_t *gateways;        /* one result for each URL, as in --json; or NULL */
+    dfs_error_t gateways_error; /* why some gateways were not checked */
 } doctor_t;
 
 /* --- nodes.c --- */

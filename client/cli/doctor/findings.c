@@ -74,6 +74,13 @@ static const kind_t no_leader = {
 static const kind_t no_worker = {"no-worker", CULPRIT_CLUSTER,
                                  "no worker has passed the checks",
                                  "Fix the findings and conditions that name workers."};
+static const kind_t bad_gateway = {
+    "gateway", CULPRIT_HOST, "a gateway does not serve this machine",
+    "Start the gateway, read its log, and open its two ports in the firewall."};
+static const kind_t bad_url = {"public-url", CULPRIT_CLUSTER,
+                               "a public URL does not work",
+                               "Check 'web-url' and 's3-url', the name in DNS and the "
+                               "certificate, and run 'dfs-cluster apply'."};
 static const kind_t no_access = {
     "configuration", CULPRIT_CLIENT, "the configuration or the user's key is unusable",
     "Check --config and --user, or join the cluster with 'dfs-client join'."};
@@ -263,6 +270,30 @@ static bool has_usable_worker (const doctor_t *self)
     return false;
 }
 
+/* The two URLs of a gateway share a finding. */
+static void add_gateways (const doctor_t *self, json_t *all)
+{
+    json_t *finding = NULL, *previous = NULL, *name, *host;
+    const char *url, *problem;
+
+    for (size_t i = 0; i < json_array_size (self->gateways); i++) {
+        if (json_unpack (json_array_get (self->gateways, i), "{s:o, s:o, s:s, s:s}",
+                         "name", &name, "host", &host, "url", &url, "problem",
+                         &problem) < 0)
+            continue;
+        const kind_t *kind = json_is_null (name) ? &bad_url : &bad_gateway;
+        if (!json_equal (name, previous)) {
+            finding = add_finding (all, kind, DFS_SEVERITY_WARNING, kind->culprit,
+                                   json_string_value (host));
+            if (kind == &bad_gateway)
+                json_array_append (json_object_get (finding, "nodes"), name);
+        }
+        previous = name;
+        json_array_append_new (json_object_get (finding, "details"),
+                               json_sprintf ("%s: %s", url, problem));
+    }
+}
+
 json_t *doctor_findings (const doctor_t *self, bool for_report)
 {
     json_t *all = json_array ();
@@ -280,8 +311,15 @@ json_t *doctor_findings (const doctor_t *self, bool for_report)
         add_detail (add_finding (all, &kinds[FAULT_CLOCK], DFS_SEVERITY_WARNING,
                                  CULPRIT_CLIENT, NULL),
                     describe_clock (text, 0, self->clock_offset_ns));
+    add_gateways (self, all);
     for (enum fault fault = 0; fault < FAULTS; fault++)
         add_fault (self, fault, for_report, all);
+    if (self->gateways_error.code && doctor_is_usable (self->leader)) {
+        json_t *finding = add_finding (all, &kinds[FAULT_UNCHECKED],
+                                       DFS_SEVERITY_UNKNOWN, CULPRIT_CLUSTER, NULL);
+        add_detail (finding, "the gateways were not checked");
+        add_detail (finding, error_text (&self->gateways_error, for_report));
+    }
     return all;
 }
 

@@ -213,6 +213,7 @@ void doctor_clear (doctor_t *self)
         dfs_status_clear (&node->status);
         free (node);
     }
+    json_decref (self->gateways);
     free (self->nodes);
     cluster_destroy (&self->cluster);
     explicit_bzero (self, sizeof *self);

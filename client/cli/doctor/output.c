@@ -96,6 +96,22 @@ static void print_transfers (const doctor_t *self)
     putchar ('\n');
 }
 
+static void print_gateways (const json_t *gateways)
+{
+    static const char *const keys[] = {"name", "interface", "url", "result"};
+    table_t *table = table_new ("llll", stdout);
+
+    table_row (table, "GATEWAY", "INTERFACE", "URL", "RESULT", NULL);
+    for (size_t i = 0; i < json_array_size (gateways); i++)
+        for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+            const char *text = json_string_value (
+                json_object_get (json_array_get (gateways, i), keys[k]));
+            add_text (table, text || k > 0 ? text : "(public)");
+        }
+    table_destroy (&table);
+    putchar ('\n');
+}
+
 static void print_field (const char *prefix, const json_t *text)
 {
     char *shown = tool_shown (json_string_value (text));
@@ -127,6 +143,8 @@ void doctor_print (const doctor_t *self)
         print_nodes (self);
     if (!tool_common.quiet && doctor_is_usable (self->leader))
         print_transfers (self);
+    if (!tool_common.quiet && json_array_size (self->gateways) > 0)
+        print_gateways (self->gateways);
     for (size_t i = 0; i < json_array_size (findings); i++)
         print_finding (json_array_get (findings, i));
     if (self->source)
@@ -255,14 +273,15 @@ json_t *doctor_json (const doctor_t *self, bool for_report)
         json_object_set_new (health, "conditions", report_conditions (self));
     else if (self->source)
         out_health_json (&self->source->status, health);
-    json_t *out = json_pack (
-        "{s:s, s:o, s:{s:s, s:o, s:o}, s:o, s:o, s:O?, s:o}", "state",
-        severity_state (doctor_state (self)), "time", out_optional_time (clock_wall ()),
-        "client", "version", dfs_version (), "kernel", out_text (system.release),
-        "architecture", out_text (system.machine), "leader",
-        known_text (self->leader ? self->leader->name : NULL), "findings",
-        doctor_findings (self, for_report), "conditions",
-        json_object_get (health, "conditions"), "nodes", nodes);
+    json_t *out = json_pack ("{s:s, s:o, s:{s:s, s:o, s:o}, s:o, s:o, s:O?, s:o, s:O?}",
+                             "state", severity_state (doctor_state (self)), "time",
+                             out_optional_time (clock_wall ()), "client", "version",
+                             dfs_version (), "kernel", out_text (system.release),
+                             "architecture", out_text (system.machine), "leader",
+                             known_text (self->leader ? self->leader->name : NULL),
+                             "findings", doctor_findings (self, for_report),
+                             "conditions", json_object_get (health, "conditions"),
+                             "nodes", nodes, "gateways", self->gateways);
     json_decref (health);
     return out;
 }

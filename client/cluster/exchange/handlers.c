@@ -5,6 +5,7 @@
 
 #include "client/cluster/exchange/exchange.h"
 #include "client/cluster/membership/disks.h"
+#include "client/cluster/service/address.h"
 #include "client/cluster/service/preflight.h"
 #include "common/error.h"
 
@@ -13,6 +14,8 @@ static const struct handler {
     exchange_handler_f *run;
     bool needs_config;
 } handlers[] = {
+    {"address-probe", address_probe_handler, false},
+    {"address-start", address_start_handler, false},
     {"check", host_check_handler, false},
     {"disks", disks_show_handler, true},
     {"drain", disks_drain_handler, true},

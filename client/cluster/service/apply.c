@@ -13,6 +13,7 @@
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/membership/reconfigure.h"
 #include "client/cluster/process.h"
+#include "client/cluster/service/address.h"
 #include "client/cluster/service/commands.h"
 #include "client/cluster/service/preflight.h"
 #include "common/clock.h"
@@ -325,7 +326,7 @@ static int confirm (apply_t *self)
             continue;
         status = TOOL_EXIT_FAILED;
     }
-    return status;
+    return status ? status : address_confirm (self->nodes);
 }
 
 static int update_nodes (apply_t *self)
@@ -378,6 +379,8 @@ static int run (apply_t *self)
     if (previous)
         difference_print (previous, nodes->cluster);
     status = difference_check (previous, nodes, self->views);
+    if (status == 0)
+        status = address_check_unused (previous, nodes);
     if (status == 0)
         status = move_find (nodes, self->views, self->moves);
     /* An outdated directory must be refused before a gateway that it lacks is retired.

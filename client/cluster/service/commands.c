@@ -2,6 +2,7 @@
 /* The commands that configure a cluster, with their help text. */
 #include "client/cluster/service/commands.h"
 
+#include "client/cluster/service/address.h"
 #include "client/cluster/service/apply.h"
 #include "client/cluster/verbs.h"
 
@@ -99,5 +100,11 @@ const tool_verb_t configure_verbs[] = {
          "Manage the gateways, which serve the S3 API, the web interface and metrics.",
      .examples = "dfs-cluster gateway add --certificate s1.pem --key s1.key ~/office\n",
      .subcommands = gateway_topics},
+    {.name = "address",
+     .args = TOOL_SUBCOMMAND,
+     .help = "set or remove the public address of the gateways",
+     .description = "Manage the IP address that keepalived moves between the gateways.",
+     .examples = "dfs-cluster address set ~/office 192.0.2.10\n",
+     .subcommands = address_topics},
     {0},
 };

@@ -21,6 +21,7 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/auth/keys.h"
+#include "msgs/config/public_url.h"
 
 #define USER "gateway"
 
@@ -142,6 +143,8 @@ static char *add_section (const request_t *self, char *text, dfs_error_t *err)
     unsigned port =
         cluster->brokers[0].port ? cluster->brokers[0].port + LAYOUT_GATEWAY_OFFSET : 0;
 
+    if (cluster->public_address && cluster->n_gateways)
+        port = cluster->gateways[0].port;
     for (const cluster_node_t *other = cluster->gateways;
          other && other < cluster->gateways + cluster->n_gateways; other++)
         if (port && other->port >= port && strcasecmp (other->host, self->host) == 0)
@@ -221,15 +224,13 @@ static int commit (const request_t *self, const cluster_node_t *gateway,
                                    &(apply_plan_t){.unchecked = true});
 }
 
-static void say_addresses (const cluster_node_t *gateway)
+static void say_addresses (const cluster_t *cluster, const cluster_node_t *gateway)
 {
-    const char *scheme = gateway->gateway.certificate ? "https" : "http";
-    const bool bare = strchr (gateway->host, ':') && *gateway->host != '[';
-
-    for (unsigned i = 0; gateway->port && i < LAYOUT_GATEWAY_PORTS; i++)
-        tool_say (bare ? "%s: %s://[%s]:%u\n" : "%s: %s://%s:%u\n",
-                  i ? "web interface" : "S3 endpoint", scheme, gateway->host,
-                  gateway->port + i);
+    for (enum gateway_endpoint i = 0; gateway->port && i < GATEWAY_ENDPOINTS; i++) {
+        char *url = public_url (cluster, gateway, i, NULL);
+        tool_say ("%s: %s\n", i == GATEWAY_WEB ? "web interface" : "S3 endpoint", url);
+        free (url);
+    }
 }
 
 static int change (request_t *self, bool add)
@@ -266,7 +267,7 @@ static int change (request_t *self, bool add)
         tool_say ("would %s gateway %s, and apply the configuration\n",
                   add ? "set up" : "remove", self->name);
     } else if (status == 0 && (status = commit (self, gateway, text)) == 0 && gateway)
-        say_addresses (gateway);
+        say_addresses (draft, gateway);
     nodes_destroy (&nodes);
     free (text);
     return status;

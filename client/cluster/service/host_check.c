@@ -11,6 +11,7 @@
 #include "client/cluster/process.h"
 #include "client/cluster/program.h"
 #include "client/cluster/seed.h"
+#include "client/cluster/service/address.h"
 #include "client/cluster/service/host_mode.h"
 #include "client/cluster/service/layout.h"
 #include "client/cluster/service/preflight.h"
@@ -59,7 +60,7 @@ static void check_ports (const cluster_t *cluster, const node_t *node, bool runn
                                                              : 1;
     cluster_ready_t held = {0};
 
-    if (service && config->port < UNPRIVILEGED_PORT &&
+    if (service && n != LAYOUT_GATEWAY_PORTS && config->port < UNPRIVILEGED_PORT &&
         (config->port || n == LAYOUT_BROKER_PORTS))
         host_finding (
             findings, running ? "warning" : "error",
@@ -240,6 +241,10 @@ void host_check_nodes (const nodes_t *nodes, unsigned guard, json_t *findings)
         check_ports (nodes->cluster, node, running, service, findings);
         check_disks (nodes->cluster, node, running, guard, findings);
         check_files (nodes->cluster, node, findings);
+        dfs_error_t err = {0};
+        if (strcmp (node->role, "gateway") == 0 &&
+            address_check_host (nodes->cluster, service, &err) < 0)
+            host_finding (findings, "error", "%s", err.text);
     }
 }
 

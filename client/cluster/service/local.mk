@@ -1,4 +1,6 @@
 client_cluster_libcluster_a_SOURCES += \
+	client/cluster/service/address.c \
+	client/cluster/service/address.h \
 	client/cluster/service/apply.c \
 	client/cluster/service/apply.h \
 	client/cluster/service/commands.c \

@@ -5,17 +5,20 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <linux/filter.h>
+#include <netinet/tcp.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "client/gateway/http/exchange.h"
+#include "client/gateway/http/ports.h"
 #include "client/gateway/http/tls.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
-#include "common/net/listen.h"
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
 
@@ -27,7 +30,7 @@
 #define QUEUE_TIMEOUT                                                                  \
     (10 * SEC) /* a request that has waited longer gets status 503                     \
                 */
-#define STOP_TIMEOUT    (5 * SEC)
+#define STOP_TIMEOUT (5 * SEC)
 /* The memory of each connection, for the headers and for pieces of the body. An idle
  * connection keeps all of it after its first request. */
 #define CONNECTION_MEMORY (64 * 1024)
@@ -39,6 +42,9 @@ struct server {
     uint16_t port;
     thread_pool_t *threads; /* run the handlers */
     slots_t slots;
+    int listener;
+    atomic_uint active; /* requests whose reply is not yet sent */
+    atomic_bool draining;
     pthread_mutex_t lock; /* guards the following members */
     unsigned queued;      /* requests that wait for a thread */
     bool stopping;
@@ -127,7 +133,7 @@ static ssize_t read_reply (void *arg, uint64_t position, char *buf, size_t cap)
     return n;
 }
 
-static enum MHD_Result queue_reply (request_t *request)
+static enum MHD_Result queue_reply (const server_t *self, request_t *request)
 {
     struct MHD_Response *response;
     if (request->buffer || request->length == 0) {
@@ -145,6 +151,8 @@ static enum MHD_Result queue_reply (request_t *request)
         MHD_add_response_header (response, request->fields[i].name,
                                  *value ? value : " ");
     }
+    if (self->draining)
+        MHD_add_response_header (response, "Connection", "close");
     enum MHD_Result rc =
         MHD_queue_response (request->connection, request->status, response);
     MHD_destroy_response (response);
@@ -221,7 +229,7 @@ static enum MHD_Result on_body_boundary (server_t *self, request_t *request)
          * connection closes. Other clients send the body at once. */
         bool waits = head_field (&request->head, "expect");
         if (waits && request->status)
-            return queue_reply (request);
+            return queue_reply (self, request);
         if (waits && !request->wants_body)
             exchange_suspend (request);
         else
@@ -236,7 +244,7 @@ static enum MHD_Result on_body_boundary (server_t *self, request_t *request)
         end_prefetch (self, request);
     }
     if (request->status)
-        return queue_reply (request);
+        return queue_reply (self, request);
     exchange_suspend (request);
     return MHD_YES;
 }
@@ -276,8 +284,8 @@ static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
 static void *on_target (void *arg, const char *target,
                         struct MHD_Connection *connection)
 {
-    (void)arg;
     (void)connection;
+    ((server_t *)arg)->active++;
     return exchange_new (target);
 }
 
@@ -285,12 +293,12 @@ static void on_completed (void *arg, struct MHD_Connection *connection, void **c
                           enum MHD_RequestTerminationCode why)
 {
     request_t *request = *context;
-    (void)arg;
     (void)connection;
     (void)why;
     if (!request)
         return;
     *context = NULL;
+    ((server_t *)arg)->active--;
     pthread_mutex_lock (&request->lock);
     request->closed = true;
     request->suspended = false;
@@ -321,11 +329,12 @@ server_t *server_new (const server_options_t *options, dfs_error_t *err)
                                           .max_threads = SERVER_THREADS,
                                           .stack_size = MIB};
     self->threads = thread_pool_new (&threads, NULL);
-    int fd = listen_on (options->bind, options->port, &self->port, err);
+    int fd = ports_open (options->bind, options->port, &self->port, err);
     if (fd < 0) {
         server_destroy (&self);
         return NULL;
     }
+    self->listener = fd;
     unsigned flags = MHD_USE_EPOLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME |
                      MHD_USE_ITC | MHD_USE_ERROR_LOG | (options->tls ? MHD_USE_TLS : 0);
     struct MHD_OptionItem tls[] = {
@@ -354,6 +363,22 @@ server_t *server_new (const server_options_t *options, dfs_error_t *err)
 uint16_t server_port (const server_t *self)
 {
     return self->port;
+}
+
+unsigned server_drain (server_t *self)
+{
+    struct sock_filter drop_syn[] = {
+        BPF_STMT (BPF_LD | BPF_B | BPF_ABS, offsetof (struct tcphdr, th_flags)),
+        BPF_JUMP (BPF_JMP | BPF_JSET | BPF_K, TH_SYN, 0, 1),
+        BPF_STMT (BPF_RET | BPF_K, 0),
+        BPF_STMT (BPF_RET | BPF_K, UINT32_MAX),
+    };
+    const struct sock_fprog filter = {sizeof drop_syn / sizeof *drop_syn, drop_syn};
+
+    if (!atomic_exchange (&self->draining, true))
+        setsockopt (self->listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter,
+                    sizeof filter);
+    return self->active;
 }
 
 bool server_destroy (server_t **self_p)

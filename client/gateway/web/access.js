@@ -73,7 +73,7 @@ export async function showAccess(main) {
     };
     const reload = async () => {
         const {keys, port} = await call("GET", "keys");
-        endpoint = `${location.protocol}//${location.hostname}:${port}`;
+        endpoint = me.s3_url ?? `${location.protocol}//${location.hostname}:${port}`;
         list.replaceChildren(...keys.map((/** @type {Key} */ key) => make("li", {class: "card"}, icon("key"),
             make("div", {}, make("strong", {}, key.name),
                 make("p", {class: "note"}, `${describeGrants(key)} · ${key.id}${expiry(key.expires)}`)),

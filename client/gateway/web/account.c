@@ -67,6 +67,10 @@ int account_describe (api_call_t *call)
                                                         out_text (account.name),
                                                         "admin", account.admin,
                                                         "password", account.password));
+    json_object_update_new (call->reply,
+                            json_pack ("{s:s*, s:s*}", "web_url",
+                                       call->gateway->cluster->web_url, "s3_url",
+                                       call->gateway->cluster->s3_url));
     if (rc == 0)
         rc = dfs_account_shared (call->dfs, add_shared, shared, &call->err);
     if (rc == 0)

@@ -4,7 +4,7 @@
 import {call} from "./api.js";
 
 /** @typedef {{ref: string, right: string}} Shared */
-/** Without a name, the user is not known yet. @type {{name: string, admin: boolean, password: boolean, shared?: Shared[]}} */
+/** Without a name, the user is not known yet. @type {{name: string, admin: boolean, password: boolean, shared?: Shared[], web_url?: string, s3_url?: string}} */
 export const me = {name: "", admin: false, password: false};
 
 /** In ascending order. @type {Record<string, string>} */
@@ -12,6 +12,9 @@ export const PERMISSIONS = {read: "Read", add: "Read and add", write: "Read and 
 
 /** @param {string} right @param {"read" | "add" | "write" | "manage"} needed */
 export const allows = (right, needed) => Object.keys(PERMISSIONS).indexOf(right) >= Object.keys(PERMISSIONS).indexOf(needed);
+
+/** Returns the link that other people use for a relative URL. @param {string} relative */
+export const publicLink = (relative) => new URL(relative, me.web_url ?? location.href).href;
 
 export async function loadMe() {
     Object.assign(me, await call("GET", "me"));

@@ -3,7 +3,7 @@
 
 import {call, encode, query, takeWarnings} from "./api.js";
 import {actionButton, askAndRun, copyable, item, make, showDialog} from "./dom.js";
-import {PERMISSIONS} from "./me.js";
+import {PERMISSIONS, publicLink} from "./me.js";
 import {quotaLine} from "./quotas.js";
 import {size} from "./words.js";
 
@@ -101,6 +101,6 @@ export async function createLink({name, ref}) {
     if (!link)
         return;
     const {url, expires} = link;
-    showDialog(`Download link for “${name}”`, copyable(new URL(url, location.href).href),
+    showDialog(`Download link for “${name}”`, copyable(publicLink(url)),
         make("p", {}, `The link expires on ${new Date(expires).toLocaleString()}. To revoke it earlier, choose “Who has access” in the menu of the file.`));
 }

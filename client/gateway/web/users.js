@@ -3,7 +3,7 @@
 
 import {call, encode, hasCode} from "./api.js";
 import {actionButton, ask, askAndRun, copyable, item, make, showDialog} from "./dom.js";
-import {me} from "./me.js";
+import {me, publicLink} from "./me.js";
 import {count, size} from "./words.js";
 
 /** @typedef {{name: string, admin: boolean, disabled: boolean, machines: number, invitations: number, bytes: number, password: boolean, invited: boolean}} User */
@@ -19,8 +19,8 @@ function showInvitation(name, token) {
 function showLink(name, secret) {
     showDialog(`Invitation link for ${name}`,
         make("p", {}, `Send this link to ${name}. It works once and expires in 3 days. Anyone who has it can set the password of this user.`),
-        copyable(new URL(`#invitation=${secret}`, location.href).href),
-        location.protocol === "https:" ? null : make("p", {class: "note"}, "This gateway has no certificate, so the link works only on its own host or through a tunnel."));
+        copyable(publicLink(`#invitation=${secret}`)),
+        publicLink("").startsWith("https:") ? null : make("p", {class: "note"}, "This gateway has no certificate, so the link works only on its own host or through a tunnel."));
 }
 
 /** @typedef {{name: string, invitation?: string, secret?: string}} Change */
