@@ -8,7 +8,7 @@ odd=$(printf 'data/old disk \351')
 replicas_of () {
     copies_on "$1" >copies && sort copies
 }
-# is_intact WORKER: it has exactly its first replicas. Repair is paused, so it cannot hide a loss.
+# is_intact WORKER: it has exactly its first replicas. Repair cannot hide the loss of a single replica.
 is_intact () {
     replicas_of "$1" >now && test_cmp "$1.before" now && all_verified_soon
 }
@@ -30,8 +30,9 @@ test_expect_success 'three workers have single replicas, three replicas and stri
     dfs-client admin policy create one --replicas 1 --chunk-size 64KiB &&
     dfs-client admin policy create cold --replicas 2 --code 4+2 --code-after 0 &&
     random_file one 3000000 1 && random_file three 9000000 2 && random_file cold 8000000 3 &&
-    dfs-client put --policy one one / && dfs-client put three / && dfs-client put --policy cold cold / &&
-    wait_until 120 is_coded /cold 6 && wait_until 60 is_replicated /three 3 && dfs-client admin repair pause &&
+    dfs-client mkdir /single && dfs-client admin policy assign one /single && dfs-client put one /single/ &&
+    dfs-client put three cold / && dfs-client admin policy assign cold /cold &&
+    wait_until 120 is_coded /cold 6 && wait_until 60 is_replicated /three 3 &&
     for worker in w1 w2 w3; do replicas_of $worker >$worker.before || return 1; done
 '
 
@@ -84,7 +85,7 @@ test_expect_success strace,STRACE 'a forced removal continues after kills before
 test_expect_success 'a missing disk is given up only with --force' '
     edit "s|data/w3b|&, data/w3|" && dfs-cluster apply --now c && dfs-cluster stop c w3 && rm -r c/data/w3 && dfs-cluster start c w3 &&
     ! remove --apply c w3 data/w3 && grep "cannot be drained" err && remove --apply --force c w3 data/w3 && is_intact w3 &&
-    for file in one three cold; do dfs-client cat /$file | cmp - $file || return 1; done && cluster_down c
+    for file in single/one three cold; do dfs-client cat /$file | cmp - ${file#*/} || return 1; done && cluster_down c
 '
 
 test_done

@@ -28,7 +28,8 @@ test_expect_success 'a worker has three disks, of which one has XFS' '
 
 test_expect_success 'the worker and the gateway start in their sandboxes after XFS has shut down' '
     root_on store1 perl -e "open D, q(/srv/x) or die; ioctl D, 0x8004587d, \$f = pack q(L), 2 or die" &&
-    test_must_fail root_on store1 stat /srv/x/w1 && root_on store1 systemctl restart dfs-worker@w1 dfs-gateway@g1 &&
+    test_must_fail root_on store1 stat /srv/x/w1 && root_on store1 systemctl reload dfs-worker@w1 dfs-gateway@g1 &&
+    root_on store1 systemctl restart dfs-worker@w1 dfs-gateway@g1 &&
     wait_until 60 status_says "DISK_FAILING.*/srv/x" && ws "head -c 2M /dev/urandom >file && dfs-client put file /" &&
     root_on store1 install -d -o dfs /srv/a/other && sandboxed worker@w1 "test -w /srv/a/w1 -a ! -w /srv/a/other" &&
     sandboxed gateway@g1 "test -e /srv/a/other -a ! -e /srv/a/w1/dfs-mark"

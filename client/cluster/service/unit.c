@@ -195,21 +195,21 @@ static void print_path (FILE *file, const char *setting, const char *path)
 }
 
 /* systemd skips a missing path, but fails the start if a path has an I/O error. SETTING
- * therefore names links, which root creates at each start for the disks that respond.
- */
+ * therefore names links to the disks that respond. The links exist only during a start,
+ * because systemd builds the sandbox again for each command, such as a reload. */
 static void print_disks (FILE *file, const char *setting, const node_t *unit,
                          const cluster_node_t *owner)
 {
     for (size_t i = 0; i < owner->n_data + (owner->index != NULL); i++) {
-        char *link = memory_printf ("/run/dfs-%s.disk%zu@%s", unit->config->name, i + 1,
-                                    owner->name);
-        fprintf (
-            file,
-            "ExecStartPre=+:/bin/sh -c 'rm -f $0; test ! -e \"$1\" || ln -s \"$1\" "
-            "$0' %s \"",
-            link);
+        char *link = memory_printf ("/run/dfs-%s-%s/%s.disk%zu", UNIT_OF (unit),
+                                    owner->name, i + 1);
+        fprintf (file,
+                 "ExecStartPre=+:/bin/sh -c 'test ! -e \"$1\" || ln -sT \"$1\" $0' "
+                 "%s \"",
+                 link);
         print_escaped (file, i < owner->n_data ? owner->data[i] : owner->index);
         print_path (file, setting, link);
+        fprintf (file, "ExecStartPost=/bin/rm -f %s\n", link);
         free (link);
     }
 }
