@@ -5,6 +5,7 @@ test_description="SMB, S3 and a browser keep working through a killed mount, pow
 . "$srcdir/t/hosts/lib/file-server.sh"
 skip_all_without BROWSER
 
+export HOSTS_SYSTEM_CALLS=open_by_handle_at # for nfs-ganesha
 address=10.77.0.200 clients="smb s3 web"
 declare -A folder=([smb]=/office/files/smb [s3]=/scans [web]=/uploads)
 
@@ -85,7 +86,7 @@ test_expect_success 'three clients write' '
 
 # A save that the kill interrupts may fail, but must not succeed without its data.
 test_expect_success 'killed mounts serve SMB and NFS again, without a restart of the services' '
-    services >before && open_document killed && root_on files "kill -KILL \$(pgrep -x dfs-mount)" &&
+    services >before && open_document killed && root_on files "kill -KILL \$(pgrep -P \$(pgrep -d , -x dfs-supervisor))" &&
     time wait_until 10 smb_saves files && time wait_until 10 nfs_saves files && { ! close_document || document_is_intact killed; } &&
     all_work && services >after && test_cmp before after && : >smb.errors && no_errors
 '

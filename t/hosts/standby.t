@@ -4,12 +4,13 @@ test_description="Two file servers take turns, and a purge removes their mounts"
 . "${srcdir:-.}/t/hosts/lib.sh"
 . "$srcdir/t/hosts/lib/file-server.sh"
 
+export HOSTS_SYSTEM_CALLS=open_by_handle_at # for nfs-ganesha
 address=10.77.0.201
 
 serve () { follow "$1" guide/file-server.md "Add a standby server" "s/192.0.2.20/$address/"; }
 shows () { root_on "$1" systemctl show -P StatusText dfs-file-server | grep "^$2"; }
 has_address () { on "$1" ip -4 address show to $address | grep .; }
-is_idle () { root_on "$1" "! pgrep -x 'smbd|ganesha.nfsd' && test -z \"\$(ip -4 address show to $address)\""; }
+is_idle () { root_on "$1" "! pgrep -x smbd && ! pgrep -x ganesha.nfsd && test -z \"\$(ip -4 address show to $address)\""; }
 serves () { wait_until 30 has_address "$1" && wait_until 20 smb_saves $address && wait_until 20 nfs_saves $address; }
 stands_by () { wait_until 30 shows "$1" standby && root_on "$1" systemctl start smbd nfs-ganesha && is_idle "$1"; }
 invite () { dfs-client key add "$1" --mount --dir /office --invite >out && token_in out; }
@@ -72,7 +73,8 @@ test_expect_success 'a retired server starts no service' '
 '
 
 test_expect_success 'a mount on an odd directory returns from a kill' '
-    odd="/srv/a b,%n\\x\${HOME}ü#" && invite odd && root_on standby dfs-mount --install $token "$odd" &&
+    odd="/srv/a b,%n\\x\$(id)ü#" && invite odd && test_expect_code 2 root_on standby dfs-mount --install $token "/srv/\${HOME}" &&
+    root_on standby dfs-mount --install $token "$odd" &&
     kill_mount standby "$odd" && wait_until 10 root_on standby ls "$odd/files"
 '
 

@@ -139,6 +139,8 @@ static int check_machine (const install_t *self, dfs_error_t *err)
 {
     struct stat st;
 
+    if (strstr (self->dir, "${") || strstr (self->dir, "$$"))
+        return fail (err, DFS_EUSAGE, "systemd cannot mount a path with '${' or '$$'");
     if (access ("/dev/fuse", R_OK | W_OK) < 0)
         return fail (err, DFS_ESYS,
                      "this machine has no usable /dev/fuse: run 'modprobe fuse'");
