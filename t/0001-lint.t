@@ -51,9 +51,9 @@ test_expect_success 'layers: nothing includes upwards or sideways' '
     } | none
 '
 
-test_expect_success 'the programs use only the public headers of libdfs, internal.h and the copy engine' '
+test_expect_success 'the programs use only the public headers of libdfs, internal.h, handover.h and the copy engine' '
     grep -nE "#include \"client/lib/" -r client --exclude-dir=lib |
-        grep -vE "client/lib/(dfs(_[a-z]+)?|internal|tree/(tree|plan|move|name_case))\.h\"" | none
+        grep -vE "client/lib/(dfs(_[a-z]+)?|internal|handover|tree/(tree|plan|move|name_case))\.h\"" | none
 '
 
 test_expect_success 'folders follow the order in t/lint/layers, and none has too many files' '

@@ -102,6 +102,7 @@ EXTENDED_TESTS += t/5010-library.t t/5016-python-current.t
 SHELL_TESTS += t/5100-mount.t t/5140-promises.t t/5152-mount-reads.t t/5174-enforced-modes.t t/5176-samba.t \
 	t/5180-mount-permanent.t t/5185-file-server-lock.t t/5193-nfs.t
 SHELL_TESTS += t/5125-mount-restart.t t/5162-mount-listings.t
+SHELL_TESTS += t/5197-mount-upgrade.t
 EXTENDED_TESTS += t/5110-programs.t t/5120-mount-faults.t t/5150-sharing.t t/5160-mount-model.t \
 	t/5170-mount-security.t t/5172-acls.t t/5190-mount-shutdown.t t/5191-file-handles.t t/5192-exchange.t t/5194-mount-requests.t \
 	t/5760-mount-callers.t

@@ -2,6 +2,7 @@ libdfs_sources = \
 	client/lib/abi.c \
 	client/lib/dfs.c \
 	client/lib/internal.h \
+	client/lib/handover.h client/lib/file/handover.c client/lib/util/handover_stream.c \
 	client/lib/join.c client/lib/test_chunk.c \
 	client/lib/access/caller.c \
 	client/lib/access/encryption.c client/lib/access/vault_files.c \

@@ -57,7 +57,10 @@ static int attempt (connector_t *self, dfs_error_t *err)
     const uint64_t known = shared_header ()->root; /* it may have been renamed */
     dfs_attr_t *root = &self->root;
 
-    self->dfs = recovery_connect (self->dfs_options, err);
+    /* A successor must leave the session to the running server. */
+    self->dfs = shared_header ()->server == getpid ()
+                    ? recovery_connect (self->dfs_options, err)
+                    : dfs_open (self->dfs_options, err);
     if (!self->dfs)
         return err->code;
     /* Other clusters do not know the users of the mount, so do not follow remote

@@ -11,6 +11,7 @@
 #include "client/mount/early_requests.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/statx.h"
+#include "client/mount/request_gate.h"
 
 #define WANTED     (FUSE_HANDLE_KILLPRIV_V2 | FUSE_PARALLEL_DIROPS)
 #define SAVED_SIZE (sizeof (saved_request_t) - sizeof (shared_record_t))
@@ -130,9 +131,11 @@ static ssize_t read_device (int fd, char *buf, size_t size)
 static ssize_t read_request (int fd, void *buf, size_t size, void *mount)
 {
     const struct fuse_in_header *request = buf;
+
+    request_gate_enter ();
     const size_t early = early_requests_take (buf);
     const ssize_t n = early ? (ssize_t)early : read_device (fd, buf, size);
-
+    request_gate_leave ();
     if (n < (ssize_t)sizeof *request)
         return n;
     handles_request = request->unique;
@@ -165,6 +168,37 @@ void device_resume (mount_t *mount)
                 mount->session,
                 &(struct fuse_buf){.mem = &all[i]->header, .size = SAVED_SIZE});
         }
+    free (all);
+}
+
+static int compare_requests (const void *a, const void *b)
+{
+    const saved_request_t *const *x = a, *const *y = b;
+
+    return (*x)->header.unique < (*y)->header.unique ? -1 : 1;
+}
+
+void device_repeat_requests (mount_t *mount)
+{
+    saved_request_t **all = shared_list (SHARED_REQUEST);
+    size_t n = 0;
+
+    while (all[n])
+        n++;
+    qsort (all, n, sizeof (saved_request_t *), compare_requests);
+    for (size_t i = 0; i < n; i++) {
+        saved_request_t copy = *all[i]; /* the reply frees the record */
+        if (copy.header.opcode == FUSE_INIT)
+            continue;
+        track (all[i]);
+        if (copy.header.opcode == FUSE_SETLKW || copy.header.opcode == FUSE_IOCTL)
+            fuse_session_process_buf (
+                mount->session,
+                &(struct fuse_buf){.mem = &copy.header, .size = copy.header.len});
+        else /* it has waited for the first connection until now */
+            device_reply (mount, &copy.header, EIO, NULL, 0);
+    }
+    dfs_set_caller (0);
     free (all);
 }
 

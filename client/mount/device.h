@@ -24,6 +24,8 @@ typedef struct saved_request {
 int device_attach (struct fuse_session *session, int fd);
 /* Repeats the kernel's INIT request, which a previous server has received. */
 void device_resume (mount_t *mount);
+/* Repeats the requests that were waiting during an upgrade, in their order. */
+void device_repeat_requests (mount_t *mount);
 /* Answers the requests of a dead server with EIO. */
 void device_fail_requests (const mount_t *mount);
 /* Replies to REQUEST without libfuse. Returns false with errno set on failure. */

@@ -59,6 +59,10 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/system/mount_point.c client/mount/system/mount_point.h \
 	client/mount/system/service_manager.c client/mount/system/service_manager.h \
 	client/mount/change_feed.c client/mount/change_feed.h \
+	client/mount/system/upgrade_command.c client/mount/system/upgrade_command.h \
+	client/mount/request_gate.c client/mount/request_gate.h \
+	client/mount/upgrade.c client/mount/upgrade.h \
+	client/mount/upgrade_state.c client/mount/upgrade_state.h \
 	client/mount/connector.c client/mount/connector.h \
 	client/mount/early_requests.c client/mount/early_requests.h \
 	client/mount/device.c client/mount/device.h \

@@ -29,6 +29,8 @@
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/watchdog.h"
 #include "client/mount/supervisor.h"
+#include "client/mount/system/upgrade_command.h"
+#include "client/mount/upgrade.h"
 #include "common/log.h"
 #include "common/memory.h"
 
@@ -99,15 +101,18 @@ static void finish_tasks (mount_t *mount)
     free (request.mem);
 }
 
-static int run (mount_t *mount)
+static int run (mount_t *mount, bool upgraded)
 {
     struct fuse_loop_config *config = fuse_loop_cfg_create ();
     fuse_loop_cfg_set_max_threads (config, THREADS);
     fuse_loop_cfg_set_idle_threads (config, THREADS);
     mount->waiters = lock_waiters_new (mount);
     mount->change_feed = change_feed_start (mount);
+    if (upgraded)
+        device_repeat_requests (mount);
     int rc = fuse_session_loop_mt (mount->session, config) < 0;
     fuse_loop_cfg_destroy (config);
+    upgrade_stop ();
     periodic_task_destroy (&mount->change_feed);
     finish_tasks (mount);
     lock_waiters_destroy (&mount->waiters);
@@ -128,6 +133,7 @@ static struct fuse_session *new_session (mount_t *mount, const options_t *option
     file_io_register (&ops);
     locks_register (&ops);
     xattr_register (&ops);
+    upgrade_register (&ops);
     if (!options->backup) { /* their reserved names would hide files */
         history_register (&ops);
         stats_register (&ops);
@@ -160,16 +166,16 @@ static void log_unconfirmed (dfs_at_t at, void *arg)
     free (base);
 }
 
-static int serve (mount_t *mount, const options_t *options, connector_t *connector)
+/* STATE is NULL unless this process is the successor in an upgrade. */
+static int serve (mount_t *mount, const options_t *options, const dfs_attr_t *root,
+                  handover_t *state)
 {
     shared_header_t *shared = shared_header ();
     const bool resumes = shared->root != 0;
-    dfs_attr_t attr;
 
     shared->starting = resumes;
-    mount->dfs = connector_finish (&connector, &attr);
-    shared->root = attr.inode;
-    mount->nodes = node_table_new (mount->dfs, &attr, mount->cache_ns);
+    shared->root = root->inode;
+    mount->nodes = node_table_new (mount->dfs, root, mount->cache_ns);
     mount->offset_names = options->dir32 ? NULL : offset_names_new ();
     mount->walk_retry = walk_retry_new ();
     mount->name_cache = name_cache_new (mount->cache_ns);
@@ -181,7 +187,7 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     mount->dir_attr_cache = dir_attr_cache_new ();
     mount->history = history_reader_new (mount->dfs_options);
     if (resumes)
-        recovery_restore (mount, true);
+        recovery_restore (mount, state);
     shared->starting = false;
     mount->merge = extent_merge_new (mount->dfs, mount->nodes, mount->open_files,
                                      options->merge_ns);
@@ -191,7 +197,7 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     mount->watchdog = watchdog_new (mount);
     shutdown_t *shutdown =
         shutdown_new (mount->dfs, mount->open_files, options->target);
-    int rc = run (mount);
+    int rc = run (mount, state != NULL);
     supervisor_unmount (mount->session);
     fuse_session_destroy (mount->session);
     shutdown_detach (shutdown);
@@ -256,8 +262,8 @@ static int attach (mount_t *mount, const options_t *options, connector_t *connec
     return rc < 0;
 }
 
-/* Takes the place of a dead server. */
-static void resume (mount_t *mount)
+/* Takes the place of the previous server. */
+static void resume (mount_t *mount, bool crashed)
 {
     supervisor_watch ();
     shared_adopt ();
@@ -266,9 +272,29 @@ static void resume (mount_t *mount)
     if (device_attach (mount->session, supervisor_device ()) < 0)
         _exit (1);
     device_resume (mount);
-    device_fail_requests (mount);
+    if (crashed)
+        device_fail_requests (mount);
     supervisor_catch_signals (mount->session);
     shared_header ()->starting = false;
+}
+
+static int serve_as_successor (mount_t *mount, const options_t *options,
+                               connector_t *connector)
+{
+    dfs_error_t err;
+    dfs_attr_t root;
+
+    if (connector_wait (connector, UINT64_MAX, &err) < 0)
+        _exit (fail_with (&err));
+    mount->dfs = connector_finish (&connector, &root);
+    handover_t *state = upgrade_take_over (mount->dfs, &err);
+    if (!state)
+        _exit (fail_with (&err));
+    mount->ganesha = options->ganesha || shared_header ()->ganesha;
+    resume (mount, false);
+    if (shared_header ()->stopping) /* the old server has received the signal */
+        fuse_session_exit (mount->session);
+    return serve (mount, options, &root, state);
 }
 
 /* Runs an action that starts no mount in this process. */
@@ -316,6 +342,8 @@ int main (int argc, char **argv)
     memory_disable_core_dumps ();
     options_parse (&options, argc, argv,
                    role == ROLE_FIRST ? NULL : shared_header ()->target);
+    if (options.action == ACTION_UPGRADE)
+        return upgrade_command_run (options.target);
     if (options.action != ACTION_MOUNT)
         return administer (&options, &err) < 0 ? fail_with (&err) : 0;
     if (role == ROLE_SUPERVISOR)
@@ -352,13 +380,18 @@ int main (int argc, char **argv)
     if (!mount.session)
         return 1;
     if (role == ROLE_RESTART)
-        resume (&mount);
+        resume (&mount, true);
     connector_t *connector = connector_start (&options, &dfs_options);
+    if (role == ROLE_SUCCESSOR)
+        return serve_as_successor (&mount, &options, connector);
     const int status = role == ROLE_FIRST ? attach (&mount, &options, connector) : 0;
     if (role == ROLE_RESTART) /* only an outage justifies provisional replies */
         connector_wait (connector, FIRST_REPLY_TIMEOUT, &err);
-    if (status == 0 && early_requests_serve (&mount, connector))
-        return serve (&mount, &options, connector);
+    if (status == 0 && early_requests_serve (&mount, connector)) {
+        dfs_attr_t root;
+        mount.dfs = connector_finish (&connector, &root);
+        return serve (&mount, &options, &root, NULL);
+    }
     supervisor_unmount (mount.session);
     _exit (status); /* exit handlers must not run while the connector uses libdfs */
 }

@@ -19,6 +19,7 @@ static const char help[] =
     "Usage: dfs-mount [OPTION…] [PATH] DIR\n"
     "       dfs-mount --install TOKEN [--dry-run] [-o OPTIONS] [PATH] DIR\n"
     "       dfs-mount --uninstall [--dry-run] DIR\n"
+    "       dfs-mount --upgrade [DIR]\n"
     "Mount the directory PATH of a dfs cluster (default: /) on the local directory\n"
     "DIR. To unmount it, run 'umount DIR'.\n"
     "\n"
@@ -36,6 +37,8 @@ static const char help[] =
     "  --serve ADDRESS    run Samba and NFS on ADDRESS whenever no other machine\n"
     "                     serves the tree of the installed mount DIR\n"
     "  --protect          make all dfs mount points in /etc/fstab immutable\n"
+    "  --upgrade          move the mount on DIR (default: all mounts) to the\n"
+    "                     installed program, and keep open files and locks\n"
     "  -h, --help         print this help\n"
     "  -V, --version      print the version\n"
     "\n"
@@ -239,6 +242,7 @@ enum {
     KEY_INSTALL = 256,
     KEY_UNINSTALL,
     KEY_PROTECT,
+    KEY_UPGRADE,
     KEY_DRY_RUN,
     KEY_SERVE,
     KEY_HOLD
@@ -247,8 +251,8 @@ enum {
 static void set_action (options_t *self, enum action action)
 {
     if (self->action != ACTION_MOUNT && self->action != action)
-        usage_error (
-            "give only one of --install, --uninstall, --serve, --protect and remount");
+        usage_error ("give only one of --install, --uninstall, --serve, --protect, "
+                     "--upgrade and remount");
     self->action = action;
 }
 
@@ -349,6 +353,9 @@ static void parse_flag (options_t *self, int key)
     case KEY_PROTECT:
         set_action (self, ACTION_PROTECT);
         break;
+    case KEY_UPGRADE:
+        set_action (self, ACTION_UPGRADE);
+        break;
     case KEY_DRY_RUN:
         self->dry_run = true;
         break;
@@ -384,6 +391,10 @@ static void check_action (const options_t *self, int operands)
         usage_error ("--uninstall takes only the mount point DIR");
     if (self->action == ACTION_PROTECT && operands > 0)
         usage_error ("--protect takes no argument");
+    if (self->action == ACTION_UPGRADE &&
+        (operands > 1 || *self->list || self->config || self->user || self->foreground))
+        usage_error (
+            "--upgrade takes only a mount point, and keeps the mount's options");
     /* mount(8) also passes the unchanged options from /etc/fstab. */
     for (size_t i = 0; self->action == ACTION_REMOUNT && fixed[i]; i++)
         if (self->helper ? parent_has_option (fixed[i])
@@ -418,6 +429,7 @@ void options_parse (options_t *self, int argc, char **argv, const char *target)
         {"install", required_argument, NULL, KEY_INSTALL},
         {"uninstall", no_argument, NULL, KEY_UNINSTALL},
         {"protect", no_argument, NULL, KEY_PROTECT},
+        {"upgrade", no_argument, NULL, KEY_UPGRADE},
         {"dry-run", no_argument, NULL, KEY_DRY_RUN},
         {"help", no_argument, NULL, 'h'},
         {"serve", required_argument, NULL, KEY_SERVE},
@@ -439,7 +451,8 @@ void options_parse (options_t *self, int argc, char **argv, const char *target)
             parse_flag (self, key);
     self->helper = helper;
     check_action (self, argc - optind);
-    if (self->action == ACTION_PROTECT)
+    if (self->action == ACTION_PROTECT ||
+        (self->action == ACTION_UPGRADE && optind == argc))
         return;
     if (optind == argc || !*argv[argc - 1])
         usage_error ("the mount point DIR is missing");

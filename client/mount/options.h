@@ -21,6 +21,7 @@ enum action {
     ACTION_HOLD,
     ACTION_INSTALL,
     ACTION_UNINSTALL,
+    ACTION_UPGRADE,
     ACTION_PROTECT
 };
 

@@ -11,6 +11,7 @@
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/invalidate.h"
+#include "client/mount/upgrade_state.h"
 #include "common/log.h"
 #include "common/memory.h"
 
@@ -88,10 +89,10 @@ static void restore_file (recovery_t *self, node_t *node, const saved_file_t *sa
     dfs_error_t err = {.text = "the cluster is not available"};
     dfs_file_t *file;
 
-    if (self->crashed && saved->changes != saved->committed) {
+    if (saved->changes != saved->committed) {
         record_loss (self, node, saved);
         lose_file (mount, node, "its last changes may not be stored");
-    } else if (self->crashed && saved->locked) {
+    } else if (saved->locked) {
         lose_file (mount, node, "its locks have ended");
         return; /* without its pages, a program that maps it would get SIGBUS */
     } else if (saved->epoch != dfs_inode_epoch (mount->dfs))
@@ -149,22 +150,31 @@ static bool restore_handle (recovery_t *self, saved_handle_t *saved)
                                 : readdir_open_handle (&request, true, &saved->object));
 }
 
-void recovery_restore (mount_t *mount, bool crashed)
+void recovery_restore (mount_t *mount, handover_t *state)
 {
-    recovery_t self = {.mount = mount, .crashed = crashed};
+    recovery_t self = {.mount = mount, .crashed = !state};
     saved_file_t **files = shared_list (SHARED_FILE);
     saved_handle_t **handles = shared_list (SHARED_HANDLE);
     node_t *node;
 
+    if (state) {
+        handover_session (state, mount->dfs, NULL);
+        upgrade_state_files (state, mount, &self.opened, &self.n_opened);
+        handover_resume (state, mount->dfs, &shared_header ()->session);
+    }
     for (size_t cursor = 0; (node = node_table_next (mount->nodes, &cursor));) {
         history_reader_adopt (mount->history, node->origin);
         invalidate_attr (mount, node);
     }
-    for (size_t i = 0; files[i]; i++)
+    for (size_t i = 0; self.crashed && files[i]; i++)
         if ((node = node_of (mount, files[i]->node)))
             restore_file (&self, node, files[i]);
     for (size_t i = 0; handles[i]; i++)
         handles[i]->lost = !restore_handle (&self, handles[i]);
+    if (state) {
+        upgrade_state_handles (state, mount, self.opened, self.n_opened);
+        fclose (state->stream);
+    }
     for (size_t i = 0; files[i]; i++) {
         node = node_of (mount, files[i]->node);
         shared_free (files[i]);

@@ -8,8 +8,9 @@
 
 /* Ends the broker session of a dead server, if there is one, and opens a new one. */
 dfs_t *recovery_connect (const dfs_options_t *options, dfs_error_t *err);
-/* Runs in the main thread before the FUSE loop. If the previous server has CRASHED, the
- * handles of its dirty and locked files are lost. */
-void recovery_restore (mount_t *mount, bool crashed);
+/* Runs in the main thread before the FUSE loop. It loads and closes the STATE of an
+ * upgrade. If that is NULL, the previous server has crashed, and the handles of its
+ * dirty and locked files are lost. */
+void recovery_restore (mount_t *mount, handover_t *state);
 
 #endif

@@ -4,6 +4,7 @@
  * watch each other through a pidfd. */
 #include "client/mount/supervisor.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
@@ -26,12 +27,14 @@
 
 #define RESUME       "DFS_MOUNT_RESUME" /* the role, the device and the shared memory */
 #define OWN_PROGRAM  "/proc/self/exe"
+/* The first argument of a successor. dfs 0.4 rejects it instead of mounting again. */
+#define SUCCESSOR_FLAG "--continue-mount"
 #define CRASH_PERIOD (60 * SEC) /* the third crash in this time is the last */
 
 static const int stop_signals[] = {SIGTERM, SIGINT, SIGHUP, 0};
 static struct {
     enum role role;
-    char **argv;
+    char **argv, **successor_argv;
     const options_t *options;
     const dfs_options_t *log;
     struct fuse_session *session;
@@ -54,6 +57,23 @@ static void log_death (const char *event, pid_t pid, const char *reason)
 
 /* --- starting and watching processes --- */
 
+/* Returns the name of the program, FLAG unless it is NULL, and the unparsed arguments.
+ */
+static char **copy_arguments (char **argv, const char *flag)
+{
+    size_t n = 0;
+
+    while (argv[n])
+        n++;
+    char **copy = memory_zalloc ((n + 2) * sizeof *copy), **end = copy;
+    *end++ = memory_strdup (argv[0]);
+    if (flag)
+        *end++ = memory_strdup (flag);
+    for (argv += optind; *argv; argv++)
+        *end++ = memory_strdup (*argv);
+    return copy;
+}
+
 enum role supervisor_init (char **argv, const options_t *options,
                            const dfs_options_t *log)
 {
@@ -62,10 +82,10 @@ enum role supervisor_init (char **argv, const options_t *options,
 
     self.options = options;
     self.log = log;
-    for (size_t i = 0, cap = 0; i == 0 || argv[i - 1]; i++) {
-        ARRAY_GROW (self.argv, cap, i);
-        self.argv[i] = argv[i] ? memory_strdup (argv[i]) : NULL;
-    }
+    if (text && argv[1] && strcmp (argv[1], SUCCESSOR_FLAG) == 0)
+        optind = 2;
+    self.argv = copy_arguments (argv, NULL);
+    self.successor_argv = copy_arguments (argv, SUCCESSOR_FLAG);
     for (const int *number = stop_signals; *number; number++)
         if (sigaction (*number, NULL, &action) == 0 && action.sa_handler != SIG_IGN)
             sigaddset (&self.stops, *number);
@@ -108,7 +128,17 @@ pid_t supervisor_spawn (const char *program, enum role role)
     posix_spawn_file_actions_init (&actions);
     posix_spawn_file_actions_adddup2 (&actions, self.device, self.device);
     posix_spawn_file_actions_adddup2 (&actions, shared_fd (), shared_fd ());
-    if (posix_spawn (&pid, program, &actions, NULL, self.argv, environment) != 0)
+    if (role == ROLE_SUCCESSOR) {
+        const shared_header_t *shared = shared_header ();
+        posix_spawn_file_actions_adddup2 (&actions, shared->state_fd, shared->state_fd);
+        posix_spawn_file_actions_adddup2 (&actions, shared->stderr_fd,
+                                          shared->stderr_fd);
+        posix_spawn_file_actions_adddup2 (&actions, shared->channel_fd, STDERR_FILENO);
+    }
+    errno = posix_spawn (&pid, program, &actions, NULL,
+                         role == ROLE_SUCCESSOR ? self.successor_argv : self.argv,
+                         environment);
+    if (errno != 0)
         pid = -1;
     posix_spawn_file_actions_destroy (&actions);
     free (environment[0]);
@@ -345,6 +375,7 @@ void supervisor_run (void)
     raise (SIGUSR1); /* the server may be ending already */
     for (;;) {
         const pid_t server = shared->server;
+        shared->old_supervisor = false;
         const int status = supervise (server, signals);
 
         if (shared->server != server) { /* a new version has taken over */

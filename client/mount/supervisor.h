@@ -9,7 +9,7 @@
 #include "client/mount/mount.h"
 #include "client/mount/options.h"
 
-enum role { ROLE_FIRST, ROLE_SUPERVISOR, ROLE_RESTART };
+enum role { ROLE_FIRST, ROLE_SUPERVISOR, ROLE_RESTART, ROLE_SUCCESSOR };
 
 /* Returns the role of this process, and opens the shared memory unless it is
  * ROLE_FIRST. Call it before ARGV is parsed. It borrows OPTIONS and LOG, which are
@@ -20,7 +20,8 @@ enum role supervisor_init (char **argv, const options_t *options,
  * returns in the first server. */
 void supervisor_start (void);
 _Noreturn void supervisor_run (void);
-/* Starts PROGRAM with the arguments of the mount. Returns its process ID, or -1. */
+/* Starts PROGRAM with the arguments of the mount. Returns its process ID, or -1 with
+ * errno set. */
 pid_t supervisor_spawn (const char *program, enum role role);
 
 /* --- in the server --- */

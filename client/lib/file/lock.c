@@ -211,6 +211,26 @@ void lock_table_release_all (dfs_t *dfs)
             return; /* the brokers release the locks after their timeout */
 }
 
+bool lock_table_is_undoing (const dfs_t *dfs)
+{
+    return dfs->locks->undoing > 0;
+}
+
+void lock_table_handover (dfs_t *dfs, handover_t *state)
+{
+    pthread_mutex_lock (&dfs->locks->mutex);
+    for (range_t *next = TAILQ_FIRST (&dfs->locks->ranges);
+         handover_number (state, next != NULL);) {
+        range_t range = next ? *next : (range_t){0};
+        HANDOVER (state, FIELD (range.inode), FIELD (range.owner), FIELD (range.from),
+                  FIELD (range.to), FIELD (range.flock));
+        next = TAILQ_NEXT (&range, link);
+        if (state->loading)
+            add_range (dfs, range);
+    }
+    pthread_mutex_unlock (&dfs->locks->mutex);
+}
+
 /* --- dfs_lock --- */
 
 static void copy_lock (const Dfs__Lock *from, dfs_lock_t *lock)

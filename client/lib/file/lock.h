@@ -5,9 +5,7 @@
 #ifndef CLIENT_LIB_FILE_LOCK_H
 #define CLIENT_LIB_FILE_LOCK_H
 
-#include "client/lib/dfs.h"
-
-struct dfs;
+#include "client/lib/handover.h"
 
 struct lock_table *lock_table_new (void);
 void lock_table_destroy (struct lock_table **self_p);
@@ -23,5 +21,9 @@ void lock_table_release_all (struct dfs *dfs);
 /* Releases everything that the session holds of the N INODES, in at least one request.
  */
 int lock_release_inodes (dfs_t *dfs, uint64_t *inodes, size_t n, dfs_error_t *err);
+/* Returns true while a lock that a canceled request may have taken is being released.
+ */
+bool lock_table_is_undoing (const dfs_t *dfs);
+void lock_table_handover (dfs_t *dfs, handover_t *state);
 
 #endif

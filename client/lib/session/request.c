@@ -122,6 +122,11 @@ uint64_t requests_seq (requests_t *self)
     return ++self->seq;
 }
 
+void requests_skip (requests_t *self, uint64_t n)
+{
+    self->seq += n;
+}
+
 static int pack (zmq_msg_t *msg, Dfs__Envelope *env)
 {
     env->version = ENVELOPE_VERSION;

@@ -27,6 +27,8 @@ void requests_destroy (requests_t **self_p);
 
 /* Next sequence number, for messages that are sent elsewhere (changes). */
 uint64_t requests_seq (requests_t *self);
+/* Leaves N sequence numbers unused. */
+void requests_skip (requests_t *self, uint64_t n);
 /* Packs ENV (session and seq are filled in) and sends it for OP, now or when connected.
  * It is asked again after RETRY_NS without an answer (0: a default). Returns its
  * number, or 0 when it is too large for a message. */

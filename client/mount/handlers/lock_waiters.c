@@ -268,6 +268,14 @@ size_t lock_waiters_stop (lock_waiters_t *self)
     return running;
 }
 
+void lock_waiters_resume (lock_waiters_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->stopped = false;
+    pthread_mutex_unlock (&self->lock);
+    lock_waiters_wake (self, NULL, 0);
+}
+
 static void fail_queue (void *arg)
 {
     lock_queue_t *queue = arg;

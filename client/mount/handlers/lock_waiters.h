@@ -12,6 +12,7 @@ lock_waiters_t *lock_waiters_new (mount_t *mount);
 /* Stops starting new passes over the queues. Returns the number of passes that are
  * still running. */
 size_t lock_waiters_stop (lock_waiters_t *self);
+void lock_waiters_resume (lock_waiters_t *self);
 /* Fails the remaining requests. No pass may be running. */
 void lock_waiters_destroy (lock_waiters_t **self_p);
 

@@ -75,3 +75,15 @@ char *offset_names_find (offset_names_t *self, uint64_t dir, uint32_t tag)
     pthread_mutex_unlock (&self->lock);
     return name;
 }
+
+void offset_names_handover (offset_names_t *self, handover_t *state)
+{
+    for (size_t i = 0, n = handover_number (state, SLOTS); i < n; i++) {
+        const slot_t *slot = &self->slots[(self->added + i) % SLOTS];
+        const uint64_t dir = handover_number (state, slot->dir);
+        char *name = handover_text (state, slot->name);
+        if (name && state->loading)
+            offset_names_add (self, dir, name);
+        free (name);
+    }
+}

@@ -5,7 +5,7 @@
 #ifndef CLIENT_MOUNT_STATE_OFFSET_NAMES_H
 #define CLIENT_MOUNT_STATE_OFFSET_NAMES_H
 
-#include <stdint.h>
+#include "client/lib/handover.h"
 
 typedef struct offset_names offset_names_t;
 
@@ -18,5 +18,7 @@ uint32_t offset_names_tag (const char *name);
 uint32_t offset_names_add (offset_names_t *self, uint64_t dir, const char *name);
 /* Returns an owned copy of the name with TAG in DIR, or NULL. */
 char *offset_names_find (offset_names_t *self, uint64_t dir, uint32_t tag);
+/* No other thread may use the cache during this call. */
+void offset_names_handover (offset_names_t *self, handover_t *state);
 
 #endif

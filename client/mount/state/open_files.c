@@ -356,6 +356,11 @@ static void **ref_files (open_files_t *self,
     return files;
 }
 
+open_file_t **open_files_all (open_files_t *self, size_t *n)
+{
+    return (open_file_t **)ref_files (self, NULL, n);
+}
+
 static bool has_failed (const open_files_t *self, const open_file_t *file)
 {
     (void)self;

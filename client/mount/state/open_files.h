@@ -122,6 +122,8 @@ open_file_t *open_files_find (open_files_t *self, const node_t *node);
  * OPENED and returns that thread's file. */
 open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened,
                              uint64_t validated_at);
+/* Returns an owned array of all *N files, each with a reference. */
+open_file_t **open_files_all (open_files_t *self, size_t *n);
 /* Drops a reference. The last one commits the file, or records it as incomplete. */
 void open_files_put (open_files_t *self, open_file_t *file);
 

@@ -24,6 +24,8 @@ typedef struct shared_header {
     atomic_bool ganesha;   /* the mount has recognized nfs-ganesha */
     uint32_t major, minor; /* the device number of the mount */
     uint64_t root;         /* its inode; 0 before the first connection */
+    atomic_bool old_supervisor;          /* it has yet to follow an upgrade */
+    int state_fd, channel_fd, stderr_fd; /* for a successor; see upgrade.c */
     session_state_t session;
     char program[PATH_MAX], target[PATH_MAX], config[PATH_MAX];
 } shared_header_t;

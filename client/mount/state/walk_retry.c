@@ -17,7 +17,7 @@
 
 typedef struct walk {
     pid_t thread;
-    const node_t *node; /* only compared: it may have been freed */
+    uint64_t node;      /* its ID, or 0 */
     uint64_t name;      /* hash of the last name */
     unsigned paths;     /* paths that remain, including the current one */
     bool last;          /* that name was the last of its path */
@@ -80,7 +80,7 @@ void walk_retry_begin (walk_retry_t *self, pid_t thread, const node_t *node,
 {
     walk_t *walk = memory_zalloc (sizeof *walk);
 
-    *walk = (walk_t){.thread = thread, .node = node, .paths = paths};
+    *walk = (walk_t){.thread = thread, .node = node ? node->id : 0, .paths = paths};
     pthread_mutex_lock (&self->lock);
     if (clock_mono () >= self->purge_at)
         purge (self);
@@ -115,7 +115,7 @@ void walk_retry_found (walk_retry_t *self, pid_t thread, const node_t *node, boo
     pthread_mutex_lock (&self->lock);
     walk_t *walk = map_get (self->walks, (uint64_t)thread);
     if (walk) {
-        walk->node = node;
+        walk->node = node ? node->id : 0;
         walk->last = last;
     }
     pthread_mutex_unlock (&self->lock);
@@ -127,9 +127,22 @@ bool walk_retry_reached (walk_retry_t *self, pid_t thread, const node_t *node, b
         return false;
     pthread_mutex_lock (&self->lock);
     const walk_t *walk = map_get (self->walks, (uint64_t)thread);
-    bool reached = walk && walk->node == node;
+    bool reached = walk && walk->node == (node ? node->id : 0);
     if (end)
         remove_walk (self, thread);
     pthread_mutex_unlock (&self->lock);
     return reached;
+}
+
+void walk_retry_handover (walk_retry_t *self, handover_t *state)
+{
+    self->n = handover_number (state, self->n);
+    for (size_t i = 0, cursor = 0; i < self->n; i++) {
+        walk_t *walk = state->loading ? memory_zalloc (sizeof *walk)
+                                      : map_next (self->walks, &cursor);
+        HANDOVER (state, FIELD (walk->thread), FIELD (walk->node), FIELD (walk->name),
+                  FIELD (walk->paths), FIELD (walk->last), FIELD (walk->repeated));
+        if (state->loading)
+            map_put (self->walks, (uint64_t)walk->thread, walk);
+    }
 }

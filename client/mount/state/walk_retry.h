@@ -9,6 +9,7 @@
 
 #include <sys/types.h>
 
+#include "client/lib/handover.h"
 #include "client/mount/state/node_table.h"
 
 typedef struct walk_retry walk_retry_t;
@@ -30,5 +31,7 @@ void walk_retry_found (walk_retry_t *self, pid_t thread, const node_t *node, boo
  * NODE is NULL. If END is true, the walk is finished. */
 bool walk_retry_reached (walk_retry_t *self, pid_t thread, const node_t *node,
                          bool end);
+/* No other thread may use the table during this call. */
+void walk_retry_handover (walk_retry_t *self, handover_t *state);
 
 #endif
