@@ -438,9 +438,10 @@ int io_next_name (DIR *dir, const char **name, dfs_error_t *err)
 
 int io_lock (const char *path, dfs_error_t *err)
 {
-    int fd = io_open (path, O_RDWR | O_CREAT, 0600, err);
+    int fd = io_open (path, O_RDWR | O_CREAT | O_NOFOLLOW, 0600, err);
     if (fd < 0)
         return fd;
+    give_to_owner (fd, path);
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (fcntl (fd, F_OFD_SETLK, &lock) < 0) {
         int saved = errno;

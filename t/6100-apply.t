@@ -79,6 +79,13 @@ test_expect_success 'a removed gateway stops, and the data is intact' '
     dfs-cluster gateway remove c g1 && test ! -e c/run/g1.ready && dfs-client cat /file | cmp - file
 '
 
+test_expect_success 'upgrade restarts exactly the nodes whose program was replaced by one of the same release' '
+    mkdir bin && cp "$builddir/client/dfs-cluster" "$builddir/broker/dfs-broker" bin && ln -s "$builddir/worker/dfs-worker" bin &&
+    bin/dfs-cluster restart c b1 && bin/dfs-cluster upgrade --dry-run c >out && test_must_fail grep would out &&
+    cp -p bin/dfs-broker bin/new && mv bin/new bin/dfs-broker && bin/dfs-cluster upgrade c >out &&
+    test "$(grep upgrading out | cut -d " " -f 1)" = b1 && bin/dfs-cluster upgrade c >out && test_must_fail grep upgrading out
+'
+
 test_expect_success 'apply does not start an empty broker next to workers that have data' '
     dfs-cluster stop c && rm -r c/data/b1 c/run/b1.marks && test_must_fail dfs-cluster apply c 2>err &&
     grep -q "dfs-cluster recover" err && test ! -e c/data/b1

@@ -29,7 +29,7 @@ include client/cluster/service/local.mk
 bin_PROGRAMS += client/dfs-cluster
 client_dfs_cluster_SOURCES = client/cluster/main.c
 client_dfs_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
-	$(libdfs_libs) $(JANSSON_LIBS) -lm
+	$(libdfs_libs) $(JANSSON_LIBS) $(GNUTLS_LIBS) -lm
 
 UNIT_TESTS += t/unit/client/cluster/cli_cluster
 t_unit_client_cluster_cli_cluster_SOURCES = t/unit/client/cluster/cli_cluster.c $(cli_run) $(cli_status)

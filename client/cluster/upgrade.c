@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "upgrade", which restarts the nodes with the version of this program while
  * the cluster keeps serving. The main thread restarts one node at a time, and waits for
- * a healthy cluster after each. Brokers and workers that already run this version are
- * skipped, so repeating the command resumes a failed upgrade. */
+ * a healthy cluster after each. Brokers and workers that already run the installed
+ * program are skipped, so repeating the command resumes a failed upgrade. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cluster/exchange/exchange.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
+#include "client/cluster/program.h"
 #include "client/cluster/service/preflight.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/node_versions.h"
@@ -17,7 +19,9 @@
 #include "common/memory.h"
 #include "common/units.h"
 #include "config.h"
+#include "msgs/config/cluster_settings.h"
 
+#define HOST_MS   60000
 #define QUERY_MS  10000
 #define WAIT_MS   600000 /* for a node to start, and then for a healthy cluster */
 #define REPORT_MS 15000  /* for a running node to report its version */
@@ -78,6 +82,51 @@ static unsigned upgrade_order (const node_t *node, const state_t *state)
     return strcmp (node->config->name, state->leader) != 0 ? 1 : 2;
 }
 
+/* Replies with {NAME: true} for each chosen node that runs the installed program. */
+int upgrade_compare (const exchange_host_t *host, json_t *request, json_t *reply,
+                     dfs_error_t *err)
+{
+    const nodes_t *nodes = host->nodes;
+
+    (void)request;
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
+        const char *name = node->config->name;
+        process_t process;
+        if (!node->chosen || !process_find (nodes->cluster, node, &process))
+            continue;
+        process_close (&process);
+        char *path = program_find (node->role, err), installed[64];
+        if (!path)
+            return err->code;
+        if (strcmp (settings_recorded (nodes->cluster, name, process.pid).program,
+                    settings_program (path, installed)) == 0)
+            json_object_set_new (reply, name, json_true ());
+        free (path);
+    }
+    return DFS_OK;
+}
+
+/* Sets DONE for the nodes that need no restart. The version alone does not tell,
+ * because new packages may have the same one. */
+static int find_current (nodes_t *nodes, const state_t *state, bool *done)
+{
+    size_t n;
+
+    for (node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
+        node->chosen =
+            strcmp (version_of (state, node->config->name), PACKAGE_VERSION) == 0;
+    exchange_t *all = exchange_plan (nodes, NULL, &n);
+    exchange_run (nodes->cluster, "programs", all, n, HOST_MS);
+    const int status = exchange_report (all, n);
+    for (size_t i = 0; i < nodes->n; i++) {
+        nodes->all[i].chosen = false;
+        for (size_t k = 0; k < n; k++)
+            done[i] |= !!json_object_get (all[k].reply, nodes->all[i].config->name);
+    }
+    exchange_free (all, n);
+    return status;
+}
+
 static node_t *next_node (nodes_t *nodes, const state_t *state, const bool *done)
 {
     node_t *next = NULL;
@@ -85,21 +134,18 @@ static node_t *next_node (nodes_t *nodes, const state_t *state, const bool *done
     for (size_t i = 0; i < nodes->n; i++) {
         node_t *node = &nodes->all[i];
         if (!done[i] &&
-            strcmp (version_of (state, node->config->name), PACKAGE_VERSION) &&
             (!next || upgrade_order (node, state) < upgrade_order (next, state)))
             next = node;
     }
     return next;
 }
 
-static void print_incomplete (const nodes_t *nodes, const state_t *state,
-                              const bool *done)
+static void print_incomplete (const nodes_t *nodes, const bool *done)
 {
     size_t left = 0;
 
     for (size_t i = 0; i < nodes->n; i++)
-        left += !done[i] && strcmp (version_of (state, nodes->all[i].config->name),
-                                    PACKAGE_VERSION);
+        left += !done[i];
     fprintf (stderr,
              "the upgrade is incomplete: %zu of %zu nodes have not been upgraded to "
              "dfs %s\nthe cluster works with mixed versions; when all nodes are "
@@ -162,8 +208,10 @@ static int print_plan (nodes_t *nodes)
 {
     bool *done = memory_calloc (nodes->n, sizeof *done);
     state_t state;
-    const int status = query (nodes, &state);
+    int status = query (nodes, &state);
 
+    if (status == 0)
+        status = find_current (nodes, &state, done);
     for (const node_t *node; status == 0 && (node = next_node (nodes, &state, done));) {
         printf ("%s on %s: would restart with dfs %s\n", node->config->name,
                 node->config->host, PACKAGE_VERSION);
@@ -189,6 +237,7 @@ static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
         free (done);
         return status;
     }
+    status = find_current (nodes, &state, done);
     while (status == 0 && (node = next_node (nodes, &state, done))) {
         status = upgrade_node (nodes, node, &state, wait_ms);
         done[node - nodes->all] = status == 0;
@@ -199,7 +248,7 @@ static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
             status = confirm (nodes, &nodes->all[i], &state);
         }
     if (status != 0)
-        print_incomplete (nodes, &state, done);
+        print_incomplete (nodes, done);
     else {
         tool_say ("all %zu nodes run dfs %s\n", nodes->n, PACKAGE_VERSION);
         if (state.versions.level.next > state.versions.level.now)

@@ -195,22 +195,13 @@ static const daemon_module_t modules[] = {
     {0},
 };
 
-static int load_certificate (const cluster_node_t *node, dfs_error_t *err)
-{
-    const cluster_gateway_t *gateway = &node->gateway;
-
-    return gateway->certificate
-               ? tls_load (gateway->certificate, gateway->certificate_key, err)
-               : 0;
-}
-
 static void reload (void *ctx)
 {
     const cluster_node_t *node = ((const daemon_t *)ctx)->gateway.node;
     dfs_error_t err = {0};
     char text[600];
 
-    if (load_certificate (node, &err) < 0)
+    if (tls_load (((const daemon_t *)ctx)->gateway.cluster, node, &err) < 0)
         log_warn ("reload_failed", "err=%s", log_quote (text, sizeof text, err.text));
     else {
         settings_record (((const daemon_t *)ctx)->gateway.cluster, node->name);
@@ -223,7 +214,7 @@ static void reload (void *ctx)
 static int recheck (void *arg, dfs_error_t *err)
 {
     const gateway_t *g = arg;
-    const int rc = load_certificate (g->node, err);
+    const int rc = tls_load (g->cluster, g->node, err);
 
     if (rc > 0) /* the main thread records and logs the change */
         kill (getpid (), SIGHUP);
@@ -305,7 +296,7 @@ static int with_config (const cluster_t *cluster, const daemon_options_t *option
     uint8_t key[32];
     int rc = token_key (cluster, node->gateway.user, key, &err);
     explicit_bzero (key, sizeof key);
-    if (rc < 0 || load_certificate (node, &err) < 0)
+    if (rc < 0 || tls_load (cluster, node, &err) < 0)
         return failure (&err);
     return options->check ? 0 : run (cluster, node, signal_fd);
 }

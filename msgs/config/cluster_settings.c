@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/config/zpl.h"
@@ -196,7 +197,7 @@ static void add_settings (digest_t *const digests[], const cluster_t *cluster,
 
 settings_digests_t settings_digest (const cluster_t *cluster, const char *name)
 {
-    settings_digests_t result;
+    settings_digests_t result = {0};
     digest_t *digests[SETTING_NONE];
     const cluster_node_t *node;
     const char *role;
@@ -222,6 +223,16 @@ char *settings_path (const cluster_t *cluster, const char *name)
     return memory_printf ("%s/%s.settings", cluster->run_dir, name);
 }
 
+const char *settings_program (const char *path, char out[64])
+{
+    struct stat st = {0};
+    const bool found = stat (path, &st) == 0;
+
+    snprintf (out, 64, found ? "%jx-%jx-%jx" : "?", (uintmax_t)st.st_ino,
+              (uintmax_t)st.st_size, (uintmax_t)st.st_mtime);
+    return out;
+}
+
 void settings_record (const cluster_t *cluster, const char *name)
 {
     static settings_digests_t at_start;
@@ -230,9 +241,10 @@ void settings_record (const cluster_t *cluster, const char *name)
 
     if (!*at_start.of[SETTING_RESTART])
         at_start = now;
-    char *text = memory_printf ("# %d %s %s %s\n%s", (int)getpid (),
-                                at_start.of[SETTING_RESTART], now.of[SETTING_RELOAD],
-                                now.of[SETTING_HOST_FILE], dump);
+    char *text = memory_printf (
+        "# %d %s %s %s %s\n%s", (int)getpid (), at_start.of[SETTING_RESTART],
+        now.of[SETTING_RELOAD], now.of[SETTING_HOST_FILE],
+        settings_program ("/proc/self/exe", at_start.program), dump);
     io_replace (path, text, strlen (text), 0600, NULL);
     free (text);
     free (dump);
@@ -258,7 +270,8 @@ settings_digests_t settings_recorded (const cluster_t *cluster, const char *name
 
     if (io_slurp (path, ZPL_FILE_MAX, &text, &len, NULL) < 0 || len == 0 ||
         strtol ((char *)text + 1, &rest, 10) != pid ||
-        sscanf (rest, "%16s %16s %16s", result.of[0], result.of[1], result.of[2]) != 3)
+        sscanf (rest, "%16s %16s %16s%*[ ]%63s", result.of[0], result.of[1],
+                result.of[2], result.program) < 3)
         result = (settings_digests_t){0};
     free (text);
     free (path);

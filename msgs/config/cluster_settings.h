@@ -23,6 +23,7 @@ typedef struct settings_rule {
 
 typedef struct settings_digests {
     char of[SETTING_NONE][17];
+    char program[64]; /* see settings_program; only a record has it */
 } settings_digests_t;
 
 /* Returns every setting as a line "SECTION/KEY = VALUE", after an empty line. Paths in
@@ -38,6 +39,9 @@ const settings_rule_t *settings_rule (const char *line);
 bool settings_is_initial (const char *line);
 /* Computes the digests that the node NAME would record if it started now. */
 settings_digests_t settings_digest (const cluster_t *cluster, const char *name);
+/* Identifies the program file PATH, which an installation replaces. OUT is "?" if the
+ * file cannot be examined. */
+const char *settings_program (const char *path, char out[64]);
 /* Records that this process has started as NAME with CLUSTER, or has reloaded it. If
  * that fails, as on a full disk, the node counts as out of date. */
 void settings_record (const cluster_t *cluster, const char *name);

@@ -33,25 +33,32 @@ start_as_other_user () {
 certificate () {
     : >index && printf '%s\n' '[ca]' 'default_ca=own' '[own]' 'database=index' 'new_certs_dir=.' 'rand_serial=yes' \
         'default_md=sha256' 'policy=any' '[any]' 'commonName=supplied' >ca.cnf &&
-        openssl req -new -key c/tls.key -subj /CN=localhost -out request.pem &&
-        openssl ca -batch -notext -config ca.cnf -selfsign -keyfile c/tls.key -in request.pem -out new.pem \
+        openssl req -new -key c/keys/tls.key -subj /CN=localhost -out request.pem &&
+        openssl ca -batch -notext -config ca.cnf -selfsign -keyfile c/keys/tls.key -in request.pem -out new.pem \
             -startdate "$(date -ud "$1" +%y%m%d%H%M%SZ)" -enddate "$(date -ud "$2" +%y%m%d%H%M%SZ)" &&
-        mv new.pem c/tls.pem
+        mv new.pem c/keys/tls.pem
 }
 new_tls_key () {
-    openssl ecparam -genkey -name prime256v1 -noout -out c/tls.key
+    openssl ecparam -genkey -name prime256v1 -noout -out c/keys/tls.key
 }
 renew () {
     certificate "-1 day" "+89 days"
 }
+printed_renewal () {
+    openssl req -x509 -newkey ed25519 -nodes -subj /CN=files.example.com -keyout new.key -out new.pem &&
+        printed renew "DIR=--certificate new.pem --key new.key c"
+}
+public_name () {
+    sed -i '/^cluster$/a\    web-url = https://files.example.com' c/cluster.cfg && dfs-cluster restart c g2
+}
 tls_gateway () {
     configure --gateways 2 && new_tls_key && renew &&
-        sed -i 's/^    g2$/&\n        bind = 127.0.0.1\n        certificate = tls.pem\n        certificate-key = tls.key/' c/cluster.cfg && launch
+        sed -i 's/^    g2$/&\n        bind = 127.0.0.1\n        certificate = keys/tls.pem\n        certificate-key = keys/tls.key/' c/cluster.cfg && launch
 }
 # The file has a valid certificate, but for another key, so the gateway keeps serving the expired one.
 renew_wrongly () {
-    mv c/tls.key served.key && (mkdir -p wrong/c && cd wrong && new_tls_key && renew) && mv wrong/c/tls.pem c/tls.pem &&
-        mv served.key c/tls.key && wait_until 10 grep recheck_failed c/logs/g2.log
+    mv c/keys/tls.key served.key && (mkdir -p wrong/c/keys && cd wrong && new_tls_key && renew) && mv wrong/c/keys/tls.pem c/keys/tls.pem &&
+        mv served.key c/keys/tls.key && wait_until 10 grep recheck_failed c/logs/g2.log
 }
 
 # mirror: /secret is a mirror of the cluster "away", which the daemon l1 updates.

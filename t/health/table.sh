@@ -172,9 +172,10 @@ row GATEWAY_DOWN.user 'cluster --gateways 2' 'start_as_other_user' 'end_job $oth
 row NODE_UNCHECKED.gateway 'cluster --gateways 2' 'restart_old g2' 'printed restart' object=g2 needs=OLD
 row RESTART_WOULD_FAIL.gateway 'tls_gateway' 'mv c/tls.key .' 'mv tls.key c' object=g2 manual
 row RESTART_WOULD_FAIL.link 'mirror' 'mv c/keys/user-link_secret .' 'mv user-link_secret c/keys' object=l1 manual
-row CERTIFICATE_EXPIRING 'tls_gateway' 'certificate "-85 days" "+5 days"' 'renew' object=g2
+row CERTIFICATE_EXPIRING 'tls_gateway' 'certificate "-85 days" "+5 days"' 'printed_renewal' object=g2
+row CERTIFICATE_MISMATCH 'tls_gateway' 'public_name' 'printed_renewal' object=g2
 row CERTIFICATE_INVALID 'tls_gateway' \
-    'certificate "-90 days" "-1 hour" && wait_until 10 grep certificate_expired c/logs/g2.log && renew_wrongly' 'renew' object=g2
+    'certificate "-90 days" "-1 hour" && wait_until 10 grep certificate_expired c/logs/g2.log && renew_wrongly' 'printed_renewal' object=g2
 row MIRROR_DAEMON_DOWN 'mirror' 'dfs-cluster kill c l1' 'printed start' object=l1
 row MIRROR_UNATTENDED 'mirror' 'dfs-cluster stop c l1' 'path_is_restricted && printed start' object=/secret
 row MIRROR_STUCK 'mirror' 'away dfs-client mv /secret /moved' \

@@ -7,6 +7,8 @@
 #include "client/cluster/membership/disks.h"
 #include "client/cluster/service/address.h"
 #include "client/cluster/service/preflight.h"
+#include "client/cluster/service/tls_files.h"
+#include "client/cluster/verbs.h"
 #include "common/error.h"
 
 static const struct handler {
@@ -20,6 +22,9 @@ static const struct handler {
     {"disks", disks_show_handler, true},
     {"drain", disks_drain_handler, true},
     {"take-over", disks_take_over_handler, true},
+    {"get-certificate", tls_files_get, true},
+    {"programs", upgrade_compare, true},
+    {"put-certificate", tls_files_put, true},
     {0},
 };
 

@@ -13,6 +13,7 @@
 #include "client/cluster/seed.h"
 #include "client/cluster/service/layout.h"
 #include "client/cluster/service/preflight.h"
+#include "client/cluster/service/tls_files.h"
 #include "client/tool/tool.h"
 #include "common/config/zpl.h"
 #include "common/memory.h"
@@ -409,7 +410,8 @@ int draft_preflight (draft_t *self, unsigned flags)
         return tool_fail (NULL, &self->err);
     nodes_t *nodes = nodes_of (cluster);
     for (node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
-        node->chosen = draft_changes (self, node->config);
+        if ((node->chosen = draft_changes (self, node->config)))
+            tls_files_warn (cluster, node->config, NULL);
     const int status = hosts_any (nodes) ? preflight_hosts (nodes, flags) : 0;
     nodes_destroy (&nodes);
     return status;

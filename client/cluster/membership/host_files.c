@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "client/cluster/deploy.h"
+#include "client/cluster/service/tls_files.h"
 #include "client/lib/internal.h"
 #include "client/tool/tool.h"
 #include "common/config/zpl.h"
@@ -46,7 +47,8 @@ char *host_files_enter (const cluster_t *cluster)
         "if test -e \"$config\" && ! grep -qi '^ *id *= *\"*%s' \"$config\"; then "
         "echo \"$(pwd) already holds another cluster\" >&2; exit 4; fi; "
         "show () { test ! -e \"$1\" || tr -d '\\0' <\"$1\"; }; "
-        "state=$({ show \"$config\"; show \"$master\"; } | sha256sum); "
+        "state=$({ show \"$config\"; show \"$master\"; "
+        "for f in \"$keys\"/tls-*; do show \"$f\"; done; } | sha256sum); "
         "state=${state%%%% *}; ",
         words[0], words[1], words[2], id);
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
@@ -243,6 +245,10 @@ static int check_file (host_files_t *self, const char *name, long long seconds,
         (is_key ? !deploy_host_needs_key (self->nodes, self->host, slash + 1)
                 : slash && !deploy_host_needs_clusters (self->nodes, self->host)))
         return DFS_OK;
+    const int renewed =
+        tls_files_reconcile (cluster, self->host, name, self->dry_run, err);
+    if (renewed != 0)
+        return renewed < 0 ? renewed : DFS_OK;
     if (is_key && deploy_is_master_key (cluster, slash + 1)) {
         key_list_t theirs = {0};
         int rc =

@@ -15,6 +15,7 @@
 #include "client/cluster/service/apply.h"
 #include "client/cluster/service/commands.h"
 #include "client/cluster/service/preflight.h"
+#include "client/cluster/service/tls_files.h"
 #include "common/config/zpl.h"
 #include "common/io.h"
 #include "common/memory.h"
@@ -221,9 +222,12 @@ static int change_address (const cluster_t *cluster, const char *address,
     char *text = edit_config (cluster, address, args->name, &err);
     cluster_t *draft = text ? seed_try (cluster->path, text, NULL, &err) : NULL;
     nodes_t *nodes = draft ? nodes_of (draft) : NULL;
-    int status =
-        nodes ? preflight_hosts (nodes, PREFLIGHT_KEEP_DATA) : tool_fail (NULL, &err);
 
+    for (size_t i = 0; nodes && i < nodes->n; i++) {
+        nodes->all[i].chosen = strcmp (nodes->all[i].role, "gateway") == 0;
+        tls_files_warn (draft, nodes->all[i].config, NULL);
+    }
+    int status = nodes ? preflight_hosts (nodes, 0) : tool_fail (NULL, &err);
     if (nodes && status == 0)
         status = address_check_unused (cluster, nodes);
     if (status == 0)
@@ -231,10 +235,10 @@ static int change_address (const cluster_t *cluster, const char *address,
     if (status == 0 && args->dry_run)
         difference_print (cluster, draft);
     else if (status == 0)
-        status =
-            seed_commit (cluster->path, text, true, &err) < 0
-                ? tool_fail (NULL, &err)
-                : apply_cluster (cluster->path, &(apply_plan_t){.unchecked = true});
+        status = seed_commit (cluster->path, text, true, &err) < 0
+                     ? tool_fail (NULL, &err)
+                     : apply_cluster (cluster->path,
+                                      &(apply_plan_t){.unchecked = true, .only = "*"});
     if (draft && status == 0 && address && !args->dry_run)
         tool_say ("S3 endpoint: %s\nweb interface: %s\n", draft->s3_url,
                   draft->web_url);

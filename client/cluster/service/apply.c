@@ -3,6 +3,7 @@
  * new worker before it starts, and all nodes must know a broker's new address. */
 #include "client/cluster/service/apply.h"
 
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -136,6 +137,15 @@ static size_t choose (const apply_t *self, bool (*test) (const node_view_t *view
     return n;
 }
 
+static bool is_meant (const apply_t *self, size_t i)
+{
+    const node_t *node = &self->nodes->all[i];
+
+    return !self->plan->only ||
+           (strcmp (node->role, "gateway") == 0 &&
+            fnmatch (self->plan->only, node->config->name, 0) == 0);
+}
+
 static void survey (apply_t *self)
 {
     if (self->views)
@@ -143,6 +153,12 @@ static void survey (apply_t *self)
     survey_free (self->nodes, self->views);
     self->views = survey_take (self->nodes, &self->skipped);
     choose (self, is_reachable);
+    for (size_t i = 0; i < self->nodes->n; i++)
+        if (!is_meant (self, i)) { /* only the brokers need to learn of a gateway */
+            self->views[i].needs_reload &= i < self->nodes->cluster->n_brokers;
+            self->views[i].needs_restart = false;
+            self->views[i].state = self->nodes->all[i].chosen ? "ignored" : "silent";
+        }
 }
 
 /* The previous settings may be the only ones at which the brokers can be reached. */
@@ -317,6 +333,9 @@ static int confirm (apply_t *self)
     for (size_t i = 0; i < self->nodes->n; i++) {
         const node_view_t *view = &self->views[i];
         const char *name = self->nodes->all[i].config->name;
+        self->nodes->all[i].chosen &= view->pid != 0;
+        if (!is_meant (self, i))
+            continue;
         if (strcmp (view->state, "running") != 0)
             tool_error (name, "the state of the node is '%s'", view->state);
         else if (survey_need (view))
@@ -336,7 +355,8 @@ static int update_nodes (apply_t *self)
 
     if (status)
         return status;
-    tool_worst (&self->skipped, deploy_mark (nodes, false));
+    if (!self->plan->only)
+        tool_worst (&self->skipped, deploy_mark (nodes, false));
     survey (self);
     /* A leader must hand over before the other nodes stop using its old address. */
     find_relocating (self);
@@ -381,7 +401,7 @@ static int run (apply_t *self)
     status = difference_check (previous, nodes, self->views);
     if (status == 0)
         status = address_check_unused (previous, nodes);
-    if (status == 0)
+    if (status == 0 && !plan->only)
         status = move_find (nodes, self->views, self->moves);
     /* An outdated directory must be refused before a gateway that it lacks is retired.
      */
@@ -393,7 +413,7 @@ static int run (apply_t *self)
     }
     if ((status = difference_prepare (previous, nodes, plan->dry_run)))
         return status;
-    if (print_plan (self) == 0 && !self->skipped)
+    if (!plan->only && print_plan (self) == 0 && !self->skipped)
         tool_say ("no node needs a start, a reload or a restart\n");
     if (hosts_any (nodes)) {
         tool_say ("%s the configuration and keys\n",
@@ -435,8 +455,11 @@ int apply_cluster (const char *dir, const apply_plan_t *plan)
 
     self.moves = memory_zalloc (self.nodes->n * sizeof *self.moves);
     int status = run (&self);
-    tool_worst (&status, self.skipped);
-    if (status == 0 && !plan->dry_run) {
+    if (!plan->only)
+        tool_worst (&status, self.skipped);
+    else if (self.skipped)
+        tool_error (NULL, "warning: when all hosts are back, run 'dfs-cluster apply'");
+    if (status == 0 && !plan->only && !plan->dry_run) {
         tool_say ("all %zu nodes run with the current configuration\n", self.nodes->n);
         warn_if_unhealthy (self.nodes->cluster);
     }

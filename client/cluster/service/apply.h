@@ -13,6 +13,7 @@ typedef struct apply_plan {
     bool now;         /* restarts the nodes together, whatever the health is */
     bool unchecked;   /* skips the preconditions, and any unreachable host */
     unsigned wait_ms; /* for each node; 0: the default */
+    const char *only; /* if set, starts and restarts only this gateway; "*": all */
 } apply_plan_t;
 
 /* The caller holds reconfigure_lock, unless this is a dry run. */

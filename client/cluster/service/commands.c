@@ -27,16 +27,34 @@ static const tool_option_t apply_options[] = {
 static const tool_verb_t gateway_verbs[] = {
     {.name = "add",
      .args = "DIR [NAME]",
-     .help = "add a gateway, or change its certificate",
+     .help = "add a gateway, or change its settings",
      .options = gateway_add_options,
      .run = verb_gateway_add,
      .description =
          "Add a gateway for S3 and the web interface to a running cluster. The command "
          "creates the gateway's user, copies the certificate to the keys directory, "
-         "edits cluster.cfg and applies it. If the gateway NAME exists, or if the host "
+         "edits cluster.cfg and deploys it. If the gateway NAME exists, or if the host "
          "has a gateway and NAME is omitted, the command updates that gateway.",
+     .details =
+         "The command starts or restarts no other node, and skips other hosts "
+         "that are down. If only the certificate changes, it works like 'gateway "
+         "renew', but it starts the gateway, and only warns about a missing name.",
      .examples = "dfs-cluster gateway add --host s1 --certificate s1.pem --key s1.key "
                  "~/office\n"},
+    {.name = "renew",
+     .args = "DIR [NAME]",
+     .help = "test a new certificate, and give it to one gateway",
+     .options = gateway_renew_options,
+     .run = verb_gateway_renew,
+     .description =
+         "Replace the certificate and key of the gateway NAME (default: the only "
+         "gateway, or that of this machine) without a restart. The command contacts no "
+         "other host, and changes nothing else. On the gateway's host, root can run it "
+         "with the service directory as DIR.",
+     .details = "The old files stay unless a TLS handshake with the new ones succeeds, "
+                "and the certificate is valid now for the names that clients use.",
+     .examples =
+         "dfs-cluster gateway renew --certificate s1.pem --key s1.key ~/office\n"},
     {.name = "remove",
      .args = "DIR NAME",
      .help = "stop a gateway and remove it from cluster.cfg",
@@ -95,7 +113,7 @@ const tool_verb_t configure_verbs[] = {
      .examples = "dfs-cluster reload ~/office g1\n"},
     {.name = "gateway",
      .args = TOOL_SUBCOMMAND,
-     .help = "add or remove a gateway for S3 and the web interface",
+     .help = "manage the gateways for S3 and the web interface",
      .description =
          "Manage the gateways, which serve the S3 API, the web interface and metrics.",
      .examples = "dfs-cluster gateway add --certificate s1.pem --key s1.key ~/office\n",

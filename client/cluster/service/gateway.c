@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements "gateway add" and "gateway remove" on the main thread. Both edit the
- * administration directory, and then apply it. */
-#include <openssl/pem.h>
-#include <openssl/x509v3.h>
+/* Implements the subcommands of "gateway" on the main thread. They start, stop and
+ * restart only the named gateway, and need only its host. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "client/cluster/config_edit.h"
 #include "client/cluster/deploy.h"
+#include "client/cluster/lifecycle.h"
 #include "client/cluster/membership/reconfigure.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/service/apply.h"
 #include "client/cluster/service/commands.h"
 #include "client/cluster/service/layout.h"
 #include "client/cluster/service/preflight.h"
+#include "client/cluster/service/tls_files.h"
 #include "client/cluster/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "common/clock.h"
 #include "common/config/zpl.h"
 #include "common/io.h"
 #include "common/memory.h"
@@ -25,7 +26,6 @@
 
 #define USER "gateway"
 
-enum { CERTIFICATE, KEY, TLS_FILES };
 static const char *const tls_settings[] = {"certificate", "certificate-key"};
 static const char *const tls_suffixes[] = {".pem", "_secret"};
 
@@ -33,55 +33,9 @@ typedef struct request {
     cluster_t *cluster;
     char name[64];
     const char *host, *port, *files[TLS_FILES];
-    char *pem[TLS_FILES];
+    certificate_t pair;
     bool plain, dry_run;
 } request_t;
-
-/* --- the certificate --- */
-
-static int check_certificate (const request_t *self, X509 *certificate, EVP_PKEY *key,
-                              dfs_error_t *err)
-{
-    const char *path = self->files[CERTIFICATE];
-
-    if (!certificate)
-        return fail (err, DFS_EINVAL, "%s holds no certificate in PEM format", path);
-    if (!key)
-        return fail (err, DFS_EINVAL,
-                     "%s holds no unencrypted private key in PEM format",
-                     self->files[KEY]);
-    if (X509_check_private_key (certificate, key) != 1)
-        return fail (err, DFS_EINVAL,
-                     "%s is not the key of the first certificate in %s",
-                     self->files[KEY], path);
-    if (X509_cmp_current_time (X509_get0_notAfter (certificate)) < 0)
-        return fail (err, DFS_EINVAL, "the certificate %s has expired", path);
-    if (X509_check_host (certificate, self->host, 0, 0, NULL) != 1 &&
-        X509_check_ip_asc (certificate, self->host, 0) != 1)
-        tool_error (
-            path, "warning: the certificate is not valid for %s, which login links use",
-            self->host);
-    return DFS_OK;
-}
-
-static int read_certificate (request_t *self, dfs_error_t *err)
-{
-    char no_password[] = "";
-
-    for (size_t i = 0; i < TLS_FILES; i++)
-        if (!(self->pem[i] = zpl_text (self->files[i], err)))
-            return err->code;
-    BIO *first = BIO_new_mem_buf (self->pem[CERTIFICATE], -1),
-        *second = BIO_new_mem_buf (self->pem[KEY], -1);
-    X509 *certificate = PEM_read_bio_X509 (first, NULL, NULL, no_password);
-    EVP_PKEY *key = PEM_read_bio_PrivateKey (second, NULL, NULL, no_password);
-    const int rc = check_certificate (self, certificate, key, err);
-    EVP_PKEY_free (key);
-    X509_free (certificate);
-    BIO_free (second);
-    BIO_free (first);
-    return rc;
-}
 
 static char *tls_path (const request_t *self, size_t file)
 {
@@ -170,7 +124,7 @@ static char *with_gateway (const request_t *self, dfs_error_t *err)
                : add_section (self, text, err);
     if (self->port)
         text = set (self, text, "port", self->port, err);
-    if (!self->plain && !self->pem[KEY])
+    if (!self->plain && !self->files[TLS_KEY])
         return text;
     for (size_t i = 0; i < TLS_FILES; i++) {
         char *path = tls_path (self, i);
@@ -199,29 +153,78 @@ static void fill_defaults (request_t *self)
     for (unsigned number = 1;
          !*self->name || (!existing && cluster_gateway (cluster, self->name)); number++)
         snprintf (self->name, sizeof self->name, "g%u", number);
-    if (!existing && !self->files[KEY] && !self->plain &&
+    if (!existing && !self->files[TLS_KEY] && !self->plain &&
         !cluster_is_loopback (self->host))
         tool_usage ("a gateway on a network needs --certificate and --key, or --plain");
+}
+
+/* This file exists from the edit of cluster.cfg until the gateway runs with it. */
+static char *unfinished_note (const request_t *self)
+{
+    return node_path (self->cluster->run_dir, self->name, ".changing");
 }
 
 static int commit (const request_t *self, const cluster_node_t *gateway,
                    const char *text)
 {
+    const apply_plan_t plan = {.unchecked = true, .only = self->name};
+    char *note = unfinished_note (self);
     dfs_error_t err = {0};
     int rc = gateway && strcmp (gateway->gateway.user, USER) == 0
                  ? ensure_user (self->cluster, &err)
                  : 0;
 
-    for (size_t i = 0; rc == 0 && i < TLS_FILES && self->pem[i]; i++) {
-        char *path = tls_path (self, i);
-        rc = io_replace (path, self->pem[i], strlen (self->pem[i]), 0600, &err);
-        free (path);
-    }
-    if (rc == 0)
+    if (rc == 0 && self->files[TLS_KEY])
+        rc = tls_files_store (gateway, &self->pair, (json_int_t)clock_wall (), &err);
+    if (rc == 0 && (rc = io_replace (note, "", 0, 0644, &err)) == 0)
         rc = seed_commit (self->cluster->path, text, true, &err);
-    return rc < 0 ? tool_fail (NULL, &err)
-                  : apply_cluster (self->cluster->path,
-                                   &(apply_plan_t){.unchecked = true});
+    const int status =
+        rc < 0 ? tool_fail (NULL, &err) : apply_cluster (self->cluster->path, &plan);
+    if (status == 0)
+        unlink (note);
+    free (note);
+    return status;
+}
+
+static bool is_renewal (const request_t *self, const cluster_t *draft)
+{
+    char *before = settings_list (self->cluster), *after = settings_list (draft);
+    char *note = unfinished_note (self);
+    const bool same = strcmp (before, after) == 0 && access (note, F_OK) < 0;
+
+    free (note);
+    free (after);
+    free (before);
+    return same && self->files[TLS_KEY];
+}
+
+/* NODES belong to the edited TEXT, and only the gateway is chosen. */
+static int carry_out (const request_t *self, nodes_t *nodes, const char *text)
+{
+    const cluster_node_t *gateway = cluster_gateway (nodes->cluster, self->name);
+    dfs_error_t err = {0};
+
+    if (is_renewal (self, nodes->cluster)) {
+        if (tls_files_renew (self->cluster, gateway, &self->pair, true, self->dry_run,
+                             &err) == 0) {
+            nodes->here = true; /* so the start does not wait for a quorum */
+            return self->dry_run ? 0 : lifecycle_ensure (nodes);
+        }
+        if (err.code != DFS_ENOENT)
+            return tool_fail (NULL, &err);
+    }
+    int status = preflight_hosts (nodes, 0);
+    if (status || (status = deploy_check (self->cluster->path)))
+        return status;
+    if (gateway)
+        tls_files_warn (nodes->cluster, gateway,
+                        self->files[TLS_KEY] ? &self->pair : NULL);
+    if (!self->dry_run)
+        return commit (self, gateway, text);
+    difference_print (self->cluster, nodes->cluster);
+    tool_say ("would %s gateway %s, and copy the configuration\n",
+              gateway ? "set up" : "remove", self->name);
+    return 0;
 }
 
 static void say_addresses (const cluster_t *cluster, const cluster_node_t *gateway)
@@ -246,8 +249,6 @@ static int change (request_t *self, bool add)
                     self->cluster->path);
         return dfs_error_status (DFS_ENOENT);
     }
-    if (self->files[KEY] && read_certificate (self, &err) < 0)
-        return tool_fail (NULL, &err);
     char *text =
         add ? with_gateway (self, &err)
             : config_edit (zpl_text (self->cluster->path, &err),
@@ -259,18 +260,37 @@ static int change (request_t *self, bool add)
     }
     const cluster_node_t *gateway = cluster_gateway (draft, self->name);
     nodes_t *nodes = nodes_of (draft);
-    int status = preflight_hosts (nodes, PREFLIGHT_KEEP_DATA);
-    if (status == 0)
-        status = deploy_check (self->cluster->path);
-    if (status == 0 && self->dry_run) {
-        difference_print (self->cluster, draft);
-        tool_say ("would %s gateway %s, and apply the configuration\n",
-                  add ? "set up" : "remove", self->name);
-    } else if (status == 0 && (status = commit (self, gateway, text)) == 0 && gateway)
+    for (size_t i = 0; i < nodes->n; i++)
+        nodes->all[i].chosen = nodes->all[i].config == gateway;
+    const int status = carry_out (self, nodes, text);
+    if (status == 0 && gateway && !self->dry_run)
         say_addresses (draft, gateway);
     nodes_destroy (&nodes);
     free (text);
     return status;
+}
+
+/* Without a name, the command means the only gateway, or that of this machine. */
+static int renew (const request_t *self)
+{
+    const cluster_t *cluster = self->cluster;
+    const cluster_node_t *gateway = NULL;
+    dfs_error_t err = {0};
+    size_t n = 0;
+
+    for (size_t i = 0; i < cluster->n_gateways; i++)
+        if (*self->name ? strcmp (cluster->gateways[i].name, self->name) == 0
+                        : cluster->n_gateways == 1 ||
+                              node_is_local (cluster->gateways[i].host)) {
+            gateway = &cluster->gateways[i];
+            n++;
+        }
+    if (n != 1)
+        tool_usage ("name one of the gateways in %s", cluster->path);
+    return tls_files_renew (cluster, gateway, &self->pair, false, self->dry_run, &err) <
+                   0
+               ? tool_fail (NULL, &err)
+               : 0;
 }
 
 static void check_setting (const tool_value_t *value)
@@ -284,10 +304,10 @@ const tool_option_t gateway_add_options[] = {
      "run the gateway on HOST (default: its current host, or that of the first "
      "broker)",
      TOOL_TEXT (request_t, host), .callback = check_setting},
-    {0, "certificate", "FILE", "serve HTTPS with the PEM certificate chain in FILE",
-     TOOL_TEXT (request_t, files[CERTIFICATE])},
+    {0, "certificate", "FILE", "serve HTTPS with the certificate chain in FILE",
+     TOOL_TEXT (request_t, files[TLS_CHAIN])},
     {0, "key", "FILE", "read the certificate's private key from FILE",
-     TOOL_TEXT (request_t, files[KEY])},
+     TOOL_TEXT (request_t, files[TLS_KEY])},
     {0, "plain", NULL, "serve unencrypted HTTP to other machines",
      TOOL_FLAG (request_t, plain)},
     {0, "port", "P", "serve S3 on port P and the web interface on P+1 (default: 9080)",
@@ -296,37 +316,61 @@ const tool_option_t gateway_add_options[] = {
     {0},
 };
 
+const tool_option_t gateway_renew_options[] = {
+    {0, "certificate", "FILE", "read the new certificate chain from FILE",
+     TOOL_TEXT (request_t, files[TLS_CHAIN])},
+    {0, "key", "FILE", "read the certificate's private key from FILE",
+     TOOL_TEXT (request_t, files[TLS_KEY])},
+    {0, "dry-run", NULL, "only test the certificate", TOOL_FLAG (request_t, dry_run)},
+    {0},
+};
+
 const tool_option_t gateway_remove_options[] = {
     {0, "dry-run", NULL, APPLY_DRY_RUN_HELP, TOOL_FLAG (request_t, dry_run)},
     {0},
 };
 
-static int run (tool_call_t *call, bool adds)
+enum action { ADD, RENEW, REMOVE };
+
+static int run (tool_call_t *call, enum action action)
 {
     request_t self = *TOOL_ARGS (call, request_t);
     dfs_error_t err = {0};
 
-    if (!self.files[CERTIFICATE] != !self.files[KEY] || (self.plain && self.files[KEY]))
+    if (action == RENEW && !(self.files[TLS_CHAIN] && self.files[TLS_KEY]))
+        tool_usage ("give both --certificate and --key");
+    if (!self.files[TLS_CHAIN] != !self.files[TLS_KEY] ||
+        (self.plain && self.files[TLS_KEY]))
         tool_usage ("give either both --certificate and --key, or --plain");
     if (call->n > 1 && cluster_check_name (call->operands[1], &err) < 0)
         return tool_fail (NULL, &err);
     snprintf (self.name, sizeof self.name, "%s", call->n > 1 ? call->operands[1] : "");
     self.cluster = node_cluster (call->operands[0]);
     const int lock = reconfigure_lock (self.cluster, &err);
-    const int status = lock < 0 ? tool_fail (NULL, &err) : change (&self, adds);
+    const bool failed =
+        lock < 0 ||
+        (self.files[TLS_KEY] && tls_files_accept (&self.pair, self.files[TLS_CHAIN],
+                                                  self.files[TLS_KEY], &err) < 0);
+    const int status = failed            ? tool_fail (NULL, &err)
+                       : action == RENEW ? renew (&self)
+                                         : change (&self, action == ADD);
     io_close (lock);
-    free (self.pem[CERTIFICATE]);
-    free (self.pem[KEY]);
+    certificate_clear (&self.pair);
     cluster_destroy (&self.cluster);
     return status;
 }
 
 int verb_gateway_add (tool_call_t *call)
 {
-    return run (call, true);
+    return run (call, ADD);
+}
+
+int verb_gateway_renew (tool_call_t *call)
+{
+    return run (call, RENEW);
 }
 
 int verb_gateway_remove (tool_call_t *call)
 {
-    return run (call, false);
+    return run (call, REMOVE);
 }

@@ -3,6 +3,7 @@ client_cluster_libcluster_a_SOURCES += \
 	client/cluster/service/address.h \
 	client/cluster/service/apply.c \
 	client/cluster/service/apply.h \
+	client/cluster/service/tls_files.c client/cluster/service/tls_files.h \
 	client/cluster/service/commands.c \
 	client/cluster/service/commands.h \
 	client/cluster/service/difference.c \

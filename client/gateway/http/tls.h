@@ -6,16 +6,14 @@
 
 #include <gnutls/abstract.h>
 
-#include "common/error.h"
+#include "client/tool/certificate.h"
 #include "msgs/health/condition.h"
 
-/* TLS 1.2 and 1.3, with forward secrecy. */
-#define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-RSA"
-
-/* Reads two PEM files, and returns 1 if they have changed. After an error the previous
- * certificate stays in use. An expiring certificate is logged at most once an hour. */
-int tls_load (const char *certificate, const char *key, dfs_error_t *err);
-/* Adds a condition of gateway NODE if the certificate in use is invalid or expiring. */
+/* Reads the files of NODE, if it has any, and returns 1 if they have changed. After an
+ * error the previous certificate stays in use. An expiring certificate is logged at
+ * most once an hour. */
+int tls_load (const cluster_t *cluster, const cluster_node_t *node, dfs_error_t *err);
+/* Adds the conditions of the certificate that gateway NODE uses. */
 void tls_conditions (condition_list_t *list, const char *node);
 gnutls_certificate_retrieve_function3 tls_retrieve;
 

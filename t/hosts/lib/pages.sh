@@ -31,3 +31,54 @@ bucket_server () {
             jq -r "\"access-key = \(.id)\nsecret-key = \(.secret)\"" >/shared/bucket.key' &&
         root_on "$1" 'cat /shared/s3.pem >>/etc/ssl/certs/ca-certificates.crt'
 }
+
+# two_gateways: store1 administers a cluster whose gateways on store1 and store2 share files.example.com.
+two_gateways () {
+    hosts_up store1 store2 && dns_set files 10.77.0.200 && on store1 'set -e
+        dfs-cluster init office --hosts store1 --replicas 1
+        dfs-cluster apply office
+        openssl req -x509 -newkey ed25519 -nodes -subj /CN=files.example.com -keyout files.key -out files.pem
+        dfs-cluster gateway add --host store1 --certificate files.pem --key files.key office
+        dfs-cluster gateway add --host store2 --certificate files.pem --key files.key office
+        dfs-cluster address set office 10.77.0.200 --name files.example.com'
+}
+
+# acme_server HOST…: the host "dns" runs pebble, which these hosts trust, and the name server that pebble
+# asks. The certificates last 20 days, so lego renews them at every run.
+acme_server () {
+    local host
+    cat >shared/pebble.json <<'END' &&
+{"pebble": {"listenAddress": ":14000", "managementListenAddress": ":15000", "certificateValidityPeriod": 1728000,
+            "certificate": "/shared/pebble.pem", "privateKey": "/shared/pebble.key"}}
+END
+        install /dev/stdin shared/set-txt <<'END' &&
+#!/bin/sh
+exec curl -fsS -d "{\"host\": \"$2\", \"value\": \"$3\"}" http://dns:8055/set-txt
+END
+        root_on dns 'set -e; cd /shared
+            openssl req -x509 -newkey ed25519 -nodes -subj /CN=dns -addext subjectAltName=DNS:dns -keyout pebble.key -out pebble.pem
+            systemd-run pebble-challtestsrv -http01 "" -https01 "" -tlsalpn01 ""
+            systemd-run -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 pebble -config /shared/pebble.json -dnsserver 127.0.0.1:8053' || return
+    for host; do
+        wait_until 60 root_on "$host" 'curl -fsS --cacert /shared/pebble.pem https://dns:15000/roots/0 >>/etc/ssl/certs/ca-certificates.crt' || return
+    done
+}
+# acme_redirect HOST: makes the manual's recipe use these servers.
+acme_redirect () {
+    printf '%s\n' 'OPTIONS=--server https://dns:14000/dir --dns exec --dns.disable-cp --dns.resolvers dns:8053' \
+        EXEC_PATH=/shared/set-txt LEGO_CA_CERTIFICATES=/shared/pebble.pem | root_on "$1" 'cat >>/etc/dfs-acme.env'
+}
+acme_served () { # HOST
+    on "$1" "curl -fsS -o /dev/null -w %{certs} --connect-to ::$1: https://files.example.com:9081/"
+}
+# Repeats the recipe on store2. Its timer then renews while store1 is down, and "apply" keeps the result.
+acme_renews_both () {
+    root_on store1 'tar -c /etc/dfs-acme.env /etc/systemd/system/dfs-acme.*' | root_on store2 tar -x -C / &&
+        root_on store2 systemctl start dfs-acme && acme_served store1 >first1 && acme_served store2 >first2 &&
+        host_disconnect store1 && root_on store2 'echo -e "[Timer]\nOnActiveSec=0\nAccuracySec=1\nRandomizedDelaySec=0" \
+            >>/etc/systemd/system/dfs-acme.timer && systemctl daemon-reload && systemctl start dfs-acme.timer' &&
+        wait_until 120 root_on store2 'test "$(journalctl -u dfs-acme | grep -c Finished)" = 2' &&
+        acme_served store2 >second2 && ! cmp first2 second2 && host_connect store1 && on store1 dfs-cluster apply office &&
+        acme_served store1 | cmp - first1 && acme_served store2 | cmp - second2 &&
+        wait_until 60 on store1 curl -fsS https://files.example.com:9081/health
+}
