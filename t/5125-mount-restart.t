@@ -10,7 +10,7 @@ foreground () { # DIR [OPTIONS]
     mkdir -p "$1" && { dfs-mount -f -o "user=machine,${2-}" "$PWD/$1" 2>"$1.log" & } && job=$! && wait_until 60 mountpoint -q "$1"
 }
 has_ended () {
-    ! mount_pid "$1" && ! supervisor_pid "$1" && ! grep -F "$PWD/$1 " /proc/mounts
+    ! mount_pid "$1" && ! supervisor_pid "$1" && ! findmnt -lno TARGET | grep -Fx "$PWD/$1"
 }
 nobody () {
     setpriv --reuid 65534 --regid 65534 --clear-groups env "$@"
@@ -38,7 +38,7 @@ done <<'END'
 clean clean descriptors continue, and keep their content
 listing a listing continues without a gap or a repetition
 dirty no descriptor syncs a file that has lost data, and it replaces no other file
-truncated a lost change of the size fails the close, and the old content stays
+truncated a lost truncation or hole fails the close, and the old content stays
 mapped the pages of a mapping are stored, unless its lock has ended
 locked locks end at once, their files refuse writes, and a waiter gets EIO
 unlinked an unlinked file refuses its writer, and serves its reader
@@ -71,7 +71,7 @@ test_expect_success 'the third crash in a minute leaves a dead mount' '
 '
 
 test_expect_success 'a mount works under a limit on the size of files' '
-    (ulimit -f 8 && mount_at m) && cat m/open && umount m && wait_until 60 has_ended m
+    prlimit --fsize=4096 dfs-mount "$PWD/m" && cat m/open && umount m && wait_until 60 has_ended m
 '
 
 test_expect_success fusermount3,setpriv 'the mount of an ordinary user restarts, and unmounts itself' '
@@ -84,7 +84,7 @@ test_expect_success fusermount3,setpriv 'the mount of an ordinary user restarts,
 '
 
 test_expect_success 'kills under writers and SQLite lose nothing that was acknowledged' '
-    foreground m && mkdir m/search && crash_search "$PWD/m" m/search b/search && umount m && wait $job
+    mount_at m && mkdir m/search && crash_search "$PWD/m" m/search b/search && umount m && wait_until 60 has_ended m
 '
 
 test_expect_success 'the search finds a mount that forgets its dirty files' '
@@ -93,7 +93,7 @@ test_expect_success 'the search finds a mount that forgets its dirty files' '
 '
 
 test_expect_success 'a restart during an outage times out or waits, and keeps its files' '
-    foreground m wait=2s && rm -f begun && mkfifo go &&
+    wait_until 60 has_ended m && foreground m wait=2s,connect=background && wait_until 60 ls m && rm -f begun && mkfifo go &&
     { perl -e "open F, q(b/moved/deep/file); open G, q(>begun); open H, q(go); stat F or die; print <F>" >got & } && reader=$! &&
     wait_until 60 test -e begun && dfs-cluster stop c && mount_crash b && mount_crash m && : >go &&
     ! ls m 2>err && grep "Input/output" err && umount m && wait $job &&

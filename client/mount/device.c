@@ -81,7 +81,6 @@ static bool uses_lost_handle (const struct fuse_in_header *request)
         return handles_get (body->copy.fh_in)->lost ||
                handles_get (body->copy.fh_out)->lost;
     case FUSE_READ:
-    case FUSE_WRITE:
     case FUSE_FLUSH:
     case FUSE_FSYNC:
     case FUSE_RELEASE:
@@ -94,7 +93,7 @@ static bool uses_lost_handle (const struct fuse_in_header *request)
     case FUSE_READDIRPLUS:
     case FUSE_RELEASEDIR:
         return handles_get (body->fh)->lost;
-    default:
+    default: /* the handler of a write has its own check */
         return false;
     }
 }

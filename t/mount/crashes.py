@@ -112,9 +112,9 @@ def dirty() -> None:
 
 
 def truncated() -> None:
-    files = {"emptied": opened("emptied", os.O_RDWR | os.O_TRUNC), "cut": opened("cut"), "grown": opened("grown")}
+    files = {"emptied": opened("emptied", os.O_RDWR | os.O_TRUNC), "cut": opened("cut"), "punched": opened("punched")}
     os.ftruncate(files["cut"], 1)
-    os.posix_fallocate(files["grown"], 0, 100)
+    assert ctypes.CDLL(None).fallocate64(files["punched"], 3, ctypes.c_int64(0), ctypes.c_int64(2)) == 0
     kill()
     for name, fd in files.items():
         fails(os.close, fd)
@@ -129,6 +129,7 @@ def mapped() -> None:
     kill()
     with open(A / "stale", "r+b") as later, mmap.mmap(later.fileno(), 3) as fresh:
         fails(stale.flush)
+        fails(os.fsync, later.fileno())
         assert fresh[:] == b"old"
     assert (B / "stale").read_bytes() == b"old"
     try:

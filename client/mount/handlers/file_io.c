@@ -91,12 +91,33 @@ static bool begin_change (request_t *request, const struct fuse_file_info *fi)
     return rc == 0;
 }
 
+/* A mapping can outlive its descriptor, so the next fsync must report a lost page. */
+static void refuse_lost_write (request_t *request, const struct fuse_file_info *fi)
+{
+    dfs_attr_t attr = {.version = UINT64_MAX, .generation = UINT64_MAX};
+
+    if (fi->writepage) {
+        dfs_at_stat (request->mount->dfs, (dfs_at_t){request->node->inode, ""}, false,
+                     &attr, NULL);
+        incomplete_files_add (request->mount->incomplete, request->node,
+                              (file_failure_t){.code = DFS_EIO,
+                                               .lost = true,
+                                               .version = attr.version,
+                                               .generation = attr.generation});
+    }
+    request_reply (request, DFS_EIO);
+}
+
 static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t size,
                       off_t offset, struct fuse_file_info *fi)
 {
     request_t request;
 
     request_begin (&request, req, id);
+    if (handles_get (fi->fh)->lost) {
+        refuse_lost_write (&request, fi);
+        return;
+    }
     dfs_file_t *file = file_of (fi)->file;
     /* The page cache keeps a refused page of a mapping, and can miss a direct write.
      * With RWF_NOAPPEND, it has the appended bytes at another offset. */
