@@ -40,7 +40,7 @@ listing a listing continues without a gap or a repetition
 dirty no descriptor syncs a file that has lost data, and it replaces no other file
 truncated a lost truncation or hole fails the close, and the old content stays
 mapped the pages of a mapping are stored, unless its lock has ended
-locked locks end at once, their files refuse writes, and a waiter gets EIO
+locked the holder of a lock and a waiter get EIO, and the lock ends with the close
 unlinked an unlinked file refuses its writer, and serves its reader
 END
 

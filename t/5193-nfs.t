@@ -38,6 +38,9 @@ server_up () {
 switch_servers () {
     office_mount "${active}2" ganesha && mount_kill "$active" && end_job "$server" KILL && umount "$active" && server_up "${active}2"
 }
+crash_mount () {
+    mount_crash "$active"
+}
 kill_nodes () {
     victim=$(who_leads) && dfs-cluster kill c "$victim" KILL && dfs-cluster kill c w1 KILL
 }
@@ -88,6 +91,7 @@ assert len(nfs_client.Client(1001, 2000).names(\"/many\")) == 100"
     test_expect_success NFS,LONG "$v: saves continue while the leader and a worker are killed" '
         test_when_finished "dfs-cluster start c && wait_until 120 health_is ok" && during faults kill_nodes
     '
+    test_expect_success $needs "$v: the server continues after a crash of its mount" 'during restart crash_mount'
     test_expect_success NFS "$v: handles stay valid on the standby after a crash of the server" '
         test_when_finished "end_job \$server KILL" && during standby switch_servers
     '

@@ -106,6 +106,8 @@ static void refuse (mount_t *mount, const struct fuse_in_header *request)
         handles_get (*fh)->writable && mount->incomplete)
         incomplete_files_note_reported (mount->incomplete,
                                         node_of (mount, request->nodeid)->inode);
+    if (device_is_release (request) && handles_get (*fh)->has_locked && mount->nodes)
+        node_of (mount, request->nodeid)->lost_lockers--;
     mount->counters.failures += !device_is_release (request);
     device_reply (mount, request, EIO, NULL, 0);
 }

@@ -17,6 +17,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
 	client/mount/background/async_tasks.c client/mount/background/async_tasks.h \
 	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
+	client/mount/background/former_session.c client/mount/background/former_session.h \
 	client/mount/background/periodic_task.c client/mount/background/periodic_task.h \
 	client/mount/background/shutdown.c client/mount/background/shutdown.h \
 	client/mount/background/statfs_cache.c client/mount/background/statfs_cache.h \

@@ -201,6 +201,7 @@ static int serve (mount_t *mount, const options_t *options, const dfs_attr_t *ro
     supervisor_unmount (mount->session);
     fuse_session_destroy (mount->session);
     shutdown_detach (shutdown);
+    periodic_task_destroy (&mount->former_session);
     watchdog_destroy (&mount->watchdog);
     periodic_task_destroy (&mount->writeback);
     extent_merge_destroy (&mount->merge);

@@ -66,7 +66,7 @@ typedef struct mount {
     async_tasks_t *tasks;
     lock_waiters_t *waiters;
     watchdog_t *watchdog;
-    periodic_task_t *writeback, *change_feed;
+    periodic_task_t *writeback, *change_feed, *former_session;
     readahead_t readahead;
     atomic_ullong last_key_error; /* identifies the last one in the log */
 } mount_t;

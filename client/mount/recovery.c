@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "client/mount/background/former_session.h"
 #include "client/mount/connector.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/stats.h"
@@ -25,21 +26,9 @@ typedef struct recovery {
 
 dfs_t *recovery_connect (const dfs_options_t *options, dfs_error_t *err)
 {
-    session_state_t *session = &shared_header ()->session;
-    saved_file_t **files = shared_list (SHARED_FILE);
-    uint64_t *inodes = NULL;
-    size_t n = 0, cap = 0;
-
-    for (; files[n]; n++) {
-        ARRAY_GROW (inodes, cap, n);
-        inodes[n] = files[n]->inode;
-    }
-    if (!shared_header ()->root) /* no server has used the session */
-        *session = (session_state_t){0};
-    const int rc = client_end_session (options, session, inodes, n, err);
-    free (inodes);
-    free (files);
-    return rc < 0 ? NULL : client_open_session (options, session, err);
+    return former_session_end (options, err) < 0
+               ? NULL
+               : client_open_session (options, &shared_header ()->session, err);
 }
 
 static bool succeeded (recovery_t *self, int rc)
@@ -93,7 +82,7 @@ static void restore_file (recovery_t *self, node_t *node, const saved_file_t *sa
         record_loss (self, node, saved);
         lose_file (mount, node, "its last changes may not be stored");
     } else if (saved->locked) {
-        lose_file (mount, node, "its locks have ended");
+        lose_file (mount, node, "its locks are lost");
         return; /* without its pages, a program that maps it would get SIGBUS */
     } else if (saved->epoch != dfs_inode_epoch (mount->dfs))
         lose_file (mount, node, "the metadata was restored from a backup");
@@ -183,6 +172,12 @@ void recovery_restore (mount_t *mount, handover_t *state)
     }
     for (size_t i = 0; i < self.n_opened; i++)
         open_files_put (mount->open_files, self.opened[i]);
+    for (size_t i = 0; handles[i]; i++)
+        if (handles[i]->lost && (node = node_of (mount, handles[i]->node))) {
+            node->has_lost_handles = true;
+            node->lost_lockers += handles[i]->has_locked;
+        }
+    mount->former_session = former_session_watch (mount->dfs, mount->nodes);
     free (self.opened);
     free (handles);
     free (files);

@@ -87,6 +87,14 @@ def insert(name: str, journal: str) -> bool:
             database.close()
         except sqlite3.OperationalError:
             os._exit(2)
+        except sqlite3.DatabaseError:  # SQLite also calls a database malformed if a read fails with EIO.
+            with may_fail():
+                for fd in range(64):
+                    with contextlib.suppress(FileNotFoundError):
+                        if f"/{journal}.db" in os.readlink(f"/proc/self/fd/{fd}"):
+                            os.pread(fd, 1, 0)
+                raise
+            os._exit(2)
 
     child = processes.Process(target=transaction)
     child.start()

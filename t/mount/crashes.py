@@ -144,6 +144,8 @@ def locked() -> None:
     whole, part, waiter = opened("whole"), opened("part"), opened("awaited")
     fcntl.flock(whole, fcntl.LOCK_EX)
     fcntl.lockf(part, fcntl.LOCK_SH, 1)
+    assert os.read(whole, 9) == os.read(part, 9) == b"old"
+    started = time.monotonic()
     with ThreadPoolExecutor() as pool, open(B / "awaited") as holder:
         fcntl.flock(holder, fcntl.LOCK_EX)
         waiting = pool.submit(fcntl.flock, waiter, fcntl.LOCK_EX)
@@ -151,10 +153,18 @@ def locked() -> None:
         os.listdir(A)  # the mount reads its requests in order
         kill()
         fails(waiting.result)
-    for fd in whole, part:
-        fails(os.write, fd, b"new")
-    fcntl.flock(os.open(A / "whole", os.O_RDWR), fcntl.LOCK_EX | fcntl.LOCK_NB)
-    fcntl.lockf(os.open(B / "part", os.O_RDWR), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    for fd, path, lock in (whole, A / "whole", fcntl.flock), (part, B / "part", fcntl.lockf):
+        with open(path, "r+") as successor:
+            with contextlib.suppress(BlockingIOError):
+                lock(successor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                assert time.monotonic() - started > 20, "the lock has ended before its holder knows"
+            os.fstat(fd)
+            fails(os.pread, fd, 9, 0)
+            fails(os.write, fd, b"new")
+            fails(os.close, fd)
+            lock(successor, fcntl.LOCK_EX)
+    print(f"the locks were free after {time.monotonic() - started:.2f} s")
+    assert time.monotonic() - started < 20 or not os.environ.get("FAULT_TIMED")
     fcntl.flock(waiter, fcntl.LOCK_EX)
 
 

@@ -198,6 +198,16 @@ def faults() -> None:
         Path("ready").touch()
 
 
+def restart() -> None:
+    """Keeps a file open while the shell kills the mount under the server."""
+    file = anna.open(REPORT, os.O_RDWR)
+    Path("ready").touch()
+    wait_for(Path("resume").exists)
+    assert anna.read_file(file) == b"first"
+    ben.create(DIR + "/later", b"second")
+    assert client("cat", REMOTE + "/later") == b"second"
+
+
 def standby() -> None:
     """Holds handles while the shell switches servers. The files move meanwhile, so only their handles can find them."""
     for size in range(1, 11):

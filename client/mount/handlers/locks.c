@@ -49,6 +49,8 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
                             &request->err);
     if (rc < 0)
         return rc;
+    if (!unlocks)
+        handles_get (handle->fh)->has_locked = true;
     lock_owners_granted (&handle->file->owners, lock, handle);
     if (releases)
         lock_waiters_wake (request->mount->waiters, &(uint64_t){request->node->inode},

@@ -211,7 +211,9 @@ uint64_t verdicts_attr_max_age (const mount_t *mount, const node_t *node)
 
 uint64_t verdicts_attr_lifetime (const mount_t *mount, const node_t *node)
 {
-    return node->checks_walks ? 0 : verdicts_attr_max_age (mount, node);
+    return node->checks_walks || node->has_lost_handles
+               ? 0
+               : verdicts_attr_max_age (mount, node);
 }
 
 void verdicts_limit_entry (mount_t *mount, uint64_t dir, node_t *node,

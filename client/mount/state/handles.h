@@ -18,6 +18,7 @@ typedef struct saved_handle {
     uint32_t uid; /* this member and the next two are those of handle_t */
     bool writable;
     int error;
+    atomic_bool has_locked; /* at any time */
     bool lost; /* every request fails with EIO */
 } saved_handle_t;
 

@@ -49,6 +49,10 @@ typedef struct node {
     atomic_bool times_set;    /* by this mount, and no open has followed */
     atomic_int lister;        /* the thread of nfs-ganesha that lists it, or 0 */
     atomic_ullong lister_fh;  /* the directory handle of that thread */
+    /* After a crash. The kernel must ask before it reads its pages for a lost handle.
+     */
+    atomic_bool has_lost_handles;
+    atomic_uint lost_lockers; /* those handles that are open, and have had a lock */
     /* See node_table_keeps_pages. */
     atomic_ullong read_bytes;  /* that the kernel has received */
     atomic_bool pages_suspect; /* the kernel may have missed a change; never cleared */
@@ -73,6 +77,8 @@ void node_table_destroy (node_table_t **self_p);
 node_t *node_table_root (node_table_t *self);
 /* Iterates like map_next. No other thread may use the table meanwhile. */
 node_t *node_table_next (node_table_t *self, size_t *cursor);
+/* The node ID may be forgotten. */
+bool node_table_has_lost_lockers (node_table_t *self, uint64_t id);
 /* Makes ENFORCED and CHECKS_WALKS of NODE survive a restart. */
 void node_table_save (node_table_t *self, node_t *node);
 
