@@ -40,7 +40,7 @@ t_lib_badentry_so_LDFLAGS = $(preload_flags)
 if FUSE
 check_PROGRAMS += t/lib/planted_mount
 t_lib_planted_mount_LDADD = $(client_dfs_mount_OBJECTS) $(client_dfs_mount_LDADD)
-t_lib_planted_mount_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=recovery_restore
+t_lib_planted_mount_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=shared_adopt
 EXTRA_t_lib_planted_mount_DEPENDENCIES = client/dfs-mount$(EXEEXT)
 endif
 check_PROGRAMS += t/mount/badfeed.so

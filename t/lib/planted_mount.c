@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A dfs-mount that reopens dirty and locked files after a crash. The search of
+/* A dfs-mount that reopens dirty files after a crash. The search of
  * t/mount/crash_search.py must find this fault. */
-#include <stdbool.h>
+#include <stdlib.h>
 
-struct mount;
-void __real_recovery_restore (struct mount *mount, bool crashed);
-void __wrap_recovery_restore (struct mount *mount, bool crashed);
+#include "client/mount/state/handles.h"
 
-void __wrap_recovery_restore (struct mount *mount, bool crashed)
+void __real_shared_adopt (void);
+void __wrap_shared_adopt (void);
+
+void __wrap_shared_adopt (void)
 {
-    (void)crashed;
-    __real_recovery_restore (mount, false);
+    __real_shared_adopt ();
+    saved_file_t **files = shared_list (SHARED_FILE);
+    for (size_t i = 0; files[i]; i++)
+        files[i]->committed = files[i]->changes;
+    free (files);
 }
