@@ -65,6 +65,8 @@ test_expect_success 'unusable files are refused with the cause' '
     (algorithm=rsa:2048 && issue usage middle -addext keyUsage=keyEncipherment,dataEncipherment) &&
     refuses usage.pem usage.key "handshake.*digitalSignature" &&
     issue client middle -addext extendedKeyUsage=clientAuth && refuses client.pem client.key serverAuth &&
+    openssl x509 -in new.crt -outform DER | perl -0777 -pe "s/\xa0\x03\x02\x01/\xa0\x00\x02\x01/" >lax && refuses lax new.key damaged &&
+    openssl x509 -in new.crt -badsig | cat - middle.crt >forged && refuses forged new.key damaged &&
     head -n -3 new.pem >cut && refuses cut new.key truncated && refuses new.pem old.key "not the key" &&
     refuses new.pem c/keys/tls-g1_secret "not the key" && refuses new.key new.pem "no certificate" &&
     : >empty && refuses empty new.key "no certificate" && refuses new.pem empty "no supported private key" &&
@@ -81,15 +83,16 @@ test_expect_success 'the gateway tests files that were replaced by hand, and rep
 '
 
 test_expect_success 'the gateway serves and can start after every mutated certificate or key' '
+    openssl pkey -in "$srcdir/t/data/certificate.pem" -out fixed.key && sed "1,/END/d" "$srcdir/t/data/certificate.pem" >fixed.pem &&
     accepted=0 refused=0 first=${CERTIFICATE_SEED:-1} &&
     for seed in $(seq "$first" $((first + 60${DFS_LONG:+0}))); do
-        echo "CERTIFICATE_SEED=$seed" && cp new.pem try.pem && cp new.key try.key && cat c/keys/tls-* >before &&
-        if test $((seed % 3)) = 0; then mutate $seed new.key >try.key; else mutate $seed new.pem >try.pem; fi &&
+        cp fixed.pem try.pem && cp fixed.key try.key && cat c/keys/tls-* >before &&
+        if test $((seed % 3)) = 0; then mutate $seed fixed.key >try.key; else mutate $seed fixed.pem >try.pem; fi &&
         if renew try.pem try.key; then
             accepted=$((accepted + 1))
         else
             test $? = 2 && refused=$((refused + 1)) && cat c/keys/tls-* | cmp - before
-        fi && connect && can_start || { cat try.pem try.key served; return 1; }
+        fi && connect && can_start || { cat served; echo "CERTIFICATE_SEED=$seed"; return 1; }
     done && test $accepted -gt 0 && test $refused -gt 0
 '
 

@@ -4,6 +4,8 @@
 #include "client/tool/certificate.h"
 
 #include <gnutls/x509.h>
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -127,11 +129,36 @@ static const char *usage_flaw (gnutls_x509_crt_t leaf)
                : "its extendedKeyUsage lacks serverAuth";
 }
 
+/* Most clients use OpenSSL, which rejects some encodings that GnuTLS serves. */
+static bool is_intact (gnutls_x509_crt_t *chain, unsigned n)
+{
+    X509 *previous = NULL;
+    bool intact = true;
+
+    for (unsigned i = 0; intact && i < n; i++) {
+        gnutls_datum_t der = {0};
+        gnutls_x509_crt_export2 (chain[i], GNUTLS_X509_FMT_DER, &der);
+        const unsigned char *end = der.data;
+        X509 *next = d2i_X509 (NULL, &end, der.size);
+        intact = next && end == der.data + der.size && X509_get0_pubkey (next) &&
+                 !(X509_get_extension_flags (next) & EXFLAG_INVALID) &&
+                 (!previous || X509_verify (previous, X509_get0_pubkey (next)) == 1);
+        gnutls_free (der.data);
+        X509_free (previous);
+        previous = next;
+    }
+    X509_free (previous);
+    ERR_clear_error ();
+    return intact;
+}
+
 /* Follows the issuers from the certificate of KEY, and omits the rest of ALL. */
 static void build_chain (certificate_t *self, gnutls_x509_crt_t *all, unsigned n,
                          gnutls_x509_privkey_t key)
 {
-    for (unsigned done = 0, i = 0; i < n && done < TLS_CHAIN_MAX; i++) {
+    unsigned done = 0;
+
+    for (unsigned i = 0; i < n && done < TLS_CHAIN_MAX; i++) {
         gnutls_x509_crt_t next = all[i];
         gnutls_datum_t pem;
         if (!(done ? !gnutls_x509_crt_equals (all[done - 1], next) &&
@@ -146,7 +173,7 @@ static void build_chain (certificate_t *self, gnutls_x509_crt_t *all, unsigned n
     }
     self->begin = gnutls_x509_crt_get_activation_time (all[0]);
     self->end = gnutls_x509_crt_get_expiration_time (all[0]);
-    self->flaw = usage_flaw (all[0]);
+    self->flaw = is_intact (all, done) ? usage_flaw (all[0]) : "its chain is damaged";
 }
 
 /* Reads the certificates in the file WHICH. With a KEY, it also builds the chain. */

@@ -78,6 +78,9 @@ int tls_load (const cluster_t *cluster, const cluster_node_t *node, dfs_error_t 
                      same_text (&current.files[TLS_KEY], &next.files[TLS_KEY]));
     if (changed && certificate_check (&next, err) < 0)
         rc = err->code = DFS_ECONFIG;
+    else if (next.flaw && current.pem[TLS_CHAIN] && !current.flaw)
+        rc = fail (err, DFS_ECONFIG, "cannot use %s, because %s", next.paths[TLS_CHAIN],
+                   next.flaw);
     if (changed && rc == 0) {
         const certificate_t old = current;
         pthread_mutex_lock (&lock);

@@ -47,14 +47,10 @@ two_gateways () {
 # asks. The certificates last 20 days, so lego renews them at every run.
 acme_server () {
     local host
-    cat >shared/pebble.json <<'END' &&
-{"pebble": {"listenAddress": ":14000", "managementListenAddress": ":15000", "certificateValidityPeriod": 1728000,
-            "certificate": "/shared/pebble.pem", "privateKey": "/shared/pebble.key"}}
-END
-        install /dev/stdin shared/set-txt <<'END' &&
-#!/bin/sh
-exec curl -fsS -d "{\"host\": \"$2\", \"value\": \"$3\"}" http://dns:8055/set-txt
-END
+    echo '{"pebble": {"listenAddress": ":14000", "managementListenAddress": ":15000", "certificateValidityPeriod": 1728000,
+        "certificate": "/shared/pebble.pem", "privateKey": "/shared/pebble.key"}}' >shared/pebble.json &&
+        printf '%s\n' '#!/bin/sh' 'exec curl -fsS -d "{\"host\": \"$2\", \"value\": \"$3\"}" http://dns:8055/set-txt' >shared/set-txt &&
+        chmod +x shared/set-txt &&
         root_on dns 'set -e; cd /shared
             openssl req -x509 -newkey ed25519 -nodes -subj /CN=dns -addext subjectAltName=DNS:dns -keyout pebble.key -out pebble.pem
             systemd-run pebble-challtestsrv -http01 "" -https01 "" -tlsalpn01 ""
