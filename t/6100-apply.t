@@ -54,6 +54,18 @@ test_expect_success 'an edit of the initial policy is reported as having no effe
     apply_edit sed -i s/24h/48h/ && grep -q "admin policy set default" err && test -z "$(cat restarted)"
 '
 
+test_expect_success 'each setting of the first start is reported with a command that works' '
+    apply_edit sed -i -E -e "/^ +(replicas|min-replicas|chunk-size|compress|history|inline-max) /d" \
+        -e "/^policy/a\\    replicas = 3\n    min-replicas = 3\n    chunk-size = 1MiB\n    compress = off\n    history = 90m" \
+        -e "/^policy/a\\    inline-budget = 2GiB\n    inline-max = 64KiB" &&
+    grep "inline-budget.*no command" err && grep "inline-max has no effect" err &&
+    sed -n "s/.*no effect.*run .\(.*\).$/\1/p" err >commands && test $(wc -l <commands) = 5 &&
+    apply_edit true && grep "replicas = 3, but the cluster keeps 2" err && sh -e commands &&
+    dfs-client admin policy list | grep "default  *3  *3  *1.00 MiB  *plain  *1h30m" &&
+    apply_edit sed -i "s/replicas = 3/replicas = 2/" && test_must_fail grep "cluster keeps" err &&
+    sed -n "s/.*no effect.*run .\(.*\).$/\1/p" err | sh -e && dfs-client admin policy list | grep "default  *2  *2 "
+'
+
 test_expect_success 'edits that would lose data or votes are refused, and so is a typo' '
     refuses "worker remove" "/^    w3/,/data/d" && refuses "all of its data directories" "s|data/w1|data/other|" &&
     refuses "broker add" "/^brokers/a\\    b2\n        data = data/b2" && refuses "cluster.cfg:[0-9]*: .*sizee" "s/^    size/&e/" &&

@@ -136,6 +136,8 @@ SHELL_TESTS += t/6120-certificates.t t/6121-renewal.t
 EXTRA_DIST += t/data/certificate.pem
 SHELL_TESTS += t/3005-start.t t/4036-replace-node.t t/6050-grow.t t/6060-reload.t t/6100-apply.t \
 	t/6075-fetch.t t/8031-address-space.t
+SHELL_TESTS += t/6111-destroy.t
+EXTENDED_TESTS += t/6110-login.t
 EXTENDED_TESTS += t/6000-hosts.t t/6010-addresses.t t/6070-racks.t t/6101-sudo-path.t
 
 # Several clusters and mirrors

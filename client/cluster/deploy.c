@@ -17,6 +17,7 @@
 #include "client/cluster/membership/host_files.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/service/preflight.h"
+#include "client/cluster/service/host_mode.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
@@ -274,9 +275,10 @@ static void plan_programs (const nodes_t *nodes, const char *prefix, const char 
     char *script = NULL;
     if (asprintf (&r->input, "tar -C %s -c -f - .", quoted) < 0 ||
         asprintf (&script,
-                  "set -e; mkdir -p %s %s; tar -C %s -x -p -o -f -; "
-                  "ln -sfn %s/bin %s/bin",
-                  p, dir, p, p, dir) < 0)
+                  "set -e; %sp=%s dir=%s; as_owner \"$p\"; $sudo mkdir -p \"$p\"; "
+                  "$sudo tar -C \"$p\" -x -p -o -f -; as_owner \"$dir\"; "
+                  "$sudo mkdir -p \"$dir\"; $sudo ln -sfn \"$p/bin\" \"$dir/bin\"",
+                  HOST_AS_OWNER, p, dir) < 0)
         abort ();
     r->command = remote_sh (script);
     free (dir);

@@ -35,6 +35,9 @@ UNIT_TESTS += t/unit/client/cluster/cli_cluster
 t_unit_client_cluster_cli_cluster_SOURCES = t/unit/client/cluster/cli_cluster.c $(cli_run) $(cli_status)
 t_unit_client_cluster_cli_cluster_LDFLAGS = $(cli_status_flags)
 t_unit_client_cluster_cli_cluster_LDADD = $(client_dfs_cluster_LDADD) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/cluster/quoting
+t_unit_client_cluster_quoting_SOURCES = t/unit/client/cluster/quoting.c
+t_unit_client_cluster_quoting_LDADD = $(client_dfs_cluster_LDADD) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/cluster/cluster_options
 t_unit_client_cluster_cluster_options_SOURCES = t/unit/client/options.c
 t_unit_client_cluster_cluster_options_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=cluster_info

@@ -15,6 +15,7 @@
 #include "client/cluster/process.h"
 #include "client/cluster/program.h"
 #include "client/tool/tool.h"
+#include "common/daemon/daemon.h"
 #include "common/io.h"
 
 #define TAIL_MAX (16 * 1024)
@@ -106,6 +107,20 @@ static bool redirect (int target, const char *path, int flags)
     return fd >= 0 && dup2 (fd, target) >= 0;
 }
 
+/* Root starts a node as the account that has run the nodes so far, whose logs they are. */
+static void keep_account (const cluster_t *cluster)
+{
+    const cluster_node_t *node;
+    bool found = false;
+
+    for (size_t i = 0; !found && (node = cluster_member (cluster, i, NULL)); i++) {
+        char *log = node_path (cluster->log_dir, node->name, ".log");
+        if ((found = access (log, F_OK) == 0))
+            daemon_as_owner (log);
+        free (log);
+    }
+}
+
 /* Runs in the child, and returns only after a failure. The child records its own pid,
  * so no daemon runs without a record even if the parent is killed. */
 static void become_daemon (const cluster_t *cluster, const node_t *node,
@@ -114,6 +129,7 @@ static void become_daemon (const cluster_t *cluster, const node_t *node,
     sigset_t none;
 
     setsid ();
+    keep_account (cluster);
     if (process_remember (cluster, node, getpid (), err) < 0)
         return;
     if (redirect (STDIN_FILENO, "/dev/null", O_RDONLY) &&

@@ -2,6 +2,7 @@
 /* The dfs-cluster commands, grouped by topic, with their help text. */
 #include "client/cluster/service/commands.h"
 #include "client/cluster/verbs.h"
+#include "client/cluster/shutdown/destroy.h"
 #include "client/cluster/shutdown/shutdown.h"
 
 static const tool_verb_t setup_verbs[] = {
@@ -93,6 +94,22 @@ static const tool_verb_t setup_verbs[] = {
          "It also fails if DEST contains another cluster, or a master key that would "
          "be lost and is not retired.",
      .examples = "dfs-cluster export /srv/dfs /srv/dfs-workers w1 w2 w3\n"},
+    {.name = "destroy",
+     .args = "DIR",
+     .help = "delete the cluster and all of its data from its hosts",
+     .options = destroy_options,
+     .run = verb_destroy,
+     .description =
+         "Print the data, units, configuration and keys that each host would lose. "
+         "With --confirm, stop the nodes and delete all of that permanently. DIR keeps "
+         "its configuration and keys, and gets the log 'destroy.log'. Repeat the "
+         "command to continue after an interruption.",
+     .details =
+         "A data directory must have this cluster's disk label, and files of other "
+         "programs in it are kept. The objects in a worker's S3 bucket are kept too. "
+         "If --force leaves out a host or a disk, the exit status is 1.",
+     .examples = "dfs-cluster destroy ~/office\n"
+                 "dfs-cluster destroy --confirm office ~/office\n"},
     {.name = "env",
      .args = "DIR",
      .help = "print the shell command that selects this cluster",

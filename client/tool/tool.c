@@ -212,15 +212,20 @@ char *tool_quoted (const char *text)
                                  "0123456789/._-+,:@%");
     char *out = malloc (4 * strlen (text) + 3), *to = out;
     assert (out);
-    if (*text && !text[plain])
+    if (*text && !text[plain] && *text != '%')
         return strcpy (out, text);
-    *to++ = '\'';
-    for (; *text; text++)
-        if (*text == '\'')
-            to = stpcpy (to, "'\\''");
-        else
-            *to++ = *text;
-    strcpy (to, "'");
+    /* Inside single quotes, fish still interprets a backslash, and csh a '!'. */
+    bool inside = false;
+    for (const char *at = text; *at; at++) {
+        const bool escaped = strchr ("'\\!", *at);
+        if (escaped == inside)
+            *to++ = '\'';
+        if (escaped)
+            *to++ = '\\';
+        *to++ = *at;
+        inside = !escaped;
+    }
+    strcpy (to, inside ? "'" : *text ? "" : "''");
     return out;
 }
 

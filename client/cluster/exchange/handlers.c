@@ -9,6 +9,7 @@
 #include "client/cluster/service/preflight.h"
 #include "client/cluster/service/tls_files.h"
 #include "client/cluster/verbs.h"
+#include "client/cluster/shutdown/destroy.h"
 #include "common/error.h"
 
 static const struct handler {
@@ -25,6 +26,7 @@ static const struct handler {
     {"get-certificate", tls_files_get, true},
     {"programs", upgrade_compare, true},
     {"put-certificate", tls_files_put, true},
+    {"destroy", destroy_host, false},
     {0},
 };
 

@@ -22,7 +22,7 @@ int reconfigure_lock (const cluster_t *cluster, dfs_error_t *err)
 {
     char *path = node_path (cluster->run_dir, "dfs-cluster", ".lock");
 
-    mkdir (cluster->run_dir, 0755);
+    io_mkdir (cluster->run_dir, 0755, NULL);
     int fd = io_lock (path, err);
     free (path);
     return fd;

@@ -441,6 +441,8 @@ static void warn_if_unhealthy (const cluster_t *cluster)
             break;
         process_pause (healthy ? 0 : 10 * POLL_MS);
     }
+    if (dfs && !err.code)
+        difference_warn_replicas (cluster, dfs);
     if (!healthy)
         tool_error (NULL, "warning: the cluster is not healthy; 'dfs-cluster status' "
                           "shows the reason");

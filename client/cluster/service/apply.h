@@ -6,6 +6,7 @@
 #define CLIENT_CLUSTER_SERVICE_APPLY_H
 
 #include "client/cluster/service/survey.h"
+#include "client/lib/dfs.h"
 
 typedef struct apply_plan {
     bool dry_run;
@@ -27,6 +28,9 @@ int apply_reload (const nodes_t *nodes);
  * unknown. */
 cluster_t *difference_previous (const nodes_t *nodes, const node_view_t *views);
 void difference_print (const cluster_t *previous, const cluster_t *cluster);
+/* Warns if the default policy has fewer replicas than the file, however old the edit
+ * is. */
+void difference_warn_replicas (const cluster_t *cluster, dfs_t *dfs);
 /* Refuses edits that would lose data or votes. PREVIOUS may be NULL. */
 int difference_check (const cluster_t *previous, const nodes_t *nodes,
                       const node_view_t *views);

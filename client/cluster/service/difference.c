@@ -7,6 +7,7 @@
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/service/apply.h"
+#include "client/lib/dfs_admin.h"
 #include "client/tool/tool.h"
 #include "common/config/zpl.h"
 #include "common/memory.h"
@@ -50,23 +51,37 @@ cluster_t *difference_previous (const nodes_t *nodes, const node_view_t *views)
     return previous;
 }
 
-/* Prints the lines of LIST that OTHER lacks. Returns true if one is an initial setting.
- */
-static bool print_missing (char sign, const char *list, const char *other)
+/* The options of "policy set" have the names of the settings. */
+static void warn_initial (const char *line)
 {
-    bool initial = false;
+    const char *key = strchr (line, '/') + 1, *value = strstr (line, " = ") + 3;
 
+    if (strstr (key, "inline-") == key)
+        tool_error (NULL,
+                    "warning: %s has no effect after the first start of the cluster, "
+                    "and no command changes that limit",
+                    key);
+    else
+        tool_error (NULL,
+                    "warning: %s has no effect after the first start of the cluster: "
+                    "run 'dfs-client admin policy set default --%.*s %s'",
+                    key, (int)strcspn (key, " "), key, value);
+}
+
+/* Prints the lines of LIST that OTHER lacks. */
+static void print_missing (char sign, const char *list, const char *other)
+{
     for (const char *end; (end = strchr (list + 1, '\n')); list = end) {
         if (memmem (other, strlen (other), list, (size_t)(end - list) + 1))
             continue;
         char *line = memory_printf ("%.*s", (int)(end - list) - 1, list + 1),
              *shown = tool_shown (line);
         tool_say ("%c %s\n", sign, shown);
-        initial |= settings_is_initial (line);
+        if (sign == '+' && settings_is_initial (line))
+            warn_initial (line);
         free (shown);
         free (line);
     }
-    return initial;
 }
 
 void difference_print (const cluster_t *previous, const cluster_t *cluster)
@@ -74,13 +89,28 @@ void difference_print (const cluster_t *previous, const cluster_t *cluster)
     char *before = settings_list (previous), *after = settings_list (cluster);
 
     print_missing ('-', before, after);
-    if (print_missing ('+', after, before))
-        tool_error (
-            NULL, "warning: the default policy was copied to the metadata at the first "
-                  "start, so this "
-                  "edit does not change it: use 'dfs-client admin policy set default'");
+    print_missing ('+', after, before);
+    if (cluster->inline_max > previous->inline_max)
+        tool_error (NULL,
+                    "warning: inline-max has no effect above its value at the first "
+                    "start of the cluster");
     free (after);
     free (before);
+}
+
+void difference_warn_replicas (const cluster_t *cluster, dfs_t *dfs)
+{
+    dfs_policy_t *all = NULL;
+    size_t n;
+
+    if (dfs_policies (dfs, &all, &n, &(dfs_error_t){0}) == 0 && n > 0 &&
+        all->replicas < cluster->replicas)
+        tool_error (NULL,
+                    "warning: cluster.cfg has replicas = %u, but the cluster keeps %u: "
+                    "run 'dfs-client admin policy set default --replicas %u', or "
+                    "correct the file",
+                    cluster->replicas, all->replicas, cluster->replicas);
+    free (all);
 }
 
 static const cluster_node_t *find (const cluster_t *cluster, const char *name)

@@ -24,6 +24,9 @@
     "foreign () { test -r \"$1/cluster.cfg\" && "                                      \
     "! tr -d '\\0' <\"$1/cluster.cfg\" | grep -qi \"$id\"; }; "
 
+#define REMOVE(dir)                                                                    \
+    " (to remove that cluster, run 'sudo dfs-cluster destroy --here " dir "' there)"
+
 static const char decide[] = FOREIGN
     "mode=plain why= link=; "
     "case $(command -v dfs-cluster) in "
@@ -42,10 +45,13 @@ static const char decide[] = FOREIGN
     "elif test -z \"$link\" || test -e \"$dir/bin/dfs-cluster\" || "
     "! id dfs >/dev/null 2>&1; "
     "then why='dfs-server is not installed in /usr or /usr/local'; "
-    "elif foreign \"$want\"; then why=\"$want holds another cluster\"; "
+    "elif foreign \"$want\"; then why=\"$want holds another cluster" REMOVE ("$want") "\"; "
+    "elif test -L \"$link\" && test ! -e \"$link\"; "
+    "then why=\"$link leads to a missing directory, whose disk is not mounted or whose "
+    "cluster was deleted" REMOVE ("$link") "\"; "
     "elif { test ! \"$link\" -ef \"$want\" || test ! \"$link\" -ef \"$dir\"; } && "
     "{ test -L \"$link\" || test -n \"$(ls -A \"$link\" 2>/dev/null)\"; }; "
-    "then why=\"$link is in use for another directory\"; "
+    "then why=\"$link is in use for another directory" REMOVE ("$link") "\"; "
     "elif test $(id -u) != 0 && test -O \"$want/keys/user-admin_secret\"; "
     "then why=\"$want is the administration directory of $(id -un)\"; "
     "elif test $(id -u) != 0 && ! sudo -n true 2>/dev/null; "
@@ -58,7 +64,7 @@ static const char decide[] = FOREIGN
 static const char as_root[] =
     FOREIGN "case $link in /usr/local/*) PATH=/usr/local/bin:$PATH ;; esac; "
             "if foreign \"$dir\"; then "
-            "echo \"$dir already holds another cluster\" >&2; exit 4; fi; cd /; ";
+            "echo \"$dir already holds another cluster" REMOVE ("$dir") "\" >&2; exit 4; fi; cd /; ";
 
 static char *decide_and (const cluster_t *cluster, const char *script)
 {
@@ -80,11 +86,12 @@ char *host_mode_script (const cluster_t *cluster, const char *script, bool movin
 {
     char *quoted = tool_quoted (script), *check = tool_quoted (as_root);
     char *run = memory_printf (
-        "script=%s sudo=; case $mode in service | new%s) script=%s$script; "
-        "test $(id -u) = 0 || sudo='sudo -n' ;; *) PATH=$dir/bin:$PATH ;; esac; "
+        "%sscript=%s sudo=; case $mode in service | new%s) script=%s$script; "
+        "test $(id -u) = 0 || sudo='sudo -n' ;; "
+        "*) as_owner \"$dir\"; script='PATH=$dir/bin:$PATH; '$script ;; esac; "
         "exec $sudo env dir=\"$dir\" want=\"$want\" link=\"$link\" id=$id mode=$mode "
         "why=\"$why\" sh -c \"$script\"",
-        quoted, moving ? " | move" : "", check);
+        HOST_AS_OWNER, quoted, moving ? " | move" : "", check);
     char *text = decide_and (cluster, run);
 
     free (run);
@@ -93,7 +100,7 @@ char *host_mode_script (const cluster_t *cluster, const char *script, bool movin
     return text;
 }
 
-static bool has_systemd (void)
+bool host_mode_has_systemd (void)
 {
     return access (SYSTEMD_RUNS, F_OK) == 0;
 }
@@ -102,7 +109,7 @@ bool host_mode_is_own_directory (const cluster_t *cluster)
 {
     char *dir = NULL;
 
-    if (!has_systemd ())
+    if (!host_mode_has_systemd ())
         return true;
     remote_here (decide_and (cluster, "readlink -mn \"$dir\""), LOCAL_MS, &dir, NULL);
     const bool own = !*dir || strcmp (dir, cluster->dir) == 0;
@@ -112,7 +119,7 @@ bool host_mode_is_own_directory (const cluster_t *cluster)
 
 int host_mode_claim (const cluster_t *cluster, dfs_error_t *err)
 {
-    if (!has_systemd () || !cluster->service_dir || geteuid () != 0 ||
+    if (!host_mode_has_systemd () || !cluster->service_dir || geteuid () != 0 ||
         host_mode_is_service (cluster) || !host_mode_is_own_directory (cluster))
         return DFS_OK;
     return remote_here (decide_and (cluster, "test $mode = new || exit 0; " HOST_CLAIM),
@@ -123,7 +130,7 @@ bool host_mode_is_service (const cluster_t *cluster)
 {
     struct stat link, dir;
 
-    if (!has_systemd () || stat (SYSCONFDIR "/dfs", &link) < 0 ||
+    if (!host_mode_has_systemd () || stat (SYSCONFDIR "/dfs", &link) < 0 ||
         stat (cluster->dir, &dir) < 0 || link.st_dev != dir.st_dev ||
         link.st_ino != dir.st_ino)
         return false;

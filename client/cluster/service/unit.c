@@ -260,6 +260,11 @@ static char *drop_in_text (const cluster_t *cluster, const node_t *node)
     fputs ("# dfs-cluster writes this file. Add your settings with 'systemctl edit'.\n"
            "[Unit]\n",
            file);
+    /* A missing directory on the system disk was deleted, and is not merely unmounted. */
+    struct stat dir, system;
+    if (stat (cluster->dir, &dir) == 0 && stat ("/var/lib", &system) == 0 &&
+        dir.st_dev == system.st_dev)
+        fputs ("ConditionPathExists=" SYSCONFDIR "/dfs/cluster.cfg\n", file);
     print_mounts (file, cluster->dir);
     for (size_t i = 0; i < config->n_data; i++)
         print_mounts (file, config->data[i]);

@@ -15,12 +15,14 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/flush.h"
 
 #define STOPPED_UNITS "/run/dfs-stopped-units"
 
 enum {
     POLL_US = 200000,
     SKEW_S = 3, /* between hosts that power off together */
+    REQUEST_MS = 10000,
     RESUME_MS = 30000,
     SCRIPT_MAX = 24000, /* fits into one argument after quoting */
 };
@@ -45,6 +47,22 @@ static const char stop_units[] =
     "then test $quiet = 1 || printf '%s\\n' \"$host: stopped$units\"; "
     "else printf '%s\\n' \"$host: cannot stop all of these units:$units\" >&2; exit 1; "
     "fi";
+
+/* A server has only the keys of its nodes, and a workstation may have none of them. */
+dfs_t *mounts_connect (const cluster_t *cluster)
+{
+    dfs_options_t options = {
+        .config = cluster->path, .user = FLUSH_NODE_USER, .timeout_ms = REQUEST_MS};
+    dfs_error_t err;
+    dfs_t *dfs = dfs_open (&options, &err);
+
+    options.user = NULL;
+    if (!dfs && (err.code == DFS_ECONFIG || err.code == DFS_EAUTH))
+        dfs = dfs_open (&options, &err);
+    if (!dfs)
+        tool_error (NULL, "cannot reach the mounts: %s", err.text);
+    return dfs;
+}
 
 remote_t *mounts_hosts (const nodes_t *nodes, const char *script, size_t *n)
 {
@@ -97,6 +115,23 @@ static Dfs__FlushReply *run_round (dfs_t *dfs, uint32_t number, uint64_t deadlin
     }
     tool_error (NULL, "cannot reach the mounts: %s", err.text);
     return NULL;
+}
+
+int mounts_list (const cluster_t *cluster)
+{
+    dfs_t *dfs = mounts_connect (cluster);
+    Dfs__FlushReply *list =
+        dfs ? run_round (dfs, 0, clock_mono () + RESUME_MS * MS) : NULL;
+    const int n = list && (list->total || !list->pending) ? (int)list->total : -1;
+
+    for (size_t i = 0; list && i < list->n_mounts; i++) {
+        char *name = describe (list->mounts[i]);
+        tool_error (NULL, "%s still uses the cluster", name);
+        free (name);
+    }
+    dfs__flush_reply__free_unpacked (list, NULL);
+    dfs_close (&dfs);
+    return n;
 }
 
 static char *stop_script (const Dfs__FlushReply *list, unsigned wait_s, bool dry_run)

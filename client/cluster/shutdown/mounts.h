@@ -7,6 +7,10 @@
 #include "client/cluster/node.h"
 #include "client/lib/dfs.h"
 
+/* Returns a handle for the functions below, or NULL. */
+dfs_t *mounts_connect (const cluster_t *cluster);
+/* Names each mount on stderr. Returns their number, or -1 if it is unknown. */
+int mounts_list (const cluster_t *cluster);
 /* Returns a command for the host of each chosen node, which runs SCRIPT. Unlike
  * hosts_script, this includes local nodes. */
 struct remote *mounts_hosts (const nodes_t *nodes, const char *script, size_t *n);

@@ -8,9 +8,8 @@
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/shutdown/mounts.h"
 #include "client/cluster/shutdown/shutdown.h"
-#include "msgs/flush.h"
 
-enum { WAIT_S = 90, SSH_MS = 20000, REQUEST_MS = 10000, STOP_MS = 30000 };
+enum { WAIT_S = 90, SSH_MS = 20000, STOP_MS = 30000 };
 
 /* Leaves out the nodes of unreachable hosts, so that only this step waits for them.
  * Sets *RUNNING if any node may run. */
@@ -35,22 +34,6 @@ static int check_hosts (nodes_t *nodes, bool *running)
     return status;
 }
 
-/* A server has only the keys of its nodes, and a workstation may have none of them. */
-static dfs_t *connect_to (const cluster_t *cluster)
-{
-    dfs_options_t options = {
-        .config = cluster->path, .user = FLUSH_NODE_USER, .timeout_ms = REQUEST_MS};
-    dfs_error_t err;
-    dfs_t *dfs = dfs_open (&options, &err);
-
-    options.user = NULL;
-    if (!dfs && (err.code == DFS_ECONFIG || err.code == DFS_EAUTH))
-        dfs = dfs_open (&options, &err);
-    if (!dfs)
-        tool_error (NULL, "cannot reach the mounts: %s", err.text);
-    return dfs;
-}
-
 static int flush_only (const char *dir, unsigned wait_s)
 {
     nodes_t *nodes = nodes_new (dir, NULL, 0, true);
@@ -62,7 +45,7 @@ static int flush_only (const char *dir, unsigned wait_s)
         running |=
             cluster_ready_read (nodes->cluster, node->config->name, &ready, NULL) == 0;
     if (running) {
-        dfs_t *dfs = connect_to (nodes->cluster);
+        dfs_t *dfs = mounts_connect (nodes->cluster);
         status = dfs ? mounts_flush (dfs, wait_s) : TOOL_EXIT_FAILED;
         dfs_close (&dfs);
     } else
@@ -73,7 +56,7 @@ static int flush_only (const char *dir, unsigned wait_s)
 
 static int secure_writes (const nodes_t *nodes, unsigned wait_s, bool dry_run)
 {
-    dfs_t *dfs = connect_to (nodes->cluster);
+    dfs_t *dfs = mounts_connect (nodes->cluster);
 
     if (!dfs)
         return TOOL_EXIT_FAILED;
