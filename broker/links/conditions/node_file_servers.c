@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "broker/links/membership/registry.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
-#define SILENCE     (10 * SEC) /* two pings; the delay of the condition comes on top */
-#define NAME_SIZE   512
-#define PINGS_LEVEL 5 /* of the programs whose mounts always send pings */
+#define SILENCE   (10 * SEC) /* two pings; the delay of the condition comes on top */
+#define NAME_SIZE 512
 
 /* Escapes with '%', so that a name from a listing can be passed in again. */
 static void append_name (char name[NAME_SIZE], const void *text, size_t len)
@@ -22,13 +22,14 @@ static void append_name (char name[NAME_SIZE], const void *text, size_t len)
         *c = '%';
 }
 
-/* An idle mount of an earlier release is silent, so only its connection counts. */
+/* An idle mount of a release without early replies sends no pings, so only its
+ * connection counts. */
 static bool is_live_mount (const links_t *links, const conn_t *conn, const char *name)
 {
     char own[NAME_SIZE] = "";
 
     if (!conn->mount || conn->session->acts_for ||
-        (conn->session->level >= PINGS_LEVEL &&
+        (conn->session->level >= FEATURE_EARLY_REPLIES &&
          links_time_since (links, conn->session->last_seen) > SILENCE))
         return false;
     append_name (own, conn->mount->host.data, conn->mount->host.len);
