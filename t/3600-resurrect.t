@@ -40,7 +40,7 @@ test_expect_success 'a second resurrect does not truncate the backup that the fi
     { paused/dfs-cluster resurrect --write $index --here o2 b1 <backup >first 2>&1 & first=$!; } && wait_until 30 test -e arrived &&
     { dfs-cluster resurrect --write $index --here o2 b1 <input & second=$!; } && exec 8>input && head -c 70000 backup >&8 &&
     echo >proceed && { wait $first; code=$?; exec 8>&-; cat first; test $code -eq 0; } && ! wait $second &&
-    dfs-broker --config o2/cluster.cfg --node b1 --dump >dump && grep -q marker dump && test "$(ls o2/run)" = b1.marks
+    dfs-broker --config o2/cluster.cfg --node b1 --dump >dump && grep -q marker dump && test "$(ls o2/run | xargs)" = "b1.disks b1.marks"
 '
 
 # One that was killed when it had just ended has left nothing to do.
