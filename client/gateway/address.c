@@ -132,7 +132,7 @@ void address_leave (const cluster_t *cluster, const cluster_node_t *node, server
 {
     if (!cluster->public_address)
         return;
-    /* The quiet period lets a new connection send its request. */
+    /* The quiet period covers connections that the servers have yet to accept. */
     for (int ms = 0, quiet = 0; ms < DRAIN_MS && quiet < QUIET_MS; ms += STEP_MS) {
         const bool busy = server_drain (s3) + server_drain (web) > 0 ||
                           visit_connections (node, false) > 0;

@@ -316,12 +316,12 @@ int main (int argc, char **argv)
     mallopt (M_MMAP_THRESHOLD, 2 * 1024 * 1024);
     mallopt (M_TRIM_THRESHOLD, 64 * 1024 * 1024);
     char *path = cluster_find (options.config, &err);
-    if (!path)
-        return failure (&err);
-    cluster_t *cluster = cluster_load (path, &err);
+    cluster_t *cluster = path ? cluster_load (path, &err) : NULL;
     free (path);
-    if (!cluster)
-        return failure (&err);
+    if (!cluster) { /* systemd must repeat a step, because the disk may appear later */
+        const int status = failure (&err);
+        return step ? CONDITION_FAILED : status;
+    }
     int status = with_config (cluster, &options, step, signal_fd);
     cluster_destroy (&cluster);
     close (signal_fd);

@@ -77,7 +77,8 @@ test_expect_success 'restarts of both gateways fail no request of a client that 
     { ws "until test -e /shared/stop; do $get -m 60 -o /dev/null https://files/ 2>&1 && echo ok; sleep 0.05; done" >replies & } &&
     client=$! && test_when_finished "touch shared/stop" && wait_until 60 test -s replies &&
     ws "for g in g1 g2 g1; do dfs-cluster restart office \$g || exit; done" &&
-    touch shared/stop && wait $client && ! grep -vx ok replies
+    touch shared/stop && wait $client && ! grep -vx ok replies &&
+    root_on store1 "journalctl -u dfs-gateway@g1" >log && ! grep "Failed with result" log
 '
 
 test_expect_success 'the address leaves a gateway that hangs or dies' '
@@ -102,7 +103,8 @@ test_expect_success 'the address follows the only gateway to another host' '
 '
 
 test_expect_success 'the address can be changed to IPv6, and removed' '
-    root_on $holder ip address add fd77::1/64 dev host0 nodad && ws dfs-cluster address set office fd77::200 &&
+    root_on $holder "ip address add fe80::1/64 dev host0 nodad && ip address add fd77::1/64 dev host0 nodad" &&
+    ws dfs-cluster address set office fd77::200 &&
     holds $holder fd77::200 && ! holds $holder && ws grep -x "    web-url = https://files" office/cluster.cfg &&
     ws dfs-cluster address remove office && ! holds $holder fd77::200 &&
     dfs-client login >out && grep "^https://$holder/#login=" out

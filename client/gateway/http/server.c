@@ -5,8 +5,7 @@
 
 #include <assert.h>
 #include <ctype.h>
-#include <linux/filter.h>
-#include <netinet/tcp.h>
+#include <netinet/in.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,6 +26,7 @@
 #define IDLE_SECONDS    60
 #define THREADS         2
 #define FIELDS_MAX      128
+#define FILL_MS         20
 #define QUEUE_TIMEOUT                                                                  \
     (10 * SEC) /* a request that has waited longer gets status 503                     \
                 */
@@ -43,8 +43,9 @@ struct server {
     thread_pool_t *threads; /* run the handlers */
     slots_t slots;
     int listener;
-    atomic_uint active; /* requests whose reply is not yet sent */
+    atomic_uint active; /* unfinished requests, and connections before their first */
     atomic_bool draining;
+    bool backlog_full;
     pthread_mutex_t lock; /* guards the following members */
     unsigned queued;      /* requests that wait for a thread */
     bool stopping;
@@ -281,11 +282,33 @@ static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
     return rc;
 }
 
+/* *AWAITED is true until the first request of the connection takes over its count. */
+static void on_connection (void *arg, struct MHD_Connection *connection, void **context,
+                           enum MHD_ConnectionNotificationCode event)
+{
+    server_t *self = arg;
+    bool *awaited = *context;
+
+    (void)connection;
+    if (event == MHD_CONNECTION_NOTIFY_STARTED) {
+        *context = awaited = memory_zalloc (sizeof *awaited);
+        *awaited = true;
+        self->active++;
+    } else if (awaited) {
+        self->active -= *awaited;
+        free (awaited);
+    }
+}
+
 static void *on_target (void *arg, const char *target,
                         struct MHD_Connection *connection)
 {
-    (void)connection;
-    ((server_t *)arg)->active++;
+    bool *awaited =
+        MHD_get_connection_info (connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
+            ->socket_context;
+
+    ((server_t *)arg)->active += !*awaited;
+    *awaited = false;
     return exchange_new (target);
 }
 
@@ -350,8 +373,8 @@ server_t *server_new (const server_options_t *options, dfs_error_t *err)
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_MEMORY,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS,
         MHD_OPTION_URI_LOG_CALLBACK, on_target, self, MHD_OPTION_NOTIFY_COMPLETED,
-        on_completed, self, MHD_OPTION_ARRAY, options->tls ? tls : tls + 2,
-        MHD_OPTION_END);
+        on_completed, self, MHD_OPTION_NOTIFY_CONNECTION, on_connection, self,
+        MHD_OPTION_ARRAY, options->tls ? tls : tls + 2, MHD_OPTION_END);
     if (!self->daemon) {
         close (fd);
         fail (err, DFS_ECONFIG, "cannot start the HTTP server on port %u", self->port);
@@ -365,19 +388,40 @@ uint16_t server_port (const server_t *self)
     return self->port;
 }
 
+static bool connect_to_self (uint16_t port)
+{
+    const struct sockaddr_in to = {.sin_family = AF_INET,
+                                   .sin_port = htons (port),
+                                   .sin_addr = {htonl (INADDR_LOOPBACK)}};
+    const struct timeval timeout = {.tv_usec = FILL_MS * 1000L};
+    const int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    setsockopt (fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    const bool connected = connect (fd, (const struct sockaddr *)&to, sizeof to) == 0;
+    close (fd);
+    return connected;
+}
+
+/* The kernel ignores connection attempts while the backlog is full, so the server fills
+ * it with a connection of its own. A client that comes first is still served. */
 unsigned server_drain (server_t *self)
 {
-    struct sock_filter drop_syn[] = {
-        BPF_STMT (BPF_LD | BPF_B | BPF_ABS, offsetof (struct tcphdr, th_flags)),
-        BPF_JUMP (BPF_JMP | BPF_JSET | BPF_K, TH_SYN, 0, 1),
-        BPF_STMT (BPF_RET | BPF_K, 0),
-        BPF_STMT (BPF_RET | BPF_K, UINT32_MAX),
-    };
-    const struct sock_fprog filter = {sizeof drop_syn / sizeof *drop_syn, drop_syn};
+    if (!atomic_exchange (&self->draining, true)) {
+        MHD_quiesce_daemon (self->daemon);
+        listen (self->listener, 0);
+    }
+    while (!self->backlog_full) {
+        struct sockaddr_storage peer;
+        socklen_t len = sizeof peer;
+        const int fd = accept4 (self->listener, (struct sockaddr *)&peer, &len,
+                                SOCK_NONBLOCK | SOCK_CLOEXEC);
 
-    if (!atomic_exchange (&self->draining, true))
-        setsockopt (self->listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter,
-                    sizeof filter);
+        if (fd < 0) {
+            self->backlog_full = connect_to_self (self->port);
+            break;
+        }
+        MHD_add_connection (self->daemon, fd, (struct sockaddr *)&peer, len);
+    }
     return self->active;
 }
 
@@ -390,7 +434,9 @@ bool server_destroy (server_t **self_p)
     pthread_mutex_lock (&self->lock);
     self->stopping = true;
     pthread_mutex_unlock (&self->lock);
-    int fd = self->daemon ? MHD_quiesce_daemon (self->daemon) : -1;
+    int fd = self->draining ? self->listener
+             : self->daemon ? MHD_quiesce_daemon (self->daemon)
+                            : -1;
     if (!thread_pool_stop (self->threads, STOP_TIMEOUT))
         return false;
     if (self->daemon)

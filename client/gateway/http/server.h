@@ -40,7 +40,8 @@ typedef struct server_options {
 server_t *server_new (const server_options_t *options, dfs_error_t *err);
 uint16_t server_port (const server_t *self);
 /* From now on, ignores connection attempts, which clients then repeat, and closes each
- * connection after its next reply. Returns the number of unfinished requests. */
+ * connection after its next reply. Returns the number of unfinished requests. The
+ * server must listen on all addresses. */
 unsigned server_drain (server_t *self);
 /* Stops accepting connections, waits a few seconds for running requests, and frees the
  * server. Returns false if a handler is still running; the program should then call
