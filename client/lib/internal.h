@@ -195,6 +195,8 @@ dfs_t *client_open_broker (const dfs_options_t *options, const char *broker,
 const struct sock_identity *client_identity (const dfs_t *dfs);
 /* Requests the status. The caller frees *REPLY, whose body is a ClusterStatusReply. */
 int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err);
+/* Requests the gateways and their public URLs. The caller frees *REPLY. */
+int client_gateways_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err);
 /* Records EVENT for the scheduled backup NAME, which is overdue after MAX_AGE_NS
  * without a success. If that is 0, the backup must be scheduled already, or the result
  * is DFS_ENOENT. ERROR explains a failure. The texts may have any bytes, and are cut to

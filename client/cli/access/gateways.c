@@ -6,12 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/session/client.h"
+#include "client/lib/internal.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
 #include "common/net/resolve.h"
 #include "common/net/tcp_probe.h"
-#include "msgs/transport/envelope.h"
 
 enum { PROBE_MS = 2000 };
 
@@ -56,14 +55,9 @@ static void set_url (char **setting, const char *url)
 
 int gateways_fetch (dfs_t *dfs, cluster_t *cluster, dfs_error_t *err)
 {
-    Dfs__Users body = DFS__USERS__INIT;
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    Dfs__Envelope *reply = NULL;
+    const int rc = client_gateways_reply (dfs, &reply, err);
 
-    message_set (&body, gateways, true);
-    message_set (&body, from, INT32_MAX); /* an older broker lists no user either */
-    env.body_case = DFS__ENVELOPE__BODY_USERS;
-    env.users = &body;
-    const int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && reply->body_case == DFS__ENVELOPE__BODY_USERS_REPLY) {
         const Dfs__UsersReply *list = reply->users_reply;
 

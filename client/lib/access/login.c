@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "msgs/auth/token.h"
+#include "msgs/transport/envelope.h"
 
 static int request_token (dfs_t *dfs, const char *gateway, const char *link,
                           dfs_login_t *login, dfs_error_t *err)
@@ -51,6 +53,18 @@ int dfs_login_take (dfs_t *dfs, const char *gateway, const char *token,
                     dfs_login_t *login, dfs_error_t *err)
 {
     return request_token (dfs, gateway, token, login, err);
+}
+
+int client_gateways_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err)
+{
+    Dfs__Users body = DFS__USERS__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+
+    message_set (&body, gateways, true);
+    message_set (&body, from, INT32_MAX); /* an older broker lists no user either */
+    env.body_case = DFS__ENVELOPE__BODY_USERS;
+    env.users = &body;
+    return client_query (dfs, &env, reply, err);
 }
 
 int dfs_logout (dfs_t *dfs, const char *token, dfs_error_t *err)
