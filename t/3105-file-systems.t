@@ -5,6 +5,7 @@ test_description="Deleted files free their space on ext4, XFS, btrfs and a file 
 . "${srcdir:-.}/t/lib/cluster.sh"
 mounts_prereq
 skip_all_without XFS_BTRFS
+cleanup mounts_down
 
 seed=${SPACE_SEED:-$$} rounds=2
 test -z "${DFS_LONG-}" || rounds=20
@@ -16,16 +17,16 @@ new_file_system () {
 # Each worker stores every chunk. w4 can neither preallocate nor punch holes.
 create_cluster () { # SIZE
     dfs-cluster init "$PWD/c" --base-port 0 --workers 4 --replicas 4 --inline-max 0 &&
-        sed -i "s/history = .*/history = 1s\n    reclaim-grace = 1s/" c/cluster.cfg && patient c/cluster.cfg || return
+        sed -i "s/history = .*/history = 1s\n    upload-timeout = 3s\n    reclaim-grace = 3s/" c/cluster.cfg && patient c/cluster.cfg || return
     for disk in w1:ext4 w2:xfs w3:btrfs w4:ext4; do
         data=$PWD/c/data/${disk%:*}
         mv "$data" label && new_file_system "${disk#*:}" "$1" "$data" && cp -a label/. "$data" && rm -r label || return
     done
     export DFS_CONFIG="$PWD/c/cluster.cfg"
-    rm -rf files && mkdir files && start && dfs-client mkdir /files
+    rm -rf files && mkdir files && dfs-cluster start "$PWD/c" b1 && start && dfs-client mkdir /files
 }
 start () {
-    dfs-cluster start "$PWD/c" b1 w1 w2 w3 &&
+    dfs-cluster start "$PWD/c" w1 w2 w3 &&
         BADDISK_NO_FALLOCATE=1 LD_PRELOAD=$builddir/t/lib/baddisk.so ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 \
             dfs-cluster start "$PWD/c" w4 && for worker in w1 w2 w3 w4; do wait_until 60 worker_is $worker up || return; done
 }
@@ -79,7 +80,8 @@ test_expect_success 'btrfs frees volumes whose chunks share allocations, as thos
     for n in $(seq 10 29); do store g$n 3145728 || return 1; done && dfs-cluster stop "$PWD/c" w3 &&
     for volume in c/data/w3/volumes/*.vol; do
         cp -p --reflink=never --sparse=never $volume c/data/w3/copy && mv c/data/w3/copy $volume || return 1
-    done && sync -f c/data/w3 && start && remove files/f?5 files/g?[1-9] && space_returns && intact
+    done && sync -f c/data/w3 && dfs-cluster start "$PWD/c" w3 &&
+    remove files/f?5 files/g?[1-9] && space_returns && intact
 '
 
 # draw SEED COUNT LIMIT: prints random numbers from 1 to LIMIT.
@@ -90,7 +92,7 @@ random_round () { # SEED
     for size in $(draw "$1" 8 9000000) $(draw "$1" 8 150000); do store "r$1-$size" "$size" || return; done
     random_file noise 1000 "$1" && find files -type f | sort | shuf --random-source=noise | tail -n +"$(draw "$1" 1 15)" >doomed || return
     # shellcheck disable=SC2046 # the names have no spaces
-    remove $(cat doomed) && sleep "$(draw "$1" 1 6)" && crash && space_returns
+    remove $(cat doomed) && sleep "$(draw "$1" 1 12)" && crash && space_returns
 }
 test_expect_success "random writes, deletions and kills leave no waste (SPACE_SEED=$seed)" '
     for round in $(seq $rounds); do random_round $((seed + round)) || return 1; done && store last 1 && intact &&
@@ -113,7 +115,7 @@ for type in ext4 xfs btrfs; do
     test_expect_success LONG "the store's crash and space tests pass on $type" '
         new_file_system $type 10G "$PWD/$type" &&
         for name in basic damage fault heal space tend; do
-            TMPDIR=$PWD/$type DFS_LONG= "$builddir/t/unit/worker/store/store_$name" || return 1
+            TMPDIR=$PWD/$type env -u DFS_LONG "$builddir/t/unit/worker/store/store_$name" || return 1
         done && umount $type
     '
 done

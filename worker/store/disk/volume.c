@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -19,6 +20,7 @@
 #define AHEAD_SHARE   256        /* … of the capacity */
 #define IDLE_TURNS    5          /* of the keeper, after which that space is returned */
 #define SMALL_COMMIT  (256 * KIB)
+#define MAP_BYTES     (32 * KIB) /* the blocks of a file include its map of extents */
 #define ZEROS_MAX     MIB
 #define ZEROS_FACTOR  4 /* zeros for each byte of the preceding small commits */
 
@@ -211,11 +213,22 @@ static volume_t *create (disk_t *self, dfs_error_t *err)
     return vol;
 }
 
+/* XFS also allocates ahead by itself, and never takes that back from a file on which
+ * fallocate was used. */
+static bool has_space_ahead (const volume_t *vol)
+{
+    struct stat st;
+
+    return MAX (vol->allocated, vol->zeroed) > vol->end ||
+           (vol->idle_turns <= IDLE_TURNS && fstat (vol->fd, &st) == 0 &&
+            (uint64_t)st.st_blocks * 512 > vol->end - vol->punched + MAP_BYTES);
+}
+
 void volume_trim (disk_t *self, volume_t *vol)
 {
     vol->small_run = 0;
-    if (MAX (vol->allocated, vol->zeroed) <= vol->end ||
-        disk_writable (self, NULL) < 0 || volume_check (self, vol, true, NULL) < 0 ||
+    if (!has_space_ahead (vol) || disk_writable (self, NULL) < 0 ||
+        volume_check (self, vol, true, NULL) < 0 ||
         !volume_use (self, vol->number, NULL))
         return;
     if (io_ftruncate (vol->fd, vol->end, NULL) == 0) /* a hint: a start cuts it, too */

@@ -72,13 +72,18 @@ static void leave_sparse (disk_t *disk, unsigned live_percent)
                 wanted * 100 < held * live_percent && disk_writable (disk, NULL) == 0;
     dfs_error_t err = {0};
     int rc = roll ? volume_roll (disk, &err) : DFS_OK;
-    roll = roll && rc == DFS_OK;
-    if (roll)
+    /* The previous volume waits for the first batch of the new one. A crash or a full
+     * disk may have prevented that batch in an earlier turn. */
+    const bool push = disk->active && disk->n_volumes > 1 &&
+                      disk->active->inflight == 0 &&
+                      disk->active->number > disk->durable.volume &&
+                      disk_writable (disk, NULL) == 0;
+    if (push)
         commit_push (disk);
-    else if (rc < 0 && !error_passes (rc)) /* a full disk waits for holes */
+    if (rc < 0 && !error_passes (rc)) /* a full disk waits for holes */
         disk_fail (disk, rc, err.text);
     pthread_mutex_unlock (&disk->lock);
-    if (roll)
+    if (push)
         commit_drain (disk);
 }
 

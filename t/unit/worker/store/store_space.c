@@ -108,6 +108,29 @@ static void replaced_copies_give_their_space_back (void **state)
     storetest_end (&t);
 }
 
+static void compaction_continues_after_a_restart_with_an_empty_volume (void **state)
+{
+    (void)state;
+    storetest_t t;
+    dfs_error_t err;
+    init (&t);
+    storetest_open (&t);
+    for (uint64_t i = 0; i < 10; i++) {
+        assert_int_equal (storetest_put_wait (&t, i, 50 * KIB, 1), 0);
+        storetest_drop (&t, i, 50 * KIB);
+    }
+    storetest_wait_changes (&t, GONE, 10);
+    disk_t *disk = t.store->disks[0];
+    pthread_mutex_lock (&disk->lock);
+    assert_int_equal (volume_roll (disk, &err), 0);
+    pthread_mutex_unlock (&disk->lock);
+    reopen (&t, false);
+    assert_int_equal (store_reclaim (t.store, UINT64_MAX, &err), 0);
+    assert_int_equal (store_compact (t.store, 50, &err), 0);
+    assert_true (held (&t) < 50 * KIB);
+    storetest_end (&t);
+}
+
 /* Who reads the replaced copy reads on; its space comes back with the last of them. */
 static void a_replaced_copy_waits_for_its_readers (void **state)
 {
@@ -441,6 +464,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (replaced_copies_give_their_space_back),
+        cmocka_unit_test (compaction_continues_after_a_restart_with_an_empty_volume),
         cmocka_unit_test (a_replaced_copy_waits_for_its_readers),
         cmocka_unit_test (twins_of_one_batch_stay_until_another_follows),
         cmocka_unit_test (a_sparse_active_volume_is_left),
