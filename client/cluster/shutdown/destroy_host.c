@@ -219,7 +219,7 @@ static void remove_units (const removal_t *self, bool now)
             "set -ef; units='dfs-gateway@* dfs-link@* dfs-broker@* dfs-worker@*'; "
             "sync -f " UNITS "; systemctl stop $units; "
             "systemctl stop dfs-shutdown*; systemctl daemon-reload; "
-            "systemctl reset-failed $units; set +f; rm -f /run/dfs-*.disk*@*"),
+            "systemctl reset-failed $units"),
         0, NULL, self->err);
 }
 
