@@ -53,7 +53,7 @@ public_name () {
 }
 tls_gateway () {
     configure --gateways 2 && new_tls_key && renew &&
-        sed -i 's/^    g2$/&\n        bind = 127.0.0.1\n        certificate = keys/tls.pem\n        certificate-key = keys/tls.key/' c/cluster.cfg && launch
+        sed -i 's|^    g2$|&\n        bind = 127.0.0.1\n        certificate = keys/tls.pem\n        certificate-key = keys/tls.key|' c/cluster.cfg && launch
 }
 # The file has a valid certificate, but for another key, so the gateway keeps serving the expired one.
 renew_wrongly () {

@@ -49,8 +49,9 @@ acme_server () {
     local host
     echo '{"pebble": {"listenAddress": ":14000", "managementListenAddress": ":15000", "certificateValidityPeriod": 1728000,
         "certificate": "/shared/pebble.pem", "privateKey": "/shared/pebble.key"}}' >shared/pebble.json &&
-        printf '%s\n' '#!/bin/sh' 'exec curl -fsS -d "{\"host\": \"$2\", \"value\": \"$3\"}" http://dns:8055/set-txt' >shared/set-txt &&
-        chmod +x shared/set-txt &&
+        printf '%s\n' '#!/bin/sh' 'test $1 = present && action=set || action=clear' \
+            'exec curl -fsS -d "{\"host\": \"$2\", \"value\": \"$3\"}" http://dns:8055/$action-txt' >shared/set-txt &&
+        chmod +x shared/set-txt && dns_set dns 10.77.0.251 &&
         root_on dns 'set -e; cd /shared
             openssl req -x509 -newkey ed25519 -nodes -subj /CN=dns -addext subjectAltName=DNS:dns -keyout pebble.key -out pebble.pem
             systemd-run pebble-challtestsrv -http01 "" -https01 "" -tlsalpn01 ""
