@@ -83,8 +83,12 @@ test_expect_success SAMBA,SMB "$upgrades upgrades under SQLite and Samba cause n
     check load $seed $upgrades && samba_kill && umount -l /srv/office
 '
 
+test_expect_success 'the mount has logged no failure, except for reads that it has repeated' '
+    test_expect_code 1 grep -v "^replica_failed .*DFS_EUNAVAIL" mount.log
+'
+
 test_expect_success 'the mount keeps serving if the successor cannot start' '
-    test_must_be_empty mount.log && test_when_finished install_program &&
+    test_when_finished install_program &&
     rm bin/dfs-mount && refused "No such file" &&
     install_script "echo a library is missing >&2" && refused "a library is missing" &&
     install_script "kill -9 \$\$" && refused "without a message" && install_program &&

@@ -7,6 +7,7 @@
 #define CLIENT_LIB_HANDOVER_H
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "client/lib/internal.h"
 
@@ -32,7 +33,16 @@ typedef struct handover_field {
 #define HANDOVER(self, ...)                                                            \
     handover_fields (self, (handover_field_t[]){__VA_ARGS__, {0}})
 #define FIELD(name) ((handover_field_t){(void *)(uintptr_t)(&(name)), sizeof (name)})
-void handover_fields (handover_t *self, const handover_field_t *fields);
+
+static inline void handover_fields (handover_t *self, const handover_field_t *fields)
+{
+    for (; fields->size; fields++)
+        if (!self->loading)
+            fwrite (fields->at, fields->size, 1, self->stream);
+        else if (fread (fields->at, fields->size, 1, self->stream) != 1)
+            abort (); /* the format has changed without a new version */
+}
+
 /* These functions save and return their argument, or return the loaded value. A text
  * may be NULL, and the caller frees the returned copy. */
 uint64_t handover_number (handover_t *self, uint64_t number);
