@@ -121,8 +121,9 @@ test_expect_success fusermount3 'the owner and root can upgrade a private mount,
     $as_owner fusermount3 -u own
 '
 
-test_expect_success 'planted fault: the check of the locks fails if a restart replaces the upgrade' '
-    ! (export UPGRADE="mkdir planted && kill -9 $(mount_pid a); until ls a/log; do :; done" && check locks) 2>err &&
+test_expect_success 'planted fault: the check of the locks fails if the pause outlasts their lease' '
+    server=$(mount_pid a) &&
+    ! (export UPGRADE="kill -STOP $server; flock b/whole true; kill -CONT $server" && check locks) 2>err &&
     grep "a lock has lapsed" err
 '
 
