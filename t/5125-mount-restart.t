@@ -41,6 +41,7 @@ dirty no descriptor syncs a file that has lost data, and it replaces no other fi
 truncated a lost truncation or hole fails the close, and the old content stays
 mapped the pages of a mapping are stored, unless its lock has ended
 locked the holder of a lock and a waiter get EIO, and the lock ends with the close
+stuck a server is replaced although it cannot exit, because it waits for its own mount
 unlinked an unlinked file refuses its writer, and serves its reader
 END
 
@@ -88,7 +89,7 @@ test_expect_success 'kills under writers and SQLite lose nothing that was acknow
 '
 
 test_expect_success 'the search finds a mount that forgets its dirty files' '
-    "$builddir/t/lib/planted_mount" "$PWD/m" && test_when_finished "umount m" && mkdir m/planted &&
+    "$builddir/t/mount/planted_mount" "$PWD/m" && test_when_finished "umount m" && mkdir m/planted &&
     ! crash_search "$PWD/m" m/planted b/planted 2>err && grep "^AssertionError: violation: .* for lost data" err
 '
 

@@ -38,10 +38,10 @@ check_PROGRAMS += t/lib/badentry.so
 t_lib_badentry_so_SOURCES = t/lib/badentry.c
 t_lib_badentry_so_LDFLAGS = $(preload_flags)
 if FUSE
-check_PROGRAMS += t/lib/planted_mount
-t_lib_planted_mount_LDADD = $(client_dfs_mount_OBJECTS) $(client_dfs_mount_LDADD)
-t_lib_planted_mount_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=shared_adopt
-EXTRA_t_lib_planted_mount_DEPENDENCIES = client/dfs-mount$(EXEEXT)
+check_PROGRAMS += t/mount/planted_mount
+t_mount_planted_mount_LDADD = $(client_dfs_mount_OBJECTS) $(client_dfs_mount_LDADD)
+t_mount_planted_mount_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=shared_adopt
+EXTRA_t_mount_planted_mount_DEPENDENCIES = client/dfs-mount$(EXEEXT)
 endif
 check_PROGRAMS += t/mount/badfeed.so
 t_mount_badfeed_so_SOURCES = t/mount/badfeed.c

@@ -58,6 +58,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/system/fstab.c client/mount/system/fstab.h \
 	client/mount/system/install.c client/mount/system/install.h \
 	client/mount/system/mount_point.c client/mount/system/mount_point.h \
+	client/mount/system/process_end.c client/mount/system/process_end.h \
 	client/mount/system/service_manager.c client/mount/system/service_manager.h \
 	client/mount/change_feed.c client/mount/change_feed.h \
 	client/mount/system/upgrade_command.c client/mount/system/upgrade_command.h \

@@ -5,7 +5,6 @@
 #include "client/mount/supervisor.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -14,10 +13,10 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "client/mount/system/mount_point.h"
+#include "client/mount/system/process_end.h"
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
 #include "common/log.h"
@@ -25,11 +24,11 @@
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define RESUME       "DFS_MOUNT_RESUME" /* the role, the device and the shared memory */
-#define OWN_PROGRAM  "/proc/self/exe"
+#define RESUME      "DFS_MOUNT_RESUME" /* the role, the device and the shared memory */
+#define OWN_PROGRAM "/proc/self/exe"
 /* The first argument of a successor. dfs 0.4 rejects it instead of mounting again. */
 #define SUCCESSOR_FLAG "--continue-mount"
-#define CRASH_PERIOD (60 * SEC) /* the third crash in this time is the last */
+#define CRASH_PERIOD   (60 * SEC) /* the third crash in this time is the last */
 
 static const int stop_signals[] = {SIGTERM, SIGINT, SIGHUP, 0};
 static struct {
@@ -144,19 +143,6 @@ pid_t supervisor_spawn (const char *program, enum role role)
     free (environment[0]);
     free (environment);
     return pid;
-}
-
-/* Waits for the end of PID, or for input on A or B. Returns true if PID has ended. Only
- * for a child, it then sets *STATUS. */
-static bool wait_for_end (pid_t pid, int a, int b, int *status)
-{
-    const int fd = (int)syscall (SYS_pidfd_open, pid, 0);
-    struct pollfd fds[] = {{fd, POLLIN, 0}, {a, POLLIN, 0}, {b, POLLIN, 0}};
-
-    poll (fds, 3, fd < 0 ? 100 : -1);
-    close (fd);
-    const pid_t child = waitpid (pid, status, fds[0].revents ? 0 : WNOHANG);
-    return child == pid || fds[0].revents || (child < 0 && kill (pid, 0) < 0);
 }
 
 /* Sends the device through the channel, or receives it. */
@@ -290,7 +276,7 @@ static int supervise (pid_t server, int signals)
     int status = SIGKILL, other;
 
     for (bool ended = false; !ended;) {
-        ended = wait_for_end (server, signals, self.channel, &status);
+        ended = process_end_wait (server, signals, self.channel, &status);
         if (self.channel >= 0 && pass_device (false))
             notify_ready ();
         while (read (signals, &info, sizeof info) > 0)
@@ -432,7 +418,7 @@ static void *replace_supervisor (void *arg)
         const pid_t pid = shared->supervisor;
         int status = SIGKILL;
 
-        while (!wait_for_end (pid, -1, -1, &status))
+        while (!process_end_wait (pid, -1, -1, &status))
             continue;
         if (status != SIGKILL) /* the next one may fail too */
             sleep (1);

@@ -38,10 +38,10 @@ def find(mount: str, supervisor: bool) -> int:
     return 0
 
 
-def kill(mount: str = str(A), supervisor: bool = False) -> None:
+def kill(mount: str = str(A), supervisor: bool = False, number: int = signal.SIGKILL) -> None:
     """Returns when the replacement serves."""
     old = until(lambda: find(mount, supervisor))
-    os.kill(old, signal.SIGKILL)
+    os.kill(old, number)
     until(lambda: find(mount, supervisor) not in (0, old))
     os.listdir(mount)
 
@@ -153,7 +153,8 @@ def locked() -> None:
         os.listdir(A)  # the mount reads its requests in order
         kill()
         fails(waiting.result)
-    for fd, path, lock in (whole, A / "whole", fcntl.flock), (part, B / "part", fcntl.lockf):
+    locks: list[tuple[int, Path, Callable[[Any, int], Any]]] = [(whole, A / "whole", fcntl.flock), (part, B / "part", fcntl.lockf)]
+    for fd, path, lock in locks:
         with open(path, "r+") as successor:
             with contextlib.suppress(BlockingIOError):
                 lock(successor, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -166,6 +167,31 @@ def locked() -> None:
     print(f"the locks were free after {time.monotonic() - started:.2f} s")
     assert time.monotonic() - started < 20 or not os.environ.get("FAULT_TIMED")
     fcntl.flock(waiter, fcntl.LOCK_EX)
+
+
+def stuck() -> None:
+    """A lock makes the mount drop the pages of a file, of which one waits for a stopped worker."""
+    def waits_for_page(pid: int) -> bool:
+        with contextlib.suppress(OSError):
+            return any(word in path.read_text() for path in Path(f"/proc/{pid}/task").glob("*/wchan") for word in ("folio", "page"))
+        return False
+
+    worker = int(Path("c/run/w1.pid").read_text().split()[0])
+    for number in signal.SIGKILL, signal.SIGABRT:
+        (B / number.name).write_bytes(os.urandom(300000))
+        fd, server = os.open(A / number.name, os.O_RDONLY), find(str(A), False)
+        with ThreadPoolExecutor() as pool:
+            os.kill(worker, signal.SIGSTOP)
+            try:
+                pool.submit(os.read, fd, 1)
+                until(lambda: waits_for_page(os.getpid()))
+                locking = pool.submit(fcntl.flock, fd, fcntl.LOCK_SH)
+                until(lambda: waits_for_page(server))
+                kill(number=number)
+            finally:
+                os.kill(worker, signal.SIGCONT)
+            fails(locking.result)
+        until(lambda: not Path(f"/proc/{server}").exists())
 
 
 def unlinked() -> None:

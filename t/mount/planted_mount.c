@@ -5,12 +5,12 @@
 
 #include "client/mount/state/handles.h"
 
-void __real_shared_adopt (void);
-void __wrap_shared_adopt (void);
+void real_adopt (void) __asm__("__real_shared_adopt");
+void wrap_adopt (void) __asm__("__wrap_shared_adopt");
 
-void __wrap_shared_adopt (void)
+void wrap_adopt (void)
 {
-    __real_shared_adopt ();
+    real_adopt ();
     saved_file_t **files = shared_list (SHARED_FILE);
     for (size_t i = 0; files[i]; i++)
         files[i]->committed = files[i]->changes;
