@@ -5,7 +5,7 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/access_keys.c client/tool/access_keys.h \
 	client/tool/anonymous.c client/tool/anonymous.h \
 	client/tool/bucket_remove.c client/tool/bucket_remove.h \
-	client/tool/certificate.c client/tool/certificate.h \
+	client/tool/tls/certificate.c client/tool/tls/certificate.h \
 	client/tool/credentials.c client/tool/credentials.h \
 	client/tool/buckets.c client/tool/buckets.h \
 	client/tool/command/abbreviations.c \

@@ -6,7 +6,7 @@
 #define CLIENT_CLUSTER_SERVICE_TLS_FILES_H
 
 #include "client/cluster/exchange/exchange.h"
-#include "client/tool/certificate.h"
+#include "client/tool/tls/certificate.h"
 
 /* Reads and checks a pair that is to replace another. PAIR needs certificate_clear. */
 int tls_files_accept (certificate_t *pair, const char *chain, const char *key,

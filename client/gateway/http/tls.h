@@ -6,7 +6,7 @@
 
 #include <gnutls/abstract.h>
 
-#include "client/tool/certificate.h"
+#include "client/tool/tls/certificate.h"
 #include "msgs/health/condition.h"
 
 /* Reads the files of NODE, if it has any, and returns 1 if they have changed. After an

@@ -2,8 +2,8 @@
 /* Reads a gateway's TLS certificate and key, and proves with a handshake in memory that
  * GnuTLS can serve them. dfs-gateway and dfs-cluster accept no pair in any other way.
  * The module has no state, and any thread may call it. */
-#ifndef CLIENT_TOOL_CERTIFICATE_H
-#define CLIENT_TOOL_CERTIFICATE_H
+#ifndef CLIENT_TOOL_TLS_CERTIFICATE_H
+#define CLIENT_TOOL_TLS_CERTIFICATE_H
 
 #include <gnutls/gnutls.h>
 #include <time.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Converts both files to plain PEM first, so that the handshake tests exactly the text
  * that a gateway serves. */
-#include "client/tool/certificate.h"
+#include "client/tool/tls/certificate.h"
 
 #include <gnutls/x509.h>
 #include <openssl/err.h>
