@@ -223,6 +223,10 @@ static bool twins_stay (void)
     assert_int_equal (storetest_wait (&t, first), 0);
     for (int i = 0; i < 2; i++)
         assert_int_equal (storetest_wait (&t, cookies[i]), 0);
+    /* XFS allocates ahead. The keeper would write a batch before it trims that. */
+    pthread_mutex_lock (&disk->lock);
+    volume_trim (disk, disk->active);
+    pthread_mutex_unlock (&disk->lock);
     uint64_t both = held (&t);
     bool last = disk->next_batch == 3;
     assert_true (both > 2 * MIB || !last);
