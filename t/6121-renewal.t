@@ -49,6 +49,13 @@ test_expect_success 'apply deploys files that were replaced by hand only if they
     cmp hook.pem h2/keys/tls-g2.pem && cp third.key h4/keys/tls-g2_secret && admin apply "$S" && serves 2 third
 '
 
+test_expect_success 'deploy fetches no key through a link, and --force replaces a newer certificate' '
+    install_from 2 renew linked && mv h2/keys/tls-g2_secret outside && ln -s "$PWD/outside" h2/keys/tls-g2_secret &&
+    touch -d "1 hour ago" h4/keys/tls-g2* && test_must_fail admin deploy "$S" 2>err && grep "is newer" err &&
+    cmp third.key h4/keys/tls-g2_secret && install_from 2 renew discarded &&
+    admin apply --force "$S" && serves 2 third && cmp third.key h4/keys/tls-g2_secret
+'
+
 test_expect_success 'host replace warns of a missing name, and so does the health' '
     install_from 2 renew last && admin host replace "$S" 10.88.0.2 10.88.0.5 2>err &&
     grep "warning: .*not valid for 10.88.0.5" err && cmp last.pem h5/keys/tls-g2.pem &&

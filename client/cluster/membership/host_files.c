@@ -245,8 +245,9 @@ static int check_file (host_files_t *self, const char *name, long long seconds,
         (is_key ? !deploy_host_needs_key (self->nodes, self->host, slash + 1)
                 : slash && !deploy_host_needs_clusters (self->nodes, self->host)))
         return DFS_OK;
-    const int renewed =
-        tls_files_reconcile (cluster, self->host, name, self->dry_run, err);
+    const int renewed = self->force ? 0
+                                    : tls_files_reconcile (cluster, self->host, name,
+                                                           self->dry_run, err);
     if (renewed != 0)
         return renewed < 0 ? renewed : DFS_OK;
     if (is_key && deploy_is_master_key (cluster, slash + 1)) {

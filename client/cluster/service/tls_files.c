@@ -3,6 +3,8 @@
  * chain. It is therefore complete while the certificate file is still the old one. */
 #include "client/cluster/service/tls_files.h"
 
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -145,20 +147,35 @@ static const node_t *choose_gateway (nodes_t *nodes, json_t *request, dfs_error_
     return found;
 }
 
-/* The reply is empty if the gateway has no working certificate. */
+/* The reply is empty if the gateway has no working certificate. Links do not count: a
+ * node could point them at a key of root, which the deployment would then give it. */
 int tls_files_get (const exchange_host_t *host, json_t *request, json_t *reply,
                    dfs_error_t *err)
 {
     const node_t *node = choose_gateway (host->nodes, request, err);
     certificate_t pair = {0};
+    char paths[TLS_FILES][32];
+    int fds[TLS_FILES] = {-1, -1}, rc = DFS_OK;
     bool manual;
-    const int rc = node ? load (&pair, node->config, err) : err->code;
 
+    if (!node)
+        return err->code;
+    for (size_t i = 0; rc == 0 && i < TLS_FILES; i++) {
+        const cluster_gateway_t *files = &node->config->gateway;
+        fds[i] = io_open (i == TLS_KEY ? files->certificate_key : files->certificate,
+                          O_RDONLY | O_NOFOLLOW, 0, err);
+        rc = MIN (fds[i], 0);
+        snprintf (paths[i], sizeof paths[i], "/proc/self/fd/%d", fds[i]);
+    }
     if (rc == 0)
+        rc = certificate_read (&pair, paths[TLS_CHAIN], paths[TLS_KEY], err);
+    if (rc == 0 && (rc = certificate_check (&pair, err)) == 0)
         json_object_set_new (reply, "pair",
                              pack (&pair, installed_at (&pair, &manual)));
     certificate_clear (&pair);
-    return rc == DFS_EINVAL ? DFS_OK : rc;
+    io_close (fds[TLS_CHAIN]);
+    io_close (fds[TLS_KEY]);
+    return rc == DFS_EINVAL || rc == DFS_ELOOP ? DFS_OK : rc;
 }
 
 static int install (const nodes_t *nodes, const node_t *node, const certificate_t *pair,
