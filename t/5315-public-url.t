@@ -81,4 +81,9 @@ test_expect_success 'doctor finds public URLs that lead to the wrong service' '
     grep -x public-url findings && doctor 1 --timeout 60s && grep "another service responds" d.json
 '
 
+test_expect_success 'doctor tests a gateway behind a local proxy at the address to which it is bound' '
+    sed "s/^\( *\)g2\$/&\n\1    plain = yes\n\1    bind = 127.0.0.2/" original >c/cluster.cfg &&
+    dfs-cluster apply "$PWD/c" && wait_until 60 results_are ok ok ok ok && grep -F //127.0.0.2: d.json
+'
+
 test_done

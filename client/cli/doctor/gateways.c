@@ -55,16 +55,19 @@ static const char *probe_url (const checker_t *self, const char *base, bool web,
 static void check_endpoint (const checker_t *self, const cluster_node_t *node,
                             enum gateway_endpoint endpoint)
 {
-    char *url =
-        (node ? public_url_of_node : public_url) (self->cluster, node, endpoint, NULL);
+    cluster_node_t bound = node ? *node : (cluster_node_t){0};
+    const bool loopback = bound.bind && cluster_is_loopback (bound.bind);
+
+    if (loopback) /* as behind a proxy on the same host */
+        bound.host = bound.bind;
+    char *url = (node ? public_url_of_node : public_url) (self->cluster, &bound,
+                                                          endpoint, NULL);
     const bool web = endpoint == GATEWAY_WEB;
     char own[ADDRESS_TEXT];
     /* Only its own host reaches a gateway on the loopback address, or knows a port that
      * the kernel has assigned. */
     const bool skipped =
-        !url || (node &&
-                 (public_url_is_hidden (node) ||
-                  (node->bind && cluster_is_loopback (node->bind))) &&
+        !url || (node && (loopback || public_url_is_hidden (node)) &&
                  resolve_local (node->host, own, sizeof own, self->timeout_ms,
                                 &(dfs_error_t){0}) < 0);
     const char *problem = skipped ? NULL : probe_url (self, url, web, !node);
