@@ -35,6 +35,7 @@ test_expect_success 'a typo in the configuration names file and line, everywhere
     grep -q "bad.cfg:$line: .*replicsa" err &&
     test_expect_code 2 dfs-worker --config c/bad.cfg --node w1 --check 2>err &&
     grep -q "bad.cfg:$line:" err &&
+    sed "s/ host =/ hosts =/" c/cluster.cfg >c/bad.cfg && line=$(grep -n -m 1 " hosts =" c/bad.cfg | cut -d: -f1) &&
     test_expect_code 2 env DFS_CONFIG=c/bad.cfg dfs-client ls / 2>err &&
     grep -q "bad.cfg:$line:" err
 '
