@@ -85,6 +85,8 @@ enum {
     FEATURE_LOCK_READS = 5,      /* of a program: it answers Stat.lock */
     FEATURE_EARLY_REPLIES = 5,   /* followers send receipts for unsynced entries */
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */
+    FEATURE_MOUNT_PINGS = 5,     /* of a program: an idle mount pings the leader */
+    FEATURE_SPENT_LOGINS = 5,    /* the brokers record the use of a login link */
 };
 
 #endif

@@ -29,7 +29,7 @@ static bool is_live_mount (const links_t *links, const conn_t *conn, const char 
     char own[NAME_SIZE] = "";
 
     if (!conn->mount || conn->session->acts_for ||
-        (conn->session->level >= FEATURE_EARLY_REPLIES &&
+        (conn->session->level >= FEATURE_MOUNT_PINGS &&
          links_time_since (links, conn->session->last_seen) > SILENCE))
         return false;
     append_name (own, conn->mount->host.data, conn->mount->host.len);

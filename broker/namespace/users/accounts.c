@@ -183,7 +183,7 @@ int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err)
     if (accepts || step == DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD)
         rc = set_password (user.web, request->password, err);
     if (step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN && request->for_ns &&
-        op->ns->view.level >= FEATURE_ACCOUNT_STATE)
+        op->ns->view.level >= FEATURE_SPENT_LOGINS)
         rc = spend_link (op, &user, request, err);
     if (rc == 0 && (accepts || step == DFS__ACCOUNT_STEP__ACCOUNT_LOGIN ||
                     step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN))
