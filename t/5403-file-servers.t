@@ -15,7 +15,7 @@ alarm_says_down () { grep "file server .*/Büro %xff does not report.*FILE_SERVE
 test_expect_success 'only an administrator declares a server, whose mount must run with a mount key' '
     cluster_make c --brokers 3 --workers 1 --replicas 1 && patient &&
     printf "alarm\n    command = \"printenv DFS_ALARM_BODY >>alarms\"\n    delay = 1s\n" >>c/cluster.cfg &&
-    dfs-cluster start c && mount_key && mkdir "$dir" laptop own &&
+    dfs-cluster start c && mount_key && mkdir "$dir" laptop own saved && cp c/keys/user-machine* saved &&
     mount_at own user=mounter && mount_at laptop && mount_at "$dir" &&
     wait_until 60 servers add "$here/$dir/" && wait_until 60 state_is up &&
     test_expect_code 3 servers add "$here/typo" && test_expect_code 3 servers add "$here/own" &&
@@ -28,7 +28,8 @@ test_expect_success 'only an administrator declares a server, whose mount must r
 
 test_expect_success 'the audit log and an export name it, and an ordinary user sees no path' '
     dfs-client admin audit >out && grep "file-server add .*Büro" out &&
-    dfs-client admin settings export settings.json && grep "file servers.*Büro" settings.json &&
+    dfs-client admin settings export plain.json && test "$(json file_servers.0.key plain.json)" = mounter/machine &&
+    dfs-client admin settings export --secrets settings.json &&
     dfs-client admin user add anna --here && servers list --user anna >out && grep hidden out && files_lack Büro out
 '
 
@@ -54,6 +55,14 @@ test_expect_success 'neither the removal of its key nor a restart of all brokers
 test_expect_success 'retiring the server by its listed name ends the alarm' '
     servers remove "$(json 0.name list.json)" && wait_until 60 grep "is OK" c/alarms &&
     test_expect_code 3 servers remove "$here/$dir" && cluster_down c
+'
+
+test_expect_success 'a new cluster watches the server after an import that has its key' '
+    cluster_make new --workers 1 --replicas 1 && patient && dfs-cluster start new &&
+    dfs-client admin settings import plain.json 2>err && grep "Büro.*its key is missing" err &&
+    dfs-client admin settings import settings.json && state_is down &&
+    dfs-client admin settings import settings.json >out && grep "changed 0 settings" out &&
+    cp saved/* new/keys && mount_at "$dir" && wait_until 60 state_is up && umount "$dir" && cluster_down new
 '
 
 test_done

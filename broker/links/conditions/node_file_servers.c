@@ -70,7 +70,8 @@ int node_file_servers_admit (const links_t *links, arena_t *arena,
         len--;
     append_name (name, request->name, len);
     request->name = arena_dup (arena, name, strlen (name) + 1);
-    request->user = find_key (links, name);
+    if (!request->user) /* an import names the key, because nothing is mounted yet */
+        request->user = find_key (links, name);
     return DFS_OK;
 }
 

@@ -79,6 +79,8 @@ char *settings_key_name (settings_job_t *self, const Dfs__User *key)
 {
     const Dfs__User *owner = map_get (self->principals, key->owner);
 
+    if (!key->owner)
+        return key->name;
     return settings_text (self, "%s/%s", owner ? owner->name : "",
                           names_short (key->name));
 }
@@ -149,6 +151,24 @@ static void read_principals (settings_job_t *self)
     map_destroy (&usages, NULL);
 }
 
+static void read_file_servers (settings_job_t *self)
+{
+    const Dfs__ClusterStatusReply *status =
+        settings_ask (self, message_new (self->arena, cluster_status),
+                      &dfs__cluster_status_reply__descriptor);
+    const Dfs__User *key;
+
+    for (size_t i = 0; i < status->n_file_servers; i++) {
+        Dfs__Doc__FileServer *to = ADD (self->now, file_servers, file_server);
+
+        to->name = status->file_servers[i]->name;
+        to->key = settings_text (self, "%s", "");
+        for (size_t cursor = 0; (key = map_next (self->principals, &cursor));)
+            if (!key->removed && strcmp (key->name, status->file_servers[i]->key) == 0)
+                to->key = settings_key_name (self, key);
+    }
+}
+
 void settings_read_cluster (settings_job_t *self)
 {
     Dfs__Doc__Settings *now = self->now = message_new (self->arena, doc__settings);
@@ -156,6 +176,7 @@ void settings_read_cluster (settings_job_t *self)
     settings_enter (self, "", "");
     now->dfs_settings = SETTINGS_FORMAT;
     read_principals (self);
+    read_file_servers (self);
     self->policies = settings_ask (
         self, MESSAGE (Admin, admin, .action = DFS__ADMIN_ACTION__ADMIN_POLICIES),
         &dfs__admin_reply__descriptor);

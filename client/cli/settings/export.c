@@ -108,18 +108,6 @@ static void add_omission (const char *text, void *arg)
     message_add (job->arena, job->now, omitted, settings_text (job, "%s", text));
 }
 
-/* A file server is bound to a running mount, which a new cluster does not have. */
-static void omit_file_servers (exporter_t *self)
-{
-    Dfs__Envelope *reply = NULL;
-
-    SETTINGS_TRY (&self->job, client_status_reply (self->job.dfs, &reply, &why));
-    for (size_t i = 0; reply && i < reply->cluster_status_reply->n_file_servers; i++)
-        omit (self, "file servers, which need 'admin file-server add' again",
-              reply->cluster_status_reply->file_servers[i]->name);
-    dfs__envelope__free_unpacked (reply, NULL);
-}
-
 static void list_omissions (exporter_t *self)
 {
     settings_job_t *job = &self->job;
@@ -134,7 +122,6 @@ static void list_omissions (exporter_t *self)
         add_omission ("owners, policies of files, object locks and public ACLs, which "
                       "need --entries",
                       job);
-    omit_file_servers (self);
     json_object_foreach (self->omitted, kind, row)
     {
         add_omission (settings_text (job, "%s (%lld, such as %s)", kind,

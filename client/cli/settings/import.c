@@ -94,6 +94,7 @@ static const struct {
     {import_credentials, false},
     {settings_import_key_limits, false},
     {settings_import_acls, false},
+    {settings_import_file_servers, false},
 };
 
 static void run_steps (settings_job_t *self, enum settings_pass pass)

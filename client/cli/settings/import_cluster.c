@@ -321,3 +321,31 @@ void settings_import_key_limits (settings_job_t *self)
             set_rate_limit (self, key->name, *wanted->rate_limit);
     }
 }
+
+/* --- file servers --- */
+
+/* A server that the cluster already watches keeps its key, which may be newer. */
+void settings_import_file_servers (settings_job_t *self)
+{
+    for (size_t i = 0; i < self->wanted->n_file_servers; i++) {
+        const Dfs__Doc__FileServer *wanted = self->wanted->file_servers[i];
+        Dfs__OpFileServer *request =
+            MESSAGE (OpFileServer, op_file_server, .name = wanted->name);
+        const Dfs__User *key;
+
+        if (SETTINGS_FIND (self->now, file_servers, wanted->name))
+            continue;
+        settings_enter (self, "file server ", wanted->name);
+        for (size_t cursor = 0; (key = map_next (self->principals, &cursor));)
+            if (!key->removed && (key->mount || key->admin) &&
+                strcmp (settings_key_name (self, key), wanted->key) == 0)
+                request->user = key->id;
+        if (request->user || self->pass != PASS_APPLY)
+            settings_change (self, "watch it", request);
+        else
+            tool_error (NULL,
+                        "%s: warning: its key is missing, so run 'dfs-client admin "
+                        "file-server add' when it is mounted again",
+                        self->place);
+    }
+}

@@ -104,7 +104,7 @@ char *settings_policy_name (settings_job_t *self, uint32_t id);
 uint32_t settings_policy_id (settings_job_t *self, const char *name);
 /* Returns true if the file carries this extended attribute of a directory. */
 bool settings_is_attribute (const char *name);
-/* Returns OWNER/NAME for a program key. */
+/* Returns OWNER/NAME for a program key, and NAME for a user. */
 char *settings_key_name (settings_job_t *self, const Dfs__User *key);
 /* Returns true for a user or a group of ALL, and for "everyone". */
 bool settings_has_holder (const Dfs__Doc__Settings *all, const char *name);
@@ -125,6 +125,7 @@ typedef void (settings_step_f) (settings_job_t *self);
 settings_step_f settings_import_policies, settings_import_retention,
     settings_import_accounts, settings_import_limits, settings_import_key_limits,
     settings_import_protection, settings_import_buckets, settings_import_dir_limits,
-    settings_import_grants, settings_import_entries, settings_import_acls;
+    settings_import_grants, settings_import_entries, settings_import_acls,
+    settings_import_file_servers;
 
 #endif
