@@ -258,7 +258,8 @@ static int finish_removal (disk_removal_t *self)
     if (status == 0) {
         call_host (self, "end"); /* this disk may be read-only */
         unlink (self->note);
-        tool_say ("%s no longer uses %s; you can unmount and erase the disk\n",
+        tool_say ("%s no longer uses %s; you can erase the disk once 'dfs-client "
+                  "status' reports ok\n",
                   self->name, self->path);
     }
     nodes_destroy (&nodes);
