@@ -70,6 +70,10 @@ test_expect_success 'a copy with the same ID, as from a recovery drill, cannot d
     mv h3/cluster.cfg.saved h3/cluster.cfg && client cat /file | cmp - file
 '
 
+test_expect_success '--here spares the administration directory of other hosts' '
+    destroy_fails "nodes that would remain" --here && test -e h3/keys/user-admin_secret
+'
+
 test_expect_success 'destroy continues after kill -9, and names the host that it could not clear' '
     FATAL=\"delete\" test_expect_code 137 admin destroy --confirm site && test ! -e h1/run/b1.ready &&
     odd=h1/data/w1/$(printf "caf\351 ü") && touch "$odd" &&

@@ -26,7 +26,9 @@ test_expect_success FUSE 'a mount prevents the removal' '
 test_expect_success 'a disk that is not mounted prevents the removal' '
     dfs-cluster stop c && mv disk/w1 away && test_expect_code 1 dfs-cluster destroy --confirm c c 2>err &&
     grep "w1 had data, but is not mounted" err && mv away disk/w1 && test -e disk/w2/dfs-mark &&
-    touch disk/w1/notes.txt ssd/other && ln -s "$PWD/copy" disk/w1/volumes/link
+    mv c/data/b1/journal moved && ln -s "$PWD/moved" c/data/b1/journal && touch c/data/b1/locations.csv &&
+    dfs-cluster destroy c >out && grep "would keep .*/moved, the target" out && grep "would keep .*/locations.csv" out &&
+    rm c/data/b1/locations.csv && touch disk/w1/journal ssd/other && ln -s "$PWD/copy" disk/w1/volumes/link
 '
 
 # Each run deletes a few more entries than the one before.
@@ -38,7 +40,7 @@ test_expect_success STRACE 'the command continues after kill -9 between its dele
 '
 
 test_expect_success 'only the files of other programs and the administration directory remain' '
-    dfs-cluster destroy --confirm c c && test "$(find disk ssd ! -type d | xargs)" = "disk/w1/notes.txt ssd/other" &&
+    dfs-cluster destroy --confirm c c && test "$(find disk ssd ! -type d | xargs)" = "disk/w1/journal ssd/other" &&
     test ! -e c/data && test -e copy/cluster.cfg && test -e c/keys/user-admin_secret && grep "removed from all hosts" c/destroy.log
 '
 

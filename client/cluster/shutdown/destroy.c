@@ -160,9 +160,27 @@ static bool is_in_use (const destroy_t *self, const char *begun)
     return mounts > 0 || (mounts < 0 && self->running && access (begun, F_OK) < 0);
 }
 
+/* With --here, the cluster may live on, and DIR may have the only copy of its keys. */
+static void guard_admin_key (destroy_t *self)
+{
+    const nodes_t *nodes = self->nodes;
+    char *key = node_path (nodes->cluster->keys_dir, "user-admin", "_secret");
+    bool elsewhere = false;
+
+    for (size_t i = 0; !elsewhere && i < nodes->n; i++)
+        elsewhere = !node_runs_here (nodes->cluster, nodes->all[i].config->host);
+    if (elsewhere && access (key, F_OK) == 0)
+        record (self, key, NULL,
+                "this key administers nodes that would remain: omit --here to remove "
+                "the whole cluster, or copy the directory first");
+    free (key);
+}
+
 static int destroy (destroy_t *self, const char *name, const char *begun)
 {
     run_step (self, "plan");
+    if (self->here && self->nodes && !self->force)
+        guard_admin_key (self);
     if ((is_in_use (self, begun) || self->incomplete) && !self->force) {
         tool_error (NULL,
                     "nothing was changed: resolve these problems, or add --force");

@@ -27,13 +27,14 @@
 #define UNITS "/etc/systemd/system/"
 #define UNIT  "dfs-{broker,worker,gateway,link}@?*.service"
 
-static const char data_names[] =
-    "@(dfs-lock|dfs-mark.new|store-state|volumes|index?(-bad|-location)|probe|try|"
-    "spare|"
+static const char worker_names[] =
+    "@(dfs-@(lock|mark.new)|store-state|volumes|index?(-bad|-location)|probe|try|spare|"
     "last-@(scrub|damage)|epoch|names?(.part|.previous)|bucket-@(index|claim)|"
-    "spool-+([0-9])|lock|journal|witness|namespace?(.damaged)|locations?(.*)|"
-    "drain|labeled-by-init|@(label|state|backup).copy|@(state|replay).part|"
-    "restore.@(part|ready|install)|previous.[0-9]*)?(.new)";
+    "spool-+([0-9])|drain|labeled-by-init)?(.new)";
+static const char broker_names[] =
+    "@(lock|dfs-mark.new|journal|witness|namespace?(.damaged)|locations|last-damage|"
+    "labeled-by-init|@(label|state|backup).copy|@(state|replay).part|"
+    "restore.@(part|ready|install)|previous.+([0-9]))?(.new)";
 static const char key_names[] = "@(@(broker|worker|user|tls)-*|cluster-hmac|master-key|"
                                 "encryption-seed|rescue-admin)"
                                 "?(.new)";
@@ -90,16 +91,20 @@ static void sweep (const removal_t *self, const char *dir, const char *pattern,
             fail_errno (self->err, "cannot read %s", dir);
         return;
     }
-    while (io_next_name (stream, &name, self->err) == 1)
+    while (io_next_name (stream, &name, self->err) == 1) {
         if (fnmatch ("@(.|..|lost+found|dfs-mark)", name, FNM_EXTMATCH) == 0)
             continue;
-        else if (fnmatch (pattern, name, FNM_EXTMATCH) == 0)
-            delete_entry (self, dir, name);
-        else if (report) {
-            char *path = node_path (dir, name, "");
+        const bool ours = fnmatch (pattern, name, FNM_EXTMATCH) == 0;
+        char *path = node_path (dir, name, ""), target[PATH_MAX] = "";
+
+        if (report && !ours)
             note (self, "keeps", path, "");
-            free (path);
-        }
+        else if (report && readlink (path, target, sizeof target - 1) > 0)
+            note (self, "keeps", target, ", the target of a symbolic link");
+        if (ours)
+            delete_entry (self, dir, name);
+        free (path);
+    }
     if (self->deleting && io_fsync (dirfd (stream), self->err) == 0 && last) {
         delete_entry (self, dir, last);
         io_fsync (dirfd (stream), self->err);
@@ -116,8 +121,8 @@ static char *absolute (const removal_t *self, const char *path)
 
 static void remove_labeled (const removal_t *self, const char *dir, const mark_t *mark)
 {
-    char *path =
-        node_path (dir, strcmp (mark->role, "broker") ? "dfs-lock" : "lock", "");
+    const bool broker = strcmp (mark->role, "broker") == 0;
+    char *path = node_path (dir, broker ? "lock" : "dfs-lock", "");
     const char *index = json_string_value (json_object_get (self->indexes, mark->node));
     char *indexes = index ? absolute (self, index) : NULL, pattern[48];
     const int lock = self->deleting ? io_lock (path, NULL) : DFS_ENOENT;
@@ -131,7 +136,7 @@ static void remove_labeled (const removal_t *self, const char *dir, const mark_t
         sweep (self, indexes, pattern, NULL, false);
     }
     note (self, "deletes", "the data in ", dir);
-    sweep (self, dir, data_names, "dfs-mark", true);
+    sweep (self, dir, broker ? broker_names : worker_names, "dfs-mark", true);
     if (lock >= 0)
         close (lock);
     free (indexes);
