@@ -43,11 +43,12 @@ no_errors () { test_must_be_empty smb.errors && test_must_be_empty s3.errors && 
 # in_mid_upload COMMAND…: runs the command between two slices of a large upload of the browser.
 in_mid_upload () { touch hold && wait_until 30 test -e held && "$@" && rm hold held; }
 
-# One SMB connection has a file open from open_document until close_document.
+# One SMB connection has a file open from open_document until close_document. The timeout of smbclient
+# includes the time in which it waits for its input.
 open_document () { # NAME
     head -c 20M /dev/urandom >document && rm -f resume || return
     { head -c 18M document && wait_until 900 test -e resume >&2 && tail -c 2M document; } |
-        ws smbclient //files/office -t 120 -U anna%smb-anna -c "put - $1" &
+        ws smbclient //files/office -t 900 -U anna%smb-anna -c "put - $1" &
     saver=$!
     wait_until 30 root_on files test -s "/srv/office/files/$1"
 }
