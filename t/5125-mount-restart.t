@@ -71,6 +71,18 @@ test_expect_success 'the third crash in a minute leaves a dead mount' '
     ! ls m 2>err && grep "not connected" err && umount m
 '
 
+test_expect_success 'a close by nfs-ganesha does not hide a loss from the next fsync' '
+    mount_at m ganesha && test_when_finished "umount m && wait_until 60 has_ended m" &&
+    perl -MIO::Handle -e "open F, q(>m/unstable); syswrite F, q(lost) or die; kill KILL => shift;
+        1 while syswrite F, q(lost); close F and die;
+        open F, q(>>m/unstable) or die; syswrite F, q(more) or die; F->sync and die q(synced)" $(mount_pid m)
+'
+
+test_expect_success 'a replacement searches for no library in its own mount' '
+    ln -s m/lib libraries && LD_LIBRARY_PATH=$PWD/m:$PWD/libraries:${LD_LIBRARY_PATH-} dfs-mount "$PWD/m" &&
+    mount_crash m && cat m/open && umount m && wait_until 60 has_ended m
+'
+
 test_expect_success 'a mount works under a limit on the size of files' '
     prlimit --fsize=4096 dfs-mount "$PWD/m" && cat m/open && umount m && wait_until 60 has_ended m
 '

@@ -133,11 +133,21 @@ test_expect_success 'the command reports a server that is killed while its succe
     install_program && wait_until 60 dfs-mount --upgrade a && wait_until 60 runs_installed a
 '
 
-test_expect_success STRACE 'a successor that is killed after it has taken over is restarted' '
+# kill_successor SYSCALLS N CASE: the successor dies at the Nth of these calls.
+kill_successor () {
     printf "%s\n" "#!/bin/sh" "cp \"$builddir/client/dfs-mount\" bin/new && mv bin/new bin/dfs-mount" \
-        "exec strace -D -o /dev/null -e trace=dup2,dup3 -e inject=dup2,dup3:signal=KILL bin/dfs-mount \"\$@\"" >script &&
-    install_program script && (export UPGRADE="! dfs-mount --upgrade a 2>err" && check interrupted) && grep "crashed" err &&
-    wait_until 60 runs_installed a && check locks
+        "exec strace -D -o /dev/null -e trace=$1 -e inject=$1:signal=KILL:when=$2 bin/dfs-mount \"\$@\"" >script &&
+        install_program script && (export UPGRADE="! dfs-mount --upgrade a 2>err" && check "$3") && grep "crashed" err &&
+        wait_until 60 runs_installed a
+}
+
+test_expect_success STRACE 'a successor that is killed after it has taken over is restarted' '
+    kill_successor dup2,dup3 1 interrupted && check locks
+'
+
+# The first writev answers INIT, and the second one follows the first file.
+test_expect_success STRACE 'a successor that is killed while it loads the state hides no lost lock' '
+    kill_successor writev 2 half_loaded
 '
 
 test_expect_success 'an upgraded mount ends cleanly' '

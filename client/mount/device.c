@@ -15,6 +15,9 @@
 
 #define WANTED     (FUSE_HANDLE_KILLPRIV_V2 | FUSE_PARALLEL_DIROPS)
 #define SAVED_SIZE (sizeof (saved_request_t) - sizeof (shared_record_t))
+/* libfuse cancels its threads while they read. AddressSanitizer would leave the guards
+ * of such a frame on the stack, and report them when the thread ends. */
+#define CANCELABLE __attribute__ ((no_sanitize_address))
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static map_t *unanswered; /* saved_request_t by the ID of the request */
@@ -101,9 +104,11 @@ static bool uses_lost_handle (const struct fuse_in_header *request)
 static void refuse (mount_t *mount, const struct fuse_in_header *request)
 {
     const uint64_t *fh = (const void *)(request + 1);
+    /* nfs-ganesha closes its cached descriptors, and tells no client about an error. */
+    const bool reports = request->opcode == FUSE_FSYNC ||
+                         (request->opcode == FUSE_FLUSH && !mount->ganesha);
 
-    if ((request->opcode == FUSE_FLUSH || request->opcode == FUSE_FSYNC) &&
-        handles_get (*fh)->writable && mount->incomplete)
+    if (reports && handles_get (*fh)->writable && mount->incomplete)
         incomplete_files_note_reported (mount->incomplete,
                                         node_of (mount, request->nodeid)->inode);
     if (device_is_release (request) && handles_get (*fh)->has_locked && mount->nodes)
@@ -112,7 +117,7 @@ static void refuse (mount_t *mount, const struct fuse_in_header *request)
     device_reply (mount, request, EIO, NULL, 0);
 }
 
-static ssize_t read_device (int fd, char *buf, size_t size)
+CANCELABLE static ssize_t read_device (int fd, char *buf, size_t size)
 {
     saved_request_t *saved = shared_alloc (sizeof *saved);
     char *start = (char *)saved + sizeof saved->record;
@@ -129,7 +134,7 @@ static ssize_t read_device (int fd, char *buf, size_t size)
     return n;
 }
 
-static ssize_t read_request (int fd, void *buf, size_t size, void *mount)
+CANCELABLE static ssize_t read_request (int fd, void *buf, size_t size, void *mount)
 {
     const struct fuse_in_header *request = buf;
 

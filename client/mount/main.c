@@ -33,6 +33,7 @@
 #include "client/mount/upgrade.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "msgs/path.h"
 
 /* Its macros would replace the names in common/log.h. */
 #include <syslog.h>
@@ -333,6 +334,29 @@ static void anchor_config (options_t *options)
         options->config = memory_printf ("%s/%s", cwd, path);
 }
 
+/* The loader of a replacement would wait forever for a directory in the mount. */
+static void anchor_library_path (const char *target)
+{
+    const char *old = getenv ("LD_LIBRARY_PATH");
+
+    if (!old || !*old)
+        return;
+    char *list = memory_strdup (old), *kept = memory_strdup ("");
+    for (char *rest = list, *entry; (entry = strsep (&rest, ":;"));) {
+        char *dir = *entry == '$' ? memory_strdup (entry)
+                                  : realpath (*entry ? entry : ".", NULL);
+        if (dir && !path_is_within (dir, target)) {
+            char *longer = memory_printf ("%s%s%s", kept, *kept ? ":" : "", dir);
+            free (kept);
+            kept = longer;
+        }
+        free (dir);
+    }
+    setenv ("LD_LIBRARY_PATH", kept, 1);
+    free (kept);
+    free (list);
+}
+
 int main (int argc, char **argv)
 {
     static options_t options;
@@ -355,6 +379,7 @@ int main (int argc, char **argv)
         if (options.permanent && geteuid () == 0)
             mount_point_protect (options.target);
         anchor_config (&options);
+        anchor_library_path (options.target);
         supervisor_start (); /* the threads of libdfs would not survive its forks */
     } else if (*shared_header ()->config)
         options.config = shared_header ()->config;

@@ -48,6 +48,7 @@ static void lose_file (const mount_t *mount, node_t *node, const char *reason)
 
     mount->dfs_options->log (LOG_ERROR, line, mount->dfs_options->log_arg);
     node_table_retire (mount->nodes, node);
+    node->has_lost_handles = true;
     free (line);
     free (path);
 }
@@ -130,8 +131,11 @@ static bool restore_handle (recovery_t *self, saved_handle_t *saved)
 
     if (saved->lost || !request.node || (self->offline && request.node->origin.time_id))
         return false;
+    /* An interrupted upgrade can leave a second record of a lost file, which is clean.
+     */
     if (saved->kind == HANDLE_FILE)
-        return restore_file_handle (self, request.node, saved);
+        return !request.node->has_lost_handles &&
+               restore_file_handle (self, request.node, saved);
     if (saved->kind == HANDLE_STATS)
         return (saved->object = stats_render (self->mount)) != NULL;
     return succeeded (self, saved->kind == HANDLE_HISTORY

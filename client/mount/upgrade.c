@@ -23,13 +23,11 @@
 #include "common/units.h"
 
 #define START_TIMEOUT (60 * SEC)
-#define PAUSE_MIN                                                                      \
-    (250 * MS) /* the wait for running requests doubles up to PAUSE_MAX                \
-                */
-#define PAUSE_MAX (16 * SEC)
-#define SAVED_MAX (15 * SEC) /* of the 20 seconds for which the locks stay valid */
-#define TICK_MS   100
-#define ATTEMPTS  50
+#define PAUSE_MIN     (250 * MS) /* each wait for running requests is twice as long */
+#define PAUSE_MAX     (16 * SEC)
+#define SAVED_MAX     (15 * SEC) /* of the 20 seconds for which the locks stay valid */
+#define TICK_MS       100
+#define ATTEMPTS      50
 
 typedef struct upgrade {
     mount_t *mount;

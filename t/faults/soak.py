@@ -9,18 +9,20 @@ import time
 from pathlib import Path
 
 from case import conclude, copy_template, describe, start_workload
-from cluster import BROKERS, WORKERS, Violation, note, require
+from cluster import BROKERS, WORKERS, Mount, Violation, note, require
 from disk_case import DiskCase
 from workload import lengthen_log
 
 SPARED = ["b1", "w1", "g1", "mount", "early"]
 # The permitted growth from the second to the last quarter of the run. Pools of connections fill during the first one.
-SLACK = {"RssAnon": 8192, "Threads": 2, "descriptors": 8}
+SLACK = {"RssAnon": 8192, "RssShmem": 2048, "Threads": 2, "descriptors": 8}
 
 
 def measure(node):
     process = Path(f"/proc/{node.pid()}")
-    status = dict(re.findall(r"(RssAnon|Threads):\s*(\d+)", (process / "status").read_text()))
+    status = dict(re.findall(r"(RssAnon|RssShmem|Threads):\s*(\d+)", (process / "status").read_text()))
+    if not isinstance(node, Mount):  # The value would include a database on tmpfs.
+        status["RssShmem"] = 0
     return {"descriptors": len(os.listdir(process / "fd")), **{key: int(value) for key, value in status.items()}}
 
 

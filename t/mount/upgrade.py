@@ -204,6 +204,19 @@ def interrupted() -> None:
         assert (OTHER / name).read_bytes() == b"data"
 
 
+def half_loaded() -> None:
+    """$UPGRADE kills a successor that has loaded a file, but not yet its lock."""
+    fd = create("half-loaded")
+    fcntl.flock(fd, fcntl.LOCK_EX)
+    upgrade()
+    try:
+        os.write(fd, b"data")
+    except OSError as error:
+        assert error.errno == errno.EIO
+    else:
+        raise AssertionError("the holder of a lost lock can write")
+
+
 def load() -> None:
     """Arguments: the seed and the number of upgrades."""
     rng = random.Random(ARGUMENTS[0])

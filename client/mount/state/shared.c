@@ -10,6 +10,9 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#endif
 
 #include "common/memory.h"
 
@@ -44,6 +47,10 @@ static void map_segment (size_t i, bool grow)
     if (memory == MAP_FAILED || i == sizeof segments / sizeof *segments)
         abort ();
     segments[i] = memory;
+#ifdef __SANITIZE_ADDRESS__ /* it has the only pointers to the handles that are open   \
+                             */
+    __lsan_register_root_region (memory, size);
+#endif
     if (!in_file)
         shared_header ()->partial = true;
 }
