@@ -89,6 +89,8 @@ test_expect_success 'the mount has logged no failure, except for reads that it h
 
 test_expect_success 'the mount keeps serving if the successor cannot start' '
     test_when_finished install_program &&
+    install_program && chown 1234 bin/dfs-mount && refused "another user owns .*/bin/dfs-mount," &&
+    install_program && chown 1234 bin && refused "another user owns .*/bin," && chown 0 bin &&
     rm bin/dfs-mount && refused "No such file" &&
     install_script "echo a library is missing >&2" && refused "a library is missing" &&
     install_script "kill -9 \$\$" && refused "without a message" && install_program &&

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "client/mount/handlers/lock_waiters.h"
@@ -51,11 +52,32 @@ static bool is_ending (const upgrade_t *self)
 
 /* --- starting the successor --- */
 
+/* Another user could have created the path of a deleted program again, as in /tmp. */
+static int check_owners (const char *program, dfs_error_t *err)
+{
+    struct stat st;
+    const uid_t trusted = stat ("/proc/self/exe", &st) == 0 ? st.st_uid : 0;
+    char path[PATH_MAX];
+
+    for (const char *end = program; *end;) {
+        end = strchrnul (end + 1, '/');
+        snprintf (path, sizeof path, "%.*s", (int)(end - program), program);
+        if (lstat (path, &st) < 0)
+            return fail_errno (err, "cannot run %s", program);
+        if (st.st_uid != 0 && st.st_uid != geteuid () && st.st_uid != trusted)
+            return fail (err, DFS_EPERM,
+                         "another user owns %s, and could replace the program", path);
+    }
+    return 0;
+}
+
 static int spawn_successor (upgrade_t *self)
 {
     shared_header_t *shared = shared_header ();
     int ends[2];
 
+    if (check_owners (shared->program, &self->err) < 0)
+        return self->err.code;
     shared->state_fd = memfd_create ("dfs-upgrade", MFD_CLOEXEC);
     self->state.stream = shared->state_fd < 0 ? NULL : fdopen (shared->state_fd, "w");
     if (!self->state.stream ||
