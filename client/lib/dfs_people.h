@@ -302,8 +302,8 @@ typedef struct dfs_login {
     uint64_t reserved[8];
 } dfs_login_t;
 /* Creates a token with which the user of DFS can log in at GATEWAY within 5 minutes. If
- * GATEWAY is NULL or "", the token is for the first gateway in the broker's
- * configuration. The token is meant for one use, which the gateway must enforce.
+ * GATEWAY is NULL or "", the token is for the first gateway that is known to be
+ * running. The token is meant for one use, which the gateway must enforce.
  * Program keys and handles from dfs_open_as cannot create tokens. */
 int dfs_login (dfs_t *dfs, const char *gateway, dfs_login_t *login, dfs_error_t *err);
 /* Exchanges the login TOKEN for a session token in *LOGIN, with which GATEWAY can act

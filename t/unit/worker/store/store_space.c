@@ -393,12 +393,13 @@ static void space_ahead_is_given_back (void **state)
         print_message ("# nothing is allocated ahead here: no room, or no way\n");
         return; /* a test that is skipped counts as failed */
     }
-    assert_true (disk->active->allocated > disk->active->end);
+    const bool ahead = !disk->copy_on_write;
+    assert_int_equal (disk->active->allocated > disk->active->end, ahead);
     char path[512];
     snprintf (path, sizeof path, "%s/volumes/00000001.vol", t.dirs[0]);
     struct stat st;
     assert_int_equal (stat (path, &st), 0);
-    assert_true ((uint64_t)st.st_size > disk->active->end);
+    assert_int_equal ((uint64_t)st.st_size > disk->active->end, ahead);
     uint64_t end = disk->active->end;
     for (int round = 0; round < 2; round++) {
         storetest_close (&t);
