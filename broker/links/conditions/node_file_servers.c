@@ -22,8 +22,7 @@ static void append_name (char name[NAME_SIZE], const void *text, size_t len)
         *c = '%';
 }
 
-/* An idle mount of a release without early replies sends no pings, so only its
- * connection counts. */
+/* An idle mount of an earlier release is silent, so only its connection counts. */
 static bool is_live_mount (const links_t *links, const conn_t *conn, const char *name)
 {
     char own[NAME_SIZE] = "";
