@@ -73,6 +73,7 @@ test_expect_success 'open files continue: unlinked, replaced, mapped, in a vault
 test_expect_success 'a listing continues, also with 32-bit offsets' '
     check listing && python3 "$srcdir/t/mount/upgrade.py" listing b a
 '
+test_expect_success 'the first read of a successor gets a new stream' 'check reads && test_must_be_empty mount.log'
 test_expect_success 'locks stay until their owners release them' 'check locks'
 test_expect_success 'waiters keep waiting, and can be interrupted' 'check waiters'
 test_expect_success 'a half-rewritten file is named, and not published' 'check rewrite'
@@ -83,8 +84,8 @@ test_expect_success SAMBA,SMB "$upgrades upgrades under SQLite and Samba cause n
     check load $seed $upgrades && samba_kill && umount -l /srv/office
 '
 
-test_expect_success 'the mount has logged no failure, except for reads that it has repeated' '
-    test_expect_code 1 grep -v "^replica_failed .*DFS_EUNAVAIL" mount.log
+test_expect_success 'the mount has logged no failure' '
+    test_must_be_empty mount.log
 '
 
 test_expect_success 'the mount keeps serving if the successor cannot start' '

@@ -100,6 +100,16 @@ def files() -> None:
     assert (MOUNT / "replaced").read_bytes() == b"new\n"
 
 
+def reads() -> None:
+    """Each read needs a worker, which has just had a stream to the previous process."""
+    data = random.randbytes(300_000)
+    (MOUNT / "streamed").write_bytes(data)
+    fd = os.open(MOUNT / "streamed", os.O_RDONLY)
+    for _ in range(10):
+        upgrade()
+        assert read_uncached(fd) == data
+
+
 def listing() -> None:
     """Reads one name at a time, and removes it, as rm does."""
     names = list("abcdef")

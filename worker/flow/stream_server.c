@@ -43,7 +43,8 @@ typedef struct reader {
     list_t node;   /* in `awake` */
     bool had_work; /* since the last tick */
     session_t *session;
-    bool full; /* its socket accepted nothing at the last attempt */
+    bool full;         /* its socket accepted nothing at the last attempt */
+    uint64_t event_at; /* of the last event of its connection */
 } reader_t;
 
 struct streams {
@@ -100,6 +101,18 @@ static void end_session (stream_server_t *self, reader_t *reader, int code)
     session_close (&reader->session, code);
     free (reader);
     atomic_store (&self->sessions_now, (unsigned)map_count (self->readers));
+}
+
+/* Returns false if the session has ended. */
+static bool check_reader (stream_server_t *self, reader_t *reader)
+{
+    int code = session_watch (reader->session, self->now);
+    if (code == DFS_ETIMEOUT)
+        log_info ("stream_stalled", "session=%016" PRIx64,
+                  session_id (reader->session));
+    if (code < 0)
+        end_session (self, reader, code);
+    return code == 0;
 }
 
 static void refuse (stream_server_t *self, const stream_order_t *order, size_t from,
@@ -185,7 +198,9 @@ static void handle_order (stream_server_t *self, const stream_order_t *order)
     }
     dfs_error_t err = {0};
     reader_t *reader = map_get (self->readers, order->session);
-    if (!reader)
+    /* ZeroMQ reports a disconnection before the socket shows it. Until the next tick,
+     * the stream may therefore belong to a client that has left. */
+    if (!reader || (self->now < reader->event_at + SEC && !check_reader (self, reader)))
         reader = open_for (self, order, &err);
     if (!reader) {
         log_warn ("stream_refused", "session=%016" PRIx64 " err=%d text=\"%s\"",
@@ -267,25 +282,16 @@ static bool pump (stream_server_t *self)
     return stream_turns_run (self->turns, BURST, send_frame, self);
 }
 
-/* Returns false if the session has ended. */
-static bool check_reader (stream_server_t *self, reader_t *reader)
-{
-    int code = session_watch (reader->session, self->now);
-    if (code == DFS_ETIMEOUT)
-        log_info ("stream_stalled", "session=%016" PRIx64,
-                  session_id (reader->session));
-    if (code < 0)
-        end_session (self, reader, code);
-    return code == 0;
-}
-
 static void take_monitor_events (stream_server_t *self)
 {
     struct epoll_event events[BURST];
     int n = epoll_wait (self->monitors, events, BURST, 0);
-    for (int i = 0; i < n; i++)
-        if (check_reader (self, events[i].data.ptr))
-            wake (self, events[i].data.ptr);
+    for (int i = 0; i < n; i++) {
+        reader_t *reader = events[i].data.ptr;
+        reader->event_at = self->now;
+        if (check_reader (self, reader))
+            wake (self, reader);
+    }
 }
 
 /* A sleeping reader may have expired, or its client may send an endless message. */

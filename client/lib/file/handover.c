@@ -98,10 +98,47 @@ int handover_session (handover_t *self, dfs_t *dfs, dfs_error_t *err)
     return 0;
 }
 
+static void begin_closing (op_t *op)
+{
+    op->patience_ns = op->dfs->timeout_ns;
+}
+
+static void close_old_streams (op_t *op, bool new_session)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Cancel everything = DFS__CANCEL__INIT;
+    zmq_msg_t msg;
+
+    env.version = 1;
+    env.has_session = true;
+    env.session = op->dfs->session;
+    env.body_case = DFS__ENVELOPE__BODY_CANCEL;
+    env.cancel = &everything;
+    zmq_msg_init_size (&msg, dfs__envelope__get_packed_size (&env));
+    dfs__envelope__pack (&env, zmq_msg_data (&msg));
+    if (new_session || conn_send (op->dfs->conn, &msg) < 0)
+        zmq_msg_close (&msg);
+}
+
+static void end_if_connected (op_t *op, uint64_t now)
+{
+    (void)now;
+    if (conn_up (op->dfs->conn))
+        op_end (op, 0, NULL, NULL, 0);
+}
+
+/* Closes the streams of the old process before the first Fetch is sent. A worker that
+ * has not yet seen their connections end would use them for the new reads. */
+static const op_kind_t closing_kind = {.begin = begin_closing,
+                                       .reconnected = close_old_streams,
+                                       .turn = end_if_connected,
+                                       .abort = abort_op};
+
 /* A second Hello on the connection replaces its session. The usual checks notice if the
  * lease has run out since the save, or if the old process has changed its session. */
 static void begin_resume (op_t *op)
 {
+    static op_t closing; /* a process resumes only one session */
     const handover_t *self = ((session_op_t *)op)->handover;
     dfs_t *dfs = op->dfs;
 
@@ -115,6 +152,7 @@ static void begin_resume (op_t *op)
     dfs->conn->heard_at = self->heard_at;
     dfs->conn->up = dfs->conn->greeted = false;
     dfs->conn->retry_at = dfs->conn->sock ? op->progress_at + dfs->conn->hello_wait : 0;
+    op_start (&closing, &closing_kind, dfs, NULL);
     if (self->holds)
         lock_table_keep_alive (dfs);
     op_end (op, 0, NULL, NULL, 0);
