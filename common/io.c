@@ -315,7 +315,7 @@ int io_size (int fd, uint64_t *size, dfs_error_t *err)
 static int write_over (const char *path, const void *data, size_t len, dfs_error_t *err)
 {
     uint64_t size = 0;
-    int fd = io_open (path, O_WRONLY, 0, err);
+    int fd = io_open (path, O_WRONLY | O_NOFOLLOW, 0, err);
     if (fd < 0)
         return fd;
     int rc = io_size (fd, &size, err);

@@ -259,6 +259,7 @@ static char *unpack (const host_files_t *files)
         "cp -fp \"$config\" \"$config.previous\"; "
         "mv -f \".deploy/$config\" \"$config\"; sync \"$keys\" .",
         enter, files->state, take_owner, take_keys, take_clusters);
+    script = host_files_as_dfs (cluster, script, false);
     char *command = remote_script (cluster, script);
 
     free (enter);
@@ -322,6 +323,8 @@ static int check_hosts (nodes_t *nodes, const deploy_plan_t *plan, host_files_t 
 {
     size_t n;
     char *list = keys_name (nodes->cluster) ? host_files_list (nodes->cluster) : NULL;
+    if (list)
+        list = host_files_as_dfs (nodes->cluster, list, !plan->dry_run);
     remote_t *all = hosts_script (nodes, list, &n);
     int refused = 0;
 

@@ -82,6 +82,23 @@ char *host_files_list (const cluster_t *cluster)
     return script;
 }
 
+char *host_files_as_dfs (const cluster_t *cluster, char *script, bool adopt)
+{
+    char *words[] = {tool_quoted (strrchr (cluster->path, '/') + 1),
+                     tool_quoted (relative (cluster, cluster->keys_dir)),
+                     tool_quoted (script), script};
+    char *text = memory_printf (
+        "as=; case $mode:$(stat -L -c %%U \"$dir\" 2>&1) in service:* | new:dfs) "
+        "(%s && cd \"$dir\" && chown -fhR dfs:dfs -- %s %s .deploy " HOST_CLUSTERS
+        "); as='setpriv --reuid dfs --regid dfs --init-groups' ;; esac; "
+        "exec $as sh -c %s",
+        adopt ? "true" : "false", words[0], words[1], words[2]);
+
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        free (words[i]);
+    return text;
+}
+
 /* --- questions to the cluster --- */
 
 static dfs_t *open_cluster (const cluster_t *cluster, dfs_error_t *err)

@@ -28,6 +28,9 @@ typedef struct host_files {
  * $state. The second does the same, and prints the input of host_files_check. */
 char *host_files_enter (const cluster_t *cluster);
 char *host_files_list (const cluster_t *cluster);
+/* Frees SCRIPT, and returns code that runs it as dfs in a service directory, so that
+ * root follows no link of a node. With ADOPT, dfs first gets the files of root. */
+char *host_files_as_dfs (const cluster_t *cluster, char *script, bool adopt);
 /* Fails if the deployment would destroy something newer. Erases the output in LISTED.
  */
 int host_files_check (host_files_t *self, remote_t *listed, dfs_error_t *err);
