@@ -84,6 +84,18 @@ test_expect_success 'init refuses a disk of fstab that is not mounted, unless th
     system_disk_is_empty && touch disks/3/w1.system-disk && dfs-cluster init refused --workers 1 --disks "$PWD/disks/3"
 '
 
+test_expect_success 'a worker writes nothing into a mount point without a label' '
+    new_cluster && dfs-cluster stop c && umount disks/1 && mkdir disks/1/w1 && dfs-cluster start c &&
+    wait_until 60 eval "dfs-broker --check-backup disks/2/w1/names | grep \" files=1\"" && dfs-cluster stop c &&
+    rmdir disks/1/w1 && attach 1
+'
+
+test_expect_success 'recover waits until the disk of the broker is mounted' '
+    rm -r c/data/b1 && sed -i "s|data/b1|../disks/3/b1|" c/cluster.cfg && umount disks/3 &&
+    test_must_fail dfs-cluster recover --apply c 2>err && grep "b1 would be on the system disk" err && test ! -e disks/3/b1 &&
+    attach 3 && dfs-cluster recover --apply c && dfs-client cat /0 | cmp - file
+'
+
 test_expect_success "the seed ${DISK_SEED:=1} meets both guards, removes a disk, and violates no rule" '
     search $DISK_SEED $steps : && grep "system disk" refusals && grep "would lose the replicas" refusals && test $removed -gt 0
 '

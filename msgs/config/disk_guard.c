@@ -54,6 +54,13 @@ bool disk_has_file (const char *dir, const char *name)
     return access (path, F_OK) == 0;
 }
 
+int disk_guard_labeled (const char *dir, dfs_error_t *err)
+{
+    return disk_has_file (dir, "dfs-mark")
+               ? DFS_OK
+               : fail_errno (err, "cannot find the disk label of %s", dir);
+}
+
 int64_t disk_drain_state (const char *dir, dfs_error_t *obstacle)
 {
     char *path = memory_printf ("%s/" DISK_DRAIN_STATE, dir), *end = NULL;

@@ -33,6 +33,8 @@ int disk_guard_record (const cluster_t *cluster, const cluster_node_t *node,
  * unknown. The text of OBSTACLE says why the drain cannot continue, or is empty. */
 int64_t disk_drain_state (const char *dir, dfs_error_t *obstacle);
 bool disk_has_file (const char *dir, const char *name);
+/* Fails if DIR has no label, because it may then be on the system disk. */
+int disk_guard_labeled (const char *dir, dfs_error_t *err);
 /* Returns DIR relative to the cluster's directory if it is inside, or else DIR. */
 const char *disk_portable_path (const cluster_t *cluster, const char *dir);
 

@@ -53,6 +53,11 @@ test_expect_success 'an edit that drops a disk does not reach the host, but disk
     dfs-cluster disk remove --apply office w1 /srv/a/w1 && root_on store1 umount /srv/a && reads_back && wait_until 60 healthy
 '
 
+test_expect_success 'host replace refuses a successor without the disks, and changes nothing' '
+    ws cp office/cluster.cfg saved && refused "/srv/x/w. would be on the system disk" host replace office store1 store2 &&
+    ws cmp saved office/cluster.cfg && root_on store2 test ! -e /srv/x
+'
+
 test_expect_success 'a new host needs the same disks, unless the system disk is deliberate' '
     host_add_disk store2 /srv/b && refused "/srv/x/w2 would be on the system disk" host add --no-broker office store2 &&
     dfs-cluster host add --dry-run --data /srv/x/w2 office store2 && host_add_disk store2 /srv/x &&

@@ -11,6 +11,7 @@
 #include "common/io.h"
 #include "common/log.h"
 #include "common/thread/thread_pool.h"
+#include "msgs/config/disk_guard.h"
 #include "worker/links/epoch.h"
 
 enum { PATH_LEN = 4096, TEXT_MAX = 64 };
@@ -139,7 +140,9 @@ static int keep (epoch_t *self, uint32_t incarnation, uint64_t term, dfs_error_t
     for (size_t i = 0; i < self->n; i++) {
         char path[PATH_LEN];
         file_of (self->dirs[i], path);
-        int code = io_replace (path, text, len, 0644, err);
+        int code = disk_guard_labeled (self->dirs[i], err);
+        if (code == DFS_OK)
+            code = io_replace (path, text, len, 0644, err);
         if (code == DFS_OK)
             kept++;
         else {

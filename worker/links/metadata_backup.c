@@ -21,6 +21,7 @@
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
 #include "msgs/backup/backup.h"
+#include "msgs/config/disk_guard.h"
 #include "worker/links/backup_check.h"
 
 #define POLL_NS    (10 * SEC)
@@ -76,6 +77,8 @@ static int begin_file (metadata_backup_t *self, dfs_error_t *err)
 {
     close_file (self);
     self->complete = false;
+    if (disk_guard_labeled (self->dir, err) < 0)
+        return err->code;
     self->fd = io_open (self->part, O_RDWR | O_CREAT | O_TRUNC, 0600, err);
     if (self->fd < 0)
         return self->fd;
@@ -89,8 +92,9 @@ static int open_file (metadata_backup_t *self, dfs_error_t *err)
     int rc = DFS_ENOENT;
 
     for (size_t i = 0; i < self->n && rc < 0; i++) {
-        if (snprintf (self->path, sizeof self->path, "%s/names", self->dirs[i]) >=
-            (int)sizeof self->path)
+        if (disk_guard_labeled (self->dirs[i], err) < 0 ||
+            snprintf (self->path, sizeof self->path, "%s/names", self->dirs[i]) >=
+                (int)sizeof self->path)
             continue;
         snprintf (self->part, sizeof self->part, "%s.part", self->path);
         snprintf (self->previous, sizeof self->previous, "%s.previous", self->path);

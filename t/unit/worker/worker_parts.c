@@ -374,6 +374,9 @@ static void epoch_never_goes_back (void **state)
     assert_non_null (mkdtemp (dir));
     const char *const dirs[] = {"/nonexistent-disk", dir};
     dfs_error_t err = {0};
+    char label[64];
+    snprintf (label, sizeof label, "%s/dfs-mark", dir);
+    assert_int_equal (io_replace (label, "", 0, 0644, &err), DFS_OK);
     epoch_t *epoch = epoch_open (dirs, 2);
     assert_non_null (epoch);
     assert_int_equal (epoch_see (epoch, 1, 5, &err), DFS_OK);
@@ -422,6 +425,8 @@ static void epoch_never_goes_back (void **state)
     io_set_hook (NULL);
     epoch = epoch_open (dirs, 2);
     assert_int_equal (epoch_see (epoch, 2, 2, &err), DFS_ESTALE);
+    unlink (label);
+    assert_int_equal (epoch_see (epoch, 3, 1, &err), DFS_ENOENT);
     epoch_close (&epoch);
     unlink (path);
     rmdir (dir);

@@ -15,10 +15,19 @@
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/backup/backup.h"
+#include "msgs/mark.h"
 #include "t/lib/remove_tree.h"
 #include "worker/links/metadata_backup.h"
 
 static uint8_t cluster[16] = {1};
+
+static metadata_backup_t *open_labeled (const char *const *dirs)
+{
+    const mark_t mark = {.role = "worker", .node = "w1"};
+
+    assert_int_equal (mark_create (*dirs, &mark, NULL), DFS_OK);
+    return metadata_backup_new (dirs, 1, NULL);
+}
 
 static bool asks_in_time (metadata_backup_t *names, Dfs__Backup *ask)
 {
@@ -50,7 +59,7 @@ static void names_are_asked_for_again_soon (void **state)
     Dfs__Backup ask;
     Dfs__BackupReply reply = new_reply (0, 0);
     assert_non_null (mkdtemp (dir));
-    metadata_backup_t *names = metadata_backup_new (dirs, 1, NULL);
+    metadata_backup_t *names = open_labeled (dirs);
     assert_non_null (names);
     assert_true (asks_in_time (names, &ask));
     reply.has_code = true;
@@ -97,7 +106,7 @@ static void the_copy_goes_on_where_it_was (void **state)
     const char *dirs[] = {dir};
     Dfs__Backup ask;
     assert_non_null (mkdtemp (dir));
-    metadata_backup_t *names = metadata_backup_new (dirs, 1, NULL);
+    metadata_backup_t *names = open_labeled (dirs);
     assert_non_null (names);
     assert_true (asks_in_time (names, &ask));
     assert_int_equal (ask.after, 0);
@@ -204,7 +213,7 @@ static void damaged_files_are_replaced (void **state)
 {
     char dir[] = "/tmp/worker-names-XXXXXX";
     const char *dirs[] = {mkdtemp (dir)};
-    metadata_backup_t *names = metadata_backup_new (dirs, 1, NULL);
+    metadata_backup_t *names = open_labeled (dirs);
     uint64_t last = 100;
     dfs_error_t err;
 
