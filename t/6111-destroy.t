@@ -48,4 +48,11 @@ test_expect_success '--here also deletes the configuration and keys' '
     dfs-cluster destroy --here --confirm c c && test "$(ls -A c)" = destroy.log
 '
 
+test_expect_success 'a disk that --force has skipped stays missing, until --here gives it up' '
+    cluster_make d --workers 1 --replicas 1 --disks "$PWD/one,$PWD/two" && mv one away &&
+    test_expect_code 1 dfs-cluster destroy --force --confirm d d && test ! -e two/w1 &&
+    test_expect_code 1 dfs-cluster destroy --confirm d d 2>err && grep "one/w1 had data" err && ! grep two/w1 err &&
+    test_expect_code 1 dfs-cluster destroy --here --force --confirm d d && test "$(ls -A d)" = destroy.log
+'
+
 test_done

@@ -17,6 +17,20 @@ test_expect_success 'the refusal of a second cluster names the command that remo
     test_must_fail on store1 dfs-cluster apply other 2>err && cat err && grep -q "destroy --here /var/lib/dfs" err
 '
 
+test_expect_success 'a deployment follows links only with the permissions of dfs' '
+    root_on store1 "echo private >/etc/private && chmod 600 /etc/private && ln -sf /etc/private /etc/dfs/keys/worker-w1" &&
+    test_must_fail on store1 dfs-cluster deploy --force first 2>err && grep "Permission denied" err &&
+    root_on store1 "grep -x private /etc/private && test -O /etc/private && rm /etc/dfs/keys/worker-w1" &&
+    root_on store1 "chown -R root /etc/dfs/keys" && on store1 dfs-cluster deploy first
+'
+
+test_expect_success 'the host remembers a missing disk after --force' '
+    on store1 dfs-cluster stop first && root_on store1 mv /srv/disk/w1 /srv/disk/away &&
+    test_must_fail on store1 dfs-cluster destroy --force --confirm first first && root_on store1 test ! -e /etc/dfs/keys &&
+    test_must_fail on store1 dfs-cluster destroy --confirm first first 2>err && grep "w1 had data" err &&
+    root_on store1 mv /srv/disk/away /srv/disk/w1
+'
+
 test_expect_success 'destroy removes the units, the data, the configuration and the keys' '
     on store1 dfs-cluster destroy --confirm first first && is_clear && on store1 dfs-cluster destroy --confirm first first &&
     root_on store1 journalctl -q -g cluster_destroy

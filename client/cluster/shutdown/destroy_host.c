@@ -45,6 +45,7 @@ typedef struct removal {
     char *dir;
     json_t *disks; /* the keys are the data directories that have a label */
     bool deleting;
+    bool waiting;     /* another run needs the record of a missing disk */
     dfs_error_t *err; /* nothing is deleted after the first error */
 } removal_t;
 
@@ -185,19 +186,36 @@ static void remove_disks (const removal_t *self, const json_t *disks)
     free (parent);
 }
 
-static void inspect_node (const removal_t *self, const cluster_t *cluster,
+/* Returns true if a disk is missing. Before a deletion, only such disks stay in the
+ * record, or another run would take a deleted disk for an unmounted one. */
+static bool inspect_node (const removal_t *self, const cluster_t *cluster,
                           const node_t *node)
 {
+    char *path = node_path (cluster->run_dir, node->config->name, ".marks"), *missing;
+    size_t len;
+    FILE *file = open_memstream (&missing, &len);
     process_t process;
 
+    if (!file)
+        abort ();
     if (process_find (cluster, node, &process))
         json_object_set_new (self->reply, "running", json_true ());
     process_close (&process);
     for (size_t i = 0; i < node->config->n_data; i++)
         if (seed_was_marked (cluster, node->config, i) &&
-            !json_object_get (self->disks, node->config->data[i]))
+            !json_object_get (self->disks, node->config->data[i])) {
             note (self, "obstacles", node->config->data[i],
                   " had data, but is not mounted or no longer in cluster.cfg");
+            fprintf (file, "%s\n", node->config->data[i]);
+        }
+    fclose (file);
+    if (self->deleting && !self->err->code && len > 0)
+        io_replace (path, missing, len, 0644, self->err);
+    else
+        delete_entry (self, cluster->run_dir, strrchr (path, '/') + 1);
+    free (missing);
+    free (path);
+    return len > 0;
 }
 
 /* The units of all nodes read LINK, so all of them belong to its cluster. */
@@ -245,6 +263,13 @@ static void remove_configuration (const removal_t *self, const nodes_t *nodes)
         sweep (self, cluster->keys_dir, key_names, NULL, self->deleting);
     else
         note (self, "keeps", cluster->keys_dir, "");
+    if (self->waiting) {
+        note (self, "deletes", "the keys and known clusters in ", self->dir);
+        sweep (self, self->dir, "@(clusters|.deploy)", NULL, false);
+        note (self, "keeps", cluster->path,
+              " until the disk is back, or you run 'destroy --here --force' there");
+        return;
+    }
     note (self, "deletes",
           "the configuration, keys, known clusters, run/ and logs/ in ", self->dir);
     sweep (self, self->dir, "@(run|logs|clusters|.deploy|serve.lock|*.cfg.previous)",
@@ -262,18 +287,25 @@ bool destroy_is_linked (const char *dir)
            (strcmp (target, dir) == 0 || strcmp (LINK, dir) == 0);
 }
 
-static void remove_files (const removal_t *self, const nodes_t *nodes, json_t *disks,
+static void remove_files (removal_t *self, const nodes_t *nodes, json_t *disks,
                           json_int_t log_inode)
 {
     char *log = absolute (self, DESTROY_LOG);
     struct stat st;
 
-    /* Otherwise, another run would take a deleted disk for an unmounted one. */
+    /* The first pass only finds the labels. With --here, LOG_INODE is 0. */
+    removal_t probe = *self;
+    probe.reply = NULL;
+    probe.deleting = false;
+    remove_disks (&probe, disks);
+    for (size_t i = 0; nodes && i < nodes->n; i++)
+        if (inspect_node (self, nodes->cluster, &nodes->all[i]) && log_inode)
+            self->waiting = true;
+    json_object_clear (self->disks);
     if (nodes)
-        sweep (self, nodes->cluster->run_dir, "*.@(marks|disks)", NULL, false);
+        sweep (self, nodes->cluster->run_dir,
+               self->waiting ? "*.disks" : "*.@(marks|disks)", NULL, false);
     remove_disks (self, disks);
-    for (size_t i = 0; nodes && !self->deleting && i < nodes->n; i++)
-        inspect_node (self, nodes->cluster, &nodes->all[i]);
     /* The log identifies the administration directory, even through NFS. */
     if (nodes && (stat (log, &st) < 0 || (json_int_t)st.st_ino != log_inode))
         remove_configuration (self, nodes);
@@ -344,7 +376,8 @@ int destroy_host (const exchange_host_t *host, json_t *request, json_t *reply,
         remove_files (&self, nodes, disks, log_inode);
     else if (nodes && !err->code && lifecycle_stop (nodes, LIFECYCLE_STOP_MS))
         fail (err, DFS_ESYS, "cannot stop the nodes");
-    if (service && !stopping && lstat (LINK, &st) == 0 && S_ISLNK (st.st_mode)) {
+    if (service && !stopping && !self.waiting && lstat (LINK, &st) == 0 &&
+        S_ISLNK (st.st_mode)) {
         note (&self, "deletes", "the link ", LINK);
         sweep (&self, SYSCONFDIR, "dfs", NULL, false);
     }
