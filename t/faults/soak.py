@@ -15,7 +15,10 @@ from workload import lengthen_log
 
 SPARED = ["b1", "w1", "g1", "mount", "early"]
 # The permitted growth from the second to the last quarter of the run. Pools of connections fill during the first one.
-SLACK = {"RssAnon": 8192, "RssShmem": 2048, "Threads": 2, "descriptors": 8}
+SLACK = {"RssAnon": 8192, "RssShmem": 2048, "Threads": 2}
+DESCRIPTOR_SLACK = 8
+# A worker keeps the stream of a finished client for up to 120 seconds, so its descriptors follow the rate of requests.
+REST_SECONDS = 135
 
 
 def measure(node):
@@ -26,9 +29,18 @@ def measure(node):
     return {"descriptors": len(os.listdir(process / "fd")), **{key: int(value) for key, value in status.items()}}
 
 
-def check_growth(samples):
+def descriptors_at_rest(cluster, workload):
+    with workload.paused():
+        time.sleep(REST_SECONDS)
+        return {name: measure(cluster.nodes[name])["descriptors"] for name in SPARED}
+
+
+def check_growth(samples, first, last):
     quarter, grown = max(len(samples) // 4, 1), []
     for name in SPARED:
+        note(f"{name}: descriptors at rest went from {first[name]} to {last[name]}")
+        if last[name] > first[name] + DESCRIPTOR_SLACK:
+            grown.append(f"descriptors of {name} grew from {first[name]} to {last[name]}")
         for key, slack in SLACK.items():
             values = [sample[name][key] for sample in samples]
             early, late = statistics.median(values[quarter:2 * quarter]), statistics.median(values[-quarter:])
@@ -48,7 +60,7 @@ def main(seconds, seed):
         cluster.nodes[name].use_bad_disk()
     workload = start_workload(cluster, seed)
     lengthen_log(17)  # The workload alone needs over an hour to fill a broker's log cache of 16 MiB.
-    deadline = time.monotonic() + int(seconds)
+    deadline, first = time.monotonic() + int(seconds), None
     try:
         while time.monotonic() < deadline or len(samples) < 2:
             case = DiskCase(cluster, rng, {"source": "older", "chunks": "move"}, SPARED)
@@ -56,8 +68,10 @@ def main(seconds, seed):
             case.run(workload)
             samples.append({name: measure(cluster.nodes[name]) for name in SPARED})
             note(describe(samples[-1]))
+            if not first and deadline - time.monotonic() < int(seconds) * 0.75:
+                first = descriptors_at_rest(cluster, workload)
         workload.stop()
-        check_growth(samples)
+        check_growth(samples, first, descriptors_at_rest(cluster, workload))
     except Violation as violation:
         conclude(1, f"violation: after {len(samples)} faults: {violation}")
     conclude(0, f"passed: {len(samples)} faults: the longest pause was {workload.longest_pause:.1f} s")
