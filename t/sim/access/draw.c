@@ -198,6 +198,15 @@ static void *draw_cluster_keys (world_t *w)
     return body;
 }
 
+static void *draw_file_server (world_t *w)
+{
+    Dfs__OpFileServer *body = NEW (op_file_server);
+
+    body->name = arena_dup (w->arena, "files:/srv", sizeof "files:/srv");
+    body->user = 1;
+    return body;
+}
+
 /* Only the session that has staged an upload can drop it. */
 static void *draw_upload_drop (world_t *w)
 {
@@ -268,7 +277,7 @@ typedef struct row {
 #define ROW_policy_remove   ADMINS, 1, draw_policy_remove
 #define ROW_cluster_keys    ADMINS, 1, draw_cluster_keys
 #define ROW_mute            ADMINS, 1, NULL
-#define ROW_file_server     ADMINS, 1, NULL
+#define ROW_file_server     ADMINS, 1, draw_file_server
 #define ROW_backup_report   ADMINS, 1, NULL
 #define ROW_condemn         ADMINS, 1, NULL
 #define ROW_uncondemn       ADMINS, 1, NULL

@@ -8,6 +8,7 @@
 
 #include "msgs/posix_acl.h"
 #include "msgs/public_grant.h"
+#include "msgs/reason.h"
 #include "t/sim/access/world.h"
 
 #define OP(name)     "\"op\": \"" name "\""
@@ -307,7 +308,8 @@ static void print_entry (world_t *w, const name_t *name)
 
 void script_print (world_t *w, const step_t *step, const char *members)
 {
-    if (step->code != 0 && step->code != DFS_EPERM)
+    /* That reason denies nothing. It makes a real client move each name instead. */
+    if ((step->code && step->code != DFS_EPERM) || step->reason == REASON_MOVE_BY_NAMES)
         return;
     printf ("{\"step\": %" PRIu64 VALUE ("setup") TEXT ("actor") ", %s" TEXT ("result"),
             w->index, truth (!w->now), world_name (w, step->actor), members,
