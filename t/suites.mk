@@ -159,7 +159,7 @@ EXTENDED_TESTS += t/7000-release-1.t t/7001-release-2.t t/7002-release-3.t t/701
 EXTENDED_TESTS += $(SWEEP_TESTS) t/6570-settings.t t/6575-key-boundaries.t t/8000-large.t t/8010-flood.t \
 	t/8020-million.t t/8025-writes.t t/8026-cold-events.t t/8027-flushes.t t/8030-footprint.t \
 	t/8035-idle-disks.t t/8040-power-cuts.t t/8041-bad-network.t t/8042-full-links.t
-EXTENDED_TESTS += t/6590-copy-properties.t t/8028-flush-waits.t t/8050-copy-scale.t
+EXTENDED_TESTS += t/6590-copy-properties.t t/6591-copy-search.t t/8028-flush-waits.t t/8050-copy-scale.t
 EXTRA_DIST += t/copies
 
 # One bad disk or clock, and power cuts. make check-faults runs the tests with time limits.
@@ -181,7 +181,7 @@ LONGEST_TESTS = t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/
 	t/6032-manual-admin.t t/6210-follow.t t/6240-line.t t/6280-three-sites.t t/6250-mid-round.t \
 	t/6300-mirror-versions.t t/6550-room.t t/6570-settings.t t/3500-codes.t t/3501-code-faults.t \
 	t/4047-handover.t t/4049-feed-filter.t t/5290-import.t t/7013-upgrade-4.t t/4500-known-faults.t \
-	t/4510-power-search.t t/6590-copy-properties.t $(SWEEP_TESTS)
+	t/4510-power-search.t t/6590-copy-properties.t t/6591-copy-search.t $(SWEEP_TESTS)
 extended_tests = $(LONGEST_TESTS) $(filter-out $(LONGEST_TESTS),$(EXTENDED_TESTS)) $(EXTENDED_SIMULATIONS)
 
 .PHONY: extended-programs check-extended check-all clean-tests

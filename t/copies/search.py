@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Chooses the cases of t/6590-copy-properties.t.
+"""Chooses the cases of t/6590-copy-properties.t and t/6591-copy-search.t.
 
 usage: search.py list | rows HEADER | table COMMAND [PATTERN] | seeds FIRST COUNT"""
 import contextlib

@@ -1,0 +1,40 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Copies of random trees keep or report each property, and the search finds planted faults"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/copies/lib.sh"
+
+seeds=17
+test -z "${DFS_LONG-}" || seeds=2000
+test -z "${COPY_SEED-}" || seeds=1
+
+# planted SCRIPT ARGUMENT…: the search fails with a dfs-client that runs the shell SCRIPT, in which $real is the true program.
+# The commands that build the trees begin with --user, and still work.
+planted () (
+    mkdir -p planted && printf '#!/bin/sh\nreal="%s"\ntest "$1" != --user || exec "$real" "$@"\n%s\n' \
+        "$PWD/programs/dfs-client" "$1" >planted/dfs-client &&
+        chmod +x planted/dfs-client && PATH=$PWD/planted:$PATH && shift && ! search "$@" >found
+)
+
+test_expect_success 'random trees, existing destinations and interruptions' '
+    search seeds ${COPY_SEED:-1} ${COPY_SEEDS:-$seeds}
+'
+
+test_expect_success 'a command that refuses everything, or does nothing, is found' '
+    planted "echo d00 is private >&2; exit 5" table cp user:none:none && grep "missing: d00/open" found &&
+    planted "echo d00 is private >&2; exit 5" table mv admin:none:none && grep "refused without a reason" found &&
+    planted "exit 0" table get admin:none:none && grep "missing: d00/open" found
+'
+
+test_expect_success 'a download that widens the modes is found' '
+    planted "\"\$real\" \"\$@\"; chmod -R go+rX \"\$4\"" table get admin:none:none && grep "exposed: ben .*private" found
+'
+
+test_expect_success OLD 'the faults of release 4 are found' '
+    ! release 4 search table cp user:none:none >found && grep "exposed: ben .*private" found && grep "lost: dir-xattr" found
+'
+
+test_expect_success 'both clusters stop cleanly, and the metadata is consistent' offices_down
+
+test_done
