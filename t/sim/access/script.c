@@ -306,10 +306,22 @@ static void print_entry (world_t *w, const name_t *name)
     putchar ('}');
 }
 
+/* After a refused rename, a real client asks whether it may move each name instead. */
+static bool moves_by_names (world_t *w, const step_t *step)
+{
+    if (step->op->op_case != DFS__OP__OP_RENAME)
+        return false;
+    Dfs__OpRename check = *step->op->rename;
+
+    message_set (&check, step, DFS__RENAME_STEP__RENAME_CHECK);
+    const Dfs__Reason *reason = world_try (w, step->actor, &check)->reason;
+    return reason && (reason->number == REASON_MOVE_BY_NAMES ||
+                      reason->number == REASON_MOVE_LEAVES_GUARD);
+}
+
 void script_print (world_t *w, const step_t *step, const char *members)
 {
-    /* That reason denies nothing. It makes a real client move each name instead. */
-    if ((step->code && step->code != DFS_EPERM) || step->reason == REASON_MOVE_BY_NAMES)
+    if (step->code != 0 && (step->code != DFS_EPERM || moves_by_names (w, step)))
         return;
     printf ("{\"step\": %" PRIu64 VALUE ("setup") TEXT ("actor") ", %s" TEXT ("result"),
             w->index, truth (!w->now), world_name (w, step->actor), members,

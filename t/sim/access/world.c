@@ -162,7 +162,6 @@ static const Dfs__OpResult *append (world_t *w, unsigned actor, Dfs__Op *op)
                          fast_carry (w->arena, op, false);
     const Dfs__OpResult *result = fast_apply (&w->fx, &w->tentative, &entry);
     step->code = ns_code (result);
-    step->reason = result->reason ? result->reason->number : 0;
     w->tally->carried[step->code == 0] += carries;
     if (step->code < 0 && namespace_carried_bytes (w->fx.ns) != stored)
         world_fail (w, "a refused operation has changed the carried chunks");

@@ -19,7 +19,6 @@ typedef struct step {
     const Dfs__Op *op;
     unsigned actor, inode; /* INODE is that of the result */
     int code;
-    unsigned reason;   /* of a refusal */
     uint64_t time, at; /* AT is the point in time of a restore */
 } step_t;
 
