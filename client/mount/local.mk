@@ -74,7 +74,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/recovery.c client/mount/recovery.h \
 	client/mount/supervisor.c client/mount/supervisor.h \
 	client/mount/readahead.c client/mount/readahead.h
-client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS) -DPKGDATADIR=\"$(pkgdatadir)\"
+client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS)
 client_dfs_mount_LDADD = client/tool/libdfstool.a $(libdfs_libs) $(FUSE_LIBS)
 dist_man_MANS += doc/man/dfs-mount.8
 

@@ -46,7 +46,7 @@ static void on_connect (dfs_t *dfs)
         client_log (dfs, LOG_INFO, "relayed follower=%s", conn_relay (dfs->conn));
     if (new_session)
         dfs->hooks->session_lost (dfs);
-    dfs->session = dfs->early.state->session = facts->session;
+    dfs->early.state->session = dfs->session = facts->session;
     dfs->early.reconnected = early_pending (&dfs->early);
     follower_reset (dfs->follower);
     client_set_facts (dfs, facts);
