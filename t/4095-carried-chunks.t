@@ -51,9 +51,10 @@ everything_reads_back () {
 requests () { # PATTERN OF KINDS
     cat c/logs/b*.log | grep -E " request .*kind=($1) " | wc -l
 }
-# The gateway also renews its caches from time to time.
+# The first PUT renews the caches of the gateway, which expire during a pause of wait_until.
 put_takes_one_request () {
-    before=$(requests "[a-z_]*") && store s3 /plain/counted && test "$(requests "[a-z_]*")" = $((before + 1))
+    store s3 /plain/counted && before=$(requests "[a-z_]*") &&
+        s3_curl -T files/plain/counted "$s3/plain/counted" && test "$(requests "[a-z_]*")" = $((before + 1))
 }
 
 test_expect_success 'an ordinary user works on a cluster that keeps its carried chunks for an hour' '
