@@ -86,9 +86,11 @@ test_expect_success "random changes leave no wrong listing (MODEL_SEED=$seed rep
     search mnt $seed $steps 30
 '
 
+# The fault also leaves old attributes in the name cache, so a name can revert after it was listed correctly.
 test_expect_success 'the search finds a planted fault in the change feed' '
     (export LD_PRELOAD=$builddir/t/mount/badfeed.so && office_mount faulty) &&
-    test_must_fail search faulty 1 5000 2 2>err && grep "^AssertionError: stale listing" err && umount faulty
+    test_must_fail search faulty 1 5000 2 2>err && cat err &&
+    grep -E "^AssertionError: (stale|wrong) listing" err && umount faulty
 '
 
 test_expect_success setpriv 'a cached listing does not reach a user without permission' '
