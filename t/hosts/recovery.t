@@ -47,6 +47,13 @@ test_expect_success 'fetch rebuilds the administration directory, even while a h
     ws dfs-cluster apply --dry-run office >out && cat out && ! grep would out
 '
 
+test_expect_success 'fetch reads through a linked directory only with the permissions of dfs' '
+    root_on store2 "mkdir -p /etc/private /etc/dfs/clusters && install -m 600 /etc/hostname /etc/private/key &&
+        ln -s /etc/private /etc/dfs/clusters/other" &&
+    ws dfs-cluster fetch office store1 2>err && grep "cannot read .*/clusters/other/key" err &&
+    root_on store2 "test -O /etc/private/key && rm /etc/dfs/clusters/other"
+'
+
 test_expect_success 'rescue works from the workstation' '
     ws "rm office/keys/user-admin_secret && dfs-cluster rescue office" && writer_check &&
     root_on store1 "! find /var/lib/dfs/keys ! -user dfs -o -name \*rescue\* | grep ."

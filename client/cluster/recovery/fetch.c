@@ -214,6 +214,7 @@ static int fetch_files (fetch_t *self, const char *keys)
              "symbolic link $(uname -n):$dir/$f\" >&2; "
              "elif test -f \"$f\"; then send \"$f\"; fi; done",
         quoted, quoted);
+    script = host_files_as_dfs (self->nodes->cluster, script, !self->dry_run);
     dfs_error_t err = {0};
     size_t n, failed = 0;
     remote_t *all = hosts_script (self->nodes, script, &n);

@@ -158,8 +158,10 @@ void unit_own_files (const cluster_t *cluster, const node_t *node)
     give_inside (cluster, cluster->keys_dir);
     give_inside (cluster, cluster->run_dir);
     give_inside (cluster, clusters);
+    /* A broker could replace a subdirectory of the keys with a link. */
     for (size_t i = node_files (cluster, node, files); i-- > 0;)
-        give_inside (cluster, files[i]);
+        if (!node_path_below (cluster->keys_dir, files[i]))
+            give_inside (cluster, files[i]);
     for (size_t i = 0; i < config->n_data; i++) {
         char *real = realpath (config->data[i], NULL);
         if (real && seed_has_mark (cluster, node->role, config, i, NULL) == 1) {
