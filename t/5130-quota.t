@@ -55,6 +55,9 @@ close_beyond_quota () { # FILE
     cat written && dfs-client quota -q "$top" 1
     echo >go && wait $!
 }
+sync_writable () {
+    dd if=/dev/null of="$1" conv=notrunc,fsync
+}
 exchange () {
     python3 -BS "$srcdir/t/mount/exchange.py" "$@"
 }
@@ -102,7 +105,8 @@ for close in wait behind replicated; do
     '
 
     test_expect_success FUSE "close=$close: a log that has lost a line can be rotated, and another client can repair it" '
-        echo line | dfs-client put - $top/log && lose s/log && wait_until 60 losses_are log 1 && dfs-client quota $top none &&
+        echo line | dfs-client put - $top/log && cat s/log && lose s/log && wait_until 60 losses_are log 1 && dfs-client quota $top none &&
+        refused sync_writable s/log && cat s/log && sync_writable s/log &&
         refused sync s/log && mv s/log s/log.1 && refused mv s/log.1 s/doc &&
         echo repaired | dfs-client put - $top/log.1 && sync s && mv s/log.1 s/doc && doc_is repaired
     '

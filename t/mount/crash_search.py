@@ -85,7 +85,8 @@ def insert(name: str, journal: str) -> bool:
             database.executescript(f"pragma synchronous = full; begin immediate; insert into items values ('{name}', randomblob(5000));"
                                    "update total set n = n + 1; commit")
             database.close()
-        except sqlite3.OperationalError:
+        except sqlite3.OperationalError as error:
+            print(f"{name}: {error.sqlite_errorname}", flush=True)
             os._exit(2)
         except sqlite3.DatabaseError:  # SQLite also calls a database malformed if a read fails with EIO.
             with may_fail():
@@ -150,7 +151,8 @@ def main() -> None:
         for number in range(args.kills):
             save(f"victim-{number}", rng, crash)
             counts = {name: len(acknowledged(name)) for name in workers}
-            until(lambda: all(len(acknowledged(name)) > counts[name] or not workers[name].is_alive() for name in workers))
+            for name, worker in workers.items():
+                until(lambda: len(acknowledged(name)) > counts[name] or not worker.is_alive(), f"{name} makes no progress")
     finally:
         (ledgers / "stop").touch()
         for worker in workers.values():

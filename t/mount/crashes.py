@@ -9,6 +9,7 @@ import fcntl
 import mmap
 import os
 import signal
+import sqlite3
 import subprocess
 import sys
 import time
@@ -19,10 +20,10 @@ from typing import Any, Callable
 A, B = Path("a").absolute(), Path("b").absolute()
 
 
-def until(condition: Callable[[], Any]) -> Any:
+def until(condition: Callable[[], Any], failure: str = "the condition stays false") -> Any:
     deadline = time.monotonic() + 240
     while not (result := condition()):
-        assert time.monotonic() < deadline, "the condition stays false"
+        assert time.monotonic() < deadline, failure
         time.sleep(0.05)
     return result
 
@@ -106,9 +107,26 @@ def dirty() -> None:
     fails(os.ftruncate, writer, 0)
     fails(os.close, writer)
     fails(os.rename, A / "dirty", A / "good")
+    fails(os.fsync, os.open(A / "dirty", os.O_RDONLY))
     assert (B / "dirty").read_bytes() == b"old"
     os.fsync(opened("dirty"))
     os.rename(A / "dirty", A / "good")
+
+
+def journal() -> None:
+    with contextlib.closing(sqlite3.connect(A / "db")) as database:
+        database.executescript("create table items (data);" + "insert into items values (zeroblob(100000));" * 3)
+        # The small cache makes SQLite sync the journal and change the database during the transaction.
+        database.executescript("pragma cache_size = 10; begin; update items set data = randomblob(100000)")
+        fd = os.open(A / "db-journal", os.O_WRONLY | os.O_APPEND)
+        os.write(fd, b"lost")
+        kill()
+        fails(os.close, fd)
+    with open(A / "db-journal", "r+b") as unread:
+        fails(os.fsync, unread.fileno())
+    with contextlib.closing(sqlite3.connect(A / "db", timeout=120)) as database:
+        assert database.execute("select data from items").fetchall() == [(bytes(100000),)] * 3
+    assert not (B / "db-journal").exists()
 
 
 def truncated() -> None:

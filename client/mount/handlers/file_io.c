@@ -31,6 +31,7 @@ static void reply_bytes (const struct iovec *parts, int n, void *arg)
 
     for (int i = 0; i < n; i++)
         request->node->read_bytes += parts[i].iov_len;
+    incomplete_files_note_read (request->mount->incomplete, request->node->inode);
     request_end (request);
     fuse_reply_iov (request->req, parts, n);
 }
@@ -253,8 +254,9 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
     if (rc == 0)
         rc = dfs_settle (request.mount->dfs, &request.err);
     if (rc == 0)
-        rc = incomplete_files_check (request.mount->incomplete, request.node->inode,
-                                     FILE_USE_SYNC, &request.err);
+        rc = incomplete_files_check (
+            request.mount->incomplete, request.node->inode,
+            handle->writable ? FILE_USE_WRITER_SYNC : FILE_USE_SYNC, &request.err);
     request_reply (&request, rc);
 }
 

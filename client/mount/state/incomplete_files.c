@@ -18,7 +18,8 @@ typedef struct record {
     shared_record_t shared;
     uint64_t inode;
     file_failure_t failure;
-    bool changed; /* the file was written after the failure */
+    bool changed;  /* the file was written after the failure */
+    bool was_read; /* after the failure */
     uint64_t ancestors[ANCESTORS_MAX];
     size_t n_ancestors; /* 0 if they are unknown, so that every directory counts */
     TAILQ_ENTRY (record) link;
@@ -118,6 +119,15 @@ void incomplete_files_note_reported (incomplete_files_t *self, uint64_t inode)
     pthread_mutex_unlock (&self->lock);
 }
 
+void incomplete_files_note_read (incomplete_files_t *self, uint64_t inode)
+{
+    pthread_mutex_lock (&self->lock);
+    record_t *record = map_get (self->by_inode, inode);
+    if (record)
+        record->was_read = true;
+    pthread_mutex_unlock (&self->lock);
+}
+
 /* A program may resume its work, so a later write lifts most restrictions. It cannot
  * prove that lost data is back. An older file, such as a log, can be moved aside. */
 static bool forbids (const record_t *record, enum file_use use)
@@ -128,7 +138,10 @@ static bool forbids (const record_t *record, enum file_use use)
         return true;
     if (use == FILE_USE_REPLACE)
         return failure->lost || failure->outdated || !record->changed;
-    return !record->changed && (use == FILE_USE_SYNC ? failure->lost : failure->is_new);
+    /* A database that recovers reads what remains of its journal, and syncs it. */
+    if (record->changed || (use == FILE_USE_WRITER_SYNC && record->was_read))
+        return false;
+    return use == FILE_USE_NAME ? failure->is_new : failure->lost;
 }
 
 /* Updates RECORD with the attributes of its file, which are NULL if the file is gone.
@@ -139,6 +152,10 @@ static int judge (incomplete_files_t *self, record_t *record, const dfs_attr_t *
     if (!attr || attr->generation > record->failure.generation) {
         remove_record (self, record->inode);
         return 0;
+    }
+    if (record->failure.version == UINT64_MAX) {
+        record->failure.version = attr->version;
+        record->failure.generation = attr->generation;
     }
     record->changed |= attr->version > record->failure.version;
     if (!forbids (record, use))

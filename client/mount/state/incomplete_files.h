@@ -15,18 +15,19 @@ enum { ANCESTORS_MAX = 32 }; /* a deeper file counts as below every directory */
 
 typedef struct file_failure {
     int code;
-    bool lost;                    /* data was discarded after its write had succeeded */
+    bool lost;     /* data was discarded after its write had succeeded */
     bool outdated; /* a rewrite has failed, and the old content is intact */
-    bool reported;                /* a close or an fsync has returned the error */
-    bool is_new;                  /* the file has no content from an earlier writer */
-    uint64_t version, generation; /* of the content that remains */
+    bool reported; /* a close or an fsync has returned the error */
+    bool is_new;   /* the file has no content from an earlier writer */
+    uint64_t version, generation; /* of the content that remains; UINT64_MAX: unknown */
 } file_failure_t;
 
 /* The operations that rely on the content of a file. */
 enum file_use {
     FILE_USE_SYNC,
-    FILE_USE_NAME,   /* the file gets a name that was free */
-    FILE_USE_REPLACE /* the file takes the place of another one */
+    FILE_USE_WRITER_SYNC, /* through a writable descriptor */
+    FILE_USE_NAME,        /* the file gets a name that was free */
+    FILE_USE_REPLACE      /* the file takes the place of another one */
 };
 
 incomplete_files_t *incomplete_files_new (dfs_t *dfs, node_table_t *nodes);
@@ -38,6 +39,7 @@ void incomplete_files_add (incomplete_files_t *self, node_t *node,
 void incomplete_files_forget (incomplete_files_t *self, uint64_t inode);
 /* Records that a close or an fsync of a writer has reported the failure. */
 void incomplete_files_note_reported (incomplete_files_t *self, uint64_t inode);
+void incomplete_files_note_read (incomplete_files_t *self, uint64_t inode);
 
 /* Returns the error that forbids USE of the file INODE, or 0. The function sends a
  * request only if the file has a record. */
