@@ -38,6 +38,7 @@ done <<'END'
 clean clean descriptors continue, and keep their content
 listing a listing continues without a gap or a repetition
 dirty no descriptor syncs a file that has lost data, and it replaces no other file
+journal SQLite rolls back with a journal that has lost its end
 truncated a lost truncation or hole fails the close, and the old content stays
 mapped the pages of a mapping are stored, unless its lock has ended
 locked the holder of a lock and a waiter get EIO, and the lock ends with the close
@@ -85,6 +86,15 @@ test_expect_success 'a replacement searches for no library in its own mount' '
 
 test_expect_success 'a mount works under a limit on the size of files' '
     prlimit --fsize=4096 dfs-mount "$PWD/m" && cat m/open && umount m && wait_until 60 has_ended m
+'
+
+test_expect_success setpriv 'the first access of a user is not denied if it waits for a restart' '
+    chmod 755 . && mount_at m && test_when_finished "umount m && wait_until 60 has_ended m" && stat -f m &&
+    server=$(mount_pid m) && supervisor=$(supervisor_pid m) && kill -STOP $supervisor &&
+    wait_until 60 grep "^State:.T" /proc/$supervisor/status && kill -KILL $server &&
+    wait_until 60 grep -x "Threads:.1" /proc/$server/status &&
+    { setpriv --reuid 65534 --regid 65534 --clear-groups cat m/open & } && reader=$! &&
+    wait_until 60 grep request_wait /proc/$reader/wchan && kill -CONT $supervisor && wait $reader
 '
 
 test_expect_success fusermount3,setpriv 'the mount of an ordinary user restarts, and unmounts itself' '

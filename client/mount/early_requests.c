@@ -65,6 +65,7 @@ static void receive (const mount_t *mount, const struct fuse_buf *buf)
                                               .nlink = 1,
                                               .uid = getuid (),
                                               .gid = getgid ()}};
+        shared_header ()->root_sent = false;
         reply (mount, request, 0, &root, sizeof root);
     } else if (queued == QUEUE_MAX || device_is_release (request) ||
                (top && changes_mode (request)))

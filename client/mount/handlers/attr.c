@@ -42,6 +42,8 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
              verdicts_attr_lifetime (request->mount, request->node));
     entry_fill_stat (request->mount, attr, &st);
     entry_narrow_mode (request->mount, request->node->inode, &st);
+    if (request->node->id == FUSE_ROOT_ID)
+        shared_header ()->root_sent = true;
     request_end (request);
     /* The kernel ignores a reply that follows an invalidation. If the file has grown,
      * the read that waits for this reply would then stop at the old size. */

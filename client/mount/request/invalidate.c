@@ -18,7 +18,10 @@ typedef struct drop {
 
 void invalidate_attr (mount_t *mount, const node_t *node)
 {
-    fuse_lowlevel_notify_inval_inode (mount->session, node->id, -1, 0);
+    /* The kernel would ignore the reply that it awaits, and check the caller's access
+     * against a provisional mode. */
+    if (node->id != FUSE_ROOT_ID || shared_header ()->root_sent)
+        fuse_lowlevel_notify_inval_inode (mount->session, node->id, -1, 0);
 }
 
 static void drop_pages (void *arg)

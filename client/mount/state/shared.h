@@ -22,6 +22,7 @@ typedef struct shared_header {
     atomic_bool stopping;  /* a signal has asked the mount to end */
     atomic_bool ending;    /* the server no longer reads requests */
     atomic_bool ganesha;   /* the mount has recognized nfs-ganesha */
+    atomic_bool root_sent; /* the kernel has the real attributes of the root */
     uint32_t major, minor; /* the device number of the mount */
     uint64_t root;         /* its inode; 0 before the first connection */
     atomic_bool old_supervisor;          /* it has yet to follow an upgrade */
