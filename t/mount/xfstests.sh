@@ -39,7 +39,8 @@ xfstests_run () {
     dfs-client key add machine --mount --owner mounter --dir /shared
     cd suite || return
     # Process IDs repeat between namespaces, and the suite does not expect a subtype of FUSE.
-    sed -i 's|tmp=/tmp/|tmp=/run/|' check common/preamble
+    # shellcheck disable=SC2016
+    sed -i 's|tmp=.*/tmp.*|tmp=/run/$$|' check common/preamble
     sed -i "s|'s/nfs4/nfs/'|& -e s/fuse.dfs/fuse/|" common/rc
     chmod 1777 /run
     local options=-oconfig=$DFS_CONFIG,dfs-user=machine,dfs-suid,dfs-dev,close=${DFS_TEST_CLOSE:-wait}
