@@ -319,7 +319,9 @@ static int check_inode (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
         rc = twin_check_key (self->op, self->entry->op->rename, self->to, &self->walk,
                              rec->type, err);
     if (rc == 0 && self->by_names) /* only a copy can split hard links */
-        return self->dest_bucket.dir && rec->nlink > 1 ? refuse (err, DFS_EXDEV) : 0;
+        return self->dest_bucket.dir && rec->nlink > 1
+                   ? fail_reason (err, DFS_EXDEV, REASON_BUCKET_LINK)
+                   : 0;
     if (rc == 0)
         rc = check_policy (self, rec, err);
     if (rc == 0)
