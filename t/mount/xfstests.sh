@@ -43,7 +43,7 @@ xfstests_run () {
     sed -i 's|tmp=.*/tmp.*|tmp=/run/$$|' check common/preamble
     sed -i "s|'s/nfs4/nfs/'|& -e s/fuse.dfs/fuse/|" common/rc
     chmod 1777 /run
-    local options=-oconfig=$DFS_CONFIG,dfs-user=machine,dfs-suid,dfs-dev,close=${DFS_TEST_CLOSE:-wait}
+    local options=-oconfig=$DFS_CONFIG,dfs-user=machine,dfs-suid,dfs-dev${DFS_TEST_CLOSE:+,close=$DFS_TEST_CLOSE}
     # shellcheck disable=SC2046
     [ $# -gt 0 ] || set -- $(xfstests_select)
     FSTYP=fuse FUSE_SUBTYP=.dfs TEST_DEV=dfs:/shared/test TEST_DIR=$work/m TEST_FS_MOUNT_OPTS=$options \
