@@ -43,6 +43,11 @@ test_expect_success 'chunks without a backup are protected too' '
     dfs-client put -q file /file && dfs-cluster stop one && erase one b1 && rm one/data/w1/names* && refused dfs-cluster start one
 '
 
+test_expect_success 'the broker waits for a worker that has stopped, because its disk may have changed' '
+    dfs-cluster stop one w1 && wait_until 60 eval "dfs-client --timeout 2 mkdir /new 2>err; grep \"wait for worker w1\" err" &&
+    refused dfs-cluster start one
+'
+
 test_expect_success 'erasing the workers starts over' '
     erase one w1 && dfs-cluster start one && test_expect_code 3 dfs-client stat /small && dfs-client put -q file /file && dfs-cluster stop one
 '

@@ -74,6 +74,23 @@ bool founding_is_allowed (links_t *links)
     return found.code == DFS_OK;
 }
 
+void founding_note_disconnect (links_t *links)
+{
+    const cluster_t *cluster = links->config.cluster;
+    registry_t *registry = links->registry;
+
+    if (map_count (registry->worker_reports) == 0 || registry->directory->seeded)
+        return;
+    for (size_t i = 0; i < cluster->n_workers; i++) {
+        const uint64_t key = key_of (cluster->workers[i].name);
+
+        if (map_get (registry->worker_reports, key) == &has_data)
+            map_remove (registry->worker_reports, key);
+    }
+    if (registry->founding_obstacle.code == DFS_ECLUSTER)
+        founding_is_allowed (links); /* updates the obstacle */
+}
+
 int founding_obstacle (const links_t *links, dfs_error_t *err)
 {
     const registry_t *registry = links->registry;

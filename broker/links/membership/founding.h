@@ -12,6 +12,9 @@
 
 /* Records the authenticated HELLO of a worker. */
 void founding_note_worker (links_t *links, const Dfs__Hello *hello);
+/* Forgets which workers have data, because one of them may have stopped to get empty
+ * disks. The leader waits for them instead, and those that still run report again. */
+void founding_note_disconnect (links_t *links);
 /* Returns true if the leader may propose the seed now, and otherwise logs why not. */
 bool founding_is_allowed (links_t *links);
 /* Returns DFS_ECLUSTER while this leader refuses to seed, DFS_EUNAVAIL while it waits

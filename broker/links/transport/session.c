@@ -109,7 +109,10 @@ conn_t *link_next_closed (link_t *link, uint64_t now)
 
         bad_peers_event (&link->bad_peers, link->name, &event, now);
         message_limit_event (link->endless, &event, now);
-        if (event.event == ZMQ_EVENT_DISCONNECTED && conn)
+        if (event.event != ZMQ_EVENT_DISCONNECTED)
+            continue;
+        link->disconnects++;
+        if (conn)
             return conn;
     }
     return NULL;

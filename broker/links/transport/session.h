@@ -70,6 +70,7 @@ typedef struct link {
     void *sock;
     void *monitor;
     bad_peers_t bad_peers;
+    uint64_t disconnects; /* also counts connections that were never registered */
     message_limit_t *endless;
     map_t *by_route;
     map_t *by_fd;

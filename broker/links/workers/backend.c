@@ -50,10 +50,13 @@ void backend_recall (links_t *self, conn_t *conn)
 
 void backend_reap_closed (links_t *self)
 {
+    const uint64_t before = self->back.disconnects;
     conn_t *conn;
 
     while ((conn = link_next_closed (&self->back, self->now)))
         backend_disconnect (self, conn);
+    if (self->back.disconnects != before)
+        founding_note_disconnect (self);
 }
 
 int backend_send (links_t *self, conn_t *conn, Dfs__Envelope *env)
