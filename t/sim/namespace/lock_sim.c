@@ -334,9 +334,9 @@ static void promises_hold (void **state)
 static uint64_t first_seed (int bug)
 {
     if (bug == LOCK_BUG_LOSES_REPLICAS)
-        return 250;
+        return 364;
     if (bug == LOCK_BUG_VERSIONS_LOSE_REPLICAS)
-        return 231;
+        return 301;
     if (bug == LOCK_BUG_ERASES_PATH)
         return 32;
     return bug >= LOCK_BUG_TRUSTS_CLOCK ? 1 : 2;
