@@ -52,6 +52,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/config/cluster_read.h \
 	msgs/config/cluster_refused.c \
 	msgs/config/cluster_unknown.c \
+	msgs/config/cluster_webhooks.c \
 	msgs/config/cluster_schema.c msgs/config/cluster_schema.h msgs/config/cluster_schema_nodes.c \
 	msgs/auth/node_files.c msgs/auth/node_files.h \
 	msgs/config/cluster_settings.c msgs/config/cluster_settings.h \

@@ -58,7 +58,7 @@ bool node_is_local (const char *host);
 bool node_runs_here (const cluster_t *cluster, const char *host);
 /* Lists the files that cluster.cfg names for NODE, such as a certificate. Returns their
  * number. */
-enum { NODE_FILES = 5 };
+enum { NODE_FILES = 5 + 2 * CLUSTER_WEBHOOKS };
 size_t node_files (const cluster_t *cluster, const node_t *node,
                    const char *files[NODE_FILES]);
 /* Returns the part of PATH after DIR and a slash, or NULL if PATH is not below DIR. */

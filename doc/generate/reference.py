@@ -149,7 +149,7 @@ def sample() -> Iterator[str]:
         yield from ["", wrap(section["help"], 88, "#   ", "#   "), section["name"]]
         indent = "        " if section["nodes"] else "    "
         if section["nodes"]:
-            yield f"    {section['name'][0]}1"
+            yield "    primary" if section["name"] == "webhooks" else f"    {section['name'][0]}1"
         for key in section["keys"]:
             text = describe_key(key, with_default=bool(key["example"]))[0]
             text += f" The values are {key['choices'].replace('|', ', ')}." if key["choices"] and key["choices"].count("|") > 1 else ""

@@ -66,6 +66,7 @@ static json_t *sections (void)
     add_section (list, &cluster_worker_section, true);
     add_section (list, &cluster_gateway_section, true);
     add_section (list, &cluster_link_section, true);
+    add_section (list, &cluster_webhook_section, true);
     return list;
 }
 

@@ -36,6 +36,8 @@ static void cluster_clear (cluster_t *self)
         node_clear (&self->gateways[i]);
     for (size_t i = 0; i < self->n_links; i++)
         node_clear (&self->links[i]);
+    for (size_t i = 0; i < self->n_webhooks; i++)
+        cluster_clear_webhook (&self->webhooks[i]);
     free (self->links);
     free (self->gateways);
     free (self->brokers);
@@ -214,6 +216,7 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
         (!client && (rc = read_nodes (zpl, "workers", false, c->dir, &c->workers,
                                       &c->n_workers, err)) < 0) ||
         (rc = cluster_read_gateways (zpl, c, err)) < 0 ||
+        (rc = cluster_read_webhooks (zpl, c, err)) < 0 ||
         (rc = cluster_read_links (zpl, c, err)) < 0)
         return rc;
     derive (c);
@@ -334,4 +337,5 @@ void cluster_dump (const cluster_t *self, void *stdio_file)
         dump_node (&self->workers[i], true, file);
     cluster_dump_gateways (self, file);
     cluster_dump_links (self, file);
+    cluster_dump_webhooks (self, file);
 }

@@ -10,6 +10,7 @@
 #include "common/error.h"
 
 #define CLUSTER_DISKS      16
+#define CLUSTER_WEBHOOKS   32
 #define CLUSTER_INLINE_MAX (64 * 1024) /* the namespace takes no longer contents */
 #define CLUSTER_LINK_USER  "link"      /* as whom each dfs-link comes */
 
@@ -34,6 +35,12 @@ typedef struct cluster_bucket {
     char *ca;            /* PEM file; NULL: the system's certificate authorities */
     uint64_t timeout_ns; /* a request fails after this time without progress */
 } cluster_bucket_t;
+
+/* A receiver of event notifications. Files are absolute paths, or NULL. */
+typedef struct cluster_webhook {
+    char *name, *url;
+    char *token_file, *ca;
+} cluster_webhook_t;
 
 typedef struct cluster_node {
     char *name;
@@ -109,6 +116,8 @@ typedef struct cluster {
     size_t n_gateways;
     cluster_node_t *links;
     size_t n_links;
+    cluster_webhook_t webhooks[CLUSTER_WEBHOOKS];
+    size_t n_webhooks;
 } cluster_t;
 
 /* Loads and checks PATH. Errors read "PATH:LINE: …" (DFS_ECONFIG). Returns owned. */
@@ -137,6 +146,9 @@ int cluster_check_name (const char *name, dfs_error_t *err);
 const cluster_node_t *cluster_broker (const cluster_t *self, const char *name);
 const cluster_node_t *cluster_worker (const cluster_t *self, const char *name);
 const cluster_node_t *cluster_gateway (const cluster_t *self, const char *name);
+const cluster_webhook_t *cluster_webhook (const cluster_t *self, const char *name);
+/* Frees the members of WEBHOOK. */
+void cluster_clear_webhook (cluster_webhook_t *webhook);
 /* Member I of all: brokers, workers, gateways, links; NULL behind the last. ROLE (may
  * be NULL) becomes "broker", "worker", "gateway" or "link". */
 const cluster_node_t *cluster_member (const cluster_t *self, size_t i,

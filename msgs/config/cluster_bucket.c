@@ -45,7 +45,7 @@ bool cluster_region_is_valid (const char *region)
     return len > 0 && len <= REGION_MAX && !region[len];
 }
 
-static void make_absolute (const char *dir, char **path)
+void cluster_make_absolute (const char *dir, char **path)
 {
     char *given = *path;
 
@@ -83,8 +83,8 @@ int cluster_read_bucket (const char *dir, cluster_node_t *node, dfs_error_t *err
                      bucket->region);
     if (!bucket->timeout_ns)
         bucket->timeout_ns = 10 * SEC;
-    make_absolute (dir, &bucket->credentials);
-    make_absolute (dir, &bucket->ca);
+    cluster_make_absolute (dir, &bucket->credentials);
+    cluster_make_absolute (dir, &bucket->ca);
     return DFS_OK;
 }
 

@@ -11,16 +11,6 @@
 #include "msgs/config/cluster_read.h"
 #include "msgs/config/cluster_schema.h"
 
-/* Replaces *TEXT, a file name from the configuration, with its absolute path. */
-static void make_absolute (const char *dir, char **text)
-{
-    if (!*text)
-        return;
-    char *path = cluster_absolute (dir, *text);
-    free (*text);
-    *text = path;
-}
-
 static int read_keys (const schema_section_t *section, const zpl_t *zpl,
                       const zpl_node_t *at, cluster_node_t *node, dfs_error_t *err)
 {
@@ -63,8 +53,8 @@ static int read_gateway (const zpl_t *zpl, const zpl_node_t *at, const char *dir
             "trusted-proxies: '%s' is not a list of IP addresses or networks, "
             "such as 127.0.0.1,10.0.7.0/24",
             g->trusted_proxies);
-    make_absolute (dir, &g->certificate);
-    make_absolute (dir, &g->certificate_key);
+    cluster_make_absolute (dir, &g->certificate);
+    cluster_make_absolute (dir, &g->certificate_key);
     bool hidden = !g->certificate && !g->plain;
     if (!node->bind) {
         node->bind = memory_strdup (hidden ? "127.0.0.1" : "*");

@@ -11,7 +11,11 @@
 char *cluster_directory (const char *path, dfs_error_t *err);
 /* PATH from DIR, repeated and trailing slashes removed. Returns owned. */
 char *cluster_absolute (const char *dir, const char *path);
-/* The sections `gateways` and `links`, which need not be there. */
+/* Replaces *PATH, which may be NULL, with the result of cluster_absolute. */
+void cluster_make_absolute (const char *dir, char **path);
+/* These functions handle the optional sections `webhooks`, `gateways` and `links`. */
+int cluster_read_webhooks (const zpl_t *zpl, cluster_t *self, dfs_error_t *err);
+void cluster_dump_webhooks (const cluster_t *self, void *stdio_file);
 int cluster_read_gateways (const zpl_t *zpl, cluster_t *self, dfs_error_t *err);
 int cluster_read_links (const zpl_t *zpl, cluster_t *self, dfs_error_t *err);
 void cluster_dump_gateways (const cluster_t *self, void *stdio_file);

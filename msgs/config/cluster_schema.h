@@ -31,5 +31,7 @@ extern const schema_section_t cluster_setting_sections[];
 extern const schema_section_t cluster_broker_section, cluster_worker_section;
 /* Each node of these sections fills a cluster_node_t. */
 extern const schema_section_t cluster_gateway_section, cluster_link_section;
+/* Each subsection fills a cluster_webhook_t. */
+extern const schema_section_t cluster_webhook_section;
 
 #endif

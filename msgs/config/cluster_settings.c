@@ -30,6 +30,7 @@ static const settings_rule_t rules[] = {
     {"log/level *", "bw", "gl", false},
     {"log/*", "bw", "", false},
     {"alarm/*", "b", "", false},
+    {"webhooks/*", "bg", "", false},
     {"brokers/*/@(host|port) *", "bw", "", false},
     {"@(workers|gateways|links)/*", "b", "", false},
     {"brokers/*", "", "", false},
@@ -167,6 +168,13 @@ static void add_files (digest_t *const digests[], const cluster_t *cluster,
         add_key (digests[SETTING_RELOAD], cluster, "broker", cluster->brokers[i].name);
     for (size_t i = 0; *role == 'b' && i < cluster->n_workers; i++)
         add_key (digests[SETTING_RELOAD], cluster, "worker", cluster->workers[i].name);
+    /* Under systemd, a reload copies these files into the gateway's sandbox. */
+    for (size_t i = 0; *role == 'g' && i < 2 * cluster->n_webhooks; i++) {
+        const cluster_webhook_t *hook = &cluster->webhooks[i / 2];
+        const char *path = i % 2 ? hook->ca : hook->token_file;
+        if (path && is_below (cluster->keys_dir, path))
+            add_file (digests[SETTING_RELOAD], path);
+    }
     for (size_t i = 0; i < 2 && tls[i]; i++)
         add_file (digests[is_below (cluster->keys_dir, tls[i]) ? SETTING_RELOAD
                                                                : SETTING_HOST_FILE],

@@ -44,7 +44,7 @@ const schema_section_t *cluster_find_section (const char *name, bool *has_nodes)
 {
     static const schema_section_t *const lists[] = {
         &cluster_broker_section, &cluster_worker_section, &cluster_gateway_section,
-        &cluster_link_section};
+        &cluster_link_section, &cluster_webhook_section};
 
     *has_nodes = true;
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)

@@ -26,7 +26,7 @@ static char *newest_record (const nodes_t *nodes, const node_view_t *views)
         stat (path, &st);
         const double time =
             (double)st.st_mtim.tv_sec + (double)st.st_mtim.tv_nsec / 1e9;
-        /* A gateway does not read cluster.cfg at a reload. */
+        /* A gateway reloads only the webhooks of cluster.cfg. */
         if (nodes->all[i].local && views[i].labeled && time > newest) {
             newest = time;
             free (text);

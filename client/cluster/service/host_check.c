@@ -364,6 +364,10 @@ int host_check_handler (const exchange_host_t *host, json_t *request, json_t *re
     set_path (&cluster->path, node_path (dir, "cluster.cfg", ""));
     set_path (&cluster->run_dir, node_path (dir, "run", ""));
     relocate (&cluster->keys_dir, origin, dir);
+    for (size_t i = 0; i < cluster->n_webhooks; i++) {
+        relocate (&cluster->webhooks[i].token_file, origin, dir);
+        relocate (&cluster->webhooks[i].ca, origin, dir);
+    }
     nodes_t nodes = {.cluster = cluster, .n = cluster_members (cluster), .here = true};
     nodes.all = memory_zalloc (nodes.n * sizeof *nodes.all);
     for (size_t i = 0; i < nodes.n; i++) {
