@@ -145,14 +145,8 @@ static int set_text (copy_t *self, const char *name, const char *text, dfs_error
 static int store_headers (copy_t *self, dfs_error_t *err)
 {
     const s3_reply_t *reply = &self->reply;
-    field_t fields[S3_HEADERS_MAX];
-
-    for (size_t i = 0; i < reply->n_headers; i++)
-        fields[i] = (field_t){reply->headers[i].name, reply->headers[i].value};
-    char *text = stored_headers_encode (fields, reply->n_headers, self->key->name);
-    int rc = text ? set_text (self, HEADERS_XATTR, text, err)
-                  : fail (err, DFS_ETOOBIG, "its metadata exceeds 8 KiB or %d headers",
-                          STORED_FIELDS_MAX);
+    char *text = import_admit (self->key, reply, err);
+    int rc = text ? set_text (self, HEADERS_XATTR, text, err) : err->code;
 
     free (text);
     if (rc == 0 && strcmp (s3_reply_header (reply, CLASS_HEADER), CLASS_REDUCED) == 0)
@@ -178,10 +172,6 @@ static int begin (copy_t *self, dfs_error_t *err)
         return fail (err, DFS_ECHANGED,
                      "it has changed at the source since the listing; run the import "
                      "again");
-    if (is_encrypted (self) && !self->key->bucket->encrypted &&
-        !self->key->bucket->import->args->allow_plaintext)
-        return fail (err, DFS_EINVAL,
-                     "it would be stored unencrypted; " IMPORT_PLAINTEXT_HINT);
     content->kind =
         find_checksum (&self->reply, content->checksum, sizeof content->checksum);
     content->composite =
@@ -336,22 +326,6 @@ static int download (copy_t *self, const import_marks_t *marks, dfs_error_t *err
     return rc;
 }
 
-static void report_losses (const copy_t *self)
-{
-    import_bucket_t *bucket = self->key->bucket;
-    const char *key = self->key->key, *id = self->version->id;
-    dfs_error_t err;
-
-    if (*s3_reply_header (&self->reply, "x-amz-website-redirect-location")) {
-        fail (&err, DFS_EINVAL, "dfs does not host websites");
-        import_report_failure (bucket, key, id, "the website redirect", &err);
-    }
-    if (*s3_reply_header (&self->reply, "x-amz-missing-meta")) {
-        fail (&err, DFS_EINVAL, "the source cannot send it in headers");
-        import_report_failure (bucket, key, id, "some of the metadata", &err);
-    }
-}
-
 int import_copy (import_key_t *key, const listed_t *version,
                  const import_marks_t *marks, dfs_error_t *err)
 {
@@ -374,7 +348,7 @@ int import_copy (import_key_t *key, const listed_t *version,
     }
     if (rc == 0) {
         key->bucket->import->unverified += unverified;
-        report_losses (self);
+        import_report_headers (key, version->id, &self->reply);
     }
     reset (self);
     free (self->parts);

@@ -233,6 +233,14 @@ bool import_settings_begin (import_bucket_t *bucket);
 /* Copies the other settings. */
 void import_settings_end (import_bucket_t *bucket);
 
+/* --- admission.c; the thread that owns the key --- */
+
+/* Returns the owned value of HEADERS_XATTR for a version with the headers in REPLY, or
+ * NULL if the version must not be copied. */
+char *import_admit (const import_key_t *key, const s3_reply_t *reply, dfs_error_t *err);
+/* Reports the headers in REPLY that the copy of the version ID lacks. */
+void import_report_headers (import_key_t *key, const char *id, const s3_reply_t *reply);
+
 /* --- marks.c, copy.c and versions.c; the thread that owns the key --- */
 
 /* Reads the marks of the version ID at the source. The caller frees the tags. */
