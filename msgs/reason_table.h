@@ -725,6 +725,9 @@
     X (267, PUBLIC_SYMLINK, (), "public access does not follow symbolic links", \
        NOT_FROZEN) \
     X (268, PUBLIC_ROOT, (), "the root directory cannot be published", NOT_FROZEN) \
+    X (3249, TOKEN_DENIED, (), \
+       "a temporary credential cannot grant access or administer the cluster", \
+       NOT_FROZEN) \
     X (3250, PUBLIC_ACL_DENIED, (), \
        "a public ACL needs an access key that may also read the object", NOT_FROZEN) \
     X (3251, DOWNLOAD_LINK_DENIED, (TEXT), \

@@ -141,6 +141,8 @@ typedef struct where {
 /* Whose questions the next look-ups are: what they may not see is DFS_EPERM. 0: the
  * broker's own. */
 void namespace_ask_as (namespace_t *self, uint32_t user);
+/* Narrows the next lookups of the parent key of TOKEN, which is borrowed or NULL. */
+void namespace_use_token (namespace_t *self, const Dfs__SessionToken *token);
 /* Reports the following reads and writes to OBSERVER, which may be NULL. The entries
  * that are applied meanwhile count as tentative. */
 struct tentative;
@@ -541,6 +543,9 @@ uint64_t namespace_reader_index (namespace_reader_t *self);
 void namespace_reader_lost (namespace_reader_t *self, namespace_lost_t *lost);
 /* ASKER: 0 for the broker itself. */
 void namespace_reader_ask_as (namespace_reader_t *self, uint32_t asker);
+/* Works like namespace_use_token. */
+void namespace_reader_use_token (namespace_reader_t *self,
+                                 const Dfs__SessionToken *token);
 int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *arena,
                     Dfs__Listing **out, dfs_error_t *err);
 /* What happened to a path (control.proto History → HistoryReply), from ARENA. */

@@ -93,6 +93,7 @@ struct session {
     size_t n_listing; /* listings in flight */
     uint32_t user;
     uint32_t acts_for;                /* user for whom a gateway acts, or 0 */
+    char *token;                      /* owned; narrows that access key, or NULL */
     uint64_t login_id, login_expires; /* token of that user's web session, or 0 */
     uint8_t login_key[32];            /* the machine key that requested the token */
     bool login_recorded;              /* the web session is in User.web */

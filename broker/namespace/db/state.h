@@ -197,6 +197,7 @@ typedef struct view {
     ways_t *ways;        /* as they were found last, for a question; else NULL */
     uint64_t ways_epoch; /* another one when they may have changed */
     catalog_t *catalog;
+    const Dfs__SessionToken *token;     /* narrows the key that asks, or NULL */
     const struct checked_path *checked; /* op->checked, while OP is applied (walk.h) */
     tentative_t *observer;              /* see namespace_observe */
 } view_t;

@@ -214,6 +214,9 @@
        "The storage class you specified is not valid")                                 \
     X (STORAGE_FULL, "InsufficientCapacity", 507, "The cluster is full.")              \
     X (TOKEN, "InvalidArgument", 400, "The continuation token provided is incorrect")  \
+    X (TOKEN_EXPIRED, "ExpiredToken", 400, "The provided token has expired.")          \
+    X (TOKEN_INVALID, "InvalidToken", 400,                                             \
+       "The provided token is malformed or otherwise invalid.")                        \
     X (UNAVAILABLE, "ServiceUnavailable", 503,                                         \
        "The cluster, or a node that this request needs, is not responding. Please "    \
        "try again.")                                                                   \

@@ -31,6 +31,7 @@ typedef struct s3 {
     char key_id[SIGNATURE_ID_SIZE];
     keyring_key_t access; /* the access key; its directory bounds the request */
     signature_chain_t chain;
+    const char *token; /* the session token that narrows that key, or NULL */
     bool signs_no_body; /* the signature is that of an empty body */
     bool anonymous;     /* it runs under a bucket policy or a public ACL */
     bool by_policy;     /* anonymous: it runs under a bucket policy */

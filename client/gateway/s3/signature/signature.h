@@ -21,6 +21,9 @@ typedef struct signature_claim {
     char headers[2049]; /* the names of the signed headers */
     char signature[SIGNATURE_HEX];
     bool in_url, version_2;
+    bool sts; /* it is signed for the service sts instead of s3 */
+    /* The hash of a body that the caller has read; "": the headers decide. */
+    char payload[SIGNATURE_HEX];
     /* for a presigned URL: seconds after DATE, or since 1970 in version 2 */
     uint64_t expires;
 } signature_claim_t;
