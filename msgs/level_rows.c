@@ -26,6 +26,7 @@ const level_field_t level_fields[] = {
     {&dfs__rec_chunk__descriptor, "carried_replicas", 5},
     {&dfs__rec_chunk__descriptor, "discarded", 5},
     {&dfs__welcome__descriptor, "carry_replicas", LEVEL_FIRST},
+    {&dfs__welcome__descriptor, "compliance_max_ns", LEVEL_FIRST},
     {&dfs__envelope__descriptor, "store_order", 5},
     {&dfs__rec_seed__descriptor, "backups", 5},
     {&dfs__rec_seed__descriptor, "file_servers", 5},

@@ -14,6 +14,19 @@ uint64_t retention_period (const Dfs__DefaultRetention *retention)
     return (retention->days + 365 * years + (years + 3) / 4) * 24 * 3600 * SEC;
 }
 
+int retention_check_period (Dfs__RetentionMode mode, uint64_t period, uint64_t limit,
+                            dfs_error_t *err)
+{
+    char text[32];
+
+    if (mode != DFS__RETENTION_MODE__RETENTION_COMPLIANCE || period <= limit)
+        return DFS_OK;
+    return fail (err, DFS_EINVAL,
+                 "a lock in compliance mode can last at most %s; the limit is "
+                 "objects/max-compliance-lock in cluster.cfg",
+                 units_format_duration (text, sizeof text, limit));
+}
+
 static int check_mode (Dfs__RetentionMode mode, dfs_error_t *err)
 {
     if (mode != DFS__RETENTION_MODE__RETENTION_GOVERNANCE &&

@@ -273,6 +273,7 @@ static void send_welcome (links_t *self, session_t *session, job_t *job)
     message_set (w, user, session->acts_for ? session->acts_for : session->user);
     w->has_speaks = w->speaks = session->acts_for != 0;
     message_tell (w, carry_replicas, links_carry_replicas (self));
+    message_set (w, compliance_max_ns, self->config.cluster->compliance_lock_max_ns);
     message_set (w, max_place, CORE_PLACE_ITEMS);
     w->has_policies = w->policies = (self->registry->directory->n_policies > 1);
     w->has_quotas = w->quotas = self->bounds.quotas;

@@ -199,15 +199,8 @@ static int admit_mute (const admission_t *self, Dfs__OpMute *mute, dfs_error_t *
 static int check_period (const admission_t *self, Dfs__RetentionMode mode,
                          uint64_t period, dfs_error_t *err)
 {
-    const uint64_t limit = self->links->config.cluster->compliance_lock_max_ns;
-    char text[32];
-
-    if (mode != DFS__RETENTION_MODE__RETENTION_COMPLIANCE || period <= limit)
-        return DFS_OK;
-    return fail (err, DFS_EINVAL,
-                 "a lock in compliance mode can last at most %s; the limit is "
-                 "objects/max-compliance-lock in cluster.cfg",
-                 units_format_duration (text, sizeof text, limit));
+    return retention_check_period (
+        mode, period, self->links->config.cluster->compliance_lock_max_ns, err);
 }
 
 static int check_new_lock (const admission_t *self, const Dfs__ObjectLock *lock,

@@ -26,6 +26,7 @@ typedef struct conn_facts {
     uint64_t inline_max;
     uint32_t carry_replicas; /* the most replicas that a carried chunk may need */
     uint32_t max_place;
+    uint64_t compliance_max_ns; /* UINT64_MAX if the broker does not report it */
     bool policies; /* there are several */
     bool quotas;   /* there are some */
     bool leads;    /* some names lead to other clusters */

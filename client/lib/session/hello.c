@@ -51,6 +51,8 @@ void hello_read_welcome (const Dfs__Welcome *body, conn_facts_t *facts)
     }
     facts->inline_max = body->has_inline_max ? body->inline_max : 0;
     facts->carry_replicas = body->carry_replicas;
+    facts->compliance_max_ns =
+        body->has_compliance_max_ns ? body->compliance_max_ns : UINT64_MAX;
     facts->policies = body->has_policies && body->policies;
     facts->encrypted = body->encrypted;
     facts->quotas = body->has_quotas && body->quotas;
