@@ -74,6 +74,7 @@ enum {
     FEATURE_UNDO = 5,            /* a refusal also undoes writes that are not counted */
     FEATURE_TRANSFER_RULES = 5,  /* a move or a removal checks the settings of a tree */
     FEATURE_STORED_GROUP = 5,    /* the group of a file does not follow its owner */
+    FEATURE_FRESH_HEADERS = 5,   /* S3 headers, tags and ETags follow the content */
     FEATURE_KEY_GRANTS = 5,      /* a key has several grants, or follows its owner */
     FEATURE_KEY_NAMES = 5,       /* the name of a key is unique only for its owner */
     FEATURE_KEY_ORIGINS = 5,     /* a key is revoked with the machine that created it */

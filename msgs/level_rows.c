@@ -35,6 +35,7 @@ const level_field_t level_fields[] = {
     {&dfs__restore_report__descriptor, "permissions", 5},
     {&dfs__rec_inode__descriptor, "last_name", 5},
     {&dfs__rec_inode__descriptor, "twin_of", 5},
+    {&dfs__rec_inode__descriptor, "serial", 5},
     {&dfs__rec_inode__descriptor, "twin_mtime_ns", 5},
     {&dfs__op_rename__descriptor, "step", 5},
     {&dfs__op_rename__descriptor, "inner", 5},

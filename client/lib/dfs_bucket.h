@@ -118,7 +118,8 @@ typedef struct dfs_version_info {
     uint64_t expires_ns; /* when a lifecycle rule deletes a current version; 0: never */
     char expiry_rule[256]; /* the ID of that rule */
     char position[24];     /* from dfs_dir_version, for dfs_versions_open */
-    uint64_t reserved[5];
+    uint64_t serial; /* distinguishes restored files with one dfs_attr_t.version */
+    uint64_t reserved[4];
 } dfs_version_info_t;
 
 /* Looks up the version ID of the object PATH, which may be a delete marker. Returns the

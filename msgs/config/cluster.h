@@ -19,10 +19,13 @@ typedef struct cluster_gateway {
     char *certificate, *certificate_key; /* PEM; NULL: no TLS */
     bool plain;                          /* may be reached without TLS from elsewhere */
     bool s3_public;                      /* S3 clients may grant anonymous access */
+    bool s3_public_acls;                 /* with ACLs too, and not only with policies */
+    bool s3_trim_slashes;                /* the object key "/x" means "x" */
     bool metrics_open;                   /* /metrics needs no token */
     char *user;                          /* as whom it speaks to the cluster */
     char *s3_root;                       /* directory of the buckets */
     char *s3_domain;                     /* BUCKET.s3_domain is a host; or NULL */
+    char *s3_cors_origins;               /* for buckets without CORS rules; or NULL */
     char *trusted_proxies;               /* for addresses_match; or NULL */
     uint64_t session_idle_ns;            /* 0: the default */
 } cluster_gateway_t;
