@@ -23,6 +23,8 @@ enum planted_history {
     ACCESS_BUG_RESTORES_UNREADABLE,  /* a restore copies a private directory */
     ACCESS_BUG_RESTORES_MODES,       /* a restore rolls back enforced modes */
     ACCESS_BUG_CHECKS_ONLY_NAME,     /* a move ignores the settings of its tree */
+    ACCESS_BUG_TOKEN_OWNS_FILES,     /* the one-day rule widens a session policy */
+    ACCESS_BUG_TOKEN_SHOWS_WAYS,     /* a token sees the directories of its parent */
 };
 
 #ifdef NS_PLANT
