@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reads the file with the access key of a bucket. Any thread may call the function. No
+/* Reads the file with the access key of a bucket. Any thread may call the functions. No
  * error message contains text from the file. */
 #ifndef MSGS_S3_S3_CREDENTIALS_H
 #define MSGS_S3_S3_CREDENTIALS_H
@@ -16,5 +16,8 @@ typedef struct s3_credentials {
  * `session-token = TOKEN`. Returns DFS_ECONFIG if it is missing, malformed, or
  * accessible to all users. */
 int s3_credentials_read (const char *path, s3_credentials_t *out, dfs_error_t *err);
+/* Parses the TEXT of such a file, which may have quotes, comments, and the names of one
+ * AWS profile. Returns the number of the first invalid line, or 0. */
+unsigned s3_credentials_parse (const char *text, s3_credentials_t *out);
 
 #endif

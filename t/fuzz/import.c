@@ -33,6 +33,7 @@ static const char *const samples[] = {
     "<ListAllMyBucketsResult><Buckets><Bucket><Name>photos</Name></Bucket></Buckets>"
     "<ContinuationToken>next</ContinuationToken></ListAllMyBucketsResult>",
     "<Error><Code>NoSuchKey</Code><Message>gone</Message></Error>",
+    "[default]\naws_access_key_id = 'a' # b\r\nsecret-key=c#d\n",
     "HTTP/1.1 200 OK\r\nETag: \"abc\"\r\nX-Amz-Meta-Empty:\r\nContent-Length: 17 "
     "\r\n\r\n",
 };
@@ -73,6 +74,18 @@ static void check_headers (const char *text, size_t size)
         assert (!strchr (s3_reply_header (&reply, reply.headers[i].name), '\n'));
 }
 
+/* A line break in these values would end a header of the request. */
+static void check_credentials (const char *data, size_t size)
+{
+    char *text = strndup (data, size);
+    s3_credentials_t key;
+
+    assert (s3_credentials_parse (text, &key) <= size);
+    assert (strlen (key.id) < sizeof key.id && strlen (key.secret) < sizeof key.secret);
+    assert (!strpbrk (key.id, "\r\n") && !strpbrk (key.token, "\r\n"));
+    free (text);
+}
+
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
 {
     const char *text = (const char *)data;
@@ -85,6 +98,7 @@ int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
     const s3_error_t error = s3_xml_error (text, size);
     assert (!strchr (error.message, '\n'));
     check_headers (text, size);
+    check_credentials (text, size);
     return 0;
 }
 

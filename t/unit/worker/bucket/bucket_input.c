@@ -107,6 +107,32 @@ static void credentials_are_private_and_never_quoted (void **state)
     write_file (f->credentials, "access-key = a\nhush\n", 0600);
     assert_int_equal (bucket_check (&f->bucket, &err), DFS_ECONFIG);
     assert_null (strstr (err.text, "hush"));
+    assert_non_null (strstr (err.text, "line 2"));
+}
+
+static void credentials_may_have_quotes_comments_and_aws_names (void **state)
+{
+    static const struct {
+        const char *text, *secret;
+        unsigned invalid_line;
+    } cases[] = {
+        {"secret-key = \"a #b\" # it's \"new\"\r\n", "a #b", 0},
+        {"AWS_SECRET_ACCESS_KEY='a\"b'", "a\"b", 0},
+        {"[default]\naws_secret_access_key = a#b ; old", "a#b", 0},
+        {"secret-key = #a", "#a", 0},
+        {"secret-key = \"a\"b", "\"a\"b", 0},
+        {"secret-key = a b", "", 1},
+        {"\nsecret-key =\na", "", 2},
+        {"[a]\nsecret-key = a\n[b]\nsecret-key = b", "a", 3},
+    };
+    s3_credentials_t key;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal (s3_credentials_parse (cases[i].text, &key),
+                          cases[i].invalid_line);
+        assert_string_equal (key.secret, cases[i].secret);
+    }
 }
 
 static void a_directory_with_volumes_is_refused (void **state)
@@ -178,6 +204,7 @@ int main (void)
         cmocka_unit_test (object_names_are_exact),
         cmocka_unit_test (only_complete_listings_count),
         FIXTURE_TEST (credentials_are_private_and_never_quoted),
+        cmocka_unit_test (credentials_may_have_quotes_comments_and_aws_names),
         FIXTURE_TEST (a_directory_with_volumes_is_refused),
         FIXTURE_TEST (the_configuration_is_checked),
     };
