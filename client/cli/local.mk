@@ -73,6 +73,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/sync/sync.h \
 	client/cli/import/command.c client/cli/import/command.h \
 	client/cli/import/admission.c \
+	client/cli/import/checkpoint.c \
 	client/cli/import/copy.c \
 	client/cli/import/destination.c \
 	client/cli/import/extras.c \

@@ -18,6 +18,7 @@
 enum {
     MIN_SPEED = 1024,        /* bytes/s; a slower transfer makes no progress */
     IGNORED_MAX = 64 * 1024, /* of a body that no sink takes */
+    CONNECT_SECONDS = 10,    /* for a caller that repeats its requests */
 };
 
 s3_client_t *s3_client_new_reader (const cluster_bucket_t *config,
@@ -99,7 +100,7 @@ static bool succeeded (const request_t *request)
     long status = status_of (request);
 
     if (*request->range)
-        return status == 206;
+        return status == 206 || (status == 200 && request->resumes);
     return status == 200 || (status == 204 && !request->sink) ||
            (status == 206 && is_head (request)); /* the reply for a part */
 }
@@ -212,7 +213,8 @@ static bool configure (request_t *request, struct curl_slist *headers, char *mes
     SET (NOSIGNAL, 1L);
     SET (PATH_AS_IS, 1L); /* a key may contain "/../" */
     SET (HTTPHEADER, headers);
-    SET (CONNECTTIMEOUT, seconds);
+    SET (CONNECTTIMEOUT,
+         request->once && seconds > CONNECT_SECONDS ? CONNECT_SECONDS : seconds);
     SET (LOW_SPEED_TIME, seconds);
     SET (LOW_SPEED_LIMIT, (long)MIN_SPEED);
     SET (BUFFERSIZE, (long)DIGEST_BLOCK);
@@ -276,8 +278,13 @@ static int explain (const request_t *request, s3_error_t *error, dfs_error_t *er
     bool elsewhere = *error->region &&
                      strcmp (error->region, request->client->config->region) != 0 &&
                      (status == 400 || status / 100 == 3);
-    if (request->details)
+    if (request->details) {
+        curl_off_t seconds = 0;
+
+        libcurl.easy_getinfo (request->curl, CURLINFO_RETRY_AFTER, &seconds);
+        request->details->retry_seconds = seconds > 0 ? (uint64_t)seconds : 0;
         strcpy (request->details->code, error->code);
+    }
     return fail (err,
                  request->outcome == S3_NO_OBJECT   ? DFS_ENOENT
                  : status == 416 && *request->range ? DFS_EDAMAGED
@@ -318,13 +325,17 @@ static enum s3_outcome classify (const request_t *request, const char *code)
     if (status == 200 && (request->reply_len > 0 || is_head (request)) &&
         is_web_page (request))
         return S3_OUTAGE;
+    if (succeeded (request) && sink && sink->is_complete &&
+        !sink->is_complete (sink->arg))
+        return S3_OUTAGE;
     if (succeeded (request))
         return !sink || !sink->is_valid || sink->is_valid (sink->arg) ? S3_DONE
                                                                       : S3_OUTAGE;
     if (status && status == request->unset_status && request->reply_len == 0)
         return S3_NOT_SET;
     /* These refusals need no document, and the reply to HEAD never has one. */
-    if (status < 400 || status == 416 || (is_head (request) && status != 404))
+    if (status < 400 || status == 412 || status == 416 ||
+        (is_head (request) && status != 404))
         return S3_REFUSED;
     return S3_OUTAGE;
 }

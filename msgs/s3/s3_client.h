@@ -36,6 +36,8 @@ typedef struct s3_sink {
     char *version; /* may be NULL; receives the version ID, in S3_VERSION_MAX bytes */
     /* May be NULL. Checks the entire body, and false makes the reply an outage. */
     bool (*is_valid) (void *arg);
+    /* May be NULL. Works like is_valid, but says nothing about the content. */
+    bool (*is_complete) (void *arg);
 } s3_sink_t;
 
 /* The client works on the objects in FOLDER below the prefix of CONFIG, which it
@@ -85,7 +87,10 @@ typedef struct s3_read {
     const char *key;    /* NULL for the bucket itself */
     /* The names must be sorted. A parameter whose value is NULL is omitted. */
     s3_pair_t query[S3_PARAMETERS];
-    bool first_byte;   /* requests only that range */
+    bool first_byte; /* requests only that range */
+    uint64_t offset; /* requests the rest from here; the server may send all data */
+    const char *if_match; /* the ETag that the object must have; may be NULL */
+    bool encoded;      /* accepts compressed data, which the sink receives as it is */
     bool checksums;    /* requests the x-amz-checksum-* headers */
     long unset_status; /* means S3_NOT_SET if the reply has no body; may be 0 */
 } s3_read_t;
@@ -96,7 +101,7 @@ enum s3_outcome {
     S3_FAILED, /* for a local reason, such as an error of the sink */
     S3_DONE,
     S3_OUTAGE,    /* no reply, a partial or foreign one, or a temporary error */
-    S3_TIMEOUT,   /* an outage that has already lasted for the timeout */
+    S3_TIMEOUT,   /* the connection was not accepted in time, or has stalled */
     S3_NO_OBJECT, /* the key or the version does not exist */
     S3_NOT_SET,   /* the setting does not exist, or the server does not implement it */
     S3_REFUSED,   /* any other error, which a repetition would not change */
@@ -104,8 +109,9 @@ enum s3_outcome {
 
 typedef struct s3_reply {
     enum s3_outcome outcome;
-    long status;   /* 0 if the server did not reply */
-    char code[48]; /* of an error, such as NoSuchKey */
+    long status;            /* 0 if the server did not reply */
+    uint64_t retry_seconds; /* from Retry-After, or 0 */
+    char code[48];          /* of an error, such as NoSuchKey */
     struct {
         char *name, *value;
     } headers[S3_HEADERS_MAX]; /* the names are in lower case */

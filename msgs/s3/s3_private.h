@@ -36,8 +36,10 @@ typedef struct request {
     uint64_t len;
     char md5[25];      /* of the body, in Base64; may be empty */
     long unset_status; /* as in s3_read_t */
-    bool checksums;
-    bool once;           /* the caller repeats it */
+    const char *if_match;
+    bool checksums, encoded;
+    bool resumes; /* the sink also accepts the entire object instead of the range */
+    bool once;    /* the caller repeats it */
     s3_reply_t *details; /* may be NULL */
 
     /* The state of one attempt. */

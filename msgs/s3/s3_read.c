@@ -2,6 +2,7 @@
 /* Builds the requests that read any resource of a server, and collects the headers of
  * their replies. Any thread may call these functions. */
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,11 +52,17 @@ int s3_client_read (s3_client_t *self, const s3_read_t *read, const s3_sink_t *s
                          .sink = sink,
                          .checksums = read->checksums,
                          .unset_status = read->unset_status,
+                         .if_match = read->if_match,
+                         .encoded = read->encoded,
+                         .resumes = read->offset > 0,
                          .once = true,
                          .details = reply};
 
     if (read->first_byte)
         strcpy (request.range, "0-0");
+    if (request.resumes)
+        snprintf (request.range, sizeof request.range, "%" PRIu64 "-", read->offset);
+    reply->retry_seconds = 0;
     *reply->code = 0;
     int rc = s3_perform (self, &request, err);
     reply->status = request.status;

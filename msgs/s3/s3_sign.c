@@ -107,5 +107,10 @@ struct curl_slist *s3_sign (const request_t *request, const s3_credentials_t *ke
               memory_printf ("Authorization: AWS4-HMAC-SHA256 Credential=%s/%s/%s/s3/"
                              "aws4_request, SignedHeaders=%s, Signature=%s",
                              key->id, day, region, names, hash));
+    /* Proxies rewrite these headers, so they are not signed. */
+    if (request->if_match)
+        add_line (&lines, memory_printf ("If-Match: %s", request->if_match));
+    if (request->encoded)
+        add_line (&lines, memory_strdup ("Accept-Encoding: gzip, br, zstd"));
     return lines;
 }

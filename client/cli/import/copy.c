@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Streams one version from the source into an upload, and commits it after its size and
- * digests have been verified. The functions run on a pool thread. */
+ * digests have been verified. A broken download continues where it ended, with the same
+ * upload and digests. The functions run on a pool thread. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,8 +21,16 @@ typedef struct copy {
     content_part_t *parts; /* NULL unless the source has told their sizes */
     size_t n_parts;
     s3_reply_t reply;
+    bool encoded; /* the requests accept compressed data */
 
-    /* The state of one attempt. */
+    /* The state of one reply. */
+    bool has_data;
+    uint64_t repeated; /* its next bytes that an earlier reply has delivered */
+
+    /* The state of one download. */
+    s3_read_t read;
+    char if_match[256];
+    bool recoded; /* the source may have decompressed the object */
     dfs_upload_t *upload;
     dfs_error_t failure;
     uint64_t received, part_received;
@@ -41,6 +50,7 @@ static s3_read_t request_of (const copy_t *self, const char *part)
         .key = self->key->key,
         .query = {{"partNumber", part},
                   {"versionId", import_source_id (bucket, self->version->id)}},
+        .encoded = self->encoded,
         .checksums = true};
 }
 
@@ -110,10 +120,8 @@ static int find_parts (copy_t *self, dfs_error_t *err)
     return rc == DFS_EPROTO ? 0 : rc; /* the source may not implement the request */
 }
 
-static void reset (void *arg)
+static void reset (copy_t *self)
 {
-    copy_t *self = arg;
-
     dfs_upload_discard (&self->upload);
     checksum_destroy (&self->md5);
     checksum_destroy (&self->checksum);
@@ -121,7 +129,17 @@ static void reset (void *arg)
         content_join_finish (&self->join);
     content_clear (&self->joined);
     self->content = (content_t){0};
-    self->received = self->part_received = 0;
+    self->repeated = self->received = self->part_received = 0;
+}
+
+/* Without an ETag, two replies could belong to different objects. */
+static void on_attempt (void *arg)
+{
+    copy_t *self = arg;
+
+    self->has_data = false;
+    if (!self->read.if_match)
+        reset (self);
 }
 
 static int start_upload (copy_t *self, uint64_t mtime_ns, dfs_error_t *err)
@@ -154,9 +172,11 @@ static int store_headers (copy_t *self, dfs_error_t *err)
     return rc < 0 ? rc : set_text (self, ACL_XATTR, "", err);
 }
 
-static bool is_encrypted (const copy_t *self)
+static int fail_changed (dfs_error_t *err)
 {
-    return *s3_reply_header (&self->reply, "x-amz-server-side-encryption");
+    return fail (
+        err, DFS_ECHANGED,
+        "it has changed at the source since the listing; run the import again");
 }
 
 /* Starts the upload when the headers of the reply have arrived. */
@@ -165,13 +185,21 @@ static int begin (copy_t *self, dfs_error_t *err)
     const uint64_t mtime_ns =
         stored_headers_mtime (s3_reply_header (&self->reply, STORED_MTIME));
     const char *type = s3_reply_header (&self->reply, "x-amz-checksum-type");
+    const char *etag = s3_reply_header (&self->reply, "etag");
+    const bool is_strong = *etag && strncmp (etag, "W/", 2) != 0;
     content_t *content = &self->content;
 
-    reply_etag (s3_reply_header (&self->reply, "etag"), content->etag);
-    if (*self->version->etag && strcmp (content->etag, self->version->etag) != 0)
-        return fail (err, DFS_ECHANGED,
-                     "it has changed at the source since the listing; run the import "
-                     "again");
+    reply_etag (etag, content->etag);
+    if (*self->version->etag && strcmp (content->etag, self->version->etag) != 0) {
+        self->recoded = !is_strong;
+        return is_strong
+                   ? fail_changed (err)
+                   : fail (
+                         err, DFS_EPROTO,
+                         "the reply lacks its ETag; a proxy may be changing the data");
+    }
+    if (is_strong && strlen (etag) < sizeof self->if_match)
+        self->read.if_match = strcpy (self->if_match, etag);
     content->kind =
         find_checksum (&self->reply, content->checksum, sizeof content->checksum);
     content->composite =
@@ -186,6 +214,23 @@ static int begin (copy_t *self, dfs_error_t *err)
                       err) < 0)
         return err->code;
     return store_headers (self, err);
+}
+
+/* Checks the headers of a later reply. A server may ignore If-Match and Range. */
+static int resume (copy_t *self, dfs_error_t *err)
+{
+    const char *range = s3_reply_header (&self->reply, "content-range");
+    char expected[32];
+    const int len =
+        snprintf (expected, sizeof expected, "bytes %" PRIu64 "-", self->read.offset);
+
+    if (strcmp (s3_reply_header (&self->reply, "etag"), self->if_match) != 0)
+        return fail_changed (err);
+    if (*range && strncmp (range, expected, (size_t)len) != 0)
+        return fail (err, DFS_EPROTO,
+                     "the source sent another range than the requested one");
+    self->repeated = self->received - (*range ? self->read.offset : 0);
+    return 0;
 }
 
 static void finish_md5 (copy_t *self, char etag[ETAG_SIZE])
@@ -222,13 +267,21 @@ static void hash_parts (copy_t *self, const uint8_t *data, size_t len)
 
 static int store (copy_t *self, const uint8_t *data, size_t len, dfs_error_t *err)
 {
-    if (!self->upload && begin (self, err) < 0)
+    if (!self->has_data && (self->upload ? resume (self, err) : begin (self, err)) < 0)
         return err->code;
-    if (len > self->version->size - self->received)
+    self->has_data = true;
+    const size_t skipped = len < self->repeated ? len : (size_t)self->repeated;
+    self->repeated -= skipped;
+    data += skipped;
+    len -= skipped;
+    self->recoded = len > self->version->size - self->received;
+    if (self->recoded)
         return fail (err, DFS_EDAMAGED,
                      "the source sent more than its %" PRIu64 " bytes",
                      self->version->size);
     self->received += len;
+    if (self->read.if_match && len > 0) /* a range cannot be empty */
+        self->read.offset = self->received - (self->received == self->version->size);
     self->key->bucket->import->received += len;
     if (self->parts)
         hash_parts (self, data, len);
@@ -247,6 +300,26 @@ static int on_data (void *arg, const uint8_t *data, size_t len, dfs_error_t *err
     return rc < 0 ? fail_from (err, rc, &self->failure) : 0;
 }
 
+/* HTTP does not reveal a cut body without a length, or a range that ends early. */
+static bool is_complete (void *arg)
+{
+    const copy_t *self = arg;
+
+    return self->received == self->version->size ||
+           (*s3_reply_header (&self->reply, "content-length") &&
+            !*s3_reply_header (&self->reply, "content-range"));
+}
+
+/* With SSE-S3 the ETag is still a digest of the data, but with other encryption it is
+ * not. */
+static bool has_opaque_etag (const copy_t *self)
+{
+    const char *encryption =
+        s3_reply_header (&self->reply, "x-amz-server-side-encryption");
+
+    return *encryption && (strcmp (encryption, "AES256") != 0 || self->checksum);
+}
+
 /* Returns 1 if a digest matches, and 0 if there is none to compare with. */
 static int verify (copy_t *self, dfs_error_t *err)
 {
@@ -254,7 +327,8 @@ static int verify (copy_t *self, dfs_error_t *err)
     char etag[ETAG_SIZE], text[CHECKSUM_TEXT];
     uint8_t sum[CHECKSUM_MAX];
 
-    if (self->received != self->version->size)
+    self->recoded = self->received != self->version->size;
+    if (self->recoded)
         return fail (err, DFS_EDAMAGED,
                      "the source sent %" PRIu64 " of %" PRIu64 " bytes", self->received,
                      self->version->size);
@@ -272,9 +346,8 @@ static int verify (copy_t *self, dfs_error_t *err)
         finish_md5 (self, etag);
     if (strcmp (etag, expected) == 0)
         return 1;
-    /* The ETag of an encrypted object need not be a digest of its data. */
-    if (!*expected || (!self->parts && strchr (expected, '-')) || is_encrypted (self) ||
-        self->key->bucket->import->args->size_only)
+    if (!*expected || (!self->parts && strchr (expected, '-')) ||
+        has_opaque_etag (self) || self->key->bucket->import->args->size_only)
         return self->checksum != NULL;
     return fail (
         err, DFS_EDAMAGED,
@@ -301,20 +374,38 @@ static int store_content (copy_t *self, dfs_error_t *err)
 }
 
 /* Returns the result of verify. */
-static int download (copy_t *self, const import_marks_t *marks, dfs_error_t *err)
+static int receive (copy_t *self, dfs_error_t *err)
 {
-    const s3_read_t read = request_of (self, NULL);
-    const s3_sink_t sink = {.start = reset, .write = on_data, .arg = self};
-    int rc = find_parts (self, err);
+    const s3_sink_t sink = {
+        .start = on_attempt, .write = on_data, .arg = self, .is_complete = is_complete};
+    int rc = self->parts ? 0 : find_parts (self, err);
 
+    self->read = request_of (self, NULL);
+    self->failure.code = 0;
     if (rc == 0)
-        rc = import_source_read (self->key->bucket->import, &read, &sink, &self->reply,
-                                 err);
+        rc = import_source_read (self->key->bucket->import, &self->read, &sink,
+                                 &self->reply, err);
     if (self->failure.code < 0)
         return fail_from (err, self->failure.code, &self->failure);
+    if (self->reply.status == 412)
+        return fail_changed (err);
     if (rc == 0) /* an empty object has not reached the sink */
         rc = store (self, (const uint8_t *)"", 0, err);
-    if (rc < 0 || (rc = verify (self, err)) < 0)
+    return rc < 0 ? rc : verify (self, err);
+}
+
+/* Returns the result of verify. R2 decompresses an object unless the request accepts
+ * its encoding. The first request accepts none, because servers would compress other
+ * objects. */
+static int download (copy_t *self, const import_marks_t *marks, dfs_error_t *err)
+{
+    int rc = receive (self, err);
+
+    if (self->recoded) {
+        self->encoded = true;
+        rc = receive (self, err);
+    }
+    if (rc < 0)
         return rc;
     const import_record_t record = import_marks_record (marks);
     char text[IMPORT_RECORD_TEXT];

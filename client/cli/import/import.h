@@ -3,7 +3,7 @@
  *
  * The main thread imports one bucket at a time. It lists the source, and hands each key
  * to a pool thread, which imports the versions of that key from the oldest to the
- * newest. The import keeps no journal: it compares each version with the cluster, and
+ * newest. The import compares each version with the cluster, and
  * each version is committed atomically with its metadata and lock. A record on each
  * bucket and version tells imported settings from those made in the cluster. */
 #ifndef CLIENT_CLI_IMPORT_IMPORT_H
@@ -57,14 +57,20 @@ typedef struct import_record {
 #define IMPORT_UNKNOWN UINT64_MAX /* release 0.4.0 may have imported a value */
 enum { IMPORT_RECORD_TEXT = 32 * IMPORT_FIELDS };
 
+typedef struct import_checkpoint import_checkpoint_t;
+
 typedef struct import {
     const import_args_t *args;
     dfs_t *dfs;
     s3_client_t *source;
     thread_pool_t *pool;
     atomic_bool stopped;
-    atomic_bool reached;              /* the source has sent an HTTP reply */
-    atomic_uint_least64_t down_since; /* monotonic clock; 0 while the source works */
+    import_checkpoint_t *checkpoint;
+    atomic_uint_least64_t resumed; /* the versions that were found in the checkpoint */
+    bool listing_broke;  /* an outage has ended a listing; only for the main thread */
+    atomic_bool reached; /* the source has replied like an S3 server */
+    atomic_uint_least64_t quiet_until; /* delays the next message about waiting */
+    atomic_uint_least64_t down_since;  /* monotonic clock; 0 while the source works */
     atomic_uint outages; /* consecutive failures that would affect any object */
     atomic_uint_least64_t done[IMPORT_ACTIONS], bytes, received;
     atomic_uint_least64_t unchanged, unverified, extra;
@@ -130,6 +136,8 @@ void import_report_failure (import_bucket_t *bucket, const char *key, const char
 /* Reports ERR as the failure of WHAT in the bucket if RC is negative. */
 bool import_succeeded (import_bucket_t *bucket, int rc, const char *what,
                        const dfs_error_t *err);
+/* Returns the number of failures that this thread has met. */
+uint64_t import_thread_failures (void);
 /* Prints a warning about NAME, which may be NULL. */
 void import_report_note (import_t *self, const char *name, const char *text);
 /* Draws the progress bar, and notices signals. The caller holds the lock. */
@@ -146,7 +154,9 @@ typedef struct import_document {
 
 /* Works like s3_client_read, but waits for the end of an outage until the timeout. The
  * result is then DFS_EUNAVAIL. It is DFS_ENOENT for S3_NO_OBJECT, DFS_ENOATTR for
- * S3_NOT_SET, DFS_EPERM for a denial, and DFS_EPROTO for any other error. */
+ * S3_NOT_SET, DFS_EPERM for a denial, and DFS_EPROTO for any other error.
+ * The sink may advance the offset in READ, which restarts the timeout. If the entire
+ * source is still down at the timeout, the import stops. */
 int import_source_read (import_t *self, const s3_read_t *read, const s3_sink_t *sink,
                         s3_reply_t *reply, dfs_error_t *err);
 /* Replaces PAGE by the page that follows it. BUCKET is NULL for the list of buckets. */
@@ -160,6 +170,18 @@ int import_source_setting (import_bucket_t *bucket, const char *key, const char 
 const char *import_source_id (const import_bucket_t *bucket, const char *id);
 /* Reports the ACL of a version or of the bucket, unless it is private. */
 void import_source_check_acl (import_bucket_t *bucket, const char *key, const char *id);
+
+/* --- checkpoint.c --- */
+
+void import_checkpoint_open (import_t *import);
+/* Reports the omitted comparisons. Keeps the checkpoint only after an interruption. */
+void import_checkpoint_close (import_t *import);
+/* Records that VERSION was imported without a failure, and has MARKS at the source. */
+void import_checkpoint_add (const import_key_t *key, const listed_t *version,
+                            const import_marks_t *marks);
+/* Returns true if an interrupted run has recorded VERSION with these MARKS. */
+bool import_checkpoint_has (const import_key_t *key, const listed_t *version,
+                            const import_marks_t *marks);
 
 /* --- keys.c; the main thread, except for import_key_version --- */
 

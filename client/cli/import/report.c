@@ -19,6 +19,13 @@ static const char *const action_names[IMPORT_ACTIONS] = {"copy",    "update", "d
 static const char *const count_names[IMPORT_ACTIONS] = {
     "copied", "updated", "deleted", "settings", "kept", "failed"};
 
+static _Thread_local uint64_t thread_failures;
+
+uint64_t import_thread_failures (void)
+{
+    return thread_failures;
+}
+
 void import_report_begin (import_t *self)
 {
     if (tool_common.json)
@@ -83,6 +90,7 @@ void import_report_failure (import_bucket_t *bucket, const char *key, const char
 {
     import_t *self = bucket->import;
 
+    thread_failures++;
     if (self->stopped && err->code == DFS_ECANCELED)
         return;
     char *name = subject (bucket, key, id), *reason = tool_shown (err->text);
@@ -143,6 +151,7 @@ static void print_json_summary (import_t *self, bool complete)
 
     for (int i = 0; i < IMPORT_ACTIONS; i++)
         json_object_set_new (summary, count_names[i], out_number (self->done[i]));
+    json_object_set_new (summary, "resumed", out_number (self->resumed));
     out_array_end (&self->changes);
     fputs (", \"summary\": ", stdout);
     out_json (summary);
@@ -166,6 +175,7 @@ static void print_summary (import_t *self, bool complete)
               units_format_size (size, sizeof size, self->bytes));
     print_count (self->unverified, "verified only by size");
     print_count (self->unchanged, "unchanged");
+    print_count (self->resumed, "finished before the interruption");
     print_count (self->done[IMPORT_UPDATED], "with new tags or locks");
     print_count (self->done[IMPORT_DELETED], "deleted");
     print_count (self->extra, "not at the source (see --delete)");

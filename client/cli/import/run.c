@@ -95,6 +95,7 @@ static int import_buckets (import_t *self)
         return tool_fail (self->args->server.url, &err);
     }
     import_report_begin (self);
+    import_checkpoint_open (self);
     if (self->args->bucket)
         import_bucket (self, self->args->bucket);
     do
@@ -107,6 +108,7 @@ static int import_buckets (import_t *self)
         tool_fail (self->args->server.url, &err);
         self->stopped = true;
     }
+    import_checkpoint_close (self);
     return import_report_end (self);
 }
 

@@ -7,12 +7,14 @@
 
 #include "client/cli/import/import.h"
 #include "client/gateway/s3/protocol/xml.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"
 
-#define PAUSE_MIN (100 * MS)
-#define PAUSE_MAX (10 * SEC)
+#define PAUSE_MIN     (100 * MS)
+#define PAUSE_MAX     (10 * SEC)
+#define NOTE_INTERVAL (10 * SEC)
 
 enum { SETTING_MAX = 256 * 1024, PAGE_BYTES_MAX = 8 * 1024 * 1024, ATTEMPTS_MIN = 3 };
 
@@ -46,7 +48,7 @@ static int code_of (const s3_reply_t *reply)
 }
 
 /* The requests that meet one outage share its deadline. A source that has never replied
- * gets no time, because its address is probably wrong. */
+ * like an S3 server gets no time, because its address is probably wrong. */
 static uint64_t deadline_of (import_t *self, uint64_t now)
 {
     uint_least64_t since = 0;
@@ -56,52 +58,50 @@ static uint64_t deadline_of (import_t *self, uint64_t now)
     return self->reached ? since + self->args->server.timeout_ns : now;
 }
 
+/* All threads meet the same outage, so they share one message. */
+static void announce_wait (import_t *self, uint64_t now, uint64_t left,
+                           const dfs_error_t *err)
+{
+    uint_least64_t until = self->quiet_until;
+    char time[32];
+
+    if (now < until || !atomic_compare_exchange_strong (&self->quiet_until, &until,
+                                                        now + NOTE_INTERVAL))
+        return;
+    char *reason = tool_shown (err->text);
+    char *text = memory_printf (
+        "waiting for the source for up to %s: %s",
+        units_format_duration (time, sizeof time, (left + SEC - 1) / SEC * SEC),
+        reason);
+
+    import_report_note (self, NULL, text);
+    free (text);
+    free (reason);
+}
+
 /* Waits before the next attempt. Returns false if there is to be none. */
 static bool back_off (import_t *self, outage_t *outage, const s3_reply_t *reply,
                       const dfs_error_t *err)
 {
     const uint64_t now = clock_mono ();
-    uint64_t pause = outage->pause, seconds;
+    uint64_t pause = outage->pause;
+    const bool stalled = reply->outcome == S3_TIMEOUT;
 
     if (outage->attempts++ == 0)
         outage->deadline = deadline_of (self, now);
     const uint64_t left = outage->deadline > now ? outage->deadline - now : 0;
-    if (left == 0 && outage->attempts >= ATTEMPTS_MIN)
+    if (left == 0 && (stalled || outage->attempts >= ATTEMPTS_MIN))
         return false;
-    if (outage->attempts == ATTEMPTS_MIN) {
-        char *text = memory_printf ("waiting for the source: %s", err->text);
-
-        import_report_note (self, NULL, text);
-        free (text);
-    }
     outage->pause = 2 * pause < PAUSE_MAX ? 2 * pause : PAUSE_MAX;
-    if (reply_number (s3_reply_header (reply, "retry-after"), &seconds) &&
-        seconds > pause / SEC)
-        pause = seconds > left / SEC ? left : seconds * SEC;
+    if (reply->retry_seconds > pause / SEC)
+        pause = reply->retry_seconds > left / SEC ? left : reply->retry_seconds * SEC;
+    if (left > 0 && (stalled || pause >= SEC || outage->attempts >= ATTEMPTS_MIN))
+        announce_wait (self, now, left, err);
     do {
         nanosleep (&(struct timespec){.tv_nsec = PAUSE_MIN}, NULL);
         import_wait (self, SIZE_MAX); /* notices signals */
     } while (!self->stopped && clock_mono () - now < (pause < left ? pause : left));
     return true;
-}
-
-int import_source_read (import_t *self, const s3_read_t *read, const s3_sink_t *sink,
-                        s3_reply_t *reply, dfs_error_t *err)
-{
-    outage_t outage = {.pause = PAUSE_MIN};
-    int rc;
-
-    do {
-        rc = s3_client_read (self->source, read, sink, reply, err);
-        if (reply->status != 0)
-            self->reached = true;
-    } while (reply->outcome == S3_OUTAGE && back_off (self, &outage, reply, err));
-    if (code_of (reply) != DFS_EUNAVAIL)
-        self->down_since = 0;
-    if (rc == 0 || rc == DFS_ECANCELED)
-        return rc;
-    err->code = code_of (reply);
-    return wrap (err, "source");
 }
 
 static void restart (void *arg)
@@ -148,14 +148,79 @@ static bool is_document (void *arg)
     return valid;
 }
 
+static s3_sink_t sink_of (collector_t *collector)
+{
+    return (s3_sink_t){
+        .start = restart, .write = collect, .arg = collector, .is_valid = is_document};
+}
+
+static bool is_outage (const s3_reply_t *reply)
+{
+    return reply->outcome == S3_OUTAGE || reply->outcome == S3_TIMEOUT;
+}
+
+/* One unreadable object must not end the import, so a request for the list of buckets
+ * decides whether the source is down. A denial also shows that it is running. */
+static void stop_if_down (import_t *self)
+{
+    import_document_t doc = {0};
+    collector_t collector = {.out = &doc, .max = SETTING_MAX};
+    const s3_sink_t sink = sink_of (&collector);
+    s3_reply_t reply;
+
+    s3_client_read (self->source, &(s3_read_t){0}, &sink, &reply, NULL);
+    free (doc.text);
+    if (is_outage (&reply) && !atomic_exchange (&self->stopped, true)) {
+        s3_client_cancel (self->source);
+        import_report_note (self, NULL,
+                            "stopped because the source is still down after "
+                            "--timeout; repeat the command to continue");
+    }
+}
+
+int import_source_read (import_t *self, const s3_read_t *read, const s3_sink_t *sink,
+                        s3_reply_t *reply, dfs_error_t *err)
+{
+    outage_t outage = {.pause = PAUSE_MIN};
+    int rc;
+
+    do {
+        const uint64_t offset = read->offset;
+
+        rc = s3_client_read (self->source, read, sink, reply, err);
+        if (code_of (reply) != DFS_EUNAVAIL || read->offset > offset) {
+            outage = (outage_t){.pause = PAUSE_MIN};
+            self->down_since = 0;
+            self->reached = true;
+        } else if (*reply->code || reply->status == 429 || reply->status >= 500)
+            self->reached = true;
+    } while (is_outage (reply) && back_off (self, &outage, reply, err));
+    if (rc == 0 || rc == DFS_ECANCELED)
+        return rc;
+    if (is_outage (reply) && self->reached)
+        stop_if_down (self);
+    else if (is_outage (reply))
+        self->stopped = true; /* keeps the checkpoint of an earlier run */
+    err->code = code_of (reply);
+    return wrap (err, "source");
+}
+
+/* Ceph refuses these requests if the feature is switched off. The absence of these
+ * settings neither deletes nor publishes an object. */
+static bool is_disabled (const char *name, const s3_reply_t *reply)
+{
+    return strcmp (reply->code, "MethodNotAllowed") == 0 &&
+           (strcmp (name, "website") == 0 || strcmp (name, "notification") == 0 ||
+            strcmp (name, "replication") == 0 || strcmp (name, "logging") == 0);
+}
+
 /* Reads a document of at most MAX bytes. */
 static int read_document (import_t *self, const s3_read_t *read, size_t max,
                           import_document_t *out, dfs_error_t *err)
 {
     collector_t collector = {
         .out = out, .max = max, .json = strcmp (read->query[0].name, "policy") == 0};
-    const s3_sink_t sink = {
-        .start = restart, .write = collect, .arg = &collector, .is_valid = is_document};
+    const s3_sink_t sink = sink_of (&collector);
     s3_reply_t reply;
 
     *out = (import_document_t){0};
@@ -166,7 +231,7 @@ static int read_document (import_t *self, const s3_read_t *read, size_t max,
         free (out->text);
         *out = (import_document_t){0};
     }
-    return rc;
+    return is_disabled (read->query[0].name, &reply) ? DFS_ENOATTR : rc;
 }
 
 static bool same_marker (const char *a, const char *b)
@@ -201,6 +266,7 @@ int import_source_page (import_t *self, const import_bucket_t *bucket, listing_t
         same_marker (next.next_id, page->next_id))
         rc = fail (err, DFS_EPROTO, "the source repeats a page of its listing");
     free (doc.text);
+    self->listing_broke |= rc == DFS_EUNAVAIL;
     listing_clear (page);
     *page = next;
     return rc;

@@ -75,34 +75,6 @@ static int compare (const import_key_t *key, const listed_t *version,
                  "the object in the cluster is newer; use --delete to replace it");
 }
 
-static int import_version (import_key_t *key, const listed_t *version, dfs_error_t *err)
-{
-    import_bucket_t *bucket = key->bucket;
-    import_marks_t marks = {0};
-    stored_t stored = {0};
-
-    if (!*version->id)
-        return fail (err, DFS_EINVAL,
-                     "its ID is not printable ASCII, or is longer than %d bytes",
-                     DFS_VERSION_ID_MAX);
-    int present = look_up (key, version->id, &stored, err);
-    if (present > 0)
-        present = compare (key, version, &stored, err);
-    int rc = present < 0       ? present
-             : version->marker ? 0
-                               : import_marks_read (key, version->id, &marks, err);
-    if (rc == 0 && present)
-        import_marks_update (key, version->id, &marks,
-                             &(import_marks_t){stored.tags, stored.info.lock},
-                             &stored.record);
-    else if (rc == 0 && (bucket->import->args->dry_run ||
-                         (rc = import_copy (key, version, &marks, err)) == 0))
-        import_report (bucket, IMPORT_COPIED, key->key, version->id, version->size);
-    free (marks.tags);
-    free (stored.tags);
-    return rc;
-}
-
 static void report_losses (import_key_t *key, const listed_t *version)
 {
     dfs_error_t err;
@@ -113,6 +85,44 @@ static void report_losses (import_key_t *key, const listed_t *version)
     }
     if (key->bucket->has_acls)
         import_source_check_acl (key->bucket, key->key, version->id);
+}
+
+static int import_version (import_key_t *key, const listed_t *version, dfs_error_t *err)
+{
+    import_bucket_t *bucket = key->bucket;
+    const uint64_t failures = import_thread_failures ();
+    import_marks_t marks = {0};
+    stored_t stored = {0};
+
+    if (!*version->id)
+        return fail (err, DFS_EINVAL,
+                     "its ID is not printable ASCII, or is longer than %d bytes",
+                     DFS_VERSION_ID_MAX);
+    int present = look_up (key, version->id, &stored, err);
+    if (present > 0)
+        present = compare (key, version, &stored, err);
+    const import_marks_t dest = {stored.tags, stored.info.lock};
+    if (present > 0 && import_checkpoint_has (key, version, &dest)) {
+        bucket->import->resumed++;
+        free (stored.tags);
+        return 0;
+    }
+    int rc = present < 0       ? present
+             : version->marker ? 0
+                               : import_marks_read (key, version->id, &marks, err);
+    if (rc == 0 && present)
+        import_marks_update (key, version->id, &marks, &dest, &stored.record);
+    else if (rc == 0 && (bucket->import->args->dry_run ||
+                         (rc = import_copy (key, version, &marks, err)) == 0))
+        import_report (bucket, IMPORT_COPIED, key->key, version->id, version->size);
+    if (rc == 0 && !version->marker) {
+        report_losses (key, version);
+        if (import_thread_failures () == failures)
+            import_checkpoint_add (key, version, &marks);
+    }
+    free (marks.tags);
+    free (stored.tags);
+    return rc;
 }
 
 /* A version that only the cluster has can hide NEWEST, for example a delete marker that
@@ -153,8 +163,7 @@ void import_versions (import_key_t *key)
             import_report_failure (bucket, key->key, *version.id ? version.id : NULL,
                                    version.marker ? "the delete marker" : "the object",
                                    &err);
-        } else if (!version.marker)
-            report_losses (key, &version);
+        }
     }
     if (rc == 0 && bucket->dest.versioning != DFS_VERSIONING_OFF &&
         !bucket->import->args->dry_run && check_newest (key, &version, &err) < 0)
