@@ -34,6 +34,7 @@ const level_field_t level_fields[] = {
     {&dfs__rec_restore__descriptor, "permissions", 5},
     {&dfs__restore_report__descriptor, "permissions", 5},
     {&dfs__rec_inode__descriptor, "last_name", 5},
+    {&dfs__attr__descriptor, "noncurrent_ns", LEVEL_FIRST},
     {&dfs__rec_inode__descriptor, "twin_of", 5},
     {&dfs__rec_inode__descriptor, "serial", 5},
     {&dfs__rec_inode__descriptor, "twin_mtime_ns", 5},

@@ -50,6 +50,28 @@ uint32_t rules_newer_max (const Dfs__Lifecycle *lifecycle);
 /* Returns the length of a day of the rules. */
 uint64_t rules_day (const Dfs__Lifecycle *lifecycle);
 
+/* Predicts the work of the expiry at the time NOW from a listing of versions. */
+typedef struct rules_forecast {
+    const Dfs__Lifecycle *lifecycle;
+    Dfs__Versioning versioning;
+    uint64_t now;
+    /* The remaining members describe the versions of the key so far. */
+    uint32_t newer; /* the number of noncurrent versions */
+    bool
+        marker_due; /* the newest version is a marker that remains alone, and expires */
+    bool null_is_gone; /* a new marker replaces the version "null" */
+} rules_forecast_t;
+
+enum rules_fate {
+    FATE_STAYS,
+    FATE_HIDDEN, /* a new delete marker makes it noncurrent */
+    FATE_DELETED,
+};
+/* Returns the fate of the next VERSION of the listing, which must have its tags. The
+ * newest marker of a key is FATE_STAYS, because its fate depends on the rest. */
+enum rules_fate rules_forecast (rules_forecast_t *self, const char *key,
+                                const Dfs__Attr *version);
+
 /* Finds the field NAME in the URL query string QUERY, and decodes its value into OUT.
  * Returns its length, or -1 if the field is missing or has more than CAP bytes. */
 int rules_query_field (const ProtobufCBinaryData *query, const void *name, size_t len,

@@ -124,7 +124,8 @@ typedef struct dfs_version_info {
 
 /* Looks up the version ID of the object PATH, which may be a delete marker. Returns the
  * N XATTRS as dfs_xattr_many does. ATTR and INFO may be NULL. Returns DFS_ENOENT if
- * there is no such version.
+ * there is no such version. After dfs_read_at, PATH must lie in a bucket with
+ * versioning, and the cost grows with the number of versions of the key.
  *
  * Every call that reads a file by inode, such as dfs_file_open_read or dfs_compose,
  * accepts the inode in ATTR. The inode of the current version may get new content at
@@ -152,7 +153,35 @@ dfs_dir_t *dfs_versions_open (dfs_t *dfs, const char *bucket,
 /* Describes the version that dfs_dir_read has returned last. */
 void dfs_dir_version (const dfs_dir_t *dir, dfs_version_info_t *info);
 
+/* One version or delete marker. The library allocates this struct, and may add members
+ * at its end. */
+typedef struct dfs_listed_version {
+    const char *key;
+    const char *path, *object; /* the ordinary path of KEY, and its object path */
+    const dfs_attr_t *attr;
+    dfs_version_info_t info;
+} dfs_listed_version_t;
+/* Calls EACH for the versions of PATH, newest first, and then for those of the keys
+ * below it. PATH need not exist. A nonzero result of EACH ends the listing, and is
+ * returned. Returns DFS_EINVAL outside of a bucket with versioning. */
+int dfs_versions_list (dfs_t *dfs, const char *path,
+                       int (*each) (const dfs_listed_version_t *version, void *arg),
+                       void *arg, dfs_error_t *err);
+/* Counts the versions at and below PATH that were noncurrent at the point in time AT,
+ * and have been deleted since. dfs_restore does not bring them back. The count omits
+ * delete markers, removed buckets, and the directories that the user may not read. DFS
+ * must read the current state. */
+int dfs_versions_missing (dfs_t *dfs, const char *path, uint64_t at, uint64_t *count,
+                          dfs_error_t *err);
+
 /* --- changing versions: dfs_bucket(3) --- */
+
+/* Copies the version ID of PATH, without its lock, to a new current version, and
+ * describes that in INFO, which may be NULL. No data is transferred, and the current
+ * version is not copied. After dfs_read_at, the source is the version at that point in
+ * time, which is always copied. A delete marker is DFS_EINVAL. */
+int dfs_version_restore (dfs_t *dfs, const char *path, const char *id,
+                         dfs_version_info_t *info, dfs_error_t *err);
 
 /* All commits of a file from dfs_file_open_at form one version, which becomes final and
  * gets its default retention when FILE is closed. This function ends that version
