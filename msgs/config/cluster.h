@@ -43,6 +43,7 @@ typedef struct cluster_bucket {
 typedef struct cluster_webhook {
     char *name, *url;
     char *token_file, *ca;
+    uint32_t queue_limit;
 } cluster_webhook_t;
 
 typedef struct cluster_node {

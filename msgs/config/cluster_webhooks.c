@@ -26,13 +26,17 @@ static const schema_key_t keys[] = {
      .example = "keys/webhook-ca.pem",
      .help = "A PEM file with the certificate authorities to trust, instead of those "
              "of the system."},
+    {"queue-limit", SCHEMA_COUNT, offsetof (cluster_webhook_t, queue_limit), "100000",
+     .min = 1, .max = 1000000,
+     .help = "The number of undelivered events that the brokers keep. Beyond it, they "
+             "drop the oldest events."},
 };
 
 const schema_section_t cluster_webhook_section = {
     "webhooks", SCHEMA_KEYS (keys),
     "Webhooks receive the events of buckets. This optional section has up to 32 "
     "subsections. A notification rule refers to the subsection NAME as "
-    "'arn:minio:sqs::NAME:webhook'. After a change, reload the brokers and gateways."};
+    "'arn:minio:sqs::NAME:webhook'. After a change, reload the gateways."};
 
 static bool is_url (const char *url)
 {
@@ -55,6 +59,7 @@ static int read_webhook (const zpl_t *zpl, const zpl_node_t *at, cluster_t *c,
                          at->name);
     cluster_webhook_t *hook = &c->webhooks[c->n_webhooks++];
     hook->name = memory_strdup (at->name);
+    schema_defaults (SCHEMA_KEYS (keys), hook);
     const int rc = schema_read (SCHEMA_KEYS (keys), zpl, at, hook, err);
     if (rc < 0)
         return rc;
