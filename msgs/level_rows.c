@@ -52,6 +52,7 @@ const level_field_t level_fields[] = {
     {&dfs__op_result__descriptor, "other_key", 5},
     {&dfs__users__descriptor, "may_write", LEVEL_PROGRAM | 5},
     {&dfs__users__descriptor, "may_list", LEVEL_PROGRAM | 5},
+    {&dfs__users__descriptor, "may_s3", LEVEL_PROGRAM | 5},
     {&dfs__users__descriptor, "credentials", 5},
     {&dfs__users__descriptor, "receipt", 5},
     {&dfs__user__descriptor, "secret_tag", 5},

@@ -363,6 +363,8 @@
     X (3203, KEY_GRANT_REFUSED, (TEXT, NUMBER), \
        "{1.300}: {2:the directory does not exist|not a directory|a key cannot have " \
        "more permissions than its owner has here}", NOT_FROZEN) \
+    X (3290, KEY_WITHOUT_POLICY, (), \
+       "only a key that was created with a policy can get another one", NOT_FROZEN) \
     X (143, ACCESS_REVOKED, (), \
        "the user or key on whose behalf this request was made no longer has access", \
        "who is spoken for cannot come in any more") \
@@ -988,6 +990,8 @@
        (TEXT, NUMBER, TEXT, NUMBER, NUMBER, TIME, NUMBER, TEXT), \
        "key add {1}{2:| --s3}{3? --owner {3}}{4:| --mount}{5:| --invite}{6? " \
        "--expires {6:never|{6i}}} (grants: {7}){8}", NOT_FROZEN) \
+    X (13290, AUDIT_KEY_SET_POLICY, (TEXT, NUMBER, TEXT), \
+       "key set {1} --policy (grants: {2}){3}", NOT_FROZEN) \
     X (13201, AUDIT_MACHINE_KEYS, (TEXT, TEXT, NUMBER, TEXT), \
        "admin user revoke {1}{2? {2}} (revoked keys: {3}){4}", NOT_FROZEN) \
     X (13400, AUDIT_KEY_RENEW, (TEXT), "key renew {1}", NOT_FROZEN) \

@@ -9,6 +9,7 @@ client_gateway_libs3protocol_a_SOURCES = \
 	client/gateway/s3/protocol/content.c client/gateway/s3/protocol/content.h \
 	client/gateway/s3/protocol/cors_rules.c client/gateway/s3/protocol/cors_rules.h \
 	client/gateway/s3/protocol/failure_table.c \
+	client/gateway/s3/protocol/iam_policy.h \
 	client/gateway/s3/protocol/iso_time.c client/gateway/s3/protocol/iso_time.h \
 	client/gateway/s3/protocol/key_escape.c client/gateway/s3/protocol/key_escape.h \
 	client/gateway/s3/protocol/lifecycle_document.c \

@@ -48,6 +48,9 @@ typedef struct dfs_key_grant {
     /* only this path in DIR, such as "a/b/", which need not exist; NULL: all of DIR */
     const char *prefix;
     uint32_t actions; /* a set of enum dfs_key_action */
+    /* only these S3 requests, such as "GetObject,PutObject:bucket/a*"; NULL: any. An
+     * access key has this member in all of its grants, or in none. */
+    const char *s3;
 } dfs_key_grant_t;
 
 /* A user, a group or a program key. The library allocates this struct, and may add
@@ -213,7 +216,8 @@ typedef struct dfs_access {
     uint64_t dir_right;   /* that on DIR itself, regardless of private subdirectories */
     uint64_t owner;       /* the owner's user ID; 0 from older brokers */
     uint64_t actions;     /* those of all its grants; 0 from older brokers */
-    uint64_t reserved[5];
+    uint64_t has_policy;  /* 1: each request must pass dfs_s3_may */
+    uint64_t reserved[4];
 } dfs_access_t;
 /* Creates a key for a program. Any user may do so, but a program key may not. By
  * default, the key file is saved in the key directory of DFS, and NAME can be the user
@@ -230,6 +234,10 @@ int dfs_program_invite (dfs_t *dfs, const char *name,
  */
 int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
                      uint64_t expires_ns, dfs_error_t *err);
+/* Replaces the grants of the key NAME with N others. All old and new grants need `s3`.
+ */
+int dfs_program_set_grants (dfs_t *dfs, const char *name, const dfs_key_grant_t *grants,
+                            size_t n, dfs_error_t *err);
 /* Replaces the ID and secret of the access key NAME, and keeps everything else. ID and
  * SECRET are as in dfs_access_import. If both are NULL, they are generated and returned
  * in ACCESS, whose `dir` the caller frees. This needs format level 5. */
@@ -315,6 +323,10 @@ int dfs_logout (dfs_t *dfs, const char *token, dfs_error_t *err);
 /* Returns 0 if DFS may create or delete the object PATH or, with LIST, may list all of
  * the directory PATH. Otherwise it returns DFS_EPERM. PATH need not exist. */
 int dfs_object_may (dfs_t *dfs, const char *path, bool list, dfs_error_t *err);
+/* Returns 0 if the grants of DFS allow the IAM ACTION, such as "GetObject", and else
+ * DFS_EPERM. KEY is that of the object, the prefix of a listing, or "". */
+int dfs_s3_may (dfs_t *dfs, const char *action, const char *bucket, const char *key,
+                dfs_error_t *err);
 /* Lets a gateway or an administrator read the extended attribute NAME of PATH without
  * any user's permission. NAME must begin with "setting.". The caller frees *VALUE,
  * which is NULL if the path or the attribute is missing, or the value is empty. */

@@ -35,7 +35,7 @@ int access_keys_parse_grant (char *text, dfs_key_grant_t *grant, dfs_error_t *er
     char *split = strstr (text, "//");
 
     *grant = (dfs_key_grant_t){text + len + 1, split ? split + 2 : NULL,
-                               key_actions_parse (text, len)};
+                               key_actions_parse (text, len), NULL};
     if (!grant->actions || !text[len] || *grant->dir != '/' || split == grant->dir)
         return fail (err, DFS_EINVAL,
                      "'%.200s' is not a grant such as read:/photos or upload:/inbox",
@@ -55,8 +55,10 @@ void access_keys_set_grants (dfs_program_options_t *options,
     options->dir = n == 1 ? grants->dir : "/";
     options->most = (enum dfs_right)key_actions_bound (all);
     options->grants = grants;
-    options->n_grants =
-        n == 1 && !grants->prefix && all == key_actions_of (options->most) ? 0 : n;
+    options->n_grants = n == 1 && !grants->prefix && !grants->s3 &&
+                                all == key_actions_of (options->most)
+                            ? 0
+                            : n;
 }
 
 json_t *access_keys_grants_json (const dfs_key_grant_t *grants, size_t n)
@@ -66,10 +68,11 @@ json_t *access_keys_grants_json (const dfs_key_grant_t *grants, size_t n)
 
     for (size_t i = 0; i < n; i++)
         json_array_append_new (
-            array, json_pack ("{s:s, s:o, s:o}", "permission",
+            array, json_pack ("{s:s, s:o, s:o, s:o*}", "permission",
                               key_actions_format (grants[i].actions, text), "dir",
                               out_text (grants[i].dir), "prefix",
-                              out_text (grants[i].prefix ? grants[i].prefix : "")));
+                              out_text (grants[i].prefix ? grants[i].prefix : ""), "s3",
+                              grants[i].s3 ? out_text (grants[i].s3) : NULL));
     return array;
 }
 

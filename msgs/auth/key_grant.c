@@ -97,6 +97,35 @@ bool key_grant_names (const Dfs__User *key, uint64_t dir)
     return key->dir == dir;
 }
 
+bool key_grant_has_policy (const Dfs__User *key)
+{
+    return key->n_grants > 0 && key->grants[0]->s3;
+}
+
+/* Compares both texts up to one of the characters ENDS. Only a final star is special.
+ */
+static bool matches (const char *pattern, const char *text, const char *ends)
+{
+    const size_t len = strcspn (pattern, ends);
+    const bool star = len > 0 && pattern[len - 1] == '*';
+
+    return (star || strcspn (text, ends) == len) &&
+           strncmp (pattern, text, len - star) == 0;
+}
+
+bool key_grant_covers (const char *rule, const char *request)
+{
+    const char *pattern = strchr (rule, ':'), *name = strchr (request, ':');
+
+    if (!pattern || !name || !strchr (pattern, '/') || !strchr (name, '/') ||
+        !matches (pattern, name, "/") ||
+        !matches (strchr (pattern, '/'), strchr (name, '/'), ""))
+        return false;
+    while (rule < pattern && !matches (rule, request, ",:"))
+        rule += strcspn (rule, ",:") + 1;
+    return rule < pattern;
+}
+
 /* Each name of a prefix is the same in a path and in an object key. */
 static bool is_prefix (const char *prefix)
 {

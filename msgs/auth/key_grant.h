@@ -36,6 +36,10 @@ bool key_grant_at (const Dfs__User *key, size_t i, Dfs__KeyGrant *out);
 uint32_t key_grant_actions (const Dfs__User *key);
 /* Returns true if DIR is the directory of a grant of KEY. */
 bool key_grant_names (const Dfs__User *key, uint64_t dir);
+/* Returns true if the grants of KEY name S3 requests. */
+bool key_grant_has_policy (const Dfs__User *key);
+/* Returns true if RULE, a KeyGrant.s3, covers REQUEST, which is "ACTION:BUCKET/KEY". */
+bool key_grant_covers (const char *rule, const char *request);
 /* Validates the grants of a request. */
 int key_grant_check (const Dfs__OpKeyEdit *edit, dfs_error_t *err);
 

@@ -66,6 +66,8 @@ enum access_action {
     ACCESS_MODE_LIST,
     ACCESS_MODE_WRITE,
     ACCESS_OWN,
+    /* The name of the object is "ACTION:BUCKET/KEY". Only a key's policy can deny it. */
+    ACCESS_S3,
     /* Add one of these flags to an action if its other half is decided elsewhere. */
     ACCESS_NO_MODES = 64,
     ACCESS_ONLY_MODES = 128,

@@ -47,6 +47,7 @@ const access_rule_t access_rules[] = {
     [ACCESS_MODE_LIST] = {0, 0, MODE_R | MODE_X, 0},
     [ACCESS_MODE_WRITE] = {0, 0, MODE_W, 0},
     [ACCESS_OWN] = {0, 0, MODE_OWNER, 0},
+    [ACCESS_S3] = {0, 0, 0, 0},
 };
 
 /* --- the subject --- */

@@ -173,6 +173,7 @@ static bool find_cached (keyring_t *self, const char *id, uint64_t began,
         strcpy (key->acl_secret, known->credential.acl_secret);
         key->dir = memory_strdup (known->access.dir);
         key->actions = (uint32_t)known->access.actions;
+        key->has_policy = known->access.has_policy;
         key->right = (enum dfs_right)known->access.dir_right;
         key->read_only =
             key->actions ? key->actions < DFS_MAY_CREATE : key->right < DFS_RIGHT_ADD;

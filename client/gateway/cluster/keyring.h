@@ -18,6 +18,7 @@ typedef struct keyring_key {
     char *dir;      /* the key's directory; the caller frees it */
     uint32_t owner; /* a user ID; 0 if it is not known, as for a legacy key */
     bool read_only;
+    bool has_policy;      /* each request must pass dfs_s3_may */
     uint32_t actions;     /* of all its grants; 0: only the gateway enforces DIR */
     enum dfs_right right; /* on DIR itself */
     char identity[DFS_CREDENTIAL_SIZE]; /* for dfs_open_as; "" for a legacy key */

@@ -53,7 +53,7 @@ static int parse_grants (const char *may, const char *dir, char *more,
     int n = 1;
 
     may = *may ? may : "write";
-    *grants = (dfs_key_grant_t){dir, NULL, key_actions_parse (may, strlen (may))};
+    *grants = (dfs_key_grant_t){dir, NULL, key_actions_parse (may, strlen (may)), NULL};
     for (; more && *more; n++)
         if (n == KEY_GRANTS_MAX)
             return fail (err, DFS_ETOOBIG, "a key has at most %d grants", n);

@@ -48,6 +48,7 @@ static int change (dfs_t *dfs, Dfs__OpKeyEdit body,
         grants[i].actions = options->grants[i].actions;
         grants[i].path = (char *)(uintptr_t)options->grants[i].dir;
         grants[i].prefix = (char *)(uintptr_t)options->grants[i].prefix;
+        grants[i].s3 = (char *)(uintptr_t)options->grants[i].s3;
     }
     int rc = body.n_grants ? key_grant_check (&body, err) : 0;
     if (rc < 0 || (rc = call_begin (&call, dfs, err)) < 0)
@@ -208,6 +209,18 @@ int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
     return change (dfs, body, NULL, &(outcome_t){0}, err);
 }
 
+int dfs_program_set_grants (dfs_t *dfs, const char *name, const dfs_key_grant_t *grants,
+                            size_t n, dfs_error_t *err)
+{
+    const dfs_program_options_t options = {.grants = grants, .n_grants = n};
+    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
+
+    body.name = (char *)(uintptr_t)name;
+    body.has_update = body.update = true;
+    return n ? change (dfs, body, &options, &(outcome_t){0}, err)
+             : fail (err, DFS_EINVAL, "a key needs at least one grant");
+}
+
 int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *secret,
                       dfs_access_t *access, dfs_error_t *err)
 {
@@ -282,6 +295,7 @@ int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
         const Dfs__User *key = result->n_users == 1 ? result->users[0] : NULL;
         access->dir_right = key && key->has_most ? (uint64_t)key->most : access->right;
         access->actions = key && key->n_grants ? key->grants[0]->actions : 0;
+        access->has_policy = key && key_grant_has_policy (key);
         access->owner = key ? key->owner : 0;
         explicit_bzero (result->secret, strlen (result->secret));
     }
@@ -307,20 +321,36 @@ int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error
     return rc;
 }
 
-int dfs_object_may (dfs_t *dfs, const char *path, bool list, dfs_error_t *err)
+/* Sends BODY, whose reply has no content, and frees TEXT. */
+static int query_permission (dfs_t *dfs, Dfs__Users *body, char *text, dfs_error_t *err)
 {
-    Dfs__Users body = DFS__USERS__INIT;
     Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-    char *name = memory_printf ("%s%s", path, list ? "/" OBJECT_PLAIN : "");
 
-    *(list ? &body.may_list : &body.may_write) = name;
     env.body_case = DFS__ENVELOPE__BODY_USERS;
-    env.users = &body;
+    env.users = body;
     const int rc = client_query (dfs, &env, &reply, err);
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
-    free (name);
+    free (text);
     return rc;
+}
+
+int dfs_object_may (dfs_t *dfs, const char *path, bool list, dfs_error_t *err)
+{
+    Dfs__Users body = DFS__USERS__INIT;
+    char *name = memory_printf ("%s%s", path, list ? "/" OBJECT_PLAIN : "");
+
+    *(list ? &body.may_list : &body.may_write) = name;
+    return query_permission (dfs, &body, name, err);
+}
+
+int dfs_s3_may (dfs_t *dfs, const char *action, const char *bucket, const char *key,
+                dfs_error_t *err)
+{
+    Dfs__Users body = DFS__USERS__INIT;
+
+    body.may_s3 = memory_printf ("%s:%s/%s", action, bucket, key);
+    return query_permission (dfs, &body, body.may_s3, err);
 }
 
 int dfs_setting_get (dfs_t *dfs, const char *path, const char *name, char **value,

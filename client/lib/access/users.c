@@ -199,8 +199,8 @@ static int report_keys (const Dfs__UsersReply *page, void *arg)
 
         while (key.n_grants < KEY_GRANTS_MAX &&
                key_grant_at (from, key.n_grants, &grant))
-            grants[key.n_grants++] = (dfs_key_grant_t){grant.path ? grant.path : dir,
-                                                       grant.prefix, grant.actions};
+            grants[key.n_grants++] = (dfs_key_grant_t){
+                grant.path ? grant.path : dir, grant.prefix, grant.actions, grant.s3};
         if (dir && key.n_grants && !from->removed)
             rc = to->each (&key, to->arg);
         free (dir);
