@@ -49,6 +49,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/conditions/conditions.c broker/links/conditions/conditions.h \
 	broker/links/conditions/conditions_brokers.c \
 	broker/links/conditions/conditions_disks.c \
+	broker/links/conditions/conditions_events.c \
 	broker/links/conditions/conditions_hosts.c \
 	broker/links/conditions/conditions_keys.c \
 	broker/links/conditions/conditions_maintenance.c \
@@ -64,6 +65,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/status/status.c broker/links/status/status.h \
 	broker/links/status/status_brokers.c \
 	broker/links/status/status_notes.c \
+	broker/links/clients/event_reads.c broker/links/clients/event_reads.h \
 	broker/links/clients/feed.c broker/links/clients/feed.h \
 	broker/links/clients/frontend_flush.c \
 	broker/links/clients/frontend.c broker/links/clients/frontend.h \

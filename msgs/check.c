@@ -5,6 +5,7 @@
 #include "msgs/chunk_cipher.h"
 #include "msgs/key_path.h"
 #include "msgs/lifecycle.h"
+#include "msgs/notification.h"
 #include "msgs/operation.h"
 #include "msgs/path.h"
 #include "msgs/public_grant.h"
@@ -378,6 +379,8 @@ static int check_bucket (const Dfs__OpBucket *request, dfs_error_t *err)
 {
     int rc = request->lifecycle ? lifecycle_check (request->lifecycle, err) : DFS_OK;
 
+    if (rc == 0 && request->notifications)
+        rc = notification_check (request->notifications, err);
     if (rc == 0 &&
         (unsigned)request->versioning > DFS__VERSIONING__VERSIONING_SUSPENDED)
         rc = fail (err, DFS_EINVAL, "unknown state of versioning");

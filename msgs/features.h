@@ -84,6 +84,7 @@ enum {
     FEATURE_CLOCK_LEAPS = 5,     /* log time follows a corrected clock back */
     FEATURE_CARRIED_CHUNKS = 5,  /* log entries carry the bytes of small chunks */
     FEATURE_LOCKED_DRAFTS = 5,   /* object lock protects the synced data of a draft */
+    FEATURE_EVENTS = 5,          /* notification rules, event queues and watches */
     FEATURE_LOCK_READS = 5,      /* of a program: it answers Stat.lock */
     FEATURE_EARLY_REPLIES = 5,   /* followers send receipts for unsynced entries */
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */

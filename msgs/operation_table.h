@@ -90,6 +90,9 @@
     X (OBJECT_LOCK, object_lock, 4, BY_CLIENT, check_object_lock, admit_object_lock, \
        content_none, cost_request, need_object_lock, TRANSFER_NONE, LOCKS_RETIRE, \
        CATALOG_STAYS, op_object_lock, audit_object_lock) \
+    X (EVENT_QUEUE, event_queue, 5, BY_CLIENT, notification_check_queue, admit_all, \
+       content_none, cost_exempt, need_event_queue, TRANSFER_NONE, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_event_queue, audit_event_queue) \
     X (EXPIRE, expire, 4, BY_LEADER, check_nothing, admit_all, \
        content_none, cost_request, need_admin, TRANSFER_REMOVE, LOCKS_RETIRE, \
        CATALOG_STAYS, op_expire, not_audited) \

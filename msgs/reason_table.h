@@ -719,6 +719,11 @@
        "no such mount is connected: give HOST:MOUNTPOINT of exactly one running " \
        "mount with a key from 'key add --mount', and HOST as 'hostname' prints it", \
        NOT_FROZEN) \
+    X (3840, NO_TARGET, (TEXT), \
+       "there is no webhook {1.63}: an administrator must add it to the section " \
+       "'webhooks' of cluster.cfg, and a gateway must run", NOT_FROZEN) \
+    X (3841, TARGET_LIMIT, (NUMBER), \
+       "the cluster already has the queues of {1} webhooks", NOT_FROZEN) \
     X (3651, NO_FILE_SERVER, (), \
        "no such file server: see 'dfs-client admin file-server list'", NOT_FROZEN) \
     X (3652, TOO_MANY_FILE_SERVERS, (NUMBER), \
@@ -743,10 +748,10 @@
        "a file can have at most {1} download links: revoke one first", NOT_FROZEN) \
     /* Tracked buckets and object versions. */ \
     X (270, BUCKET_NESTED, (), \
-       "a directory with versioning or lifecycle rules cannot lie inside another", \
+       "a directory with versioning or rules cannot lie inside another", \
        NOT_FROZEN) \
     X (271, BUCKET_RESERVED, (), \
-       "the root directory and /.dfs cannot have versioning or lifecycle rules", \
+       "the root directory and /.dfs cannot have versioning or rules", \
        NOT_FROZEN) \
     X (272, VERSIONING_STAYS, (), \
        "versioning cannot be switched off once it was enabled; suspend it instead", \
@@ -755,17 +760,17 @@
        "the existing files of the bucket are still being prepared for versioning", \
        NOT_FROZEN) \
     X (274, NAME_WITHOUT_KEY, (), \
-       "in a bucket with versioning or lifecycle rules, a path must map to an object " \
+       "in a bucket with versioning or rules, a path must map to an object " \
        "key of at most 1024 bytes; names that begin with %=, %+ or %~ are reserved", \
        NOT_FROZEN) \
     X (275, BUCKET_LINK, (), \
-       "a bucket with versioning or lifecycle rules cannot contain hard links", \
+       "a bucket with versioning or rules cannot contain hard links", \
        NOT_FROZEN) \
     X (276, BUCKET_MOVE_TREE, (), \
        "a non-empty directory cannot move within, into or out of a bucket with " \
-       "versioning or lifecycle rules; copy it instead", NOT_FROZEN) \
+       "versioning or rules; copy it instead", NOT_FROZEN) \
     X (277, BUCKET_REMOVE_TREE, (), \
-       "the tree overlaps a bucket with versioning or lifecycle rules, so its names " \
+       "the tree overlaps a bucket with versioning or rules, so its names " \
        "must be removed one by one", NOT_FROZEN) \
     X (278, BUCKET_HAS_VERSIONS, (), \
        "the bucket still has versions or delete markers", NOT_FROZEN) \
@@ -773,7 +778,7 @@
        "the directory is private or has its own encryption key, and versions of " \
        "objects still lie below it", NOT_FROZEN) \
     X (280, BUCKET_KEY_ROOT, (), \
-       "a directory inside a bucket with versioning or lifecycle rules cannot have " \
+       "a directory inside a bucket with versioning or rules cannot have " \
        "its own encryption key", NOT_FROZEN) \
     X (281, NO_VERSION, (), "no such version", NOT_FROZEN) \
     X (282, VERSION_EXISTS, (), "the key already has a version with this ID", \
@@ -789,15 +794,15 @@
     X (286, VERSION_READ_ONLY, (), "a noncurrent version cannot be changed", \
        NOT_FROZEN) \
     X (290, BUCKET_HAS_LINKS, (TEXT), \
-       "the directory contains hard links{1? ({1})}, which versioning and lifecycle " \
+       "the directory contains hard links{1? ({1})}, which versioning and " \
        "rules would turn into separate files: remove the links, or allow this with " \
        "'dfs-client bucket set --split-links'", NOT_FROZEN) \
     X (291, BUCKET_LINKS_UNKNOWN, (), \
        "the directory is too large to rule out hard links, which versioning and " \
-       "lifecycle rules would turn into separate files: allow this with 'dfs-client " \
+       "rules would turn into separate files: allow this with 'dfs-client " \
        "bucket set --split-links'", NOT_FROZEN) \
     X (292, RESTORE_BUCKET_STAYS, (), \
-       "a bucket with versioning or lifecycle rules has taken this path since the " \
+       "a bucket with versioning or rules has taken this path since the " \
        "restore point, and stays unchanged", NOT_FROZEN) \
     X (293, RESTORE_GUARD_STAYS, (), \
        "the directory is private or has its own encryption key, and stays unchanged " \
@@ -958,7 +963,7 @@
        NOT_FROZEN) \
     X (380, BUCKET_EXCHANGE, (), \
        "only regular files without hard links can be exchanged in a bucket with " \
-       "versioning or lifecycle rules", NOT_FROZEN)
+       "versioning or rules", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \
@@ -1085,6 +1090,9 @@
        "{3?, object lock{3:| in governance mode| in compliance mode}}" \
        "{4? for {4} days}{5? for {5} years}{6?, {6} lifecycle rule{6:s||s}}" \
        "{7:|, splitting hard links}", NOT_FROZEN) \
+    X (13840, AUDIT_NOTIFICATIONS, (CAUSE, NUMBER), \
+       "{1}, {2} notification rule{2:s||s}", NOT_FROZEN) \
+    X (13841, AUDIT_TARGET_REMOVE, (TEXT), "admin webhook remove {1}", NOT_FROZEN) \
     X (10037, AUDIT_LINKS_SPLIT, (PATH, NUMBER), \
        "turned {2} hard link{2:s||s} in the bucket {1} into separate files", \
        NOT_FROZEN) \

@@ -65,8 +65,8 @@ struct links {
     uint64_t settled;   /* last tentative entry that has settled */
     mail_t **parked;    /* mail that needs a later one, in order of arrival */
     size_t n_parked, cap_parked;
-    bool directory_due;   /* the registry lacks changes of applied entries */
-    bounds_t bounds;      /* current limits of the namespace */
+    bool directory_due; /* the registry lacks changes of applied entries */
+    bounds_t bounds;    /* current limits of the namespace */
     _Atomic uint32_t incarnation;
     uint32_t level; /* format level, from the last directory */
     uint64_t term;
@@ -76,7 +76,7 @@ struct links {
     uint64_t followed_at; /* monotonic: the start, or when it last followed a leader */
     uint32_t voters;      /* number of Raft voters */
     uint64_t voter_hosts[JOURNAL_MEMBERS]; /* from core_host_hash; 0: unknown */
-    bool replicated;      /* cluster.cfg listed other brokers at startup */
+    bool replicated; /* cluster.cfg listed other brokers at startup */
 
     /* Conditions that decide whether this broker serves requests. */
     bool leads;       /* the core acts as leader, and the directory is of this term */
@@ -103,9 +103,9 @@ struct links {
     Dfs__BrokerList *broker_list; /* for clients; may be NULL */
     arena_t *broker_list_arena;
 
-    map_t *faults;       /* the state of conditions.c */
+    map_t *faults;        /* the state of conditions.c */
     char alarm_error[96]; /* of the last run of the alarm command, or empty */
-    map_t *node_reports; /* the state of node_reports.c */
+    map_t *node_reports;  /* the state of node_reports.c */
 
     /* The last distinct sessions with a lookup, newest first (frontend_follower.c). */
     uint64_t readers[3];
@@ -123,6 +123,8 @@ struct links {
     struct keyring *keyring;
     struct lost_files *lost_files;
     struct mirror_scan *mirror_scan;
+    struct event_reads *event_reads;
+    job_t *queue_scan, *queues_found; /* of conditions_events.c; may be NULL */
     struct state_check *check;
     struct stall *stall;
     struct feed *feed;

@@ -7,6 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "broker/links/clients/event_reads.h"
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
@@ -190,6 +191,8 @@ void links_destroy (links_t **self_p)
     pending_destroy (&self->pending);
     feed_destroy (&self->feed);
     node_mirrors_destroy (self);
+    event_reads_clear (self);
+    job_release (self->queues_found);
     lost_files_destroy (&self->lost_files);
     arena_destroy (&self->broker_list_arena);
     alarm_destroy (&self->alarm);

@@ -6,9 +6,11 @@
 #include <unistd.h>
 
 #include "broker/links/act.h"
+#include "broker/links/clients/event_reads.h"
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
+#include "broker/links/conditions/conditions.h"
 #include "broker/links/conditions/node_mirrors.h"
 #include "broker/links/health/connectivity.h"
 #include "broker/links/health/key_check.h"
@@ -115,6 +117,7 @@ static void set_role (links_t *self, enum journal_role role, uint64_t term,
     if (led) {
         pending_step_down (self);
         reads_step_down (self);
+        event_reads_clear (self);
         frontend_broker_ops_clear (self);
         self->served = false;
     }
@@ -173,6 +176,8 @@ static void take_job (links_t *self, job_t *job)
         backend_backup_done (self, job);
     else if (job->session)
         frontend_lookup_done (self, job);
+    else if (job == self->queue_scan)
+        conditions_events_done (self, job);
     else if (!node_mirrors_page_done (self, job))
         lost_files_page_done (self, job);
 }
@@ -359,6 +364,8 @@ static int next_wait (const links_t *self)
         next = look;
     if (self->feed->due && self->feed->due < next)
         next = self->feed->due;
+    if (event_reads_wake (self) < next)
+        next = event_reads_wake (self);
     if (throttle_wake (self->throttle) < next)
         next = throttle_wake (self->throttle);
     if (self->stopping && self->stop_by < next)
@@ -462,6 +469,7 @@ void *links_run (void *arg)
         pending_flush (self);
         reads_flush (self);
         feed_flush (self);
+        event_reads_flush (self);
         self->blocked = relays_work (self, items[ITEM_RELAYS].revents);
         self->blocked |= outbox_retry (&self->front);
         self->blocked |= outbox_retry (&self->back);

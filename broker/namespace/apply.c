@@ -22,6 +22,7 @@
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/db/undo.h"
+#include "broker/namespace/events/event_watch.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/job_step.h"
 #include "broker/namespace/lifecycle/expiry.h"
@@ -151,6 +152,7 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
         rc = access_ensure_anonymous (op, what, &refusal);
     if (rc == 0)
         rc = audit_record_op (op, what, &refusal);
+    event_watch_finish (op, rc < 0);
     if (op->view->broken) {
         if (err)
             *err = refusal;

@@ -65,8 +65,11 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/recount.c broker/namespace/records/recount.h \
 	broker/namespace/records/usage.c broker/namespace/records/usage.h \
 	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h \
+	broker/namespace/events/event_queue.c broker/namespace/events/event_queue.h \
+	broker/namespace/events/event_watch.c broker/namespace/events/event_watch.h \
 	broker/namespace/versions/bucket.c broker/namespace/versions/bucket.h \
 	broker/namespace/versions/version.c broker/namespace/versions/version.h \
+	broker/namespace/versions/version_event.c broker/namespace/versions/version_event.h \
 	broker/namespace/versions/version_key.c broker/namespace/versions/version_key.h \
 	broker/namespace/versions/version_plan.c \
 	broker/namespace/versions/version_save.c broker/namespace/versions/version_save.h \
@@ -139,6 +142,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/dirkey.c broker/namespace/records/dirkey.h \
 	broker/namespace/records/key_roots.c broker/namespace/records/key_roots.h \
 	broker/namespace/ops/dirkey_access.c broker/namespace/ops/dirkey_access.h \
+	broker/namespace/query/event_lookup.c \
 	broker/namespace/query/extent_page.c broker/namespace/query/extent_page.h \
 	broker/namespace/query/key_lookup.c \
 	broker/namespace/query/erase_check.c broker/namespace/query/erase_check.h \

@@ -11,14 +11,15 @@
 #include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/events/event_watch.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "msgs/level.h"
 
-#define SCRATCH_BUDGET (256 << 20)  /* several times what the largest entry takes */
-#define ITEM_BUDGET    (16 << 20)   /* of one inode with the most attributes */
-#define LEAF_BUDGET    (4 << 20)    /* of one page of extents */
+#define SCRATCH_BUDGET (256 << 20) /* several times what the largest entry takes */
+#define ITEM_BUDGET    (16 << 20)  /* of one inode with the most attributes */
+#define LEAF_BUDGET    (4 << 20)   /* of one page of extents */
 
 static int load (namespace_t *self, dfs_error_t *err)
 {
@@ -108,6 +109,7 @@ void namespace_abandon (namespace_t **self_p)
     uncommitted_clear (&self->uncommitted);
     recent_changes_destroy (&self->changed);
     recent_changes_destroy (&self->changed_versions);
+    event_watch_destroy (self);
     free (self->moves);
     free (self->undo.data);
     arena_destroy (&self->scratch);

@@ -190,13 +190,15 @@ int namespace_check_gateway (namespace_t *self, uint32_t user, uint32_t level,
 int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t generation,
                                unsigned how, arena_t *arena, Dfs__Attr **attr,
                                dfs_error_t *err);
-/* Tells OUT which names in directory DIR entries after log index AFTER have changed, if all
- * are known, who asks may read there, and they fit into *ROOM bytes, which get fewer. */
+/* Tells OUT which names in directory DIR entries after log index AFTER have changed, if
+ * all are known, who asks may read there, and they fit into *ROOM bytes, which get
+ * fewer. */
 int namespace_changed (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
                        arena_t *arena, Dfs__StatResult *out, dfs_error_t *err);
 /* Works like namespace_changed for the versions of the tracked bucket DIR. */
-int namespace_changed_versions (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
-                                arena_t *arena, Dfs__StatResult *out, dfs_error_t *err);
+int namespace_changed_versions (namespace_t *self, uint64_t dir, uint64_t after,
+                                size_t *room, arena_t *arena, Dfs__StatResult *out,
+                                dfs_error_t *err);
 /* The log index that ASKED means at log time NOW_NS. DFS_EPRUNED: nobody knows any
  * more.
  */
@@ -230,7 +232,8 @@ int namespace_inline (namespace_t *self, const uint8_t digest[32], const void **
  * 1, 0 or a negative code. */
 int namespace_carried (namespace_t *self, const copykey_t *key, const void **data,
                        size_t *len, dfs_error_t *err);
-/* Lists up to MAX carried chunks after AFTER, which may be NULL. Returns their number. */
+/* Lists up to MAX carried chunks after AFTER, which may be NULL. Returns their number.
+ */
 int namespace_carried_rows (namespace_t *self, const copykey_t *after,
                             reclaim_row_t *out, size_t max, dfs_error_t *err);
 uint64_t namespace_carried_bytes (const namespace_t *self);
@@ -285,7 +288,7 @@ int namespace_reclaim_rows (namespace_t *self, enum chunk_list list,
                             dfs_error_t *err);
 typedef struct reclaim_hold {
     bool held;
-    uint64_t index; /* since when it is held, or when it was last resumed */
+    uint64_t index;  /* since when it is held, or when it was last resumed */
     uint32_t reason; /* its number; 0: unknown */
     char why[160];   /* the current wording */
 } reclaim_hold_t;
@@ -329,10 +332,12 @@ int namespace_users (namespace_t *self, arena_t *arena, Dfs__User ***out, size_t
 /* What is said of rights at one directory, and what they come to. */
 int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
                       arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);
-/* Serves a Rights request with `explain` at the log time NOW: one page of the principals
- * that can access the path, or the row of request->who. msgs/access.h has the values. */
+/* Serves a Rights request with `explain` at the log time NOW: one page of the
+ * principals that can access the path, or the row of request->who. msgs/access.h has
+ * the values. */
 int namespace_who (namespace_t *self, const Dfs__Rights *request, uint32_t asker,
-                   uint64_t now, arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);
+                   uint64_t now, arena_t *arena, Dfs__RightsReply *out,
+                   dfs_error_t *err);
 /* What administrators did, by index; for them. */
 int namespace_audit (namespace_t *self, const Dfs__Audit *ask, uint32_t asker,
                      arena_t *arena, Dfs__AuditReply *out, dfs_error_t *err);
@@ -344,15 +349,16 @@ int namespace_account (namespace_t *self, const Dfs__Account *request, uint32_t 
 /* USER may read everything: to them it is no secret which contents there are. */
 bool namespace_reads_all (namespace_t *self, uint32_t user);
 /* OUT[i]: the same of each of the N USERS, who are all there are, by id. */
-void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n, bool *out);
+void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n,
+                         bool *out);
 /* Log index at which somebody last lost a right; 0: never. */
 uint64_t namespace_rights_lost (namespace_t *self);
 /* Returns true if KEY belongs to a download link whose owner may no longer read its
  * directory. */
 bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key);
 /* A page of the users that are asked for, from ARENA, as ASKER may see them. */
-int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker, arena_t *arena,
-                      Dfs__UsersReply *out, dfs_error_t *err);
+int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker,
+                      arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err);
 /* Clients of release 2 assume that a key never has a lower ID than its owner. They see
  * a key that was transferred to a newer user as its own owner. */
 void namespace_people_for_old_client (Dfs__UsersReply *reply);
@@ -492,6 +498,9 @@ uint64_t namespace_next_job (namespace_t *self, uint64_t now);
 /* Answers the JobState request of USER for the job ID. */
 int namespace_job_state (namespace_t *self, uint64_t id, uint32_t user, arena_t *arena,
                          Dfs__JobStateReply *out, dfs_error_t *err);
+/* Answers the request Events at the log time NOW. */
+int namespace_events (namespace_t *self, const Dfs__Events *request, uint64_t now,
+                      arena_t *arena, Dfs__EventsReply *out, dfs_error_t *err);
 /* Sessions that have locks, at most MAX, from *AT on; it is where to go on then. */
 size_t namespace_lockers (namespace_t *self, namespace_place_t *at, uint64_t *out,
                           size_t max);
@@ -555,8 +564,9 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
  * namespace_inline alone, until namespace_reader_end. NULL: there is none. */
 namespace_t *namespace_reader_begin (namespace_reader_t *self, dfs_error_t *err);
 void namespace_reader_end (namespace_reader_t *self);
-/* Asked of the owner: readers say of the moment after log index AT what it would say. It is
- * committed, and so is each change of who may see it and of what is kept of the past. */
+/* Asked of the owner: readers say of the moment after log index AT what it would say.
+ * It is committed, and so is each change of who may see it and of what is kept of the
+ * past. */
 bool namespace_readers_know (const namespace_t *self, uint64_t at);
 /* Returns false if modes restrict USER, and a change of them may be uncommitted. */
 bool namespace_modes_committed (namespace_t *self, uint32_t user);

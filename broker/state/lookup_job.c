@@ -421,6 +421,7 @@ static const struct {
      &dfs__snapshots_reply__descriptor},
     {DFS__ENVELOPE__BODY_JOB_STATE, lookup_job_state,
      &dfs__job_state_reply__descriptor},
+    {DFS__ENVELOPE__BODY_EVENTS, lookup_events, &dfs__events_reply__descriptor},
     {DFS__ENVELOPE__BODY_SETTLE, lookup_settle, &dfs__settle__descriptor},
     {DFS__ENVELOPE__BODY_USERS, lookup_users, &dfs__users_reply__descriptor},
     {DFS__ENVELOPE__BODY_RIGHTS, lookup_rights, &dfs__rights_reply__descriptor},

@@ -16,6 +16,12 @@ int lookup_snapshots (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     return namespace_snapshots (tables->ns, job->env->snapshots, job->out, out, err);
 }
 
+int lookup_events (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_events (tables->ns, job->env->events, job->log_time, job->out, out,
+                             err);
+}
+
 int lookup_job_state (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     return namespace_job_state (tables->ns, job->env->job_state->job, job->user,

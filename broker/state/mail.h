@@ -93,8 +93,8 @@ typedef struct bounds {
 
 typedef struct mail_applied {
     mail_t head;
-    arena_t *arena;   /* holds the results */
-    uint64_t index;   /* applied up to here */
+    arena_t *arena; /* holds the results */
+    uint64_t index; /* applied up to here */
     log_clock_t clock;
     bounds_t bounds;
     size_t n; /* rows of proposals made here; others are not listed */
@@ -146,10 +146,11 @@ typedef struct job {
     uint64_t log_time; /* when it was handed to storage */
     uint64_t expires;  /* clock_mono: from then on nobody wants the answer; 0: never */
     uint64_t index;    /* a listing must see this */
-    bool stale;        /* whatever this broker has applied will do */
-    bool on_follower;  /* a linearizable read that a follower serves */
+    uint64_t wait_until;   /* Events: the monotonic time for a reply without events */
+    bool stale;            /* whatever this broker has applied will do */
+    bool on_follower;      /* a linearizable read that a follower serves */
     uint32_t client_level; /* the highest format level that its program knows */
-    bool old_client;   /* the client predates encryption */
+    bool old_client;       /* the client predates encryption */
     Dfs__SessionToken *token; /* narrows USER, or NULL; it is in OUT */
     Dfs__Envelope answer;
     /* Verify: the chunks of the page asked for, and where the next one starts; 0: there
@@ -158,8 +159,8 @@ typedef struct job {
     size_t n_keys;
     uint64_t next_offset;
     namespace_lost_t *lost; /* owned; of a listing of lost files */
-    uint64_t grace_ns; /* of condemned chunks */
-    uint32_t round;    /* of what an administrator asked for; 0: one entry will do */
+    uint64_t grace_ns;      /* of condemned chunks */
+    uint32_t round; /* of what an administrator asked for; 0: one entry will do */
     keys_in_force_t in_force;       /* Backup: the keys at INDEX */
     uint64_t retain;                /* Backup: the index for journal_retain, or 0 */
     Dfs__OpClusterKeys *key_change; /* MasterKey: the entry to propose, or NULL */
@@ -266,8 +267,8 @@ typedef struct mail_change {
     arena_t *arena; /* holds RESULT, and what COMMIT points to */
     uint64_t cookie;
     uint64_t request;
-    core_commit_t commit;  /* with a code from the start: it is refused with that */
-    Dfs__OpResult *result; /* what it was decided to; NULL: it was not */
+    core_commit_t commit;      /* with a code from the start: it is refused with that */
+    Dfs__OpResult *result;     /* what it was decided to; NULL: it was not */
     struct shred_check *shred; /* of a shred, which the reader checks; else NULL */
     struct erase_check *erase; /* the same for an erasure */
     ProtobufCBinaryData entry; /* for namespace_preview; else empty */

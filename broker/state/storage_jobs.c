@@ -93,7 +93,8 @@ static bool list_small (tables_t *tables, job_t *job)
 static bool look_up (tables_t *tables, job_t *job)
 {
     tentative_t *tentative = tables->tentative;
-    const bool settles = job->env->body_case == DFS__ENVELOPE__BODY_SETTLE;
+    const bool settles = job->env->body_case == DFS__ENVELOPE__BODY_SETTLE ||
+                         job->env->body_case == DFS__ENVELOPE__BODY_EVENTS;
     bool answered = true;
 
     tentative_begin_lookup (tentative, settles ? 0 : job->session);

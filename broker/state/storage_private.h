@@ -28,8 +28,8 @@ typedef struct tables {
     uint64_t hmac_id; /* as in storage_config_t */
     master_keys_t *master_keys;
     core_t *core;
-    tentative_t *tentative;   /* NULL on the reader thread */
-    uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */
+    tentative_t *tentative;      /* NULL on the reader thread */
+    uint64_t locations_since;    /* since when LOCATIONS is not committed; 0: it is */
     uint64_t locations_retry_at; /* when to replace a failed table again; 0: it works */
     bool locations_fail;         /* their disk has failed, and no commit has followed */
     recount_pace_t recount;
@@ -56,50 +56,50 @@ struct storage {
     uint64_t n_jobs; /* lookups, listings and Backup requests since the start */
     bool running;
     bool reading;
-    atomic_uint listings; /* and histories that the reader has not read yet */
+    atomic_uint listings;        /* and histories that the reader has not read yet */
     struct selfcheck *selfcheck; /* runs as long as the reader does */
     atomic_bool doubted;         /* it is not copied for others */
     atomic_uint_fast64_t busy_since, reader_busy_since;
-    pthread_mutex_t swap; /* the namespace is not closed while it is copied */
+    pthread_mutex_t swap;     /* the namespace is not closed while it is copied */
     atomic_int copy_canceled; /* SWAP is wanted, or the broker is stopping */
-    sem_t opened;         /* by the storage thread, or open_error says why not */
+    sem_t opened;             /* by the storage thread, or open_error says why not */
     dfs_error_t open_error;
-    uint64_t applied;        /* at the start */
+    uint64_t applied; /* at the start */
     uint64_t applied_term;
-    mail_directory_t *first; /* likewise, until it is taken */
-    bool broken;             /* apply or commit failed: nothing more is done */
+    mail_directory_t *first;     /* likewise, until it is taken */
+    bool broken;                 /* apply or commit failed: nothing more is done */
     pthread_rwlock_t watch_lock; /* guards the next member */
     namespace_t *watched;        /* the namespace while it is open */
     _Atomic enum storage_fault fault;
     atomic_bool failed;
     sem_t settling; /* is posted when entries settle while AWAITS is true */
     atomic_bool awaits;
-    uint64_t awaited;        /* the last tentative entry that has not settled in time */
-    uint64_t dirty_since;    /* monotonic; 0: clean */
-    uint64_t dirty_limit;    /* bytes that force a commit; 0 before the first one */
-    bool catalog_changed;    /* members, users or policies are not committed */
-    uint64_t growth;         /* that the uncommitted entries may be */
-    list_t kept;             /* what they came in: applied again when a commit fails */
-    uint64_t told_effects;   /* the core heard of entries up to here */
-    uint64_t ahead;          /* room that the namespace should have in its file */
-    uint64_t ahead_limit;    /* AHEAD grows up to this */
+    uint64_t awaited;      /* the last tentative entry that has not settled in time */
+    uint64_t dirty_since;  /* monotonic; 0: clean */
+    uint64_t dirty_limit;  /* bytes that force a commit; 0 before the first one */
+    bool catalog_changed;  /* members, users or policies are not committed */
+    uint64_t growth;       /* that the uncommitted entries may be */
+    list_t kept;           /* what they came in: applied again when a commit fails */
+    uint64_t told_effects; /* the core heard of entries up to here */
+    uint64_t ahead;        /* room that the namespace should have in its file */
+    uint64_t ahead_limit;  /* AHEAD grows up to this */
     enum pressure pressure;
-    atomic_int room;         /* enum storage_room */
+    atomic_int room;           /* enum storage_room */
     atomic_uint_fast64_t left; /* of AHEAD, after the last commit */
     uint64_t room_at;          /* when that was last looked at */
     atomic_bool lacks_cache, disk_low;
     uint64_t cache_checked_at;
-    atomic_bool stopping;      /* nobody waits for room any more */
-    uint32_t marked;           /* the directory is used at this level */
-    uint64_t mark_at;          /* when it could not be marked last; 0: it could */
-    uint64_t idle_at;          /* when the core had its last EVENT_IDLE */
-    uint64_t recount_at;       /* when the last slice of the recount ended */
+    atomic_bool stopping; /* nobody waits for room any more */
+    uint32_t marked;      /* the directory is used at this level */
+    uint64_t mark_at;     /* when it could not be marked last; 0: it could */
+    uint64_t idle_at;     /* when the core had its last EVENT_IDLE */
+    uint64_t recount_at;  /* when the last slice of the recount ended */
     /* the core (core_steps.c) */
-    event_t clock;      /* times of the last event from the reactor */
+    event_t clock;         /* times of the last event from the reactor */
     log_clock_t log_clock; /* of the namespace at that event */
-    event_role_t epoch; /* that the core was told */
-    actions_t *actions; /* that the reactor has not got yet */
-    bool stepped;       /* since the reactor was told */
+    event_role_t epoch;    /* that the core was told */
+    actions_t *actions;    /* that the reactor has not got yet */
+    bool stepped;          /* since the reactor was told */
     uint64_t told_wake;
 };
 
@@ -215,6 +215,7 @@ typedef int (lookup_f) (tables_t *tables, job_t *job, void *out, dfs_error_t *er
 lookup_f lookup_explain;
 lookup_f lookup_census;
 lookup_f lookup_moment, lookup_snapshots, lookup_job_state, lookup_settle;
+lookup_f lookup_events;
 /* Keeps a new HANDLE from outliving the tentative entries that it may name. */
 struct handle;
 void lookup_limit_handle (const tables_t *tables, struct handle *handle);
@@ -253,7 +254,8 @@ void lookup_change (tables_t *tables, mail_change_t *mail);
 /* Facts and copies of one chunk; OUT->key is KEY in any case. */
 int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
                   dfs_error_t *err);
-/* Also returns the namespace's FACTS, whose policies are valid until its next lookup. */
+/* Also returns the namespace's FACTS, whose policies are valid until its next lookup.
+ */
 int lookup_chunk_facts (tables_t *tables, const copykey_t *key, core_chunk_t *out,
                         chunk_facts_t *facts, dfs_error_t *err);
 /* Returns whether a log entry has dropped FOUND, a replica or shard of CHUNK. */

@@ -56,6 +56,25 @@ typedef struct dfs_rule {
     uint64_t reserved[4];
 } dfs_rule_t;
 
+enum dfs_object_event_kind {
+    DFS_OBJECT_PUT = 1, /* also any new content that does not come through S3 */
+    DFS_OBJECT_POSTED = 2,
+    DFS_OBJECT_COPIED = 4,
+    DFS_OBJECT_COMPLETED = 8, /* by a multipart upload */
+    DFS_OBJECT_DELETED = 16,
+    DFS_OBJECT_MARKED = 32, /* it got a delete marker */
+};
+
+/* A notification rule. It sends the events of matching keys to a target (dfs_events.h).
+ * NULL is the same as an empty string. */
+typedef struct dfs_notification {
+    char *id;
+    char *target;
+    char *prefix, *suffix;
+    uint32_t kinds; /* enum dfs_object_event_kind; other bits are only stored */
+    uint64_t reserved[4];
+} dfs_notification_t;
+
 typedef struct dfs_bucket {
     enum dfs_versioning versioning;
     bool object_lock;
@@ -64,12 +83,15 @@ typedef struct dfs_bucket {
     uint32_t default_days, default_years;
     dfs_rule_t *rules;
     size_t n_rules;
-    /* dfs_bucket_get sets the remaining members. */
+    /* dfs_bucket_get sets the next four members. */
     uint64_t inode;  /* of the bucket; 0: no bucket with settings contains the path */
     bool labeling;   /* the brokers are still applying the settings to existing files */
     uint64_t day_ns; /* the length of a day in RULES */
     uint64_t version; /* changes with the settings */
-    uint64_t reserved[7];
+    /* The notification rules, which dfs_bucket_set reads too. */
+    dfs_notification_t *notifications;
+    size_t n_notifications;
+    uint64_t reserved[5];
 } dfs_bucket_t;
 
 /* Reads the settings of the bucket that is or contains AT. *BUCKET is zeroed if no such
@@ -86,6 +108,8 @@ enum dfs_bucket_fields {
     DFS_BUCKET_SPLIT_LINKS = 8,
     /* Fails with DFS_ECONFLICT unless the settings still have the given VERSION. */
     DFS_BUCKET_IF_VERSION = 16,
+    /* Needs format level 5. A new target without a queue is DFS_EINVAL. */
+    DFS_BUCKET_NOTIFICATIONS = 32,
 };
 
 /* Changes the FIELDS of the settings of the directory PATH atomically. Requires the
@@ -192,6 +216,8 @@ int dfs_file_end_version (dfs_file_t *file, dfs_error_t *err);
 /* Gives the new version a lock. Without a mode, the default retention applies. Call it
  * before the commit. The commit fails if the bucket has no object lock. */
 void dfs_upload_lock (dfs_upload_t *upload, const dfs_object_lock_t *lock);
+/* Selects the kind of the event that the commit produces, instead of DFS_OBJECT_PUT. */
+void dfs_upload_event (dfs_upload_t *upload, enum dfs_object_event_kind kind);
 /* Works like dfs_upload_commit_key, and describes the new version in INFO. KEY_ID and
  * INFO may be NULL. */
 int dfs_upload_commit_version (dfs_upload_t **upload_p, dfs_put_item_t *result,

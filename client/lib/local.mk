@@ -36,6 +36,7 @@ libdfs_sources = \
 	client/lib/admin/storage.c client/lib/admin/storage.h \
 	client/lib/admin/upgrade.c \
 	client/lib/bucket/bucket_settings.c \
+	client/lib/bucket/events.c \
 	client/lib/bucket/versions.c \
 	client/lib/file/file.c client/lib/file/file.h \
 	client/lib/file/file_append_check.c \
@@ -195,6 +196,7 @@ EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 EXTRA_DIST += t/data/abi/release-2.abi.gz t/data/abi/release-2 t/data/abi/release-3.abi.gz t/data/abi/release-3
 EXTRA_DIST += t/data/abi/release-4.abi.gz t/data/abi/release-4
 include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
+	client/lib/dfs_events.h \
 	client/lib/dfs_account.h client/lib/dfs_bucket.h client/lib/dfs_encryption.h client/lib/dfs_people.h \
 	client/lib/dfs_tree.h
 lib_fake = t/unit/client/lib/fake/lib_world.c t/unit/client/lib/fake/lib_world.h \
@@ -288,7 +290,7 @@ t_unit_client_lib_lib_parts_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 
 pkgconfig_DATA = client/lib/dfs.pc
 dist_man_MANS += $(api_man_pages)
-api_man_pages = doc/man/dfs_account.3 doc/man/dfs_bucket.3 doc/man/dfs_encryption.3 doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
+api_man_pages = doc/man/dfs_account.3 doc/man/dfs_bucket.3 doc/man/dfs_encryption.3 doc/man/dfs_events.3 doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
 	doc/man/dfs_file_open_at.3 doc/man/dfs_fs.3 doc/man/dfs_get.3 doc/man/dfs_lock.3 doc/man/dfs_object.3 doc/man/dfs_open.3 \
 	doc/man/dfs_put.3 doc/man/dfs_start.3 doc/man/dfs_stat.3 doc/man/dfs_status.3 \
 	doc/man/dfs_past.3 doc/man/dfs_people.3 doc/man/dfs_upload.3 doc/man/dfs_usage.3 doc/man/dfs_watch.3 \

@@ -120,7 +120,8 @@ X (CONVERSION_BLOCKED, WARNING, NONE, 0,
    "bucket.",
    "Start or add the workers that the policy needs, free space, or change the policy.")
 X (NO_SPACE_FOR_REPAIR, WARNING, NONE, 0,
-   "If one host or another failure domain failed, repair could not replace its replicas "
+   "If one host or another failure domain failed, repair could not replace its "
+   "replicas "
    "below the fill limit of the other workers.",
    "Delete data, or add disks or workers. The space of the largest failure domain does "
    "not count, so spread new space over several of them.")
@@ -241,7 +242,8 @@ X (BROKER_LACKS_WORKERS, WARNING, BLOCKS, 12,
 X (NETWORK_UNREACHABLE, WARNING, BLOCKS, 8,
    "Running nodes cannot connect to each other. The objects are one host, or the two "
    "ends of a path.",
-   "Check the firewall, the routes, the name resolution and the switch port of NAME and "
+   "Check the firewall, the routes, the name resolution and the switch port of NAME "
+   "and "
    "of the other host. Both need the same cluster.cfg.")
 X (PORT_CLOSED, WARNING, DEGRADES, 8,
    "A node runs and its host responds, but one of its ports is closed to other nodes.",
@@ -249,10 +251,12 @@ X (PORT_CLOSED, WARNING, DEGRADES, 8,
 X (NETWORK_MTU, WARNING, BLOCKS, 6,
    "Small packets arrive, but full-size packets are lost. The objects are one host, or "
    "the two ends of a path.",
-   "Set the same MTU on NAME, on its switch port and on the other hosts. Allow the ICMP "
+   "Set the same MTU on NAME, on its switch port and on the other hosts. Allow the "
+   "ICMP "
    "messages for path MTU discovery.")
 X (NETWORK_SLOW, WARNING, NONE, 8,
-   "The link of a host carries less than 150 Mbit/s, while other hosts at its site reach "
+   "The link of a host carries less than 150 Mbit/s, while other hosts at its site "
+   "reach "
    "at least 300 Mbit/s.",
    "Check the cable, the switch port and the speed that ethtool shows on NAME.")
 X (WORKER_DUPLICATE, WARNING, BLOCKS, 0,
@@ -286,6 +290,15 @@ X (CERTIFICATE_MISMATCH, WARNING, NONE, 0,
    "The TLS certificate of a gateway lacks a name under which clients reach it.",
    "Install a certificate for that name with 'dfs-cluster gateway renew DIR NAME'. If "
    "clients use another name, set 'web-url' and 's3-url' in cluster.cfg.")
+X (EVENTS_STALLED, WARNING, NONE, 0,
+   "Events wait for a webhook, and none was delivered for 30 seconds.",
+   "Check the receiver. The gateways log the cause as webhook_failed. If cluster.cfg "
+   "no "
+   "longer has the webhook, run 'dfs-client admin webhook remove NAME'.")
+X (EVENTS_DROPPED, WARNING, NONE, 0,
+   "The event queue of a webhook has overflowed, and has lost its oldest events.",
+   "Start the receiver, or raise its queue-limit in cluster.cfg. Then let "
+   "the application list its buckets to find the changes that it has missed.")
 X (MIRROR_DAEMON_DOWN, WARNING, NONE, 15,
    "A dfs-link is down, or cannot reach the leader.",
    "Start the daemon with 'dfs-cluster start DIR NAME'. If it runs, check its log.")

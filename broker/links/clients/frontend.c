@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/links/clients/frontend.h"
+#include "broker/links/clients/event_reads.h"
 #include "broker/links/clients/login.h"
 #include "broker/links/clients/reads.h"
 #include "broker/links/conditions/node_services.h"
@@ -75,6 +76,7 @@ static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_HISTORY] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_LIST] = {frontend_list, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_WATCH] = {frontend_watch, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_EVENTS] = {event_reads_request, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_OPEN] = {frontend_query, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_KEY_LOOKUP] = {frontend_query, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_EXTENTS] = {frontend_lookup, LINK_AUTHENTICATED, true},

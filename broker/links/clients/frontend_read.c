@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/links/clients/event_reads.h"
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/login.h"
@@ -364,6 +365,8 @@ void frontend_lookup_done (links_t *self, job_t *job)
         start_verify (self, job);
     else if (job->answer.body_case == DFS__ENVELOPE__BODY_MASTER_KEY_REPLY)
         frontend_master_key_done (self, job);
+    else if (job->answer.body_case == DFS__ENVELOPE__BODY_EVENTS_REPLY)
+        event_reads_done (self, job);
     else if (frontend_follower_lacks_key (job))
         reply_error (self, job, reply_not_leader (self, job), job->err.text);
     else {

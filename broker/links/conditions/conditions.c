@@ -107,6 +107,7 @@ void conditions_fill_status (links_t *links, const mail_totals_t *mail, bool sho
         out->file_servers[i]->name = out->file_servers[i]->key =
             links_strdup (links, "(hidden)");
     node_mirrors_list (links, &list);
+    conditions_events (links, &list);
     node_reports_list (links, &list);
     list_mounts (links, &list);
     for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++)

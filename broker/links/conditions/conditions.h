@@ -25,6 +25,10 @@ conditions_subject_f conditions_keys;
 conditions_subject_f conditions_maintenance;
 conditions_subject_f conditions_network;
 
+void conditions_events (links_t *links, condition_list_t *list);
+/* Takes over JOB, which is links->queue_scan, from the storage thread. */
+void conditions_events_done (links_t *links, job_t *job);
+
 /* Marks the muted conditions in LIST, and adds the current mutes to OUT. */
 void conditions_apply_mutes (links_t *links, const condition_list_t *list,
                              bool show_paths, Dfs__ClusterStatusReply *out);

@@ -37,6 +37,7 @@ typedef struct subject {
 enum access_action {
     ACCESS_NOTHING,
     ACCESS_ADMIN,
+    ACCESS_DELIVER, /* uses the event queues, as administrators and gateways may */
     /* Actions on a name, or on an inode that is addressed by its number. */
     ACCESS_STAT,
     ACCESS_READ,    /* reads a file, or lists at least part of a directory */
@@ -66,7 +67,8 @@ enum access_action {
     ACCESS_MODE_LIST,
     ACCESS_MODE_WRITE,
     ACCESS_OWN,
-    /* The name of the object is "ACTION:BUCKET/KEY". Only a key's policy can deny it. */
+    /* The name of the object is "ACTION:BUCKET/KEY". Only a key's policy can deny it.
+     */
     ACCESS_S3,
     /* Add one of these flags to an action if its other half is decided elsewhere. */
     ACCESS_NO_MODES = 64,

@@ -19,6 +19,7 @@
 
 const access_rule_t access_rules[] = {
     [ACCESS_ADMIN] = {MANAGE, MANAGE, 0, 0},
+    [ACCESS_DELIVER] = {MANAGE, MANAGE, 0, 0},
     [ACCESS_STAT] = {READ, READ, 0, ON_WAY},
     [ACCESS_READ] = {READ, READ, MODE_R, ON_ITSELF | ON_WAY},
     [ACCESS_KEY] = {READ, READ, 0, ON_ITSELF | ON_WAY},
@@ -237,6 +238,8 @@ static int is_permitted (decision_t *d)
         d->verdict = (access_verdict_t){.right = MANAGE, .grant.cause = CAUSE_ADMIN};
         return 1;
     }
+    if (d->action == ACCESS_DELIVER)
+        return principal_is_gateway (d->view->catalog, d->subject.user);
     if (d->action == ACCESS_ADMIN ||
         (d->action == ACCESS_SET_QUOTA && at->inode == ROOT_INODE))
         return 0;

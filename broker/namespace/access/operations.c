@@ -198,6 +198,11 @@ static need_t need_snapshot (const Dfs__OpSnapshot *request)
     return request->reader ? need_nothing (request) : need_admin (request);
 }
 
+static need_t need_event_queue (const Dfs__OpEventQueue *request)
+{
+    return (need_t){.use = request->remove ? ACCESS_ADMIN : ACCESS_DELIVER};
+}
+
 static need_t need_of (const Dfs__Op *op)
 {
 #define NEED(NAME, field, level, sender, check, admit, content, cost, need, ...)       \
@@ -367,6 +372,9 @@ int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_
 
     op->proves = false;
     op->checked = NULL;
+    if (need.use == ACCESS_DELIVER)
+        return access_require (op->view, op->scratch, SUBJECT_OF (op),
+                               INSIDE (ROOT_INODE), need.use, err);
     if (principal_is_gateway (op->view->catalog, op->user) &&
         what->op_case != DFS__OP__OP_JOIN && what->op_case != DFS__OP__OP_ACCOUNT)
         return fail_reason (err, DFS_EPERM, REASON_GATEWAY_ALONE);

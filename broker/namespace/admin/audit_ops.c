@@ -160,8 +160,7 @@ static int audit_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *er
 {
     const Dfs__DefaultRetention *retention = request->retention;
     const Dfs__Lifecycle *lifecycle = request->lifecycle;
-
-    return RECORD (
+    Dfs__Reason *settings = REASON (
         REASON_AUDIT_BUCKET, PATH (request),
         reason_if (request->has_versioning, request->versioning),
         reason_if (request->has_object_lock, retention ? retention->mode : 0),
@@ -169,6 +168,19 @@ static int audit_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *er
         reason_if (retention && retention->years, retention ? retention->years : 0),
         reason_if (lifecycle != NULL, lifecycle ? lifecycle->n_rules : 0),
         request->split_links);
+
+    return request->notifications
+               ? RECORD (REASON_AUDIT_NOTIFICATIONS, settings,
+                         request->notifications->n_rules)
+               : audit_write (op, principal_author (op), settings, err);
+}
+
+static int audit_event_queue (op_t *op, const Dfs__OpEventQueue *request,
+                              dfs_error_t *err)
+{
+    return request->remove && op->result->size == 0
+               ? RECORD (REASON_AUDIT_TARGET_REMOVE, request->target)
+               : 0;
 }
 
 static int audit_version_delete (op_t *op, const Dfs__OpVersionDelete *request,

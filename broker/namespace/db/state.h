@@ -71,6 +71,8 @@ enum table {
     T_EXPIRY,       /* when lifecycle rules apply to inodes */
     T_FILE_LINK,    /* 0 or an inode, key of a download link */
     T_CARRIED,      /* packed copy key */
+    T_EVENT_QUEUE,  /* name of a target */
+    T_EVENT,        /* ID of a queue, sequence number */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];
@@ -162,7 +164,7 @@ typedef struct catalog {
     Dfs__User **users;
     size_t n_users, cap_users;
     struct map *by_posix_id; /* the users with a UID, and the groups with a GID */
-    size_t n_old; /* users in ARENA that are there in a newer form */
+    size_t n_old;            /* users in ARENA that are there in a newer form */
     arena_t *arena;
 } catalog_t;
 
@@ -187,12 +189,12 @@ typedef struct view {
     kv_txn_t *txn;
     kv_cursor_t **cursors; /* one per table, kept as long as TXN; NULL for readers */
     uint64_t at; /* 0: now; else names and inodes as they were after that log index */
-    uint64_t at_ns;      /* its log time; 0: not known */
-    uint32_t asker;      /* a walk goes no way that this user may not see; 0: any */
-    bool broken;         /* a failure that is not the caller's */
-    bool counted;        /* dirstat has all that there is */
-    uint32_t level;      /* the format level in force */
-    bool changing;       /* an operation other than a restore is being applied */
+    uint64_t at_ns; /* its log time; 0: not known */
+    uint32_t asker; /* a walk goes no way that this user may not see; 0: any */
+    bool broken;    /* a failure that is not the caller's */
+    bool counted;   /* dirstat has all that there is */
+    uint32_t level; /* the format level in force */
+    bool changing;  /* an operation other than a restore is being applied */
     uint64_t restore_root, restore_index; /* the counters of these names */
     ways_t *ways;        /* as they were found last, for a question; else NULL */
     uint64_t ways_epoch; /* another one when they may have changed */
@@ -255,11 +257,11 @@ struct namespace
     hash_slot_t *ring;       /* hashes after recent entries, by index mod HASH_RING */
     namespace_check_t check; /* not taken yet */
     uint32_t asker;          /* of look-ups; 0: the broker itself */
-    uint64_t then, then_ns;  /* the moment that was asked about last, and its log time */
-    uint64_t altered;        /* last entry that changed what is told of the past */
-    uint64_t last_job;         /* that had a step; not part of the state */
+    uint64_t then, then_ns; /* the moment that was asked about last, and its log time */
+    uint64_t altered;       /* last entry that changed what is told of the past */
+    uint64_t last_job;      /* that had a step; not part of the state */
     uint64_t job_step_ns, job_futile_ns; /* likewise; see namespace_totals_t */
-    uint64_t ways_durable;   /* view.ways_epoch at the last commit */
+    uint64_t ways_durable;               /* view.ways_epoch at the last commit */
     catalog_t catalog;
     bool directory;            /* the last entry was about members, users, policies */
     bool directory_asked;      /* a client asked for it by itself */
@@ -272,7 +274,8 @@ struct namespace
     namespace_touched_t touched; /* by the last entry */
     struct changed *changed;     /* names that entries changed lately */
     struct changed *changed_versions;
-    struct move_progress *moves; /* of move_check.c; not part of the state */
+    struct event_watches *watches; /* of event_watch.c; not part of the state */
+    struct move_progress *moves;   /* of move_check.c; not part of the state */
     uint64_t reclaimed; /* chunks, since it was opened: not part of the state */
     uint64_t reclaimed_bytes;
     pthread_mutex_t lock; /* over readers */
@@ -286,15 +289,16 @@ typedef struct op {
     uint64_t index;
     uint64_t time;
     uint64_t session;
-    uint32_t user;    /* who does it */
-    uint32_t asker;   /* whose session it is: the same, or who speaks for a program */
-    uint32_t caller;  /* the user whose UID a mount has passed, or 0 */
-    uint64_t previous;   /* as in OpResult */
+    uint32_t user;     /* who does it */
+    uint32_t asker;    /* whose session it is: the same, or who speaks for a program */
+    uint32_t caller;   /* the user whose UID a mount has passed, or 0 */
+    uint64_t previous; /* as in OpResult */
     uint32_t caller_uid; /* the local user who limits the permissions; 0: none */
-    bool not_owner;   /* modes are enforced, and the file belongs to another user */
-    unsigned records; /* written so far */
+    bool not_owner;      /* modes are enforced, and the file belongs to another user */
+    unsigned records;    /* written so far */
     unsigned limit;
-    const struct checked_path *checked; /* the paths that access_check_op has resolved */
+    const struct checked_path
+        *checked; /* the paths that access_check_op has resolved */
     arena_t *scratch;
     Dfs__OpResult *result;
     Dfs__InlineData **inl; /* contents that came with it */
@@ -307,13 +311,13 @@ typedef struct op {
     bool shares;   /* a version that is replaced shares its content with the next one */
     bool untold;   /* nobody can have the inodes that are changed */
     bool detached; /* what goes hangs nowhere: no directory above counts it */
-    bool uncounted; /* the name that went last was not counted yet (dirstat.h) */
+    bool uncounted;    /* the name that went last was not counted yet (dirstat.h) */
     uint32_t assigned; /* the policy that a commit gave to an existing file, or 0 */
     struct acl_change *acl_change; /* for the audit log (access/access.h), or NULL */
     uint32_t generations; /* of the key of the extents; 0: they are not encrypted */
-    bool proves;    /* who asks may not read all: what is there already is no content */
-    bool bypassed;  /* it has overridden a lock in governance mode */
-    bool released;  /* it has released a legal hold */
+    bool proves;   /* who asks may not read all: what is there already is no content */
+    bool bypassed; /* it has overridden a lock in governance mode */
+    bool released; /* it has released a legal hold */
     unsigned transfers; /* enum transfer_effect: what access_transfer has decided */
     struct expiry_note *notes; /* what may change in `expiry` (expiry_table.h) */
 } op_t;

@@ -12,14 +12,16 @@
 #include "msgs/operation.h"
 
 const char *const table_names[T_COUNT] = {
-    "meta",      "inode",   "dentry",      "page",         "page_refs",  "reap",
-    "chunk",     "inline",  "policy",      "member",       "user",       "upload",
-    "staged",    "session", "request",     "job",          "past_inode", "past_dentry",
-    "past_log",  "free",    "condemned",   "drop",         "held",       "lock",
-    "moment",    "due",     "whole",       "snapshot",     "kept",       "dirstat",
-    "link",      "acl",     "audit",       "quota",        "usage",      "copied",
-    "successor", "dirkey",  "inline_data", "policy_below", "erasure",    "public",
-    "bucket",    "alias",   "locked",      "expiry",       "file_link",  "carried",
+    "meta",      "inode",      "dentry",      "page",        "page_refs",
+    "reap",      "chunk",      "inline",      "policy",      "member",
+    "user",      "upload",     "staged",      "session",     "request",
+    "job",       "past_inode", "past_dentry", "past_log",    "free",
+    "condemned", "drop",       "held",        "lock",        "moment",
+    "due",       "whole",      "snapshot",    "kept",        "dirstat",
+    "link",      "acl",        "audit",       "quota",       "usage",
+    "copied",    "successor",  "dirkey",      "inline_data", "policy_below",
+    "erasure",   "public",     "bucket",      "alias",       "locked",
+    "expiry",    "file_link",  "carried",     "event_queue", "event",
 };
 
 uint8_t *put32 (uint8_t *p, uint32_t v)

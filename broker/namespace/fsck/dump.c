@@ -37,6 +37,8 @@ static const ProtobufCMessageDescriptor *const types[T_COUNT] = {
     [T_ERASURE] = &dfs__erase_report__descriptor,
     [T_PUBLIC] = &dfs__public_policy__descriptor,
     [T_BUCKET] = &dfs__rec_bucket__descriptor,
+    [T_EVENT_QUEUE] = &dfs__event_queue__descriptor,
+    [T_EVENT] = &dfs__object_event__descriptor,
 };
 
 static void print_text (FILE *file, const void *text, size_t len)
@@ -168,6 +170,7 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
 {
     switch (table) {
     case T_META:
+    case T_EVENT_QUEUE:
         print_text (file, key, len);
         return;
     case T_DENTRY:
@@ -220,6 +223,7 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
         if (len == 20)
             fprintf (file, " %" PRIu32, get_be32 (key + 16));
         return;
+    case T_EVENT:
     case T_COPIED:
         fprintf (file, "%" PRIu64 " %" PRIu64, get_be64 (key), get_be64 (key + 8));
         return;
@@ -247,10 +251,10 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
 static bool key_fits (enum table table, size_t len)
 {
     static const size_t least[T_COUNT] = {
-        [T_META] = 1,        [T_POLICY] = 4,       [T_MEMBER] = 4,    [T_USER] = 4,
-        [T_PAST_INODE] = 16, [T_PAST_DENTRY] = 17, [T_PAST_LOG] = 17, [T_HELD] = 16,
-        [T_LOCK] = 16,       [T_DUE] = 21,         [T_WHOLE] = 4,     [T_KEPT] = 25,
-        [T_COPIED] = 16, [T_POLICY_BELOW] = 12,
+        [T_META] = 1,        [T_POLICY] = 4,        [T_MEMBER] = 4,      [T_USER] = 4,
+        [T_PAST_INODE] = 16, [T_PAST_DENTRY] = 17,  [T_PAST_LOG] = 17,   [T_HELD] = 16,
+        [T_LOCK] = 16,       [T_DUE] = 21,          [T_WHOLE] = 4,       [T_KEPT] = 25,
+        [T_COPIED] = 16,     [T_POLICY_BELOW] = 12, [T_EVENT_QUEUE] = 1, [T_EVENT] = 16,
     };
     return len >= (least[table] ? least[table] : 8);
 }

@@ -8,15 +8,18 @@
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/events/event_queue.h"
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/label.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/expiry_table.h"
+#include "broker/namespace/records/open_files.h"
 #include "broker/namespace/versions/version_tree.h"
 #include "msgs/path.h"
 #include "msgs/transport/envelope.h"
@@ -25,7 +28,7 @@ static const Dfs__BucketSettings untracked = DFS__BUCKET_SETTINGS__INIT;
 
 static bool is_tracked (const Dfs__BucketSettings *settings)
 {
-    return settings->versioning || settings->lifecycle;
+    return settings->versioning || settings->lifecycle || settings->notifications;
 }
 
 /* Returns 1 if DIR is a tracked bucket or lies above one, else 0 or a negative code. */
@@ -76,6 +79,9 @@ static int merge_settings (const Dfs__OpBucket *request, Dfs__BucketSettings *se
     }
     if (request->lifecycle)
         settings->lifecycle = request->lifecycle->n_rules ? request->lifecycle : NULL;
+    if (request->notifications)
+        settings->notifications =
+            request->notifications->n_rules ? request->notifications : NULL;
     return 0;
 }
 
@@ -120,6 +126,26 @@ static int check_may_expire (op_t *op, uint64_t dir, dfs_error_t *err)
     return rc < 0 ? rc : 0;
 }
 
+/* Prepares ROW of DIR for its new SETTINGS. Events carry the path in case the bucket is
+ * deleted before their delivery. */
+static int change_notifications (op_t *op, uint64_t dir, Dfs__RecBucket *row,
+                                 const Dfs__BucketSettings *settings, dfs_error_t *err)
+{
+    const Dfs__Notifications *old = row->settings ? row->settings->notifications : NULL;
+    ProtobufCBinaryData path = {0, (uint8_t[1]){0}};
+
+    row->path = NULL;
+    if (!settings->notifications)
+        return old && !settings->versioning ? open_files_drop_drafts (op, dir, err) : 0;
+    int rc = event_queue_check_rules (op, old, settings->notifications, err);
+    if (rc == 0)
+        rc =
+            dir_path_join (op->view, op->ns->item, op->scratch, dir, &path, &path, err);
+    if (rc == 0) /* without the trailing slash */
+        row->path = arena_dup (op->scratch, path.data, path.len - 1);
+    return rc;
+}
+
 int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
 {
     Dfs__RecBucket fresh = DFS__REC_BUCKET__INIT;
@@ -152,6 +178,9 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
         rc = check_trackable (op, at.inode, err);
     if (rc == 0 && !bucket.dir && is_tracked (&settings) && !request->split_links)
         rc = label_check_links (op, at.inode, err);
+    Dfs__RecBucket *row = bucket.dir ? bucket.rec : &fresh;
+    if (rc == 0 && request->notifications)
+        rc = change_notifications (op, at.inode, row, &settings, err);
     if (rc < 0)
         return rc;
     set_field (op->result, inode, at.inode);
@@ -159,8 +188,7 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
         return 0;
     if (request->lifecycle)
         expiry_note_rescan (op, at.inode);
-    return store_settings (op, at.inode, bucket.dir ? bucket.rec : &fresh, &settings,
-                           err);
+    return store_settings (op, at.inode, row, &settings, err);
 }
 
 /* --- the rules for directories --- */

@@ -341,6 +341,7 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
                    .version = {.hint = WHERE (commit),
                                .lock = commit->lock,
                                .imported = commit->imported,
+                               .event = commit->event,
                                .draft = commit->draft}};
     branch_t *leaves = NULL;
     size_t n_old = 0;

@@ -8,6 +8,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/versions/version_event.h"
 #include "msgs/retention.h"
 
 /* The key's directory cannot decide alone. A user who may write in the bucket can
@@ -78,10 +79,13 @@ int op_object_lock (op_t *op, const Dfs__OpObjectLock *request, dfs_error_t *err
         rc = version_may_manage (op, &key, err);
     if (rc < 0)
         return rc;
+    const Dfs__RecInode before = *version.rec;
     const uint64_t draft = version.rec->draft;
 
     version_end_draft (op, &key.bucket, version.rec);
     rc = object_lock_change (op, request, rc > 0, version.rec, err);
+    if (rc == 0 && draft)
+        rc = version_event_draft (op, version.inode, &before, err);
     if (rc == 0 && draft)
         rc = open_files_end_draft (op, draft, version.inode, err);
     if (rc < 0)

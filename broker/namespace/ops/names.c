@@ -13,6 +13,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/versions/version_event.h"
 #include "msgs/path.h"
 
 void answer (op_t *op, uint64_t id, const Dfs__RecInode *rec)
@@ -238,6 +239,8 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
     }
     rc = bucket_forget (op, at.inode, err);
     if (rc == 0)
+        rc = version_event_tree (op, &at, at.inode, err);
+    if (rc == 0)
         rc = dentry_remove (op, at.parent, at.name, at.name_len, err);
     if (rc == 0)
         rc = touch_directory (op, at.parent, at.dir, -1, err);
@@ -322,5 +325,8 @@ int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
     answer (op, from.inode, rec);
     if (rc == 0)
         rc = inode_amend (op, from.inode, rec, err);
+    if (rc == 0 && from.type == DFS__FILE_TYPE__FILE_REGULAR) /* only for watches */
+        rc = version_event (op, &(version_change_t){.hint = WHERE_TO (link), .at = to},
+                            OBJECT_PUT, from.inode, rec, err);
     return rc < 0 ? rc : place_inode (op, &to, from.inode, from.type, err);
 }

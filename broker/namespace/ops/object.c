@@ -18,6 +18,7 @@
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/versions/version_event.h"
 #include "msgs/auth/key_grant.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
@@ -309,6 +310,8 @@ int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
         rc = quota_check_new (op, &at, &(sums_t){{0}}, err);
     if (rc == 0)
         rc = make_parents (op, &at, err);
+    if (rc == 0 && !at.inode && !(mkdir->mode & DIR_IMPLICIT))
+        rc = version_event (op, &change, OBJECT_PUT, 0, NULL, err);
     return rc < 0 ? rc : set_implicit (op, at.parent, false, missing, err);
 }
 
@@ -373,6 +376,8 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         rc = version_prepare (op, &data_file, &change, err);
     if (rc == 0 && (has_data || !data_file.inode))
         rc = version_take_away (op, &data_file, &change, err);
+    if (rc == 0 && !data_file.inode && !change.versioned)
+        rc = version_event (op, &change, OBJECT_DELETED, 0, NULL, err);
     if (rc == 0 && !empty)
         rc = object_prune_below (op, key, err);
     if (rc == 0 && !passing)

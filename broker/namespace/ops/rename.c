@@ -13,6 +13,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/versions/version_event.h"
 #include "msgs/features.h"
 
 /* DFS_ELOOP when directory ID is DIR or above it. */
@@ -153,6 +154,9 @@ static int leave (op_t *op, const keys_t *keys, const place_t *from, Dfs__RecIno
     op->to = NULL;
     if (rc == 0 && (elsewhere || subdirs))
         rc = touch_directory (op, from->parent, NULL, -subdirs, err);
+    if (rc == 0 && subdirs &&
+        (rc = version_event_tree (op, from, from->inode, err)) == 0)
+        rc = version_event_tree (op, to, from->inode, err);
     if (rc == 0 && subdirs)
         rc = acl_note_move (op, from->parent, to->parent, err);
     if (rc == 0 && subdirs) /* a bucket policy is for one bucket name */

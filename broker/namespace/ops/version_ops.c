@@ -13,6 +13,7 @@
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/versions/version_event.h"
 #include "broker/namespace/versions/version_tree.h"
 
 static int prune_key (op_t *op, const version_key_t *key, dfs_error_t *err)
@@ -99,6 +100,11 @@ int version_delete (op_t *op, const version_key_t *key, const version_t *version
         rc = note_deletion (op, key, err);
     if (rc == 0 && version->rec->draft)
         rc = open_files_end_draft (op, version->rec->draft, version->inode, err);
+    const version_change_t change = {.key = *key, .at = at};
+    if (rc == 0 && version->rec->draft)
+        rc = version_event (op, &change, OBJECT_PUT, version->inode, version->rec, err);
+    if (rc == 0)
+        rc = version_event (op, &change, OBJECT_DELETED, 0, version->rec, err);
     if (rc == 0 && version->rec->hidden)
         rc = version_remove_hidden (op, version, err);
     if (rc == 0 && promotes)

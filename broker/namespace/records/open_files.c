@@ -208,6 +208,35 @@ int open_files_drop_session (op_t *op, uint64_t session, draft_finish_f *finish,
     }
 }
 
+int open_files_drop_drafts (op_t *op, uint64_t bucket, dfs_error_t *err)
+{
+    arena_t *const scratch = op->scratch;
+    uint64_t session = 0, id = 0;
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+    int rc = 0;
+
+    op->scratch = arena_new (RELEASE_BUDGET);
+    while (rc >= 0 &&
+           (rc = table_seek (op->view, T_HELD, key, key_pair (key, session, id + 1), &k,
+                             &v, err)) > 0) {
+        Dfs__RecInode *rec;
+
+        session = get_be64 (k.mv_data);
+        id = get_be64 ((const uint8_t *)k.mv_data + 8);
+        arena_reset (op->scratch);
+        rc = inode_read (op->view, op->scratch, id, &rec, err);
+        if (rc <= 0 || rec->draft != session || rec->bucket != bucket)
+            continue;
+        inode_clear_version (rec);
+        if ((rc = inode_amend (op, id, rec, err)) == 0)
+            rc = open_files_end_draft (op, session, id, err);
+    }
+    arena_destroy (&op->scratch);
+    op->scratch = scratch;
+    return rc;
+}
+
 /* --- locks --- */
 
 static uint64_t end_of (const Dfs__Lock *lock)

@@ -25,6 +25,8 @@ int open_files_orphan_dir (view_t *view, arena_t *arena, const Dfs__RecInode *or
 /* Ends the orphan state of file ID, which gets a name again. Changes REC only in
  * memory. Does nothing if the file is not an orphan. */
 int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
+/* Turns the drafts in BUCKET, which has no versioning, into ordinary files. */
+int open_files_drop_drafts (op_t *op, uint64_t bucket, dfs_error_t *err);
 /* Releases the locks, drafts and orphans of SESSION, or only its locks without FINISH.
  * Returns 1 if the record limit of the entry stopped the release early, else 0 or a
  * negative code. */

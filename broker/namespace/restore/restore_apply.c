@@ -25,13 +25,19 @@
 #include "msgs/path.h"
 #include "msgs/transport/envelope.h"
 
+/* Returns true if a change of the file in PAIR may need a version or an event. */
+static bool changes_key (const restore_t *r, const pair_t *pair)
+{
+    return pair->flags & DIR_VERSIONED || r->op->view->level >= FEATURE_EVENTS;
+}
+
 /* --- the remove pass --- */
 
 static int remove_name (restore_t *r, const pair_t *pair, uint64_t id, bool directory,
                         dfs_error_t *err)
 {
     op_t *op = r->op;
-    int rc = pair->flags & DIR_VERSIONED && !directory
+    int rc = changes_key (r, pair) && !directory
                  ? restore_new_version (r, pair, id, 0, NULL, err)
                  : 0;
 
@@ -240,7 +246,7 @@ static int update (restore_t *r, const pair_t *pair, dfs_error_t *err)
         return 0;
     const bool rewritten = !restore_same_content (r, pair);
     int rc = copy_from_source (r, pair, err);
-    if (rc == 0 && rewritten && pair->flags & DIR_VERSIONED)
+    if (rc == 0 && rewritten && changes_key (r, pair))
         rc = restore_new_version (r, pair, pair->have.id, pair->have.id, pair->have.rec,
                                   err);
     recent_changes_add (r->op, pair->dir, pair->name, pair->len, pair->have.id);

@@ -41,13 +41,18 @@ int bucket_write (op_t *op, const tracked_t *bucket, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
 
-    return table_write (op, T_BUCKET, key, key_id (key, bucket->dir), &bucket->rec->base,
-                        PUT_ANY, err);
+    return table_write (op, T_BUCKET, key, key_id (key, bucket->dir),
+                        &bucket->rec->base, PUT_ANY, err);
 }
 
 bool bucket_is_versioned (const tracked_t *bucket)
 {
     return bucket->rec && bucket->rec->version_tree;
+}
+
+bool bucket_notifies (const tracked_t *bucket)
+{
+    return bucket->rec && bucket->rec->settings->notifications;
 }
 
 void bucket_label (const tracked_t *bucket, const place_t *at, Dfs__RecInode *rec)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The table `bucket`, which has a row for each directory with versioning or lifecycle
+/* The table `bucket`, which has a row for each directory with versioning or
  * rules, and the labels of the inodes in these tracked buckets. Buckets do not nest.
  * The table has no history, so view->at does not affect it. Changes run on the storage
  * thread, and lookups on the thread that owns the view. */
@@ -26,6 +26,8 @@ int bucket_find (view_t *view, arena_t *arena, uint64_t dir, tracked_t *out,
 int bucket_write (op_t *op, const tracked_t *bucket, dfs_error_t *err);
 /* Returns true if BUCKET has, or has had, versioning. */
 bool bucket_is_versioned (const tracked_t *bucket);
+/* Returns true if BUCKET has notification rules. */
+bool bucket_notifies (const tracked_t *bucket);
 
 /* Gives REC, in memory, the label for the name AT in BUCKET. Without a bucket, it
  * removes the label. REC borrows the name. */

@@ -153,24 +153,14 @@ version_key_t version_key_make (arena_t *arena, const tracked_t *bucket,
     return copy_key (arena, bucket, path, lifted ? len - n : len);
 }
 
-int version_key_of_place (view_t *view, arena_t *arena, const place_t *at,
-                          const where_t *hint, version_key_t *out, dfs_error_t *err)
+static int find_key (view_t *view, arena_t *arena, const place_t *at,
+                     const where_t *hint, tracked_t bucket, bool directory,
+                     version_key_t *out, dfs_error_t *err)
 {
-    bool directory = at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     const uint64_t id = at->name_len ? at->parent : at->inode;
-    Dfs__RecInode *rec = NULL;
-    tracked_t bucket;
     trail_t trail;
-    int rc = 0;
+    int rc;
 
-    *out = (version_key_t){.path = ""};
-    if (table_size (view, T_BUCKET) == 0)
-        return 0;
-    if (!at->name_len && (rc = inode_must (view, arena, id, &rec, err)) < 0)
-        return rc;
-    if ((rc = bucket_find (view, arena, rec ? rec->parent : id, &bucket, err)) <= 0)
-        return rc;
-    directory |= rec && rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     trail.start = sizeof trail.text;
     trail.overflow = false;
     prepend_path (&trail, at->rest, at->rest_len);
@@ -181,6 +171,32 @@ int version_key_of_place (view_t *view, arena_t *arena, const place_t *at,
     *out = directory ? copy_key (arena, &bucket, trail.text + trail.start, len)
                      : version_key_make (arena, &bucket, trail.text + trail.start, len);
     return 1;
+}
+
+int version_key_below (view_t *view, arena_t *arena, const place_t *at,
+                       const where_t *hint, version_key_t *key, dfs_error_t *err)
+{
+    return find_key (view, arena, at, hint, key->bucket, false, key, err);
+}
+
+int version_key_of_place (view_t *view, arena_t *arena, const place_t *at,
+                          const where_t *hint, version_key_t *out, dfs_error_t *err)
+{
+    bool directory = at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    const uint64_t id = at->name_len ? at->parent : at->inode;
+    Dfs__RecInode *rec = NULL;
+    tracked_t bucket;
+    int rc = 0;
+
+    *out = (version_key_t){.path = ""};
+    if (table_size (view, T_BUCKET) == 0)
+        return 0;
+    if (!at->name_len && (rc = inode_must (view, arena, id, &rec, err)) < 0)
+        return rc;
+    if ((rc = bucket_find (view, arena, rec ? rec->parent : id, &bucket, err)) <= 0)
+        return rc;
+    directory |= rec && rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    return find_key (view, arena, at, hint, bucket, directory, out, err);
 }
 
 int version_key_of_inode (view_t *view, arena_t *arena, uint64_t inode,

@@ -23,6 +23,10 @@ int version_key_of_place (view_t *view, arena_t *arena, const place_t *at,
                           const where_t *hint, version_key_t *out, dfs_error_t *err);
 int version_key_of_inode (view_t *view, arena_t *arena, uint64_t inode,
                           version_key_t *out, dfs_error_t *err);
+/* Works like version_key_of_place for a file below key->bucket, which the caller has
+ * set, and which need not be tracked. */
+int version_key_below (view_t *view, arena_t *arena, const place_t *at,
+                       const where_t *hint, version_key_t *key, dfs_error_t *err);
 /* Makes the key with the LEN bytes of PATH below BUCKET. */
 version_key_t version_key_make (arena_t *arena, const tracked_t *bucket,
                                 const char *path, size_t len);

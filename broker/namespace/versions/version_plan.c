@@ -206,6 +206,7 @@ int version_plan (op_t *op, const place_t *at, version_change_t *change,
     const bool file = !change->type || change->type == DFS__FILE_TYPE__FILE_REGULAR;
     int rc = table_size (op->view, T_BUCKET) ? read_current (op, at, change, err) : 0;
 
+    change->at = *at;
     change->draft &= op->session && !imported && !change->lock;
     if (rc == 0)
         rc = version_key_of_place (op->view, op->scratch, at, change->hint,

@@ -7,6 +7,7 @@
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/versions/version_event.h"
 #include "broker/namespace/versions/version_tree.h"
 #include "common/units.h"
 #include "msgs/transport/envelope.h"
@@ -33,15 +34,33 @@ int version_finish_draft (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t
 {
     arena_t *arena = arena_new (BUCKET_ARENA); /* one entry can finish many drafts */
     tracked_t bucket;
-    const int rc = bucket_read (op->view, arena, rec->bucket, &bucket, err);
+    int rc = version_event_draft (op, id, rec, err);
 
-    if (rc > 0)
+    if (rc == 0 && (rc = bucket_read (op->view, arena, rec->bucket, &bucket, err)) > 0)
         version_end_draft (op, &bucket, rec);
     arena_destroy (&arena);
     if (rc == 0)
         return broken (op->view, err, DFS_EDAMAGED, "the bucket of a draft is missing",
                        id);
     return rc < 0 ? rc : inode_amend (op, id, rec, err);
+}
+
+/* Returns true if the outgoing version is a draft that CHANGE does not continue. */
+static bool ends_draft (const op_t *op, const version_change_t *change)
+{
+    const uint64_t owner = change->current.inode ? change->current.rec->draft : 0;
+
+    return owner && !change->older &&
+           (change->saves || !change->draft || owner != op->session);
+}
+
+static enum object_event_kind kind_of (const version_change_t *change)
+{
+    const uint32_t kind = change->event;
+
+    return kind == OBJECT_POSTED || kind == OBJECT_COPIED || kind == OBJECT_COMPLETED
+               ? kind
+               : OBJECT_PUT;
 }
 
 int version_save (op_t *op, version_change_t *change, dfs_error_t *err)
@@ -51,11 +70,11 @@ int version_save (op_t *op, version_change_t *change, dfs_error_t *err)
     uint64_t id;
     int rc = 0;
 
-    if (!change->versioned)
-        return 0;
     if (current->inode && current->rec->draft && !change->older &&
         !(change->draft && current->rec->draft == op->session))
         rc = open_files_end_draft (op, current->rec->draft, current->inode, err);
+    if (rc == 0 && ends_draft (op, change))
+        rc = version_event (op, change, OBJECT_PUT, current->inode, current->rec, err);
     if (rc == 0 && change->replaced.inode)
         rc = version_tree_remove (op, &change->replaced, err);
     if (rc == 0 && change->saves)
@@ -105,7 +124,10 @@ static int add_hidden (op_t *op, version_change_t *change, uint64_t id,
                    inode_written (next.inode ? next.rec : change->current.rec));
     rc = version_tree_add (op, &change->key, &change->dir, id, rec, err);
     op->result->object = version_describe (op->scratch, rec);
-    return rc;
+    return rc < 0 ? rc
+                  : version_event (op, change,
+                                   rec->marker ? OBJECT_MARKED : kind_of (change), id,
+                                   rec, err);
 }
 
 int version_add_marker (op_t *op, version_change_t *change, dfs_error_t *err)
@@ -114,7 +136,9 @@ int version_add_marker (op_t *op, version_change_t *change, dfs_error_t *err)
     uint64_t id;
 
     if (!change->versioned)
-        return 0;
+        return change->at.inode && change->at.type == DFS__FILE_TYPE__FILE_REGULAR
+                   ? version_event (op, change, OBJECT_DELETED, 0, NULL, err)
+                   : 0;
     const int rc =
         inode_must (op->view, op->scratch, change->key.bucket.dir, &bucket, err);
     if (rc < 0)
@@ -144,16 +168,21 @@ int version_stamp (op_t *op, const version_change_t *change, const place_t *at,
         bucket_label (&change->key.bucket, at, rec);
     if (change->imported)
         set_field (rec, written_ns, change->imported->written_ns);
-    if (!change->versioned || rec->type != DFS__FILE_TYPE__FILE_REGULAR)
+    if (rec->type != DFS__FILE_TYPE__FILE_REGULAR)
         return version_add_marker (op, &copy, err);
+    if (change->versioned)
+        identify (op, change, rec);
+    else if (!change->draft || !bucket_notifies (&change->key.bucket))
+        return version_event (op, change, kind_of (change), id, rec, err);
     set_field (rec, bucket, change->key.bucket.dir);
-    identify (op, change, rec);
     if (change->draft) {
         set_field (rec, draft, op->session);
         rc = open_files_hold (op, op->session, id, err);
-    } else
+    } else {
         object_lock_start (op, change->key.bucket.rec, change->lock,
                            change->imported != NULL, rec);
+        rc = version_event (op, change, kind_of (change), id, rec, err);
+    }
     op->result->object = version_describe (op->scratch, rec);
     if (rc == 0 && change->replaced.inode && !change->saves)
         rc = version_tree_prune (op, change->dir, err);

@@ -8,7 +8,9 @@
  *    if the key has no file afterwards.
  *
  * Outside a tracked bucket, these functions only remove any label and version from the
- * new record. Without versioning, they only label it. */
+ * new record. Without versioning, they only label it. They also produce the events of
+ * the key (version_event.h), for which a bucket with notification rules has drafts too.
+ */
 #ifndef BROKER_NAMESPACE_VERSIONS_VERSION_SAVE_H
 #define BROKER_NAMESPACE_VERSIONS_VERSION_SAVE_H
 
@@ -23,12 +25,14 @@ typedef struct version_change {
     const edit_t *edits; /* of an OpWrite */
     size_t n_edits;
     bool draft;
+    uint32_t event; /* as in OpCommit */
     Dfs__FileType
         type;      /* of the inode that gets or loses the name; 0: a regular file */
     bool in_place; /* the inode stays, and its content changes */
     bool restores; /* suspension does not apply, and any name is accepted */
     /* version_plan sets these fields. */
     version_key_t key;
+    place_t at;
     bool versioned;
     version_t current;  /* a copy of the outgoing record; inode 0: none */
     bool saves;         /* the outgoing version stays, and keeps counting for quotas */

@@ -281,6 +281,13 @@ void settings_import_dir_limits (settings_job_t *self)
                               dir->now->bucket ? dir->now->bucket->lifecycle : NULL))
             settings_change (self, "set the lifecycle rules",
                              BUCKET (self, dir, .lifecycle = rules));
+        Dfs__Notifications *notifications =
+            dir->wanted->bucket ? dir->wanted->bucket->notifications : NULL;
+        if (settings_differs (notifications, dir->now->bucket
+                                                 ? dir->now->bucket->notifications
+                                                 : NULL))
+            settings_change (self, "set the notification rules",
+                             BUCKET (self, dir, .notifications = notifications));
     }
 }
 

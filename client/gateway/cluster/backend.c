@@ -119,5 +119,7 @@ dfs_upload_t *backend_upload (backend_t *self, const char *path,
     dfs_upload_t *upload = dfs ? dfs_upload_start (dfs, &item, &how, err) : NULL;
     if (upload && (options->lock.mode || options->lock.legal_hold))
         dfs_upload_lock (upload, &options->lock);
+    if (upload && options->event)
+        dfs_upload_event (upload, options->event);
     return upload;
 }

@@ -31,11 +31,12 @@ void backend_limit_reads (backend_t *self, uint64_t bytes);
 dfs_file_t *backend_open_file (backend_t *self, const char *path, dfs_error_t *err);
 
 typedef struct backend_put_options {
-    int flags;              /* enum dfs_put_flags */
-    uint64_t if_version;    /* 0: no condition */
-    uint64_t mtime_ns;      /* UINT64_MAX: now */
-    uint32_t mode;          /* applies to a new file; 0: 0644 */
-    dfs_object_lock_t lock; /* zero: the default retention of the bucket */
+    int flags;                        /* enum dfs_put_flags */
+    uint64_t if_version;              /* 0: no condition */
+    uint64_t mtime_ns;                /* UINT64_MAX: now */
+    uint32_t mode;                    /* applies to a new file; 0: 0644 */
+    dfs_object_lock_t lock;           /* zero: the default retention of the bucket */
+    enum dfs_object_event_kind event; /* 0: a put */
 } backend_put_options_t;
 /* Starts an upload to PATH. The file appears atomically with dfs_upload_commit. */
 dfs_upload_t *backend_upload (backend_t *self, const char *path,

@@ -8,6 +8,7 @@
 #include "client/lib/session/lookup_batch.h"
 #include "common/memory.h"
 #include "msgs/features.h"
+#include "msgs/transport/envelope.h"
 
 /* --- reading --- */
 
@@ -40,6 +41,21 @@ static void take_rule (const Dfs__LifecycleRule *from, dfs_rule_t *to)
             (dfs_tag_t){text_of (from->tags[i]->key), text_of (from->tags[i]->value)};
 }
 
+static void take_notifications (const Dfs__Notifications *from, dfs_bucket_t *to)
+{
+    to->n_notifications = from->n_rules;
+    to->notifications = memory_zalloc ((from->n_rules + 1) * sizeof *to->notifications);
+    for (size_t i = 0; i < from->n_rules; i++) {
+        const Dfs__NotificationRule *rule = from->rules[i];
+        to->notifications[i] =
+            (dfs_notification_t){.id = memory_strdup (rule->id),
+                                 .target = memory_strdup (rule->target),
+                                 .prefix = memory_strdup (rule->prefix),
+                                 .suffix = memory_strdup (rule->suffix),
+                                 .kinds = rule->kinds};
+    }
+}
+
 static int take_bucket (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 {
     dfs_bucket_t *to = arg;
@@ -60,6 +76,8 @@ static int take_bucket (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
         to->default_days = from->retention->days;
         to->default_years = from->retention->years;
     }
+    if (from->notifications)
+        take_notifications (from->notifications, to);
     if (!from->lifecycle)
         return 0;
     to->day_ns = from->lifecycle->day_ns;
@@ -94,6 +112,13 @@ void dfs_bucket_clear (dfs_bucket_t *bucket)
         free (rule->id);
     }
     free (bucket->rules);
+    for (size_t i = 0; i < bucket->n_notifications; i++) {
+        free (bucket->notifications[i].id);
+        free (bucket->notifications[i].target);
+        free (bucket->notifications[i].prefix);
+        free (bucket->notifications[i].suffix);
+    }
+    free (bucket->notifications);
     *bucket = (dfs_bucket_t){0};
 }
 
@@ -146,6 +171,24 @@ static Dfs__Lifecycle *describe_rules (const dfs_bucket_t *from, arena_t *arena)
     return to;
 }
 
+/* protobuf-c packs a required string that is NULL as an empty one. */
+static Dfs__Notifications *describe_notifications (const dfs_bucket_t *from,
+                                                   arena_t *arena)
+{
+    Dfs__Notifications *to = message_new (arena, notifications);
+
+    for (size_t i = 0; i < from->n_notifications; i++) {
+        Dfs__NotificationRule *rule =
+            message_add (arena, to, rules, message_new (arena, notification_rule));
+        rule->id = from->notifications[i].id;
+        rule->target = from->notifications[i].target;
+        rule->prefix = from->notifications[i].prefix;
+        rule->suffix = from->notifications[i].suffix;
+        rule->kinds = from->notifications[i].kinds;
+    }
+    return to;
+}
+
 int dfs_bucket_set (dfs_t *dfs, const char *path, const dfs_bucket_t *bucket,
                     int fields, dfs_error_t *err)
 {
@@ -166,6 +209,8 @@ int dfs_bucket_set (dfs_t *dfs, const char *path, const dfs_bucket_t *bucket,
         body.retention = &retention;
     if (fields & DFS_BUCKET_RULES)
         body.lifecycle = describe_rules (bucket, arena);
+    if (fields & DFS_BUCKET_NOTIFICATIONS)
+        body.notifications = describe_notifications (bucket, arena);
     body.has_split_links = body.split_links = (fields & DFS_BUCKET_SPLIT_LINKS) != 0;
     body.has_expected_version = (fields & DFS_BUCKET_IF_VERSION) != 0;
     body.expected_version = bucket->version;

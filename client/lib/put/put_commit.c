@@ -152,6 +152,7 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
     if (task->version) {
         commit->lock = task->version->lock;
         commit->imported = task->version->imported;
+        commit->has_event = (commit->event = task->version->event) != 0;
     }
     const Dfs__OpSetattr *set = task->attributes;
     if (set && (set->n_xattrs > 0 || set->has_uid || set->has_gid ||

@@ -77,9 +77,9 @@ typedef struct put_policy {
 typedef struct put_placement {
     put_policy_t policy;
     write_key_t key;
-    bool no_inline; /* the brokers have refused inline data */
-    bool no_carry;  /* the leader has refused carried chunks */
-    bool streaming; /* many more chunks follow, so workers may delay their syncs */
+    bool no_inline;   /* the brokers have refused inline data */
+    bool no_carry;    /* the leader has refused carried chunks */
+    bool streaming;   /* many more chunks follow, so workers may delay their syncs */
     uint64_t carried; /* the bytes that the current commit may carry */
     unsigned missing_retries, policy_retries;
     uint32_t test_worker; /* not 0: store test chunks on this worker */
@@ -143,6 +143,7 @@ int put_store_chunks (dfs_t *dfs, put_content_t *contents, size_t n,
 typedef struct put_version {
     Dfs__ObjectLock *lock;        /* borrowed, or NULL */
     Dfs__VersionImport *imported; /* borrowed, or NULL */
+    uint32_t event;               /* as in OpCommit */
     dfs_version_info_t info;      /* the result */
 } put_version_t;
 

@@ -68,6 +68,10 @@ static int set_bucket (const tree_job_t *job, tree_item_t *item, dfs_error_t *er
                                  (bucket.versioning ? DFS_BUCKET_VERSIONING : 0) |
                                  (bucket.object_lock ? DFS_BUCKET_OBJECT_LOCK : 0),
                              err);
+    if (rc == 0 &&
+        bucket.n_notifications > 0) /* another cluster may lack the targets */
+        rc = dfs_bucket_set (job->options.to.dfs, item->dest, &bucket,
+                             DFS_BUCKET_NOTIFICATIONS, err);
     dfs_bucket_clear (&bucket);
     return rc;
 }

@@ -56,10 +56,12 @@
     SCALAR (enforcing, NOTHING)
 #define TREE_FIELDS_RecBucket(SCALAR, POINTER, LIST) \
     POINTER (settings, BUCKET) SCALAR (version_tree, NOTHING) \
-    SCALAR (label_job, NOTHING) SCALAR (expiry_job, NOTHING) SCALAR (version, NOTHING)
+    SCALAR (label_job, NOTHING) SCALAR (expiry_job, NOTHING) SCALAR (version, NOTHING) \
+    POINTER (path, NOTHING)
 #define TREE_FIELDS_BucketSettings(SCALAR, POINTER, LIST) \
     SCALAR (versioning, BUCKET) SCALAR (object_lock, BUCKET) \
-    POINTER (retention, BUCKET) POINTER (lifecycle, BUCKET)
+    POINTER (retention, BUCKET) POINTER (lifecycle, BUCKET) \
+    POINTER (notifications, BUCKET)
 /* clang-format on */
 
 #endif

@@ -175,6 +175,7 @@ int compose_commit (dfs_upload_t *self, dfs_error_t *err)
         self->composed.weakest.id ? self->composed.weakest.id : self->composed.target;
     body.lock = self->version.lock;
     body.imported = self->version.imported;
+    body.has_event = (body.event = self->version.event) != 0;
     arena_t *arena = arena_new (SIZE_MAX);
     if (self->set.n_xattrs > 0)
         body.set = plain_xattrs_encrypt (&self->set, &self->composed.secrets, arena);

@@ -11,6 +11,7 @@
 #include "client/lib/util/version_info.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
+#include "msgs/features.h"
 #include "msgs/version_id.h"
 
 #define BUFFER_SIZE STREAM_PIPE_BLOCK /* a longer upload starts a thread */
@@ -117,6 +118,11 @@ int dfs_upload_xattr (dfs_upload_t *self, const char *name, const void *value,
     }
     set->xattrs[set->n_xattrs++] = xattr;
     return 0;
+}
+
+void dfs_upload_event (dfs_upload_t *self, enum dfs_object_event_kind kind)
+{
+    self->version.event = client_facts (self->dfs).level >= FEATURE_EVENTS ? kind : 0;
 }
 
 void dfs_upload_lock (dfs_upload_t *self, const dfs_object_lock_t *lock)

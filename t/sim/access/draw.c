@@ -207,6 +207,16 @@ static void *draw_file_server (world_t *w)
     return body;
 }
 
+static void *draw_event_queue (world_t *w)
+{
+    Dfs__OpEventQueue *body = NEW (op_event_queue);
+
+    body->target = world_text (w, "hook");
+    body->has_limit = chance (w, 70);
+    message_tell (body, remove, !body->has_limit && chance (w, 50));
+    return body;
+}
+
 /* Only the session that has staged an upload can drop it. */
 static void *draw_upload_drop (world_t *w)
 {
@@ -277,6 +287,7 @@ typedef struct row {
 #define ROW_policy_remove   ADMINS, 1, draw_policy_remove
 #define ROW_cluster_keys    ADMINS, 1, draw_cluster_keys
 #define ROW_mute            ADMINS, 1, NULL
+#define ROW_event_queue     ADMINS, 1, draw_event_queue
 #define ROW_file_server     ADMINS, 1, draw_file_server
 #define ROW_backup_report   ADMINS, 1, NULL
 #define ROW_condemn         ADMINS, 1, NULL

@@ -334,7 +334,8 @@ static const failure_t *create_object (completion_t *self, dfs_t *dfs)
     object_t object = {0};
     dfs_error_t err = {0};
     backend_put_options_t options = {.mtime_ns = self->target.mtime_ns,
-                                     .lock = self->target.lock};
+                                     .lock = self->target.lock,
+                                     .event = DFS_OBJECT_COMPLETED};
     const failure_t *failure = headers_find_target (self->s3, dfs, &object, &options);
 
     /* The encrypted directory may have been moved or removed since the upload began. */

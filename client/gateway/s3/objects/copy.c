@@ -280,7 +280,7 @@ static int store_copy (object_copy_t *self, backend_put_options_t options,
 static const failure_t *copy_once (object_copy_t *self)
 {
     s3_t *s3 = self->s3;
-    backend_put_options_t options = {.lock = self->lock};
+    backend_put_options_t options = {.lock = self->lock, .event = DFS_OBJECT_COPIED};
     dfs_error_t err = {0};
     const failure_t *failure = copy_find_source (s3, s3->dfs, &self->from);
 

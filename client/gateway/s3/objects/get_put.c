@@ -89,7 +89,7 @@ const failure_t *s3_get (s3_t *s3)
 const failure_t *s3_put (s3_t *s3)
 {
     content_t content;
-    const failure_t *failure = ingest_object (s3, &content);
+    const failure_t *failure = ingest_object (s3, 0, &content);
 
     if (failure)
         return failure;

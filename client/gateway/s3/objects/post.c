@@ -121,7 +121,7 @@ const failure_t *s3_post (s3_t *s3)
 {
     const char *url = form_field (s3->form, "success_action_redirect");
     content_t content;
-    const failure_t *failure = ingest_object (s3, &content);
+    const failure_t *failure = ingest_object (s3, DFS_OBJECT_POSTED, &content);
 
     if (failure)
         return failure;

@@ -149,11 +149,12 @@ static bool needs_lookup (const s3_t *s3, const object_t *object)
            head_field (s3->head, "if-match") || head_field (s3->head, "if-none-match");
 }
 
-const failure_t *ingest_object (s3_t *s3, content_t *content)
+const failure_t *ingest_object (s3_t *s3, enum dfs_object_event_kind event,
+                                content_t *content)
 {
     object_t object = {0};
     metadata_t metadata = {0};
-    ingest_options_t options = {.metadata = &metadata};
+    ingest_options_t options = {.metadata = &metadata, .upload.event = event};
     dfs_t *dfs = s3->dfs;
     const failure_t *failure = metadata_from_request (s3, &metadata);
 

@@ -19,7 +19,8 @@ const failure_t *ingest_body (s3_t *s3, const char *path,
                               const ingest_options_t *options, content_t *content);
 /* Stores the body as the request's object, with its metadata and under its conditions.
  */
-const failure_t *ingest_object (s3_t *s3, content_t *content);
+const failure_t *ingest_object (s3_t *s3, enum dfs_object_event_kind event,
+                                content_t *content);
 /* Returns true if an empty object at TARGET, from headers_find_target, is stored as a
  * directory. Only a file can be a version, expire or be locked. */
 bool ingest_is_folder (const object_t *target, const backend_put_options_t *options);

@@ -53,6 +53,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_KEY_LOOKUP:
     case DFS__ENVELOPE__BODY_HISTORY:
     case DFS__ENVELOPE__BODY_RIGHTS:
+    case DFS__ENVELOPE__BODY_EVENTS:
         return READERS;
     case DFS__ENVELOPE__BODY_EXTENTS:
     case DFS__ENVELOPE__BODY_LOCATE:
@@ -119,6 +120,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_ACCESS:
     case DFS__ENVELOPE__BODY_RIGHTS_REPLY:
     case DFS__ENVELOPE__BODY_AUDIT_REPLY:
+    case DFS__ENVELOPE__BODY_EVENTS_REPLY:
     case DFS__ENVELOPE__BODY_MASTER_KEY_REPLY:
     case DFS__ENVELOPE__BODY_CENSUS_REPLY:
     case _DFS__ENVELOPE__BODY__CASE_IS_INT_SIZE:

@@ -67,6 +67,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_MUTE:
     case DFS__OP__OP_BACKUP_REPORT:
     case DFS__OP__OP_FILE_SERVER:
+    case DFS__OP__OP_EVENT_QUEUE:
         return ADMINS;
     case DFS__OP__OP_JOIN:
         return INVITED;

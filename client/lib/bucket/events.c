@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reads and acknowledges object events. Any thread may call these functions. */
+#include <string.h>
+
+#include "client/lib/dfs_events.h"
+#include "client/lib/internal.h"
+#include "client/lib/session/at.h"
+#include "msgs/transport/envelope.h"
+
+typedef struct batch {
+    dfs_events_t events;
+    arena_t *arena; /* holds the batch and all its texts */
+} batch_t;
+
+static const char *text_of (const char *text)
+{
+    return text ? text : "";
+}
+
+static dfs_object_event_t take_event (const Dfs__ObjectEvent *from)
+{
+    return (dfs_object_event_t){.sequence = from->sequence,
+                                .time_ns = from->time_ns,
+                                .kind = from->kind,
+                                .bucket = text_of (from->bucket_path),
+                                .key = text_of (from->key),
+                                .version_id = text_of (from->version_id),
+                                .user = text_of (from->user),
+                                .rule = text_of (from->rule),
+                                .size = from->size,
+                                .version = from->version,
+                                .serial = from->serial,
+                                .headers = text_of (from->headers),
+                                .content = text_of (from->content),
+                                .encrypted = from->withheld};
+}
+
+static dfs_events_t *query (dfs_t *dfs, Dfs__Events *request, uint64_t after,
+                            unsigned wait_ms, dfs_error_t *err)
+{
+    arena_t *arena = arena_new (SIZE_MAX);
+    void *message;
+
+    message_tell (request, after, after);
+    message_tell (request, wait_ms, wait_ms);
+    if (client_raw_query (dfs, &request->base, &dfs__events_reply__descriptor, arena,
+                          &message, err) < 0) {
+        arena_destroy (&arena);
+        return NULL;
+    }
+    const Dfs__EventsReply *reply = message;
+    dfs_object_event_t **items =
+        arena_need (arena, (reply->n_events + 1) * sizeof *items);
+    batch_t *batch = arena_need (arena, sizeof *batch);
+
+    for (size_t i = 0; i < reply->n_events; i++) {
+        items[i] = arena_need (arena, sizeof **items);
+        *items[i] = take_event (reply->events[i]);
+    }
+    *batch = (batch_t){{items, reply->n_events, reply->next, reply->lost}, arena};
+    return &batch->events;
+}
+
+dfs_events_t *dfs_events_watch (dfs_t *dfs, const char *bucket, uint64_t after,
+                                unsigned wait_ms, dfs_error_t *err)
+{
+    Dfs__Events request = DFS__EVENTS__INIT;
+
+    message_set (&request, path, at_path ((dfs_at_t){0, bucket}));
+    return query (dfs, &request, after, wait_ms, err);
+}
+
+dfs_events_t *dfs_events_read (dfs_t *dfs, const char *target, uint64_t after,
+                               unsigned wait_ms, unsigned lease_ms, dfs_error_t *err)
+{
+    Dfs__Events request = DFS__EVENTS__INIT;
+
+    request.target = (char *)(uintptr_t)text_of (target);
+    message_tell (&request, lease_ms, lease_ms);
+    return query (dfs, &request, after, wait_ms, err);
+}
+
+void dfs_events_destroy (dfs_events_t **events_p)
+{
+    arena_t *arena = *events_p ? ((batch_t *)*events_p)->arena : NULL;
+
+    arena_destroy (&arena);
+    *events_p = NULL;
+}
+
+static void take_remaining (void *arg, const Dfs__OpResult *result)
+{
+    *(uint64_t *)arg = result->size;
+}
+
+static int change (dfs_t *dfs, const char *target, Dfs__OpEventQueue *body,
+                   dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    uint64_t remaining = 1;
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    body->target = (char *)(uintptr_t)target;
+    op.op_case = DFS__OP__OP_EVENT_QUEUE;
+    op.event_queue = body;
+    while (rc == 0 && remaining > 0)
+        rc = call_change (&call, &op, take_remaining, &remaining, err);
+    call_end (&call);
+    return rc;
+}
+
+int dfs_events_register (dfs_t *dfs, const char *target, uint32_t limit,
+                         dfs_error_t *err)
+{
+    Dfs__OpEventQueue body = DFS__OP_EVENT_QUEUE__INIT;
+
+    message_set (&body, limit, limit);
+    return change (dfs, target, &body, err);
+}
+
+int dfs_events_acknowledge (dfs_t *dfs, const char *target, uint64_t sequence,
+                            dfs_error_t *err)
+{
+    Dfs__OpEventQueue body = DFS__OP_EVENT_QUEUE__INIT;
+
+    message_set (&body, acknowledged, sequence);
+    return change (dfs, target, &body, err);
+}
+
+int dfs_events_remove (dfs_t *dfs, const char *target, dfs_error_t *err)
+{
+    Dfs__OpEventQueue body = DFS__OP_EVENT_QUEUE__INIT;
+    dfs_error_t why = {0};
+    dfs_events_t *probe = dfs_events_read (dfs, target, UINT64_MAX, 0, 0, &why);
+
+    if (!probe)
+        return fail_from (err, why.code, &why);
+    dfs_events_destroy (&probe);
+    message_set (&body, remove, true);
+    return change (dfs, target, &body, err);
+}
