@@ -56,6 +56,9 @@ void dfs_events_destroy (dfs_events_t **events_p);
  * on, the queue keeps the newest LIMIT events. 0 selects 100,000. */
 int dfs_events_register (dfs_t *dfs, const char *target, uint32_t limit,
                          dfs_error_t *err);
+/* Returns 0 if rules can name TARGET, and DFS_ENOENT if it has no queue. Every user may
+ * call this function. */
+int dfs_events_check_target (dfs_t *dfs, const char *target, dfs_error_t *err);
 /* Returns up to 1,000 unacknowledged events of TARGET behind the sequence number AFTER,
  * and waits like dfs_events_watch. Each call reserves the queue for this handle for the
  * next LEASE_MS, at most a minute. Meanwhile, other handles get DFS_EINUSE. A target

@@ -45,7 +45,8 @@ typedef struct tree_entry {
     /* The current settings of a directory. Brokers of release 2 send none. */
     bool is_private;
     bool enforces_modes, modes_apply; /* as in dfs_rights_t */
-    bool is_bucket;                   /* it has versioning or lifecycle rules */
+    bool is_bucket;                   /* it has versioning or rules */
+    bool is_mirrored_bucket;          /* it has versioning or lifecycle rules */
     bool denied;                      /* the user may not read the directory */
     uint64_t shares; /* hash of the permissions that are set on it; 0: none */
     uint64_t quota_bytes, quota_files;

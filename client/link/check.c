@@ -37,7 +37,7 @@ static int visit (const tree_entry_t *from, const tree_entry_t *to, void *arg,
 {
     checker_t *self = arg;
 
-    self->result->unsupported += from->is_bucket && !self->has_versions;
+    self->result->unsupported += from->is_mirrored_bucket && !self->has_versions;
     if (from->denied)
         link_paths_add (&self->result->omitted, from->path);
     return link_buckets_visit (from, to, &self->buckets, err);

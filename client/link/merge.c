@@ -56,7 +56,7 @@ static int note_my_entry (const tree_entry_t *from, const tree_entry_t *to, void
     if (from->type == DFS_DIRECTORY)
         spool_put (&self->tables[MY_DIRECTORIES], from->path,
                    &(tree_step_t){.from = *from, .to = *to});
-    if (from->is_bucket && self->trees->buckets->set)
+    if (from->is_mirrored_bucket && self->trees->buckets->set)
         link_bucket_set_note (self->trees->buckets->set, from->path, UINT64_MAX, true);
     return 0;
 }

@@ -11,7 +11,7 @@ typedef struct folder {
     uint64_t inode, key_id;
     uint32_t mode;
     bool implicit, is_private;
-    bool is_bucket;    /* it has versioning or lifecycle rules */
+    bool is_bucket;    /* it has versioning or rules */
     bool confidential; /* it is private, or has its own encryption key */
     bool has_settings; /* either of these, or its own permissions, quota or policy */
 } folder_t;

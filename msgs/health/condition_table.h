@@ -291,7 +291,7 @@ X (CERTIFICATE_MISMATCH, WARNING, NONE, 0,
    "Install a certificate for that name with 'dfs-cluster gateway renew DIR NAME'. If "
    "clients use another name, set 'web-url' and 's3-url' in cluster.cfg.")
 X (EVENTS_STALLED, WARNING, NONE, 0,
-   "Events wait for a webhook, and none was delivered for 30 seconds.",
+   "Events wait for a webhook, and none was delivered for 20 seconds.",
    "Check the receiver. The gateways log the cause as webhook_failed. If cluster.cfg "
    "no "
    "longer has the webhook, run 'dfs-client admin webhook remove NAME'.")

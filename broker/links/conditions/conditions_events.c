@@ -5,7 +5,7 @@
 
 #include "broker/links/conditions/conditions.h"
 
-#define STALL_TIME (30 * SEC)
+#define STALL_TIME (20 * SEC)
 
 static void judge (const Dfs__EventQueue *queue, uint64_t now, condition_list_t *list)
 {

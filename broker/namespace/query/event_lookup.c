@@ -74,6 +74,8 @@ static int read_queue (event_page_t *self, const Dfs__Events *request)
         return rc < 0 ? rc
                       : fail_reason (self->err, DFS_ENOENT, REASON_NO_TARGET,
                                      request->target);
+    if (request->check)
+        return 0;
     message_add (self->arena, reply, queues, queue);
     reply->next = MAX (request->after, queue->first - 1);
     while (reply->next < queue->next - 1 && reply->n_events < PAGE_EVENTS &&
@@ -182,6 +184,8 @@ int namespace_events (namespace_t *ns, const Dfs__Events *request, uint64_t now,
     arena_reset (ns->scratch);
     if (rc < 0 || request->has_path)
         return rc < 0 ? rc : read_watch (&page, request, now);
+    if (request->check && request->target) /* a refused rule reveals as much */
+        return read_queue (&page, request);
     rc = access_require (&ns->view, ns->scratch, SUBJECT (ns->asker),
                          INSIDE (ROOT_INODE), ACCESS_DELIVER, err);
     return rc < 0            ? rc

@@ -80,6 +80,25 @@ dfs_events_t *dfs_events_read (dfs_t *dfs, const char *target, uint64_t after,
     return query (dfs, &request, after, wait_ms, err);
 }
 
+/* Returns the code of a request that reads no event of TARGET. */
+static int probe (dfs_t *dfs, const char *target, bool only_check, dfs_error_t *err)
+{
+    Dfs__Events request = DFS__EVENTS__INIT;
+    dfs_error_t why = {0};
+
+    request.target = (char *)(uintptr_t)text_of (target);
+    message_tell (&request, check, only_check);
+    dfs_events_t *none = query (dfs, &request, UINT64_MAX, 0, &why);
+    const int rc = none ? 0 : fail_from (err, why.code, &why);
+    dfs_events_destroy (&none);
+    return rc;
+}
+
+int dfs_events_check_target (dfs_t *dfs, const char *target, dfs_error_t *err)
+{
+    return probe (dfs, target, true, err);
+}
+
 void dfs_events_destroy (dfs_events_t **events_p)
 {
     arena_t *arena = *events_p ? ((batch_t *)*events_p)->arena : NULL;
@@ -133,12 +152,8 @@ int dfs_events_acknowledge (dfs_t *dfs, const char *target, uint64_t sequence,
 int dfs_events_remove (dfs_t *dfs, const char *target, dfs_error_t *err)
 {
     Dfs__OpEventQueue body = DFS__OP_EVENT_QUEUE__INIT;
-    dfs_error_t why = {0};
-    dfs_events_t *probe = dfs_events_read (dfs, target, UINT64_MAX, 0, 0, &why);
+    const int rc = probe (dfs, target, false, err);
 
-    if (!probe)
-        return fail_from (err, why.code, &why);
-    dfs_events_destroy (&probe);
     message_set (&body, remove, true);
-    return change (dfs, target, &body, err);
+    return rc < 0 ? rc : change (dfs, target, &body, err);
 }

@@ -82,7 +82,9 @@ static void take_bucket (remote_bucket_t *self, const Dfs__StatResult *result)
     if (self->code < 0)
         return;
     self->inode = attr->inode;
-    self->tracked = attr->tracked != NULL;
+    /* Notification rules name the targets of one cluster, and are not mirrored. */
+    self->tracked = attr->tracked && (attr->tracked->settings->versioning ||
+                                      attr->tracked->settings->lifecycle);
     take_settings (self, attr->tracked ? attr->tracked->settings : &none);
     if (attr->below)
         self->versions =

@@ -161,6 +161,8 @@ tree_entry_t attr_to_entry (const Dfs__Attr *attr)
         .enforces_modes = attr->enforce_modes,
         .modes_apply = attr->modes_apply,
         .is_bucket = attr->tracked != NULL,
+        .is_mirrored_bucket = attr->tracked && (attr->tracked->settings->versioning ||
+                                                attr->tracked->settings->lifecycle),
         .denied = attr->denied,
         .shares = attr->shares_hash,
         .quota_bytes = attr->quota_bytes,

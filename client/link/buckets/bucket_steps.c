@@ -22,7 +22,7 @@ int link_buckets_visit (const tree_entry_t *from, const tree_entry_t *to, void *
     (void)err;
     if (self->set)
         link_bucket_set_note (self->set, from->path, from->inode,
-                              from->is_bucket || to->is_bucket);
+                              from->is_mirrored_bucket || to->is_mirrored_bucket);
     return 0;
 }
 

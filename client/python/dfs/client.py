@@ -404,7 +404,7 @@ class Client:
     def rmtree(self, path: Path) -> None:
         """Remove a directory and all of its contents.
 
-        The removal is atomic, unless the tree overlaps a bucket with versioning or lifecycle rules.
+        The removal is atomic, unless the tree overlaps a bucket with versioning or rules.
         """
         try:
             self._call("dfs_unlink", path, True)
