@@ -60,7 +60,7 @@ int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     const Dfs__Users *ask = job->env->users;
 
     dfs__users_reply__init (out);
-    if (ask->may_write || ask->may_list)
+    if (ask->may_write || ask->may_list || ask->may_s3)
         return namespace_may (tables->ns, ask, job->user, err);
     if (ask->credentials)
         return namespace_credentials (tables->ns, ask, tables->handle_key, job->user,

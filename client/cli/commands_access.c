@@ -23,6 +23,9 @@ static const tool_verb_t key_commands[] = {
          "add, write, manage, upload, or some of the actions get, list, create, change "
          "and delete with commas between them. PREFIX is a path in DIR that ends in a "
          "slash, and need not exist. A key has at most 100 directories.\n\n"
+         "The policy of --policy has Allow statements with S3 actions. A resource may "
+         "end in *, and a listing may have a condition on s3:prefix. The command "
+         "refuses all other elements by name. The buckets need not exist.\n\n"
          "The files that a key stores belong to its owner. The token of "
          "--invite works once, and expires after three days.\n\n"
          "With a key from --mount, dfs-mount(8) records which local user owns each "
@@ -43,7 +46,7 @@ static const tool_verb_t key_commands[] = {
      .examples = "dfs-client key list\n"},
     {.name = "set",
      .args = "NAME",
-     .help = "change the expiry or the owner of a key",
+     .help = "change the expiry, the owner or the policy of a key",
      .options = key_set_options,
      .run = verb_key_set,
      .description = "Change the key NAME without changing its secret. A later expiry "

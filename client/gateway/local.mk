@@ -9,7 +9,8 @@ client_gateway_libs3protocol_a_SOURCES = \
 	client/gateway/s3/protocol/content.c client/gateway/s3/protocol/content.h \
 	client/gateway/s3/protocol/cors_rules.c client/gateway/s3/protocol/cors_rules.h \
 	client/gateway/s3/protocol/failure_table.c \
-	client/gateway/s3/protocol/iam_policy.h \
+	client/gateway/s3/protocol/iam_policy.c client/gateway/s3/protocol/iam_policy.h \
+	client/gateway/s3/protocol/policy_reader.c client/gateway/s3/protocol/policy_reader.h \
 	client/gateway/s3/protocol/iso_time.c client/gateway/s3/protocol/iso_time.h \
 	client/gateway/s3/protocol/key_escape.c client/gateway/s3/protocol/key_escape.h \
 	client/gateway/s3/protocol/lifecycle_document.c \
@@ -52,6 +53,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/request/chunked.c client/gateway/s3/request/chunked.h \
 	client/gateway/s3/request/context.c client/gateway/s3/request/context.h \
 	client/gateway/s3/request/path.c client/gateway/s3/request/path.h \
+	client/gateway/s3/request/permit.c client/gateway/s3/request/permit.h \
 	client/gateway/s3/storage/acl.c client/gateway/s3/storage/acl.h \
 	client/gateway/s3/storage/assemble.c client/gateway/s3/storage/assemble.h \
 	client/gateway/s3/storage/encryption.c client/gateway/s3/storage/encryption.h \

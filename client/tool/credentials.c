@@ -96,11 +96,12 @@ static void encode_key (const Dfs__User *key, json_t *entry)
         const Dfs__KeyGrant *grant = key->grants[i];
 
         json_array_append_new (
-            grants, json_pack ("{s:s, s:o, s:o*, s:i}", "permission",
+            grants, json_pack ("{s:s, s:o, s:o*, s:o*, s:i}", "permission",
                                key_actions_format (grant->actions, may), "dir",
                                out_text (grant->path), "prefix",
-                               grant->prefix ? out_text (grant->prefix) : NULL,
-                               "owner_right", (int)grant->owner_right));
+                               grant->prefix ? out_text (grant->prefix) : NULL, "s3",
+                               grant->s3 ? out_text (grant->s3) : NULL, "owner_right",
+                               (int)grant->owner_right));
     }
     json_object_update_new (
         entry,
@@ -312,12 +313,13 @@ static bool decode_entry (arena_t *arena, const json_t *entry, Dfs__OpCredential
         Dfs__KeyGrant *to =
             message_add (arena, user, grants, message_new (arena, key_grant));
 
-        if (!UNPACK (item, "{s:s, s:s, s?s}", "permission", &first, "dir", &second,
-                     "prefix", &to->prefix))
+        if (!UNPACK (item, "{s:s, s:s, s?s, s?s}", "permission", &first, "dir", &second,
+                     "prefix", &to->prefix, "s3", &to->s3))
             return false;
         to->actions = key_actions_parse (first, strlen (first));
         to->path = decode_text (arena, second);
         to->prefix = decode_text (arena, to->prefix);
+        to->s3 = to->s3 && *to->s3 ? decode_text (arena, to->s3) : to->s3;
     }
     return true;
 }

@@ -36,6 +36,9 @@ int credentials_check_import (const Dfs__OpCredentials *request, dfs_error_t *er
             err, DFS_EINVAL,
             "a key needs a name of its own, a grant, and either a public key or "
             "an ID with a secret");
-    return key_grant_check (
-        &(Dfs__OpKeyEdit){.grants = given->grants, .n_grants = given->n_grants}, err);
+    return key_grant_check (&(Dfs__OpKeyEdit){.grants = given->grants,
+                                              .n_grants = given->n_grants,
+                                              .access = given->access,
+                                              .mount = given->mount},
+                            err);
 }

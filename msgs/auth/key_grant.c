@@ -7,6 +7,8 @@
 #include "msgs/key_path.h"
 #include "msgs/path.h"
 
+enum { RULE_MAX = 2560 }; /* all actions, a bucket and a key */
+
 /* The permissions come first, in the order of their values. */
 static const struct {
     const char *name;
@@ -143,7 +145,8 @@ int key_grant_check (const Dfs__OpKeyEdit *edit, dfs_error_t *err)
 
     if (edit->n_grants > KEY_GRANTS_MAX)
         return fail (err, DFS_ETOOBIG, "a key has at most %d grants", KEY_GRANTS_MAX);
-    if (edit->has_path || edit->has_most || edit->update || edit->remove)
+    if (edit->has_path || edit->has_most || edit->remove ||
+        (edit->update && (edit->renew || edit->owner || edit->has_expires_ns)))
         return fail (err, DFS_EINVAL,
                      "only a new key without a directory takes grants");
     for (size_t i = 0; i < edit->n_grants; i++) {
@@ -153,14 +156,23 @@ int key_grant_check (const Dfs__OpKeyEdit *edit, dfs_error_t *err)
         if (!grant->path || !*grant->path ||
             path_normalise (grant->path, strlen (grant->path), path, err) < 0)
             return fail (err, DFS_EINVAL, "grant %zu has no valid directory", i + 1);
+        /* Only gateways name their requests. */
+        if (!grant->s3 != !edit->grants[0]->s3 ||
+            (grant->s3 && (!(edit->access || edit->update) || edit->mount)))
+            return fail (err, DFS_EINVAL,
+                         "a policy needs an S3 access key without other grants");
+        if (grant->s3 && strlen (grant->s3) > RULE_MAX)
+            return fail (err, DFS_ETOOBIG, "grant %zu has more than %d bytes", i + 1,
+                         RULE_MAX);
         if (!may || (may >= KEY_MANAGE && may != KEY_ALL) ||
-            (may & KEY_LIST && !(may & KEY_GET)))
+            (may & KEY_LIST && !(may & KEY_GET) && !grant->s3))
             return fail (err, DFS_EINVAL,
                          "grant %zu has invalid actions: list needs get, and manage "
                          "needs all others",
                          i + 1);
-        /* The key could manage any sibling by renaming it to the prefix. */
-        if (grant->prefix && may & KEY_MANAGE)
+        /* The key could manage any sibling by renaming it to the prefix. S3 has no
+         * rename. */
+        if (grant->prefix && may & KEY_MANAGE && !grant->s3)
             return fail (err, DFS_EINVAL,
                          "grant %zu has manage, and must name a directory instead of a "
                          "prefix",

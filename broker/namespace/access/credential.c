@@ -33,12 +33,13 @@ int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant)
 }
 
 /* Returns true if the object would lie in PREFIX, which DIR lacks. A lookup may also
- * name the prefix itself. */
+ * name the prefix itself, and a policy may create it as a bucket or a folder. */
 static bool is_in_missing (const decision_t *d, uint64_t dir, const char *prefix)
 {
     const place_t *at = d->at;
     const size_t first = strcspn (prefix, "/"), more = strlen (prefix) - first - 1;
-    const bool lookup = d->action == ACCESS_STAT || d->action == ACCESS_READ;
+    const bool lookup = d->action == ACCESS_STAT || d->action == ACCESS_READ ||
+                        key_grant_has_policy (d->key);
 
     if (!at || at->inode || at->in_way || at->parent != dir || at->name_len != first ||
         memcmp (at->name, prefix, first) != 0 || d->action == ACCESS_RESTORE_FROM)
@@ -65,6 +66,10 @@ int credential_actions (const decision_t *d, uint64_t dir)
                      : acl_is_below (d->view, d->arena, dir, grant.dir, d->err);
         if (rc < 0)
             return rc;
+        /* A policy can delete its bucket or its folder. */
+        if (grant.s3 && !grant.prefix && d->at && d->at->inode == grant.dir &&
+            (d->action == ACCESS_REMOVE || d->action == ACCESS_REMOVE_TREE))
+            actions |= grant.actions & KEY_DELETE;
         actions |= rc ? grant.actions : 0;
         arena_rewind (d->arena, mark);
     }
@@ -146,6 +151,16 @@ static int limit_of_link (const decision_t *d, uint64_t dir)
     return rc <= 0 ? rc : link->inode == d->at->inode && link->dir == dir ? READ : 0;
 }
 
+bool credential_allows_s3 (const decision_t *d)
+{
+    if (!d->key || !key_grant_has_policy (d->key))
+        return true;
+    for (size_t i = 0; i < d->key->n_grants; i++)
+        if (key_grant_covers (d->key->grants[i]->s3, d->at->name))
+            return true;
+    return false;
+}
+
 int credential_limit (const decision_t *d, uint64_t dir)
 {
     const Dfs__User *key = d->key;
@@ -154,6 +169,9 @@ int credential_limit (const decision_t *d, uint64_t dir)
         return MANAGE;
     if (key->has_linked_ns)
         return limit_of_link (d, dir);
+    /* A policy names keys, so a symbolic link must not lead it to another key. */
+    if (key_grant_has_policy (key) && (dir == EVERYWHERE || d->action == ACCESS_FOLLOW))
+        return 0;
     if (dir == EVERYWHERE || !key->anonymous)
         return limit_of_grants (d, dir);
     if (d->action == ACCESS_READ_VERSIONS) /* public grants cover only current files */

@@ -336,7 +336,9 @@ int access_decide (view_t *view, arena_t *arena, subject_t subject,
         rc = is_permitted (&d);
     if (rc > 0 && needs_permission && has_caller (&d))
         rc = is_caller_permitted (&d);
-    if (rc > 0 && modes_restrict (&d) && (rc = passes_modes (&d)) == 0) {
+    if (d.action == ACCESS_S3)
+        rc = rc > 0 && credential_allows_s3 (&d);
+    else if (rc > 0 && modes_restrict (&d) && (rc = passes_modes (&d)) == 0) {
         d.verdict.right = 0;
         d.verdict.limit.cause = CAUSE_MODE;
     }

@@ -73,6 +73,8 @@ int caller_any_guest_enters (view_t *view, arena_t *arena, uint64_t dir,
 int credential_limit (const decision_t *d, uint64_t dir);
 /* Returns the actions (enum key_action) that d->key has in DIR, or a negative code. */
 int credential_actions (const decision_t *d, uint64_t dir);
+/* Decides ACCESS_S3. */
+bool credential_allows_s3 (const decision_t *d);
 /* Moves the copy GRANT to the deepest existing directory of its prefix. The prefix
  * becomes the missing rest, or NULL. Returns 0 or a negative code. */
 int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant);

@@ -104,19 +104,23 @@ static int audit_key_edit (op_t *op, const Dfs__OpKeyEdit *key, dfs_error_t *err
 
     if (key->update && key->renew)
         return RECORD (REASON_AUDIT_KEY_RENEW, key->name);
-    if (key->update && !key->owner && !key->has_expires_ns)
+    if (key->update && !key->n_grants && !key->owner && !key->has_expires_ns)
         return RECORD (REASON_AUDIT_KEY_EXPIRED, key->name);
-    if (key->update)
+    if (key->update && !key->n_grants)
         return RECORD (REASON_AUDIT_KEY_SET, key->name, key->owner, expires);
     if (key->remove)
         return RECORD (REASON_AUDIT_KEY_REMOVE, key->name, s3);
     char grants[REASON_TEXT_SIZE], may[KEY_ACTIONS_TEXT];
     for (size_t i = 0, at = 0; i < key->n_grants && at < sizeof grants; i++) {
         const Dfs__KeyGrant *grant = key->grants[i];
-        at += snprintf (grants + at, sizeof grants - at, " %s:%s%s%s",
-                        key_actions_format (grant->actions, may), grant->path,
-                        grant->prefix ? "//" : "", grant->prefix ? grant->prefix : "");
+        at += grant->s3 ? snprintf (grants + at, sizeof grants - at, " %s", grant->s3)
+                        : snprintf (grants + at, sizeof grants - at, " %s:%s%s%s",
+                                    key_actions_format (grant->actions, may),
+                                    grant->path, grant->prefix ? "//" : "",
+                                    grant->prefix ? grant->prefix : "");
     }
+    if (key->update)
+        return RECORD (REASON_AUDIT_KEY_SET_POLICY, key->name, key->n_grants, grants);
     if (key->n_grants > 0)
         return RECORD (REASON_AUDIT_KEY_ADD_GRANTS, key->name, s3, key->owner,
                        key->mount, key->invite_ns != 0, expires, key->n_grants, grants);

@@ -8,8 +8,8 @@
 #include "msgs/auth/grant.h"
 
 #define TEXT_MAX 255 /* of names */
-/* Policies and users are read into so much at once, and, with the members of the cluster,
- * into as much for each answer about them. */
+/* Policies and users are read into so much at once, and, with the members of the
+ * cluster, into as much for each answer about them. */
 #define ROOM (64 * 1024 * 1024)
 /* Of that, for what grows with more than the number of users. */
 #define ROOM_LISTS (ROOM / 2)
@@ -162,8 +162,13 @@ const Dfs__User *catalog_user (const catalog_t *self, uint32_t id)
 
 static uint64_t size_of (const Dfs__User *user)
 {
-    return GRANT_BYTES * (uint64_t)user->n_grants +
-           KEY_BYTES * (uint64_t)user->n_keys + MEMBER_BYTES * (uint64_t)user->n_members;
+    uint64_t rules = 0;
+
+    for (size_t i = 0; i < user->n_grants; i++)
+        rules += user->grants[i]->s3 ? strlen (user->grants[i]->s3) : 0;
+    return rules + GRANT_BYTES * (uint64_t)user->n_grants +
+           KEY_BYTES * (uint64_t)user->n_keys +
+           MEMBER_BYTES * (uint64_t)user->n_members;
 }
 
 int catalog_check_room (const catalog_t *self, const Dfs__User *user, dfs_error_t *err)
@@ -176,9 +181,7 @@ int catalog_check_room (const catalog_t *self, const Dfs__User *user, dfs_error_
     for (size_t i = 0; i < self->n_users; i++)
         if (self->users[i] != old)
             sum += size_of (self->users[i]);
-    return sum <= ROOM_LISTS
-               ? 0
-               : fail_reason (err, DFS_ETOOBIG, REASON_CATALOG_SPACE);
+    return sum <= ROOM_LISTS ? 0 : fail_reason (err, DFS_ETOOBIG, REASON_CATALOG_SPACE);
 }
 
 int catalog_write (op_t *op, enum table table, uint32_t id, const ProtobufCMessage *rec,

@@ -97,6 +97,7 @@ static int add_grant (const listing_t *self, Dfs__KeyGrant stored, Dfs__User *ke
     Dfs__KeyGrant *grant =
         message_add (self->arena, key, grants, message_new (self->arena, key_grant));
     grant->actions = stored.actions;
+    grant->s3 = stored.s3;
     grant->prefix = len > end ? path + end : NULL;
     grant->path = end > top ? path + top - 1 : self->top_path + top - 1;
     if (end > top)

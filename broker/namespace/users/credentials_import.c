@@ -111,8 +111,9 @@ static int add_grants (op_t *op, const Dfs__User *given, Dfs__User *key,
         set_field (grant, dir, at.inode);
         grant->actions = from->actions;
         grant->prefix = from->prefix;
+        grant->s3 = from->s3;
         const int most = key_actions_bound (grant->actions);
-        if (given->n_grants == 1 && !grant->prefix &&
+        if (given->n_grants == 1 && !grant->prefix && !grant->s3 &&
             key_actions_of (most) == grant->actions) { /* as `key add` stores it */
             set_field (key, dir, at.inode);
             set_field (key, most, (Dfs__Right)most);

@@ -91,6 +91,7 @@ static int describe_access_key (const Dfs__User *program, int right, arena_t *ar
     Dfs__KeyGrant *all =
         message_add (arena, user, grants, message_new (arena, key_grant));
     all->actions = key_grant_actions (program);
+    all->s3 = key_grant_has_policy (program) ? (char *)(uintptr_t) "" : NULL;
     user->has_most = right > 0;
     user->most = (Dfs__Right)right;
     out->users[out->n_users++] = user;

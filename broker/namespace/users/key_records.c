@@ -57,10 +57,14 @@ int key_grants_record (op_t *op, const Dfs__OpKeyEdit *request, Dfs__User *key,
         return refuse (err, DFS_EINVAL);
     for (size_t i = 0; i < catalog->n_users; i++)
         total +=
-            catalog->users[i]->owner == key->owner ? catalog->users[i]->n_grants : 0;
+            catalog->users[i]->owner == key->owner && catalog->users[i]->id != key->id
+                ? catalog->users[i]->n_grants
+                : 0;
     if (total > GRANTS_PER_OWNER)
         return fail_reason (err, DFS_ETOOBIG, REASON_KEY_GRANT_LIMIT, GRANTS_PER_OWNER);
     key->has_dir = key->has_most = false;
+    key->n_grants = 0;
+    key->grants = NULL;
     for (size_t i = 0; i < request->n_grants; i++) {
         Dfs__KeyGrant *grant = message_add (op->scratch, key, grants,
                                             message_new (op->scratch, key_grant));
@@ -74,6 +78,7 @@ int key_grants_record (op_t *op, const Dfs__OpKeyEdit *request, Dfs__User *key,
         grant->has_dir = true;
         grant->actions = request->grants[i]->actions;
         grant->prefix = request->grants[i]->prefix;
+        grant->s3 = request->grants[i]->s3;
     }
     return 0;
 }
@@ -114,13 +119,18 @@ int namespace_may (namespace_t *self, const Dfs__Users *request, uint32_t asker,
                    dfs_error_t *err)
 {
     static const enum access_action writes[] = {ACCESS_ADD, ACCESS_PUT, ACCESS_REMOVE};
-    const char *path = request->may_list ? request->may_list : request->may_write;
+    const char *path = request->may_s3     ? request->may_s3
+                       : request->may_list ? request->may_list
+                                           : request->may_write;
     const where_t where = {0, path, strlen (path)};
     int rc = state_begin (self, err);
 
     if (rc < 0)
         return rc;
     arena_reset (self->scratch);
+    if (request->may_s3)
+        return access_require (&self->view, self->scratch, SUBJECT (asker),
+                               &(place_t){.name = path}, ACCESS_S3, err);
     if (request->may_list)
         return access_check (&self->view, self->scratch, SUBJECT (asker), &where, 0,
                              ACCESS_READ_IN, NULL, err);

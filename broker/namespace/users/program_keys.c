@@ -233,6 +233,14 @@ static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *req
     const catalog_t *catalog = &op->ns->catalog;
     Dfs__User user = *old;
 
+    if (request->n_grants) {
+        /* Gateways cache whether a key has a policy, so that must never change. */
+        int rc = key_grant_has_policy (old) && request->grants[0]->s3
+                     ? key_grants_record (op, request, &user, err)
+                     : fail_reason (err, DFS_EINVAL, REASON_KEY_WITHOUT_POLICY);
+        if (rc < 0 || (rc = acl_note_revoked (op, err)) < 0)
+            return rc;
+    }
     if (request->owner) {
         const Dfs__User *owner = NULL;
         int rc = check_owner (op, request, &owner, err);

@@ -11,6 +11,7 @@
 #include "client/cli/access/losses.h"
 #include "client/cli/access/users.h"
 #include "client/cli/verbs.h"
+#include "client/gateway/s3/protocol/iam_policy.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -21,6 +22,7 @@
 #include "common/units.h"
 #include "msgs/auth/key_grant.h"
 #include "msgs/path.h"
+#include "msgs/public_grant.h"
 
 #define OPTION_EXPIRES                                                                 \
     {                                                                                  \
@@ -70,18 +72,19 @@ static json_t *key_json (const access_key_t *key)
 /* Adds a row for each grant of KEY. */
 static void add_rows (table_t *table, const access_key_t *key)
 {
-    const char *machine = key->created_on, *may = "", *dir = "", *prefix = "";
+    const char *machine = key->created_on, *may = "", *dir = "", *prefix = "",
+               *s3 = NULL;
     char *name = tool_shown (key->name), time[64];
     char *origin = tool_shown (machine ? (*machine ? machine : "a key file")
                                : key->created_in_web ? "a password login"
                                                      : "unknown");
 
     for (size_t i = 0; i < json_array_size (key->grants); i++) {
-        json_unpack (json_array_get (key->grants, i), "{s:s, s:s, s:s}", "permission",
-                     &may, "dir", &dir, "prefix", &prefix);
+        json_unpack (json_array_get (key->grants, i), "{s:s, s:s, s:s, s?s}",
+                     "permission", &may, "dir", &dir, "prefix", &prefix, "s3", &s3);
         char *path = memory_printf ("%s%s%s", dir, *prefix ? "//" : "", prefix),
-             *shown = tool_shown (path);
-        table_row (table, name, *key->id ? key->id : "-", may, shown,
+             *shown = tool_shown (s3 ? s3 : path);
+        table_row (table, name, *key->id ? key->id : "-", s3 ? "policy" : may, shown,
                    *key->owner ? key->owner : "-",
                    format_expiry (key->expires_ns, time), origin, NULL);
         free (path);
@@ -164,12 +167,17 @@ static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *optio
 static char *read_secret (dfs_error_t *err)
 {
     char *typed = isatty (STDIN_FILENO) ? getpass ("secret access key: ") : NULL;
+    char *secret = typed ? memory_strdup (typed) : token_input_read ("-", err);
 
-    if (!typed)
-        return token_input_read ("-", err);
-    char *secret = memory_strdup (typed);
-    explicit_bzero (typed, strlen (typed));
-    return secret;
+    if (typed)
+        explicit_bzero (typed, strlen (typed));
+    const size_t len = secret ? strlen (token_input_trim (secret)) : 0;
+    if (len == 0 || (*secret != ' ' && secret[len - 1] != ' '))
+        return secret;
+    fail (err, DFS_EINVAL,
+          "the secret begins or ends with a space, which S3 clients drop: remove it");
+    token_input_free (secret);
+    return NULL;
 }
 
 static int add_chosen (dfs_t *dfs, const char *name,
@@ -177,10 +185,9 @@ static int add_chosen (dfs_t *dfs, const char *name,
                        dfs_error_t *err)
 {
     char *secret = read_secret (err), *url = NULL;
-    const int rc =
-        secret && gateways_s3_url (dfs, &url, err) == 0
-            ? dfs_access_import (dfs, name, options, id, token_input_trim (secret), err)
-            : err->code;
+    const int rc = secret && gateways_s3_url (dfs, &url, err) == 0
+                       ? dfs_access_import (dfs, name, options, id, secret, err)
+                       : err->code;
 
     token_input_free (secret);
     if (rc == 0)
@@ -206,7 +213,7 @@ static int invite (dfs_t *dfs, const char *name, const dfs_program_options_t *op
 
 typedef struct key_args {
     dfs_program_options_t options;
-    const char *id;
+    const char *id, *policy, *root;
     bool invite;
     uint32_t actions;                       /* of each --dir; 0: write */
     dfs_key_grant_t grants[KEY_GRANTS_MAX]; /* those of --dir have no actions */
@@ -248,6 +255,11 @@ const tool_option_t key_add_options[] = {
      "give the key a directory with its own permission, as in read:/photos; can be "
      "repeated",
      TOOL_CALL (key_args_t, add_grant), .constant = true},
+    {0, "policy", "FILE", "create an S3 access key with the IAM policy in FILE",
+     TOOL_TEXT (key_args_t, policy)},
+    {0, "buckets-in", "DIR",
+     "with --policy: find the buckets in DIR, the s3-root of the gateways (default /)",
+     TOOL_TEXT (key_args_t, root)},
     {0, "upload", NULL,
      "allow the key only to create files, and not to read, list or replace any",
      TOOL_CALL (key_args_t, set_permission), .constant = KEY_CREATE},
@@ -275,6 +287,11 @@ const tool_option_t key_add_options[] = {
 };
 
 const tool_option_t key_set_options[] = {
+    {0, "policy", "FILE", "replace the key's IAM policy with that in FILE",
+     TOOL_TEXT (key_args_t, policy)},
+    {0, "buckets-in", "DIR",
+     "with --policy: find the buckets in DIR, the s3-root of the gateways (default /)",
+     TOOL_TEXT (key_args_t, root)},
     OPTION_EXPIRES,
     {0, "owner", "USER", "give the key to USER (administrators only)",
      TOOL_TEXT (key_args_t, options.owner)},
@@ -311,6 +328,38 @@ static size_t read_grants (const key_args_t *args, dfs_key_grant_t *grants)
     return n;
 }
 
+/* Sets *OUT to the policy of ARGS, which lasts until the exit. Returns an exit status.
+ */
+static int read_policy (const key_args_t *args, const iam_policy_t **out)
+{
+    static iam_policy_t policy;
+    dfs_error_t err = {0};
+
+    *out = &policy;
+    if (args->root && !args->policy)
+        tool_usage ("--buckets-in needs --policy");
+    if (!args->policy)
+        return 0;
+    FILE *file = fopen (args->policy, "r"); /* it may be a pipe */
+    char text[2 * PUBLIC_DOCUMENT_MAX];
+    const size_t len = file ? fread (text, 1, sizeof text, file) : 0;
+    int rc = !file || ferror (file) ? fail_errno (&err, "cannot read the policy") : 0;
+
+    if (file)
+        fclose (file);
+    policy.root = path_remote (args->root ? args->root : "/");
+    if (rc == 0)
+        rc = iam_policy_add (&policy, text, len, &err);
+    for (size_t i = 0; rc == 0 && i < policy.n_grants; i++)
+        if (strchr (policy.rules[i].bucket, '*') &&
+            policy.grants[i].actions != KEY_LIST)
+            tool_error (args->policy,
+                        "warning: '%s' includes all such directories in %s that the "
+                        "key's owner can access",
+                        policy.rules[i].bucket, policy.root);
+    return rc < 0 ? tool_fail (args->policy, &err) : 0;
+}
+
 int verb_key_add (tool_call_t *call)
 {
     const key_args_t *args = TOOL_ARGS (call, key_args_t);
@@ -318,8 +367,18 @@ int verb_key_add (tool_call_t *call)
     const char *name = call->operands[0];
     dfs_key_grant_t grants[KEY_GRANTS_MAX];
     dfs_error_t err = {0};
+    const iam_policy_t *policy;
 
-    access_keys_set_grants (&options, grants, read_grants (args, grants));
+    if (args->policy && (args->n_grants || args->actions))
+        tool_usage ("--policy cannot be used with other directories or permissions");
+    const int status = read_policy (args, &policy);
+    if (status)
+        return status;
+    options.access |= args->policy != NULL;
+    if (args->policy)
+        access_keys_set_grants (&options, policy->grants, policy->n_grants);
+    else
+        access_keys_set_grants (&options, grants, read_grants (args, grants));
     if (args->id && !options.access)
         tool_usage ("--id needs --s3");
     if (options.access && options.mount)
@@ -343,9 +402,19 @@ int verb_key_set (tool_call_t *call)
 {
     const key_args_t *args = TOOL_ARGS (call, key_args_t);
     dfs_error_t err = {0};
+    const iam_policy_t *policy;
+
+    if (args->policy && (args->options.owner || args->options.expires_ns != UINT64_MAX))
+        tool_usage ("--policy cannot be used with --owner or --expires");
+    const int status = read_policy (args, &policy);
+    if (status)
+        return status;
     const int rc =
-        dfs_program_set (tool_cluster (call), call->operands[0], args->options.owner,
-                         args->options.expires_ns, &err);
+        args->policy
+            ? dfs_program_set_grants (tool_cluster (call), call->operands[0],
+                                      policy->grants, policy->n_grants, &err)
+            : dfs_program_set (tool_cluster (call), call->operands[0],
+                               args->options.owner, args->options.expires_ns, &err);
 
     return rc < 0 ? tool_fail (call->operands[0], &err) : 0;
 }
@@ -364,7 +433,7 @@ int verb_key_renew (tool_call_t *call)
     dfs_t *dfs = tool_cluster (call);
     dfs_access_t access = {0};
     dfs_error_t err = {0};
-    char *secret = id ? token_input_trim (read_secret (&err)) : NULL;
+    char *secret = id ? read_secret (&err) : NULL;
     const int rc = id && !secret
                        ? err.code
                        : dfs_access_renew (dfs, name, id, secret, &access, &err);

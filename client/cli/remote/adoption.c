@@ -287,10 +287,11 @@ static int adopt_grant (adoption_t *self, const json_t *grant, json_t *key,
                        credentials_text (key, "name"), owner);
     if (rc == 0 && actions)
         json_array_append_new (json_object_get (key, "grants"),
-                               json_pack ("{s:s, s:o, s:O*}", "permission",
+                               json_pack ("{s:s, s:o, s:O*, s:O*}", "permission",
                                           key_actions_format (actions, text), "dir",
                                           out_text (path), "prefix",
-                                          json_object_get (grant, "prefix")));
+                                          json_object_get (grant, "prefix"), "s3",
+                                          json_object_get (grant, "s3")));
     /* The import comes first, because it refuses a path through a symbolic link. */
     if (rc == 0 && self->applies && (int)here.right < needed &&
         (rc = credentials_import_one (self->dfs, key, err)) == 0)

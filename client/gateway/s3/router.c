@@ -12,7 +12,9 @@
 #include "client/gateway/s3/objects/post.h"
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/routes.h"
+#include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/subresources/cors.h"
 #include "common/memory.h"
@@ -72,9 +74,24 @@ static void read_query (s3_t *s3)
     }
 }
 
+/* A public ACL publishes data, as a bucket policy does. */
+static const failure_t *check_policy (const s3_t *s3)
+{
+    if (!s3->access.has_policy || !s3->bucket || s3->route->run == s3_delete_many)
+        return NULL;
+    const failure_t *failure = permit_request (s3);
+    return failure || acl_canned_level (s3) <= ACL_PRIVATE
+               ? failure
+               : permit_action (s3, "PutBucketPolicy", s3->bucket, NULL);
+}
+
 /* Operations that read a bucket, and DeleteObjects, check each key themselves. */
 static const failure_t *check_permission (const s3_t *s3)
 {
+    const failure_t *failure = check_policy (s3);
+
+    if (failure)
+        return failure;
     if (!s3_is_read (s3) && s3->access.read_only)
         return &FAILURE_ACCESS_DENIED;
     if (!s3->bucket || (s3_is_read (s3) && !s3->key) ||

@@ -27,7 +27,7 @@ restic -r s3:${endpoint}/backups init`],
 const PERMISSIONS = {read: "Read-only", add: "Read and add", write: "Read and write", manage: "Read, write and share", upload: "Upload only"};
 
 /** @param {Key} key */
-const describeGrants = (key) => key.grants.map(({permission, dir, prefix}) =>
+const describeGrants = (key) => key.grants.map(({permission, dir, prefix, s3}) => s3 ??
     `${PERMISSIONS[permission] ?? permission} · ${prefix ? `${dir}//${prefix}` : dir === "/" ? "All folders" : dir}`).join("; ");
 
 /** @param {string | null} time */

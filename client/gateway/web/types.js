@@ -54,7 +54,7 @@
  *
  * A key of access; its secret is there only when it was made just now.
  * @typedef {{name: string, id: string, dir: string, read_only: boolean, adds: boolean, manages: boolean,
- *   grants: {permission: string, dir: string, prefix: string}[], expires: string | null, secret?: string}} Key
+ *   grants: {permission: string, dir: string, prefix: string, s3?: string}[], expires: string | null, secret?: string}} Key
  *
  * @typedef {{at: number, written: number, read: number, broker_ms: number | null, request_ms: number | null}} Speed
  */

@@ -13,6 +13,7 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/object.h"
@@ -31,13 +32,29 @@ typedef struct buckets {
     size_t n, max;
     char last[64]; /* the last bucket in the reply */
     bool more;
+    const failure_t *failure;
 } buckets_t;
+
+static bool is_permitted (buckets_t *list, const char *name)
+{
+    static const char *const actions[] = {"HeadBucket", "GetBucketLocation",
+                                          "ListAllMyBuckets"};
+
+    for (size_t i = 0; !list->failure && i < sizeof actions / sizeof *actions; i++) {
+        const failure_t *failure = permit_action (list->s3, actions[i], name, NULL);
+
+        if (failure != &FAILURE_ACCESS_DENIED)
+            return !(list->failure = failure);
+    }
+    return false;
+}
 
 static int write_bucket (buckets_t *list, const char *name, const dfs_attr_t *attr)
 {
     if (!S_ISDIR (attr->mode) || !s3_is_bucket_name (name) ||
         strncmp (name, list->prefix, strlen (list->prefix)) != 0 ||
-        strcmp (name, list->after) <= 0 || !s3_bucket_is_visible (list->s3, name))
+        strcmp (name, list->after) <= 0 || !s3_bucket_is_visible (list->s3, name) ||
+        !is_permitted (list, name))
         return 0;
     if (list->n == list->max) {
         list->more = true;
@@ -84,9 +101,11 @@ const failure_t *s3_list_buckets (s3_t *s3)
     xml_owner (list.xml, "Owner");
     xml_open (list.xml, "Buckets", NULL);
     int rc = write_buckets (&list, &err);
-    if (rc < 0 && rc != DFS_ENOENT) { /* the first bucket creates the root */
+    if (rc < 0 && rc != DFS_ENOENT) /* the first bucket creates the root */
+        list.failure = failure_from_error (&err, &FAILURE_INTERNAL);
+    if (list.failure) {
         xml_destroy (&list.xml);
-        return failure_from_error (&err, &FAILURE_INTERNAL);
+        return list.failure;
     }
     xml_close (list.xml, "Buckets");
     if (prefix)
@@ -171,6 +190,8 @@ static const failure_t *make_bucket (s3_t *s3, const char *path,
         const failure_t *absent = object_check_bucket (s3, s3->dfs);
         if (absent)
             return absent == &FAILURE_NO_BUCKET ? &FAILURE_BUCKET_IS_FILE : absent;
+        if (s3->access.has_policy) /* CreateBucket must not change the tags */
+            return &FAILURE_BUCKET_OWNED;
     } else if (rc < 0)
         return failure_from_error (&err, &FAILURE_INTERNAL);
     const failure_t *failure = apply_object_lock (s3, rc == 0);

@@ -9,6 +9,7 @@
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/storage/assemble.h"
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
@@ -74,10 +75,11 @@ const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from)
     char *bucket = NULL, *key = NULL;
     if (!read_source_id (s3) || !read_source (s3, &bucket, &key))
         return &FAILURE_INVALID_ARGUMENT;
-    const failure_t *failure = !s3_is_bucket_name (bucket) ? &FAILURE_NO_BUCKET
-                               : !s3_key_in_scope (s3, bucket, key)
-                                   ? &FAILURE_ACCESS_DENIED
-                                   : NULL;
+    const failure_t *failure =
+        !s3_is_bucket_name (bucket) ? &FAILURE_NO_BUCKET
+        : !s3_key_in_scope (s3, bucket, key)
+            ? &FAILURE_ACCESS_DENIED
+            : permit_operation (s3, "GetObject", bucket, key, s3->source_id);
     if (!failure) {
         object_init (s3, bucket, key, from);
         from->id = s3->source_id;

@@ -8,6 +8,7 @@
 
 #include "client/gateway/s3/auth.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/tool/folders.h"
@@ -158,7 +159,11 @@ static const failure_t *check_access (batch_t *self, const removal_t *item)
     if (!s3_key_in_scope (s3, s3->bucket, item->key) ||
         (s3->anonymous && item->id && is_tracked (self)))
         return &FAILURE_ACCESS_DENIED;
-    return s3->by_policy && !s3->key ? auth_by_policy (s3, item->key) : NULL;
+    if (s3->key) /* the router has checked it */
+        return NULL;
+    return s3->by_policy
+               ? auth_by_policy (s3, item->key)
+               : permit_operation (s3, "DeleteObject", s3->bucket, item->key, item->id);
 }
 
 /* Returns false if ITEM is already finished. */
@@ -188,7 +193,7 @@ static bool prepare (batch_t *self, removal_t *item, dfs_removal_t *removal)
         .path = key_path_concat (path, id && is_folder (item) ? OBJECT_SLASH : "", ""),
         .id = id,
         .if_version = version,
-        .bypass = id && versions_bypass (s3)};
+        .bypass = id && versions_bypass (s3, item->key)};
     free (path);
     return true;
 }

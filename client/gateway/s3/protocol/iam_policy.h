@@ -17,14 +17,21 @@ typedef struct iam_rule {
 typedef struct iam_policy {
     const char *root; /* the directory of the buckets */
     const char *user; /* the value of ${aws:username}; NULL: refuse it */
+    /* Read the policy as MinIO does, and report unknown actions instead of failing. */
+    bool minio;
+    void (*unsupported) (const char *action, void *arg);
+    void *arg;
     size_t n_grants;
     dfs_key_grant_t grants[KEY_GRANTS_MAX]; /* their directory is "/" */
     iam_rule_t rules[KEY_GRANTS_MAX];       /* the source of each grant */
 } iam_policy_t;
 
 /* Adds the policy in the LEN bytes of TEXT. An error names the refused element. After a
- * success, SELF has at least one grant. */
+ * success without `minio`, SELF has at least one grant. */
 int iam_policy_add (iam_policy_t *self, const char *text, size_t len, dfs_error_t *err);
+/* Adds the requests that both FROM and LIMIT allow. */
+int iam_policy_add_common (iam_policy_t *self, const iam_policy_t *from,
+                           const iam_rule_t *limit, dfs_error_t *err);
 /* Frees the grants. Call it after an error too. */
 void iam_policy_clear (iam_policy_t *self);
 

@@ -9,6 +9,7 @@
 
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/iso_time.h"
+#include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "common/units.h"
 
@@ -35,11 +36,12 @@ bool versions_is_null (const char *id)
     return id && strcmp (id, VERSION_NULL) == 0;
 }
 
-bool versions_bypass (const s3_t *s3)
+bool versions_bypass (const s3_t *s3, const char *key)
 {
     const char *value = head_field (s3->head, "x-amz-bypass-governance-retention");
 
-    return value && strcasecmp (value, "true") == 0;
+    return value && strcasecmp (value, "true") == 0 &&
+           !permit_action (s3, "BypassGovernanceRetention", s3->bucket, key);
 }
 
 bool versions_is_locked (const dfs_object_lock_t *lock)
@@ -115,6 +117,12 @@ void versions_add_created (const s3_t *s3, const dfs_version_info_t *version)
     add_expiry (s3, version);
 }
 
+/* After an error, the reply must not describe a locked object as unlocked. */
+static bool is_hidden (const s3_t *s3, const char *action)
+{
+    return permit_action (s3, action, s3->bucket, s3->key) == &FAILURE_ACCESS_DENIED;
+}
+
 void versions_describe (const s3_t *s3, const dfs_version_info_t *version)
 {
     const dfs_object_lock_t *lock = &version->lock;
@@ -126,9 +134,9 @@ void versions_describe (const s3_t *s3, const dfs_version_info_t *version)
     add_expiry (s3, version);
     if (s3->anonymous)
         return;
-    if (lock->legal_hold)
+    if (lock->legal_hold && !is_hidden (s3, "GetObjectLegalHold"))
         reply_field (s3->request, HOLD, "ON");
-    if (lock->mode == DFS_RETENTION_NONE)
+    if (lock->mode == DFS_RETENTION_NONE || is_hidden (s3, "GetObjectRetention"))
         return;
     strftime (when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r (&seconds, &tm));
     reply_field (s3->request, MODE, "%s", documents_mode_name (lock->mode));

@@ -19,8 +19,9 @@ const char *versions_requested (const s3_t *s3);
 /* Returns true if the request names VERSION, or names no version. */
 bool versions_is_requested (const s3_t *s3, const dfs_version_info_t *version);
 bool versions_is_null (const char *id);
-/* Returns true if the request asks to bypass governance retention. */
-bool versions_bypass (const s3_t *s3);
+/* Returns true if the request asks to bypass the governance retention of KEY, and its
+ * policy allows that. */
+bool versions_bypass (const s3_t *s3, const char *key);
 /* Reads the lock of a new object from the request. */
 const failure_t *versions_read_lock (s3_t *s3, dfs_object_lock_t *lock);
 bool versions_is_locked (const dfs_object_lock_t *lock);

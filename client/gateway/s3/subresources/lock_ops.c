@@ -72,9 +72,11 @@ static const failure_t *put (s3_t *s3, enum dfs_object_lock_fields field)
                   ? documents_read_retention (text, len, &lock, &err)
                   : documents_read_legal_hold (text, len, &lock, &err);
     free (text);
-    return failure ? s3_refuse (s3, failure, "%s", err.text)
-                   : set_lock (s3, &lock,
-                               field | (versions_bypass (s3) ? DFS_OBJECT_BYPASS : 0));
+    return failure
+               ? s3_refuse (s3, failure, "%s", err.text)
+               : set_lock (s3, &lock,
+                           field |
+                               (versions_bypass (s3, s3->key) ? DFS_OBJECT_BYPASS : 0));
 }
 
 const failure_t *s3_get_retention (s3_t *s3)
