@@ -77,6 +77,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/import/copy.c \
 	client/cli/import/destination.c \
 	client/cli/import/extras.c \
+	client/cli/import/iam.c client/cli/import/iam.h client/cli/import/iam_export.c \
 	client/cli/import/keys.c \
 	client/cli/import/marks.c \
 	client/cli/import/policy.c \
@@ -219,4 +220,14 @@ t_fuzz_import_search_SOURCES = t/fuzz/import.c
 t_fuzz_import_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
 t_fuzz_import_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
 t_fuzz_import_search_LDADD = $(client_dfs_client_LDADD)
+endif
+UNIT_TESTS += t/fuzz/iam
+t_fuzz_iam_SOURCES = t/fuzz/iam.c
+t_fuzz_iam_LDADD = $(client_dfs_client_LDADD)
+if FUZZ
+noinst_PROGRAMS += t/fuzz/iam_search
+t_fuzz_iam_search_SOURCES = t/fuzz/iam.c
+t_fuzz_iam_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
+t_fuzz_iam_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
+t_fuzz_iam_search_LDADD = $(client_dfs_client_LDADD)
 endif

@@ -102,7 +102,37 @@ def imports(name, prepare, options=""):
             for side, injector in (("source", proxy), ("broker", BrokerFaults))]
 
 
+def write_accounts(place, action="Get*", secret="secret-1"):
+    name = place.name
+    policy = {"Statement": {"Effect": "Allow", "Action": "s3:" + action, "Resource": "*"}}
+    files = {"users": {name: {"secretKey": secret, "status": "enabled"}}, "user_mappings": {name: {"policy": "p"}},
+             "policies": {"p": policy}, "svcaccts": {}, "groups": {}, "group_mappings": {}, "stsuser_mappings": {}}
+    for file, content in files.items():
+        with open(f"{place.local}/{file}.json", "w") as out:
+            json.dump(content, out)
+    place.store({"bucket/k": b""})
+
+
+def import_accounts(place):
+    place.shell("env -u DFS_USER dfs-client import --iam --adopt . $TOP")
+
+
+def changed_accounts(place):
+    write_accounts(place, "GetObject")
+    import_accounts(place)
+    write_accounts(place, "PutObject", "secret-2")
+
+
+def observe_accounts(place):
+    """A dry run compares the secret and the shares."""
+    plan = query("import", "--iam", "--adopt", "-n", place.local, place.top)["keys"]
+    return {("plan",): [row["action"] == "unchanged" for row in plan if row["id"] == place.name]} | {
+        ("exposed", grant["s3"]): True for key in query("key", "list") if key["id"] == place.name for grant in key["grants"]}
+
+
 main([
+    Task("iam-first", write_accounts, import_accounts, observe_accounts),
+    Task("iam-repeated", changed_accounts, import_accounts, observe_accounts),
     *imports("first", new_source),
     *imports("repeated", changed_source),
     *imports("delete", reduced_source, "--delete"),

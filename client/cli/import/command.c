@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/import/iam.h"
 #include "client/cli/verbs.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
@@ -70,6 +71,13 @@ const tool_option_t import_options[] = {
     {0, "size-only", NULL,
      "verify only the size, for a source whose ETags are not MD5 digests",
      TOOL_FLAG (import_args_t, size_only)},
+    {0, "iam", NULL,
+     "import MinIO's users and service accounts; URL is then the local directory with "
+     "the unzipped output of 'mc admin cluster iam export'",
+     TOOL_FLAG (import_args_t, iam)},
+    {0, "root-user", "NAME",
+     "with --iam: also import the service accounts of MinIO's root user NAME",
+     TOOL_TEXT (import_args_t, root_user)},
     {'n', "dry-run", NULL, "list the changes without making them",
      TOOL_FLAG (import_args_t, dry_run)},
     {TOOL_DEFAULTS (import_args_t, .jobs = JOBS_DEFAULT)},
@@ -84,12 +92,15 @@ int verb_import (tool_call_t *call)
     args.server.ca = copy_text (args.server.ca);
     args.server.region =
         copy_text (args.server.region ? args.server.region : "us-east-1");
-    parse_url (&args, call->operands[0]);
+    if (args.root_user && !args.iam)
+        tool_usage ("--root-user needs --iam");
+    if (!args.iam)
+        parse_url (&args, call->operands[0]);
     args.server.timeout_ns =
         tool_common.timeout_ms ? tool_common.timeout_ms * MS : TIMEOUT_SECONDS * SEC;
     char *root = path_remote (call->n > 1 ? call->operands[1] : "/");
     args.root = root;
-    int status = import_run (&args);
+    int status = args.iam ? iam_import (&args, call->operands[0]) : import_run (&args);
     free (root);
     cluster_clear_bucket (&args.server);
     fflush (stdout);

@@ -11,6 +11,8 @@ typedef struct import_args {
     const char *root;        /* the directory that receives the buckets */
     unsigned jobs;
     bool dry_run, delete_extra, size_only, adopt, allow_plaintext;
+    bool iam;
+    const char *root_user; /* of MinIO, or NULL */
 } import_args_t;
 
 /* Runs the import on the main thread, and returns the exit status. */

@@ -173,6 +173,17 @@ static Dfs__OpKeyEdit *new_access_key (world_t *w, bool link)
     return body;
 }
 
+/* Gives the grants of BODY the rules that check_policies expects. */
+static Dfs__OpKeyEdit *with_policy (world_t *w, Dfs__OpKeyEdit *body)
+{
+    static const char *const rules[] = {"Get:b/a", "Put,Get:b/a*", "*:b*/*",
+                                        "GetAll:bb/"};
+
+    for (size_t i = 0; i < body->n_grants; i++)
+        body->grants[i]->s3 = world_text (w, "%s", PICK (w, rules));
+    return body;
+}
+
 Dfs__OpKeyEdit *new_key (world_t *w, const char *const dirs[GRANTS_MAX])
 {
     static const unsigned usual[] = {BIT (CREATES),     BIT (CREATES) - 1,
@@ -195,7 +206,7 @@ Dfs__OpKeyEdit *new_key (world_t *w, const char *const dirs[GRANTS_MAX])
         ns_text (&body->path, chance (w, 30) ? "/" : dirs[0]);
         message_set (body, most, (Dfs__Right)(CAN_READ + below (w, 4)));
     }
-    return body;
+    return exotic (w, 25) ? with_policy (w, body) : body;
 }
 
 void *draw_key_edit (world_t *w)
@@ -222,6 +233,12 @@ void *draw_key_edit (world_t *w)
     for (int i = 0; i < GRANTS_MAX; i++)
         dirs[i] = pick_path (w, w->now, DIRS, ADD);
     body = new_key (w, dirs);
+    if (keys && body->n_grants && exotic (w, 30)) { /* it replaces a policy */
+        body->name = name_of (w, pick_member (w, keys));
+        body->has_expires_ns = false;
+        message_set (body, update, true);
+        return with_policy (w, body);
+    }
     body->owner = exotic (w, 5) ? pick_user (w) : NULL;
     message_tell (body, mount, w->actor != ADMIN && exotic (w, 3));
     return body;

@@ -152,6 +152,8 @@ static void place_grant (state_t *s, unsigned key, const struct grant *grant)
     const unsigned top = last_successor (s, grant->dir);
     const unsigned dir = grant->prefix ? model_deepest (s, top, grant->prefix) : top;
 
+    if ((!grant->prefix || dir != top) && grant->s3 && grant->verbs & BIT (DELETES))
+        s->nodes[dir].removers |= BIT (key);
     if (!grant->prefix || dir != top)
         EACH (verb, grant->verbs)
             s->nodes[dir].verbs[verb] |= BIT (key) | (key == MOUNT ? CALLERS : 0);
@@ -291,13 +293,10 @@ static void derive_name (state_t *s, name_t *name)
                    (is_dir ? dir->verbs[LISTS] : dir->verbs[GETS] | links_to (s, name));
     shared[ADD] = is_dir ? model_holders (s, dir, CAN_ADD) & dir->verbs[CREATES] : 0;
     shared[CHANGE] = writers (s, dir, node, CHANGES);
-    shared[REMOVE] = name->dir ? writers (s, parent, node, DELETES) : 0;
-    if (dir->enforced && !parent->enforced) { /* a mount checks its caller here too */
-        node_t checked = *parent;
-
-        checked.enforced = true;
-        shared[REMOVE] = writers (s, &checked, node, DELETES);
-    }
+    node_t checked = *parent;
+    checked.enforced |= dir->enforced; /* a mount checks its caller here too */
+    checked.verbs[DELETES] |= node->removers;
+    shared[REMOVE] = name->dir ? writers (s, &checked, node, DELETES) : 0;
     shared[MANAGE] = model_holders (s, dir, CAN_MANAGE) & dir->verbs[MANAGES];
     for (int action = 0; action < ACTIONS; action++) {
         const set_t passes = modes[action] & parent->enters;

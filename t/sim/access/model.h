@@ -81,6 +81,7 @@ typedef struct principal {
     struct grant {
         unsigned dir, verbs;
         const char *prefix; /* one name, or NULL */
+        const char *s3;     /* the requests of a policy, or NULL */
     } grants[GRANTS_MAX];
     unsigned file; /* of a link; it lies in the directory of the first grant */
 } principal_t;
@@ -121,7 +122,8 @@ typedef struct node {
     set_t may[ACTIONS];               /* through any name */
     set_t shared[ACTIONS];            /* the same without modes */
     set_t sets_mode;
-    set_t keeps; /* these subjects keep access to its history */
+    set_t keeps;    /* these subjects keep access to its history */
+    set_t removers; /* the keys whose policy may delete this directory itself */
 } node_t;
 
 typedef struct name {

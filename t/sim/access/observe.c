@@ -43,12 +43,13 @@ static void read_grants (world_t *w, const Dfs__User *user, principal_t *out)
     uint8_t key[KEY_MAX];
     Dfs__RecFileLink *link;
 
-    out->grants[0] = (struct grant){
-        (unsigned)user->dir, user->has_most ? verbs_of ((int)user->most) : 0, NULL};
+    out->grants[0] =
+        (struct grant){(unsigned)user->dir,
+                       user->has_most ? verbs_of ((int)user->most) : 0, NULL, NULL};
     for (size_t i = 0; i < user->n_grants; i++)
-        out->grants[i] =
-            (struct grant){(unsigned)user->grants[i]->dir, user->grants[i]->actions,
-                           keep (w, user->grants[i]->prefix)};
+        out->grants[i] = (struct grant){
+            (unsigned)user->grants[i]->dir, user->grants[i]->actions,
+            keep (w, user->grants[i]->prefix), keep (w, user->grants[i]->s3)};
     if (out->link &&
         table_read (&w->fx.ns->view, T_FILE_LINK, key, key_pair (key, 0, user->id),
                     &dfs__rec_file_link__descriptor, w->fx.arena, &link, NULL) > 0) {

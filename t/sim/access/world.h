@@ -94,6 +94,8 @@ void observe (world_t *w);
 void principles_check (world_t *w, const state_t *before, const step_t *step);
 /* probe.c: Compares the model with real requests, and with `share --who`. */
 void probe (world_t *w, const state_t *before);
+/* Checks one S3 request for each of the KEYS (policies.c). */
+void check_policies (world_t *w, set_t keys);
 
 /* --- sequences.c --- */
 

@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Gives each MinIO user a user without a login, who owns the access keys. That name and
+ * the lack of a login identify the users of an earlier import. */
+#include "client/cli/import/iam.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/cli/import/import.h"
+#include "client/gateway/s3/protocol/bucket_name.h"
+#include "client/lib/dfs_account.h"
+#include "client/lib/session/client.h"
+#include "client/tool/access_keys.h"
+#include "client/tool/credentials.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+#include "common/memory.h"
+#include "msgs/auth/keys.h"
+#include "msgs/auth/names.h"
+#include "msgs/features.h"
+
+#define USER_PREFIX "minio."
+
+typedef struct importer {
+    const import_args_t *args;
+    dfs_t *dfs;
+    json_t *buckets; /* the names of those that keys may reach */
+    json_t *users;   /* for each name: true if an import may use it */
+    json_t *rows;    /* for --json */
+    access_keys_t keys;
+    bool admin, incomplete;
+} importer_t;
+
+/* REASON may be NULL. */
+static void report (importer_t *self, const char *action, const char *id,
+                    const char *reason)
+{
+    const bool failed = strcmp (action, "failed") == 0;
+    char *name = tool_shown (id), *why = tool_shown (reason ? reason : "");
+
+    self->incomplete |= failed;
+    json_array_append_new (self->rows, json_pack ("{s:s, s:o, s:o*}", "action", action,
+                                                  "id", out_text (id), "reason",
+                                                  reason ? out_text (reason) : NULL));
+    if (failed)
+        tool_error (id, "%s", why);
+    else if (!tool_common.json)
+        tool_say ("%s %s%s%s\n", action, name, reason ? ": " : "", why);
+    free (name);
+    free (why);
+}
+
+/* --- the state of the cluster --- */
+
+static int note_user (const dfs_user_t *user, void *arg)
+{
+    importer_t *self = arg;
+
+    self->admin |= user->admin && dfs_user_is_self (user);
+    if (!user->removed && !user->owner &&
+        strncmp (user->name, USER_PREFIX, strlen (USER_PREFIX)) == 0)
+        json_object_set_new (
+            self->users, user->name,
+            json_boolean (!(user->admin || user->group || user->gateway ||
+                            user->disabled || user->n_keys || user->password ||
+                            user->invited)));
+    return 0;
+}
+
+static int find_buckets (importer_t *self, dfs_error_t *err)
+{
+    dfs_dir_t *dir =
+        dfs_dir_open (self->dfs, (dfs_at_t){0, self->args->root}, NULL, err);
+    const dfs_entry_t *entry;
+    int rc = dir ? 1 : err->code;
+
+    while (rc > 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
+        if (!S_ISDIR (entry->attr.mode) || !s3_is_bucket_name (entry->path))
+            continue;
+        if (self->args->adopt ||
+            dfs_xattr_get (self->dfs, (dfs_at_t){entry->attr.inode, ""}, IMPORT_XATTR,
+                           &(char){0}, 1, err) >= 0)
+            json_object_set_new (self->buckets, entry->path, json_true ());
+        else if (err->code != DFS_ENOATTR)
+            rc = err->code;
+    }
+    dfs_dir_close (&dir);
+    return rc < 0 || json_object_size (self->buckets) > 0
+               ? rc
+               : fail (err, DFS_ENOENT,
+                       "%s has no imported bucket: import the buckets first, or use "
+                       "--adopt",
+                       self->args->root);
+}
+
+static bool is_imported (const importer_t *self, const access_key_t *key)
+{
+    return json_is_true (json_object_get (self->users, key->owner)) &&
+           json_object_get (json_array_get (key->grants, 0), "s3");
+}
+
+/* --- changes --- */
+
+/* An ID such as an e-mail address is no valid name, so a hash replaces its end. */
+static void make_name (const char *prefix, const char *id, char name[KEY_USER])
+{
+    if (snprintf (name, KEY_USER, "%s%s", prefix, id) >= KEY_USER ||
+        keys_check_user (name, NULL) < 0) {
+        const size_t len = strcspn (name, "@");
+
+        sprintf (name + (len < 40 ? len : 40), "-%016" PRIx64,
+                 import_fingerprint ("%s", id));
+    }
+}
+
+static int remove_key (importer_t *self, const access_key_t *key, dfs_error_t *err)
+{
+    char *name = path_join (key->owner, names_short (key->name));
+    const int rc = self->args->dry_run ? 0 : dfs_program_remove (self->dfs, name, err);
+
+    if (rc == 0)
+        report (self, "removed", key->id, NULL);
+    free (name);
+    return rc;
+}
+
+/* Returns 1 if OWNER has lacked a permission that POLICY needs, else 0 or an error. */
+static int share_buckets (importer_t *self, const char *owner,
+                          const iam_policy_t *policy, dfs_error_t *err)
+{
+    int rc = 0, changed = 0;
+
+    for (size_t i = 0; rc == 0 && i < policy->n_grants; i++) {
+        const enum dfs_right needed = key_actions_bound (policy->grants[i].actions);
+        char *path = path_join (self->args->root, policy->rules[i].bucket);
+        dfs_rights_t has;
+
+        rc = dfs_rights (self->dfs, path, owner, &has, NULL, NULL, err);
+        if (rc == 0 && has.right < needed) {
+            changed = 1;
+            rc = self->args->dry_run ? 0
+                                     : dfs_share (self->dfs, path, owner, needed, err);
+        }
+        free (path);
+    }
+    return rc < 0 ? rc : changed;
+}
+
+static int create_key (importer_t *self, const iam_account_t *account,
+                       const char *owner, dfs_error_t *err)
+{
+    const dfs_program_options_t options = {.owner = owner,
+                                           .expires_ns = account->expires_ns,
+                                           .grants = account->policy.grants,
+                                           .n_grants = account->policy.n_grants};
+    char name[KEY_USER];
+
+    make_name ("s3.", account->id, name);
+    for (const access_key_t *key = self->keys.all; key < self->keys.all + self->keys.n;
+         key++)
+        if (strcmp (key->owner, owner) == 0 &&
+            strcmp (names_short (key->name), name) == 0)
+            return fail (err, DFS_EEXIST, "the key %s now has another ID", name);
+    if (self->args->dry_run)
+        return 0;
+    if (!json_object_get (self->users, owner) &&
+        dfs_account_add (self->dfs, owner, false, err) < 0)
+        return err->code;
+    json_object_set_new (self->users, owner, json_true ());
+    const int rc = share_buckets (self, owner, &account->policy, err);
+    return rc < 0 ? rc
+                  : dfs_access_import (self->dfs, name, &options, account->id,
+                                       account->secret, err);
+}
+
+/* Each export has the resources in another order. A has no duplicates. */
+static bool have_same_items (const json_t *a, const json_t *b)
+{
+    const size_t n = json_array_size (a);
+    size_t equal = 0;
+
+    for (size_t i = 0; i < n * n; i++)
+        equal += json_equal (json_array_get (a, i / n), json_array_get (b, i % n)) != 0;
+    return equal == n && json_array_size (b) == n;
+}
+
+/* Returns 1 if OLD has differed from ACCOUNT, else 0 or an error. A replaced secret
+ * must not get the new grants, and an expired key must not revive with its old ones. */
+static int update_key (importer_t *self, const iam_account_t *account,
+                       const access_key_t *old, dfs_error_t *err)
+{
+    const iam_policy_t *policy = &account->policy;
+    dfs_credential_t found = {0};
+    dfs_access_t access;
+    int rc = dfs_access_lookup (self->dfs, old->id, &access, &found, err);
+
+    if (rc < 0 && rc != DFS_ENOENT) /* an expired key has no secret */
+        return rc;
+    json_t *grants = access_keys_grants_json (policy->grants, policy->n_grants);
+    char *name = path_join (old->owner, names_short (old->name));
+    const bool applies = !self->args->dry_run,
+               new_secret = strcmp (found.secret, account->secret) != 0,
+               new_grants = !have_same_items (grants, old->grants),
+               new_expiry = old->expires_ns != account->expires_ns;
+
+    rc = applies && new_secret
+             ? dfs_access_renew (self->dfs, name, old->id, account->secret, NULL, err)
+             : 0;
+    if (rc == 0 && applies && new_grants)
+        rc = dfs_program_set_grants (self->dfs, name, policy->grants, policy->n_grants,
+                                     err);
+    if (rc == 0 && applies && new_expiry)
+        rc = dfs_program_set (self->dfs, name, NULL, account->expires_ns, err);
+    if (rc == 0)
+        rc = share_buckets (self, old->owner, policy, err);
+    json_decref (grants);
+    free (access.dir);
+    free (name);
+    return rc ? rc : new_secret || new_grants || new_expiry;
+}
+
+/* --- accounts --- */
+
+/* Other directories may have the name of a bucket, but the policy never meant them. */
+static int limit_to_buckets (importer_t *self, iam_account_t *account, dfs_error_t *err)
+{
+    iam_policy_t all = account->policy;
+    json_t *seen = json_object (), *value;
+    const char *name;
+    int rc = 0;
+
+    account->policy.n_grants = 0;
+    json_object_foreach (self->buckets, name, value) if (rc == 0) rc =
+        iam_policy_add_common (
+            &account->policy, &all,
+            &(iam_rule_t){UINT64_MAX, (char *)(uintptr_t)name, (char[]){"*"}}, err);
+    for (size_t i = 0; rc == 0 && i < all.n_grants; i++) {
+        name = all.rules[i].bucket;
+        if (json_object_get (self->buckets, name) || json_object_get (seen, name))
+            continue;
+        json_object_set_new (seen, name, json_true ());
+        char *why =
+            strchr (name, '*')
+                ? memory_printf ("'%s' covers only the present %s, and the key cannot "
+                                 "create others",
+                                 name,
+                                 self->args->adopt ? "directories" : "imported buckets")
+                : memory_printf (
+                      "the key gets no access to '%s', which is not an imported bucket",
+                      name);
+        report (self, strchr (name, '*') ? "limited" : "failed", account->id, why);
+        free (why);
+    }
+    json_decref (seen);
+    iam_policy_clear (&all);
+    return rc;
+}
+
+static int store_account (importer_t *self, const iam_account_t *account,
+                          const access_key_t *old, dfs_error_t *err)
+{
+    char owner[KEY_USER];
+
+    make_name (USER_PREFIX, account->user, owner);
+    if (json_is_false (json_object_get (self->users, owner)))
+        return fail (err, DFS_EEXIST,
+                     "the user %s is disabled, or has its own login or role", owner);
+    if (old && (!is_imported (self, old) || strcmp (old->owner, owner) != 0))
+        return fail (err, DFS_EEXIST, "the key %s already has this ID", old->name);
+    const int rc = old ? update_key (self, account, old, err)
+                       : create_key (self, account, owner, err);
+    if (rc >= 0)
+        report (self,
+                !old ? "created"
+                : rc ? "updated"
+                     : "unchanged",
+                account->id, NULL);
+    return rc < 0 ? rc : 0;
+}
+
+/* Returns an error only if the next account would fail too. */
+static int import_account (importer_t *self, json_t *export, const char *id,
+                           dfs_error_t *err)
+{
+    const access_key_t *old = NULL;
+    iam_account_t account;
+    int rc = iam_export_account (export, self->args, id, &account, err);
+
+    for (size_t i = 0; i < self->keys.n; i++)
+        old = strcmp (self->keys.all[i].id, id) == 0 ? &self->keys.all[i] : old;
+    if (rc == 0 && *account.unsupported) {
+        fail (err, DFS_EINVAL, "dfs omits these actions:%s", account.unsupported);
+        report (self, "failed", id, err->text);
+    }
+    if (rc == 0)
+        rc = limit_to_buckets (self, &account, err);
+    if (rc == 0 && account.policy.n_grants > 0)
+        rc = store_account (self, &account, old, err);
+    else { /* the key of an earlier import may now allow more than MinIO does */
+        report (self, rc < 0 ? "failed" : "skipped", id,
+                rc < 0             ? err->text
+                : account.inactive ? account.inactive
+                                   : "it reaches no imported bucket");
+        rc = !old ? 0
+             : is_imported (self, old)
+                 ? remove_key (self, old, err)
+                 : fail (err, DFS_EEXIST, "the key %s has this ID, and remains",
+                         old->name);
+    }
+    if (credentials_is_refusal (rc)) {
+        report (self, "failed", id, err->text);
+        rc = 0;
+    }
+    iam_policy_clear (&account.policy);
+    return rc;
+}
+
+static int import_all (importer_t *self, json_t *export, dfs_error_t *err)
+{
+    int rc = dfs_users (self->dfs, note_user, self, err);
+
+    if (rc == 0 && !self->admin)
+        rc = fail (err, DFS_EPERM, "only an administrator can import users");
+    if (rc == 0 && !client_has_level (self->dfs, FEATURE_KEY_GRANTS))
+        rc = fail (err, DFS_EVERSION,
+                   "policies need format level %d: run 'dfs-client admin upgrade'",
+                   FEATURE_KEY_GRANTS);
+    if (rc < 0 || (rc = find_buckets (self, err)) < 0 ||
+        (rc = access_keys_list (self->dfs, &self->keys, err)) < 0)
+        return rc;
+    json_t *ids = json_copy (json_object_get (export, "users")), *value;
+    const char *id;
+
+    json_object_update (ids, json_object_get (export, "svcaccts"));
+    json_object_foreach (ids, id, value) if (rc == 0) rc =
+        import_account (self, export, id, err);
+    json_object_foreach (json_object_get (export, "stsuser_mappings"), id, value)
+        report (self, "failed", id, "dfs has no users from an identity provider");
+    for (size_t i = 0; rc == 0 && i < self->keys.n; i++) {
+        const access_key_t *key = &self->keys.all[i];
+
+        if (!is_imported (self, key) || json_object_get (ids, key->id))
+            continue;
+        if (self->args->delete_extra)
+            rc = remove_key (self, key, err);
+        else
+            report (self, "kept", key->id, "it is not in the export (see --delete)");
+    }
+    json_decref (ids);
+    return rc;
+}
+
+int iam_import (const import_args_t *args, const char *dir)
+{
+    importer_t self = {.args = args,
+                       .buckets = json_object (),
+                       .users = json_object (),
+                       .rows = json_array ()};
+    json_t *export = json_object ();
+    dfs_error_t err = {0};
+    int rc = iam_export_load (dir, export, &err);
+
+    if (rc == 0) {
+        self.dfs = tool_open ();
+        rc = import_all (&self, export, &err);
+    }
+    if (tool_common.json)
+        out_json (json_pack ("{s:O, s:b, s:b}", "keys", self.rows, "dry_run",
+                             args->dry_run, "complete", rc == 0 && !self.incomplete));
+    else if (args->dry_run)
+        tool_say ("dry run: nothing was changed\n");
+    dfs_close (&self.dfs);
+    access_keys_clear (&self.keys);
+    json_decref (self.buckets);
+    json_decref (self.users);
+    json_decref (self.rows);
+    json_decref (export);
+    return rc < 0 ? tool_fail (NULL, &err) : self.incomplete;
+}

@@ -1,0 +1,141 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="key add --policy and import --iam never widen a policy, and name the elements that they refuse"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/import.sh"
+
+# policy ACTIONS RESOURCES [MEMBER]: prints a policy. A single quote stands for a double quote, also in put_json.
+policy () {
+    echo "{'Statement':[{'Effect':'Allow','Action':['s3:$(echo "$1" | sed "s/ /','s3:/g")'],
+        'Resource':['arn:aws:s3:::$(echo "$2" | sed "s/ /','arn:aws:s3:::/g")']${3:+,$3}}]}" | tr "'" '"'
+}
+put_json () {
+    echo "$2" | tr "'" '"' >"export/$1.json"
+}
+# is STATUS METHOD PATH [CURL-ARGUMENT…]
+is () {
+    is_status=$1 is_method=$2 is_path=$3 && shift 3 &&
+        is_actual=$(s3_status -X "$is_method" -d "" "$@" "$s3/$is_path" || :) &&
+        echo "$is_method $is_path: $is_actual" && test "$is_actual" = "$is_status"
+}
+set_policy () {
+    policy "$@" | dfs-client --user s3-user key set app --policy /dev/stdin
+}
+# refused TEXT: expects that the policy on standard input is refused with TEXT.
+refused () {
+    test_must_fail dfs-client --user s3-user key add bad --policy /dev/stdin 2>err && cat err && grep -qF "$1" err
+}
+use () {
+    AWS_ACCESS_KEY_ID=$1 AWS_SECRET_ACCESS_KEY=${2:-secret-1}
+}
+iam () {
+    iam_status=$1 && shift && { dfs-client import --iam export "$@" >out 2>&1; iam_actual=$?; } &&
+        cat out && test "$iam_actual" = "$iam_status" && ! grep secret- out
+}
+on="'secretKey':'secret-1','status':'on'"
+service="$on,'claims':{'sa-policy':'inherited-policy'}"
+write_export () {
+    mkdir -p export && put_json stsuser_mappings {} &&
+        put_json users "{'ann':{$on},'ben':{$on},'off':{'status':'disabled'}}" &&
+        put_json policies "{'all':$(policy "*" "*"),'own':$(policy "$@")}" &&
+        put_json user_mappings "{'ann':{'policy':'all'},'ben':{'policy':'own'},'off':{'policy':'all'}}" &&
+        put_json groups "{'former':{'status':'disabled','members':['ben']}}" &&
+        put_json group_mappings "{'former':{'policy':'all'}}" &&
+        put_json svcaccts "{'late':{$service,'parent':'ann','expiration':'2020-01-01T00:00:00Z'},'child':{$service,'parent':'off'},
+            'timed':{$service,'parent':'ben','expiration':'2200-01-01T00:00:00Z'}}"
+}
+
+test_expect_success 'a bucket policy takes a run of stars for one' '
+    is 200 PUT pub && is 200 PUT pub/p/x && is 200 PUT pub/q && policy GetObject "pub/p/**" "\"Principal\":\"*\"" >p &&
+    s3_curl -T p "$s3/pub?policy=" && unsigned 200 "$s3/pub/p/x" && unsigned 403 "$s3/pub/q" && is 204 DELETE "pub?policy="
+'
+
+test_expect_success 'a secret with a space at its end is refused' '
+    echo "secret-1 " | test_must_fail dfs-client key add --s3 --id abc abc 2>err && grep "ends with a space" err &&
+    echo "secret-1 " | test_must_fail dfs-client key renew --id abc first 2>err && grep "ends with a space" err
+'
+
+test_expect_success 'each element that dfs cannot express is refused by name' '
+    policy GetObject "b/*" >p && sed s/Allow/Deny/ p | refused Deny && sed s/Action/NotAction/ p | refused NotAction &&
+    sed s/Resource/NotResource/ p | refused NotResource && sed "s/s3:GetObject/admin:*/" p | refused "admin:*" &&
+    policy GetObject "b/*.jpg" | refused "*.jpg" && policy GetObject "*/a/*" | refused "one bucket" &&
+    policy GetObject "b/\${aws:username}/*" | refused aws:username && policy GetObject b | refused "does not apply" &&
+    policy "*" b "\"Condition\":{\"IpAddress\":{}}" | refused IpAddress && policy "*" b "\"Principal\":\"*\"" | refused Principal &&
+    policy "*" b "\"Condition\":{\"StringEquals\":{\"s3:prefix\":\"a*\"}}" | refused StringLike &&
+    policy "*" "$(seq -s " " 101)" | refused "at most 100" && iconv -t UTF-16 p | refused UTF-8 &&
+    test_expect_code 2 dfs-client key add bad --policy p --read &&
+    test_must_fail dfs-client key set first --policy p 2>err && grep "created with a policy" err
+'
+
+test_expect_success 'a key creates and deletes its own bucket, and no other' '
+    { printf "\357\273\277" && policy "*" "new new/*" | sed "s/$/\r/"; } >p && s3_key app --user s3-user --policy p &&
+    dfs-client key list | grep "^app .* policy  *\*:new/\*" && is 404 GET new && is 200 PUT new && is 409 PUT new &&
+    is 403 PUT newer && is 403 DELETE pub && is 204 DELETE new && is 200 PUT new
+'
+
+test_expect_success 'a key creates and deletes its own folder' '
+    set_policy "PutObject DeleteObject" "new/a/b/*" && is 200 PUT new/a/b/ && is 204 DELETE new/a/b/ &&
+    is 403 PUT new/a/b && test_must_fail dfs-client stat /new/a/b &&
+    set_policy PutObject "new/c/*" && is 200 PUT new/c/ && is 200 PUT new/c/ && is 200 PUT new/c/x
+'
+
+test_expect_success 'versions, tags, ACLs and settings need their own actions' '
+    set_policy "GetObject PutObject ListBucket" "new new/*" && is 200 PUT new/k && is 200 GET new/k && is 403 DELETE new/k &&
+    is 403 GET "new/k?versionId=null" && is 403 GET "new?versions=" && is 403 DELETE "new/k?tagging=" &&
+    is 403 PUT new/k -H "x-amz-acl: public-read" && is 403 DELETE "new?cors=" &&
+    set_policy DeleteObject "new/*" && is 403 DELETE "new/k?versionId=null" && is 403 GET new/k && is 204 DELETE new/k &&
+    set_policy "*" "new/*" && is 200 GET new && is 403 DELETE "new?policy=" &&
+    dfs-client admin audit | grep "key set app --policy.*DeleteObject:new/"
+'
+
+test_expect_success 'neither a symbolic link nor a listing reveals another object' '
+    mkdir links && ln -s ../../q links/q && dfs-client put -r links /pub/p/links && dfs-client stat /pub/p/links/q &&
+    set_policy "GetObject ListBucket" "pub pub/p/*" && is 200 GET pub/p/x && is 403 GET pub/p/links/q && is 200 GET pub
+'
+
+test_expect_success 'a policy for all buckets warns, and stays within the permissions of the owner' '
+    dfs-client mkdir /closed && dfs-client share /closed --private &&
+    set_policy "*" "*" 2>err && grep warning err && is 200 GET pub/q && is 403 GET closed && is 403 PUT closed/x
+'
+
+test_expect_success 'an import needs an administrator, imported buckets and a complete export' '
+    write_export GetObject "odd/*" && iam 1 && grep "import the buckets first" out && imports 0 "$mock/odd" &&
+    iam 1 --user s3-user && grep administrator out && rm export/groups.json && iam 1 && grep groups.json out &&
+    put_json users "{\"secret-1" && iam 1 && grep users.json out
+'
+
+test_expect_success 'a dry run predicts the import, which skips inactive accounts' '
+    write_export GetObject "odd/*" && iam 0 -n && grep -v "^dry run" out >predicted && ! dfs-client admin user list | grep minio &&
+    iam 0 && cmp out predicted && test "$(grep -cE "^skipped (off|late|child)" out)" = 3 &&
+    dfs-client key list | grep "timed.*2[12][09][09]-" && iam 0 --json && test "$(json complete out)" = true
+'
+
+test_expect_success 'the keys reach only imported buckets, and a disabled group gives nothing' '
+    dfs-client share /pub everyone --write && use ann && is 200 PUT odd/new && is 403 GET pub/q &&
+    use ben && is 200 GET odd/new && is 403 PUT odd/new &&
+    write_export "PutObject RestoreObject" "odd/* pub/*" && iam 1 && grep "ben.*no access to .pub" out && grep ben.*s3:RestoreObject out &&
+    is 403 GET odd/new && is 403 PUT pub/q && wait_until 60 is 200 PUT odd/new
+'
+
+test_expect_success 'a later import follows a new secret, and withdraws a key whose policy it refuses' '
+    sed -i s/secret-1/secret-2/ export/users.json && sed -i 2s/Allow/Deny/ export/policies.json && iam 1 &&
+    grep "ben: policy own.*Deny" out && grep "^removed timed" out && is 403 PUT odd/new &&
+    use ann secret-2 && wait_until 60 is 200 GET odd/new
+'
+
+test_expect_success 'only --delete removes the keys that the export lacks' '
+    write_export GetObject "odd/*" && iam 0 && put_json svcaccts {} && iam 0 && grep "^kept timed" out &&
+    iam 0 --delete && test "$(grep ^removed out)" = "removed timed"
+'
+
+test_expect_success 'an import takes over no user and no key' '
+    dfs-client admin user add minio.cleo >/dev/null && echo secret-3 | dfs-client key add --s3 --id dora dora &&
+    sed -i "s/ann/cleo/; s/ben/dora/" export/*.json && iam 1 && grep "cleo.*own login" out && grep "already has this ID" out &&
+    write_export GetObject "odd/*" && sed -i s/ben/boss/ export/svcaccts.json && iam 1 && grep "timed.*--root-user" out
+'
+
+test_expect_success 'the cluster stops, and its metadata is consistent' '
+    cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
+'
+
+test_done
