@@ -186,6 +186,15 @@ static ways_t *cache_of (const view_t *view, uint32_t user)
     return view->ways && !view->at ? &view->ways[user % WAYS_KEPT] : NULL;
 }
 
+/* The directories of a prefix appear and vanish without a new epoch. */
+static bool has_prefix (const Dfs__User *key)
+{
+    for (size_t i = 0; key && i < key->n_grants; i++)
+        if (key->grants[i]->prefix)
+            return true;
+    return false;
+}
+
 /* The result is cached, because every lookup of a directory that the user may not read
  * needs it, and computing it scans the permissions of all directories. */
 int access_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint64_t **out,
@@ -201,7 +210,8 @@ int access_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint64_t *
     const decision_t d =
         decision_begin (view, arena, SUBJECT (user), NULL, ACCESS_STAT, err);
     const int rc = find_visible_dirs (&d, out, n);
-    if (rc < 0 || !cache || *n > CACHED_DIRS_MAX)
+    if (rc < 0 || !cache || *n > CACHED_DIRS_MAX ||
+        has_prefix (principal_program_key (view->catalog, user)))
         return rc;
     free (cache->dirs);
     *cache = (ways_t){user, view->ways_epoch, memory_zalloc (*n * sizeof **out + 1), *n,
