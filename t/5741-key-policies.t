@@ -30,7 +30,7 @@ use () {
 }
 iam () {
     iam_status=$1 && shift && { dfs-client import --iam export "$@" >out 2>&1; iam_actual=$?; } &&
-        cat out && test "$iam_actual" = "$iam_status" && ! grep secret- out
+        cat out && echo "status $iam_actual" && test "$iam_actual" = "$iam_status" && ! grep secret- out
 }
 on="'secretKey':'secret-1','status':'on'"
 service="$on,'claims':{'sa-policy':'inherited-policy'}"
@@ -46,6 +46,8 @@ write_export () {
 }
 
 test_expect_success 'a bucket policy takes a run of stars for one' '
+    cluster_down c && sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" c/cluster.cfg && dfs-cluster start "$PWD/c" &&
+    s3=http://127.0.0.1:$(gateway_port c g1 s3) &&
     is 200 PUT pub && is 200 PUT pub/p/x && is 200 PUT pub/q && policy GetObject "pub/p/**" "\"Principal\":\"*\"" >p &&
     s3_curl -T p "$s3/pub?policy=" && unsigned 200 "$s3/pub/p/x" && unsigned 403 "$s3/pub/q" && is 204 DELETE "pub?policy="
 '
@@ -99,8 +101,8 @@ test_expect_success 'a policy for all buckets warns, and stays within the permis
 '
 
 test_expect_success 'an import needs an administrator, imported buckets and a complete export' '
-    write_export GetObject "odd/*" && iam 1 && grep "import the buckets first" out && imports 0 "$mock/odd" &&
-    iam 1 --user s3-user && grep administrator out && rm export/groups.json && iam 1 && grep groups.json out &&
+    write_export GetObject "odd/*" && iam 3 && grep "import the buckets first" out && imports 0 "$mock/odd" &&
+    iam 5 --user s3-user && grep administrator out && rm export/groups.json && iam 3 && grep groups.json out &&
     put_json users "{\"secret-1" && iam 1 && grep users.json out
 '
 

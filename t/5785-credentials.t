@@ -31,6 +31,8 @@ test_expect_success 'an export is audited, and names a key whose directory was r
     api_is 204 POST login/accept -d "{\"secret\": \"${invitation#*#invitation=}\", \"password\": \"$password\"}" &&
     chosen_key brief --dir /team --expires 3s && s3_key app --user anna --dir /team --read && chosen_key bens --owner ben --dir /team &&
     chosen_key narrow --grant get:/team//in/ --grant "write:$odd" && chosen_key gone --dir /team/gone &&
+    echo "{\"Statement\":{\"Effect\":\"Allow\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::team/i*\"}}" >policy &&
+    chosen_key ruled --policy policy &&
     dfs-client key add script && dfs-client key add --mount server && dfs-client admin user disable ben &&
     dfs-client rmdir /team/gone && dfs-client mkdir /team/gone && wait_until 60 signs brief "secret of brief" 403 &&
     "$credentials" export >all.json 2>err && grep "key gone of admin: its directory" err && test "$(wc -l <err)" = 1 &&
@@ -68,6 +70,7 @@ test_expect_success 'after an import, the password and the keys work as before' 
     test -n "$(audited "imported the password of anna")" && logs_in 204 "$password" && ! logs_in 204 "another password" &&
     signs "$key_id" "$key_secret" 200 && test "$(s3_status -T file "$s3/team/new")" = 403 &&
     signs narrow "secret of narrow" 200 /team/in/file && signs narrow "secret of narrow" 403 &&
+    signs ruled "secret of ruled" 200 /team/in/file && signs ruled "secret of ruled" 403 &&
     cp -p old/keys/user-anna* old/keys/user-server* new/keys/ && dfs-client --user anna stat /team/file && dfs-client --user server stat /team/file
 '
 

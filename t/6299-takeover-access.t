@@ -38,6 +38,8 @@ test_expect_success 'both clusters have a user anna and a group staff' '
     dfs-client admin group add temps anna && dfs-client share /docs/old temps --write &&
     dfs-client key add --s3 --json app --owner anna --dir /docs/hr >key && chosen_key wide && chosen_key other --dir /docs2 &&
     chosen_key carls --owner carl && chosen_key revoked --dir /docs && chosen_key prefix --grant get:/docs//open/ && dfs-client key add script &&
+    echo "{\"Statement\":{\"Effect\":\"Allow\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::docs/op*\"}}" >policy &&
+    chosen_key ruled --policy policy &&
     cluster_up home --workers 1 --replicas 1 --gateways 1 && s3=http://127.0.0.1:$(gateway_port home g1 s3) &&
     dfs-client admin user add anna --here && dfs-client admin group add staff anna && dfs-client put -r tree/docs2 /
 '
@@ -57,7 +59,7 @@ test_expect_success 'a check names what a takeover would omit, and changes nothi
 '
 
 test_expect_success 'the mirror requests only the secrets for its tree, once, and stores them encrypted' '
-    test "$(exports)" = "app carls prefix revoked wide" && dfs-client get -r /.dfs/settings records && grep -rq "$(json id key)" records &&
+    test "$(exports)" = "app carls prefix revoked ruled wide" && dfs-client get -r /.dfs/settings records && grep -rq "$(json id key)" records &&
     files_lack "secret of wide" records && files_lack "$(json secret key)" records home/data/b1 home/logs
 '
 
@@ -80,6 +82,7 @@ test_expect_success rclone 'an S3 client reads and writes with its unchanged key
 
 test_expect_success 'each key reaches only its part of the mirrored tree' '
     wait_until 60 gets wide 200 /docs/hr/f && gets wide 403 /docs2/f && gets other 403 /docs2/f && gets revoked 403 /docs/f &&
+    gets ruled 200 /docs/open/f && gets ruled 403 /docs/f &&
     gets wide 200 /docs/modes/f && gets carls 403 /docs/modes/f &&
     gets carls 200 /docs/by-carl -T file && gets carls 403 /docs/hr/f && gets prefix 200 /docs/open/f && gets prefix 403 /docs/f
 '

@@ -27,6 +27,8 @@ static const char *const samples[] = {
             "'expiration':'2200-01-01T00:00:00Z','sessionPolicy':" POLICY "}}}"};
 static unsigned accepted[2];
 
+int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
+
 static bool check (int rc, iam_policy_t *policy, const dfs_error_t *err)
 {
     const bool has_grants = rc == 0 && policy->n_grants > 0;

@@ -78,10 +78,9 @@ class Server:
         self.connection.request(method, path, body, dict(request.headers))
         reply = self.connection.getresponse()
         self.text, self.headers = reply.read().decode(), reply.headers
-        if body and reply.status >= 400:
-            self.connection.close()
+        self.connection.close()
         code = re.search("<Code>(.*?)<", self.text)
-        if reply.status == 403 or code and (code[1] == "AccessDenied" or "WORM" in self.text):
+        if reply.status == 403 or code and (code[1] in ("AccessDenied", "InvalidAccessKeyId") or "WORM" in self.text):
             return "denied"
         return code[1] if code else "ok" if reply.status < 300 else reply.status
 
@@ -141,7 +140,6 @@ class Server:
         ask("PUT", path + "?retention=", f"<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>{UNTIL}</RetainUntilDate></Retention>")
         ask("PUT", path + "?legal-hold=", "<LegalHold><Status>OFF</Status></LegalHold>")
         ask("DELETE", f"{path}?{version}", headers={"x-amz-bypass-governance-retention": "true"})
-        self.connection.close()
         return found
 
 

@@ -137,6 +137,18 @@ static int narrow (iam_policy_t *policy, const json_t *document, dfs_error_t *er
     return rc < 0 ? wrap (err, "its own policy") : 0;
 }
 
+/* MinIO also takes a blank document for the lack of a policy. */
+static bool inherits (const json_t *service)
+{
+    const json_t *statements = find (service, "sessionPolicy", "Statement");
+
+    return (!statements || json_is_null (statements)) &&
+           (policy_is_text (find (service, "claims", "sa-policy"),
+                            "inherited-policy") ||
+            (policy_is_text (find (service, "sessionPolicy", "Version"), "") &&
+             !find (service, "sessionPolicy", "ID")));
+}
+
 static bool read_expiry (const json_t *value, uint64_t *ns)
 {
     return !value || json_is_null (value) ||
@@ -182,9 +194,7 @@ int iam_export_account (json_t *export, const import_args_t *args, const char *i
     if (rc == 0)
         rc = user ? add_user (export, name, &out->policy, err)
                   : iam_policy_add (&out->policy, ALLOW_ALL, strlen (ALLOW_ALL), err);
-    if (rc == 0 && service &&
-        (json_array_size (json_object_get (own, "Statement")) > 0 ||
-         !policy_is_text (find (service, "claims", "sa-policy"), "inherited-policy"))) {
+    if (rc == 0 && service && !inherits (service)) {
         *out->unsupported = 0;
         rc = narrow (&out->policy, own, err);
     }

@@ -37,7 +37,7 @@ typedef struct buckets {
 
 static bool is_permitted (buckets_t *list, const char *name)
 {
-    static const char *const actions[] = {"HeadBucket", "GetBucketLocation",
+    static const char *const actions[] = {"ListBucket", "GetBucketLocation",
                                           "ListAllMyBuckets"};
 
     for (size_t i = 0; !list->failure && i < sizeof actions / sizeof *actions; i++) {
