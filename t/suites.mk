@@ -16,6 +16,11 @@ SHELL_TESTS += t/1000-files.t t/1010-trees.t t/1040-inline.t t/5000-json.t t/500
 EXTENDED_TESTS += t/1020-reads.t t/1050-collisions.t t/1060-changing.t t/1070-habits.t \
 	t/1082-copy-safety.t
 
+# Event notifications
+SHELL_TESTS += t/5297-events.t
+EXTENDED_TESTS += t/5298-event-search.t
+EXTRA_DIST += t/s3/events.py t/s3/event_search.py t/s3/receiver.py t/bench/events
+
 # Exported settings
 SHELL_TESTS += t/5810-settings.t
 EXTENDED_TESTS += t/5811-settings-round-trip.t

@@ -189,7 +189,7 @@ const tool_verb_t file_verbs[] = {
          "It does not wait for a source that has never replied.\n\n"
          "Encrypted buckets and objects need an encrypted directory or "
          "--allow-plaintext. ACLs, "
-         "logging, notifications, replication and websites are reported, but not "
+         "logging, replication and websites are reported, but not "
          "copied. Unfinished multipart uploads, owners and storage classes other than "
          "REDUCED_REDUNDANCY are ignored.\n\n"
          "Each run asks the source for the tags and the lock of every version. Without "

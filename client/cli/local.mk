@@ -76,6 +76,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/import/checkpoint.c \
 	client/cli/import/copy.c \
 	client/cli/import/destination.c \
+	client/cli/import/events.c \
 	client/cli/import/extras.c \
 	client/cli/import/iam.c client/cli/import/iam.h client/cli/import/iam_export.c \
 	client/cli/import/keys.c \

@@ -92,7 +92,8 @@ size_t node_files (const cluster_t *cluster, const node_t *node,
     for (size_t i = 0; i < NODE_FILES; i++)
         if (named[i])
             files[n++] = named[i];
-    for (size_t i = 0; !strcmp (node->role, "gateway") && i < cluster->n_webhooks; i++) {
+    for (size_t i = 0; !strcmp (node->role, "gateway") && i < cluster->n_webhooks;
+         i++) {
         if (cluster->webhooks[i].token_file)
             files[n++] = cluster->webhooks[i].token_file;
         if (cluster->webhooks[i].ca)

@@ -16,6 +16,7 @@ client_gateway_libs3protocol_a_SOURCES = \
 	client/gateway/s3/protocol/lifecycle_document.c \
 	client/gateway/s3/protocol/md5.c client/gateway/s3/protocol/md5.h \
 	client/gateway/s3/protocol/mime.c client/gateway/s3/protocol/mime.h \
+	client/gateway/s3/protocol/notification.c client/gateway/s3/protocol/notification.h \
 	client/gateway/s3/protocol/schema.c client/gateway/s3/protocol/schema.h \
 	client/gateway/s3/protocol/stored_headers.c client/gateway/s3/protocol/stored_headers.h \
 	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h
@@ -54,6 +55,11 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/request/context.c client/gateway/s3/request/context.h \
 	client/gateway/s3/request/path.c client/gateway/s3/request/path.h \
 	client/gateway/s3/request/permit.c client/gateway/s3/request/permit.h \
+	client/gateway/s3/events/delivery.c \
+	client/gateway/s3/events/events.h \
+	client/gateway/s3/events/format.c \
+	client/gateway/s3/events/watch.c \
+	client/gateway/s3/events/webhook.c \
 	client/gateway/s3/storage/acl.c client/gateway/s3/storage/acl.h \
 	client/gateway/s3/storage/assemble.c client/gateway/s3/storage/assemble.h \
 	client/gateway/s3/storage/encryption.c client/gateway/s3/storage/encryption.h \

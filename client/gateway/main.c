@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The main program of dfs-gateway. It reads the options and the configuration, and
  * starts the cluster access, the S3 server and the web server in this order. The main
- * thread then waits for signals, and reloads the TLS certificate on request. */
+ * thread then waits for signals, and reloads the TLS certificate and the webhooks on
+ * request. */
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 #include "client/gateway/http/ports.h"
 #include "client/gateway/http/server.h"
 #include "client/gateway/http/tls.h"
+#include "client/gateway/s3/events/events.h"
 #include "client/gateway/s3/router.h"
 #include "client/gateway/web/resumable.h"
 #include "client/gateway/web/router.h"
@@ -63,7 +65,8 @@ static const struct argp argp = {
 typedef struct daemon {
     gateway_t gateway;
     server_t *web, *s3;
-    bool stuck; /* a thread could not be stopped */
+    cluster_t *reloaded; /* has the current webhooks, unless it is NULL */
+    bool stuck;          /* a thread could not be stopped */
 } daemon_t;
 
 static void count_web (void *arg, const char *operation, unsigned status, uint64_t ns,
@@ -186,14 +189,53 @@ static int start_reporter (void *ctx, dfs_error_t *err)
     return reporter_start (&options, err);
 }
 
+/* A webhook with unusable files does not keep the gateway from serving. */
+static int start_events (void *ctx, dfs_error_t *err)
+{
+    const daemon_t *self = ctx;
+
+    return delivery_start (self->reloaded ? self->reloaded : self->gateway.cluster,
+                           self->gateway.node->gateway.user, err);
+}
+
+static void stop_events (void *ctx)
+{
+    watch_end_all ();
+    delivery_stop ();
+    cluster_destroy (&((daemon_t *)ctx)->reloaded);
+}
+
 static const daemon_module_t modules[] = {
     {"cluster", start_cluster, stop_cluster},
     {"s3", start_s3, stop_s3},
     {"uploads", start_uploads, stop_uploads},
     {"web", start_web, stop_web}, /* after S3, because it reports the S3 port */
+    {"events", start_events, stop_events},
     {"reporter", start_reporter, reporter_stop},
     {0},
 };
+
+/* The other settings keep the values that they had at the start. */
+static int reload_webhooks (daemon_t *self, dfs_error_t *err)
+{
+    cluster_t running = *self->gateway.cluster;
+    cluster_t *fresh = cluster_load (running.path, err);
+
+    for (size_t i = 0; fresh && i < fresh->n_webhooks; i++)
+        if (webhook_check (&fresh->webhooks[i], err) < 0)
+            cluster_destroy (&fresh);
+    if (!fresh)
+        return err->code;
+    delivery_stop ();
+    cluster_destroy (&self->reloaded);
+    self->reloaded = fresh;
+    if (start_events (self, err) < 0)
+        return err->code;
+    memcpy (running.webhooks, fresh->webhooks, sizeof running.webhooks);
+    running.n_webhooks = fresh->n_webhooks;
+    settings_record (&running, self->gateway.node->name);
+    return 0;
+}
 
 static void reload (void *ctx)
 {
@@ -201,13 +243,12 @@ static void reload (void *ctx)
     dfs_error_t err = {0};
     char text[600];
 
-    if (tls_load (((const daemon_t *)ctx)->gateway.cluster, node, &err) < 0)
+    if (tls_load (((const daemon_t *)ctx)->gateway.cluster, node, &err) < 0 ||
+        reload_webhooks (ctx, &err) < 0)
         log_warn ("reload_failed", "err=%s", log_quote (text, sizeof text, err.text));
-    else {
-        settings_record (((const daemon_t *)ctx)->gateway.cluster, node->name);
+    else
         log_info ("reloaded", "certificate=%s",
                   node->gateway.certificate ? "yes" : "none");
-    }
 }
 
 /* This check also picks up a renewed certificate. */

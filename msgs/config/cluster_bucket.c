@@ -64,10 +64,10 @@ int cluster_read_bucket (const char *dir, cluster_node_t *node, dfs_error_t *err
         return DFS_OK;
     }
     if (!cluster_url_is_valid (bucket->url))
-        return fail (
-            err, DFS_EINVAL,
-            "bucket: use the form https://HOST/NAME/PREFIX or https://NAME.HOST/PREFIX, "
-            "with only letters, digits, '.', '-' and '_' between the slashes");
+        return fail (err, DFS_EINVAL,
+                     "bucket: use the form https://HOST/NAME/PREFIX or "
+                     "https://NAME.HOST/PREFIX, "
+                     "with only letters, digits, '.', '-' and '_' between the slashes");
     if (!bucket->credentials)
         return fail (
             err, DFS_EINVAL,

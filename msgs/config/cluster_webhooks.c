@@ -36,7 +36,7 @@ const schema_section_t cluster_webhook_section = {
     "webhooks", SCHEMA_KEYS (keys),
     "Webhooks receive the events of buckets. This optional section has up to 32 "
     "subsections. A notification rule refers to the subsection NAME as "
-    "'arn:minio:sqs::NAME:webhook'. After a change, reload the gateways."};
+    "'arn:minio:sqs::NAME:webhook'. After a change, reload the cluster."};
 
 static bool is_url (const char *url)
 {

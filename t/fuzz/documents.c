@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Fuzzes the readers of the S3 documents for versioning, object lock and lifecycle
- * rules. Each refusal must have a message, and each accepted document must survive
- * being written and read again.
- * With libFuzzer, the program runs a guided search. Otherwise it mutates N valid inputs
- * (default 10000) and reports how often each reader accepted one. */
+/* Fuzzes the readers of the S3 documents for versioning, object lock, lifecycle and
+ * notification rules. Each refusal must have a message, and each accepted document must
+ * survive being written and read again. With libFuzzer, the program runs a guided
+ * search. Otherwise it mutates N valid inputs (default 10000) and reports how often
+ * each reader accepted one. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +11,7 @@
 
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/bucket_replies.h"
+#include "client/gateway/s3/protocol/notification.h"
 #include "common/rng.h"
 #include "t/fuzz/good.h"
 
@@ -19,7 +20,7 @@
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 
-enum { VERSIONING, OBJECT_LOCK, RETENTION, LEGAL_HOLD, LIFECYCLE, KINDS };
+enum { VERSIONING, OBJECT_LOCK, RETENTION, LEGAL_HOLD, LIFECYCLE, NOTIFICATION, KINDS };
 static uint64_t taken[KINDS];
 
 /* clang-format off */
@@ -38,6 +39,13 @@ static const char *const seeds[KINDS] = {
              E (ObjectSizeGreaterThan, "0") E (ObjectSizeLessThan, "100")))
           E (Expiration, E (Days, "10") E (ExpiredObjectDeleteMarker, "false"))
           E (NoncurrentVersionExpiration, E (NoncurrentDays, "2") E (NewerNoncurrentVersions, "3")))),
+    E (NotificationConfiguration,
+       E (QueueConfiguration, E (Event, "s3:ObjectCreated:*") E (Event, "s3:ObjectAccessed:*")
+          E (Queue, "arn:minio:sqs::_:webhook"))
+       E (QueueConfiguration, E (Id, "a&amp;b") E (Event, "s3:ObjectRemoved:Delete")
+          E (Filter, E (S3Key, E (FilterRule, E (Name, "prefix") E (Value, "a/"))
+             E (FilterRule, E (Value, "*.jpg") E (Name, "Suffix"))))
+          E (Queue, "arn:minio:sqs:eu:app:webhook"))),
 };
 /* clang-format on */
 
@@ -59,6 +67,8 @@ static char *rewrite (int kind, const char *text, size_t len)
         xml = replies_legal_hold (&lock);
     if (kind == LIFECYCLE && !documents_read_lifecycle (text, len, &bucket, &err))
         xml = replies_lifecycle (&bucket);
+    if (kind == NOTIFICATION && !notification_read (text, len, &bucket, &err))
+        xml = replies_notification (&bucket);
     assert (!xml == (*err.text != 0) && bucket.n_rules <= DFS_RULES_MAX);
     dfs_bucket_clear (&bucket);
     return xml ? xml_finish (&xml, &len) : NULL;
@@ -85,7 +95,8 @@ static size_t element_length (const char *text)
 {
     char end_tag[64];
 
-    snprintf (end_tag, sizeof end_tag, "</%.*s>", (int)strcspn (text + 1, ">"), text + 1);
+    snprintf (end_tag, sizeof end_tag, "</%.*s>", (int)strcspn (text + 1, ">"),
+              text + 1);
     const char *end = *text == '<' ? strstr (text, end_tag) : NULL;
     return end ? (size_t)(end - text) + strlen (end_tag) : 0;
 }
@@ -128,8 +139,9 @@ int main (int argc, char **argv)
     for (long i = 0; i < rounds; i++) {
         const size_t len = good_input (data, &rng);
         for (uint64_t n = rng_below (&rng, 3); n > 0; n--)
-            data[rng_below (&rng, len)] =
-                rng_below (&rng, 2) ? (uint8_t)rng_next (&rng) : data[rng_below (&rng, len)];
+            data[rng_below (&rng, len)] = rng_below (&rng, 2)
+                                              ? (uint8_t)rng_next (&rng)
+                                              : data[rng_below (&rng, len)];
         LLVMFuzzerTestOneInput (data, len);
     }
     printf ("1..1\n");

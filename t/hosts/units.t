@@ -42,6 +42,22 @@ test_expect_success 'the gateway sees only its own secret key, and no data' '
     test_must_fail ws dfs-cluster export office exported w1 2>err && grep "must not have" err
 '
 
+test_expect_success 'a webhook and its token reach the sandbox of the gateway without a restart' '
+    cp "$srcdir/t/s3/receiver.py" shared &&
+    root_on store1 systemd-run python3 /shared/receiver.py /shared/events 8080 && pid=$(property dfs-gateway@g1 MainPID) &&
+    printf "webhooks\n    app\n        url = http://127.0.0.1:8080/\n        token-file = keys/token\n" >shared/section &&
+    ws "cat /shared/section >>office/cluster.cfg" && dfs-client mkdir /events && dfs-client key add --s3 --manage --json events >key &&
+    echo "<NotificationConfiguration><QueueConfiguration><Event>s3:ObjectCreated:*</Event>
+        <Queue>arn:minio:sqs::app:webhook</Queue></QueueConfiguration></NotificationConfiguration>" >shared/rule &&
+    for token in first second; do
+        ws "(umask 077 && echo $token >office/keys/token) && dfs-cluster apply office" &&
+        on store1 curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u "$(json id key):$(json secret key)" -T /shared/rule \
+            -H x-amz-content-sha256:UNSIGNED-PAYLOAD "http://127.0.0.1:9080/events?notification=" &&
+        dfs-client put /etc/hostname /events/$token && wait_until 30 grep "Bearer $token" shared/events || return 1
+    done &&
+    test "$(property dfs-gateway@g1 MainPID)" = "$pid" && root_on store2 test ! -e /var/lib/dfs/keys/token
+'
+
 test_expect_success 'the mirroring daemon works under its unit' '
     ws "dfs-cluster init annex --host workstation --workers 1 --replicas 1 && dfs-cluster apply annex &&
         dfs-client --config annex/cluster.cfg mkdir /docs && echo mirrored | dfs-client --config annex/cluster.cfg put - /docs/file &&

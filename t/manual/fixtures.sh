@@ -42,6 +42,15 @@ old_minio () {
         mc cp --quiet cat.jpg old/photos && mc anonymous set download old/photos
 }
 
+# event_receiver: records the requests to port 8080 in ./received. mc knows the gateway as "dfs".
+event_receiver () {
+    python3 "$srcdir/t/s3/receiver.py" received 8080 >receiver.log 2>&1 &
+    PATH=$srcdir/build-tools/minio/bin:$PATH
+    MC_HOST_dfs=$(dfs-client key add --s3 --manage --json events | python3 -c 'import json, sys
+key = json.load(sys.stdin)
+print(key["endpoint"].replace("//", "//{id}:{secret}@".format(**key)))') && export MC_HOST_dfs MC_UPDATE=off
+}
+
 # start_nginx: runs nginx with the server block on standard input.
 start_nginx () {
     mkdir nginx && {

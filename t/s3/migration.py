@@ -98,7 +98,7 @@ def case_extensions_are_refused_by_name(s3, bucket):
     for method, header in ("PUT", "x-amz-meta-snowball-auto-extract"), ("DELETE", "x-minio-force-delete"), ("GET", "x-minio-extract"):
         status, _, body = signed(s3, method, f"{bucket}/k", headers={header: "true"})
         assert status == 501 and header.encode() in body
-    assert b"event notifications" in signed(s3, "GET", f"{bucket}?events=b&events=a")[2]
+    assert b"does not report the event" in signed(s3, "GET", f"{bucket}?events=b&events=a")[2]
     assert read(s3, bucket, "k") == b"old"
 
 

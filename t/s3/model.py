@@ -99,7 +99,7 @@ def main():
     model = s3.meta.service_model
     rows = [line.split("|") for line in open(MANUAL, encoding="utf-8") if re.match(r"\| `[A-Z]", line)]
     listed = {name for row in rows for name in re.findall(r"`(\w+)`", row[1])}
-    listed |= {"GetBucketLifecycle", "PutBucketLifecycle", "GetBucketNotification"}  # older names for the same requests
+    listed |= {"GetBucketLifecycle", "PutBucketLifecycle", "GetBucketNotification", "PutBucketNotification"}  # older names
     assert listed - set(model.operation_names) == {"PostObject"}, listed - set(model.operation_names)
     assert "RenameObject" in model.operation_names
     names = prepare()

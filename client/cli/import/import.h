@@ -46,6 +46,7 @@ enum import_field {
     FIELD_RETENTION,
     FIELD_HOLD,
     FIELD_UNRECORDED, /* 1 while versions from release 0.4.0 may lack their records */
+    FIELD_EVENTS,
     IMPORT_FIELDS
 };
 
@@ -254,6 +255,7 @@ void import_policy_end (import_bucket_t *bucket);
 bool import_settings_begin (import_bucket_t *bucket);
 /* Copies the other settings. */
 void import_settings_end (import_bucket_t *bucket);
+void import_events_end (import_bucket_t *bucket);
 
 /* --- admission.c; the thread that owns the key --- */
 

@@ -203,8 +203,6 @@ static void report_unsupported (import_bucket_t *self)
     } settings[] = {
         {"logging", "BucketLoggingStatus/", "the access logging",
          "dfs does not implement it"},
-        {"notification", "NotificationConfiguration/", "the event notifications",
-         "dfs does not implement them"},
         {"replication", "ReplicationConfiguration/", "the replication rules",
          "use 'dfs-client mirror create' instead"},
         {"website", "WebsiteConfiguration/", "the website",
@@ -237,5 +235,6 @@ void import_settings_end (import_bucket_t *self)
         copy_xattr (self, FIELD_CORS, "cors", CORS_XATTR, cors_from_document, &err),
         "the CORS rules", &err);
     import_policy_end (self);
+    import_events_end (self);
     report_unsupported (self);
 }

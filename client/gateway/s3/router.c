@@ -142,7 +142,7 @@ static const failure_t *serve (s3_t *s3)
     const failure_t *bad_name = read_names (s3);
     if (!by_host && minio_is_probe (s3))
         return minio_probe (s3);
-    if (!s3->key && s3_query (s3, "events")) /* it would pass for a listing */
+    if (!s3->bucket && s3_query (s3, "events")) /* it would pass for a listing */
         return route_refuse (s3, "events");
     if (strcmp (s3->head->method, "OPTIONS") == 0)
         return bad_name ? bad_name : cors_preflight (s3);

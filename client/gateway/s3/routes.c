@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/gateway/s3/buckets/operations.h"
+#include "client/gateway/s3/events/events.h"
 #include "client/gateway/s3/multipart/operations.h"
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/storage/acl.h"
@@ -91,6 +92,7 @@ static const route_t routes[] = {
      .parameters = LISTING "max-keys key-marker version-id-marker", .headers = OPTIONAL},
     {"ListMultipartUploads", "GET", BUCKET, s3_list_uploads, .query = "uploads",
      .parameters = LISTING "max-uploads key-marker upload-id-marker", .action = DFS_PUBLIC_LIST_UPLOADS},
+    {"ListenBucketNotification", "GET", BUCKET, s3_watch, .query = "events", .parameters = "prefix suffix ping"},
     {"GetBucketAcl", "GET", BUCKET, s3_get_acl, .query = "acl"},
     {"GetBucketCors", "GET", BUCKET, s3_get_cors, .query = "cors"},
     {"GetBucketTagging", "GET", BUCKET, s3_get_tags, .query = "tagging"},
@@ -99,7 +101,7 @@ static const route_t routes[] = {
     {"GetBucketLifecycleConfiguration", "GET", BUCKET, s3_get_lifecycle, .query = "lifecycle"},
     {"GetBucketLocation", "GET", BUCKET, s3_get_setting, .query = "location", .action = DFS_PUBLIC_LOCATE},
     {"GetBucketLogging", "GET", BUCKET, s3_get_setting, .query = "logging"},
-    {"GetBucketNotificationConfiguration", "GET", BUCKET, s3_get_setting, .query = "notification"},
+    {"GetBucketNotificationConfiguration", "GET", BUCKET, s3_get_notification, .query = "notification"},
     {"GetBucketOwnershipControls", "GET", BUCKET, s3_get_setting, .query = "ownershipControls"},
     {"GetBucketPolicy", "GET", BUCKET, s3_get_policy, .query = "policy"},
     {"GetBucketPolicyStatus", "GET", BUCKET, s3_get_policy_status, .query = "policyStatus"},
@@ -118,6 +120,7 @@ static const route_t routes[] = {
     {"PutBucketEncryption", "PUT", BUCKET, s3_put_encryption, .query = "encryption"},
     {"PutBucketLifecycleConfiguration", "PUT", BUCKET, s3_put_lifecycle, .query = "lifecycle",
      .headers = "x-amz-transition-default-minimum-object-size"},
+    {"PutBucketNotificationConfiguration", "PUT", BUCKET, s3_put_notification, .query = "notification"},
     {"PutBucketPolicy", "PUT", BUCKET, s3_put_policy, .query = "policy"},
     {"PutBucketTagging", "PUT", BUCKET, s3_put_tags, .query = "tagging"},
     {"PutBucketVersioning", "PUT", BUCKET, s3_put_versioning, .query = "versioning"},
@@ -164,7 +167,7 @@ static bool is_listed (const char *list, const char *name)
 const failure_t *route_refuse (s3_t *s3, const char *name)
 {
     static const char *const features[][2] = {
-        {"notification events", "event notifications"},
+        {"events", "watching all buckets at once"},
         {"replication", "bucket replication"},
         {"website x-amz-website-", "static websites"},
         {"logging", "access logging"},

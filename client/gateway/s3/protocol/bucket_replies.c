@@ -4,6 +4,7 @@
 #include "client/gateway/s3/protocol/bucket_replies.h"
 
 #include "client/gateway/s3/protocol/bucket_documents.h"
+#include "client/gateway/s3/protocol/notification.h"
 
 static xml_t *begin (const char *root)
 {
@@ -130,5 +131,40 @@ xml_t *replies_legal_hold (const dfs_object_lock_t *lock)
     xml_t *xml = begin ("LegalHold");
 
     xml_text (xml, "Status", lock->legal_hold ? "ON" : "OFF");
+    return xml;
+}
+
+static void write_key_filter (xml_t *xml, const char *name, const char *value)
+{
+    if (!value || !*value)
+        return;
+    xml_open (xml, "FilterRule", NULL);
+    xml_text (xml, "Name", name);
+    xml_key (xml, "Value", value);
+    xml_close (xml, "FilterRule");
+}
+
+xml_t *replies_notification (const dfs_bucket_t *bucket)
+{
+    xml_t *xml = begin ("NotificationConfiguration");
+
+    for (size_t i = 0; i < bucket->n_notifications; i++) {
+        dfs_notification_t rule = bucket->notifications[i];
+
+        xml_open (xml, "QueueConfiguration", NULL);
+        xml_text (xml, "Id", rule.id ? rule.id : "");
+        if ((rule.prefix && *rule.prefix) || (rule.suffix && *rule.suffix)) {
+            XML_PUT (xml, "<Filter><S3Key>");
+            write_key_filter (xml, "prefix", rule.prefix);
+            write_key_filter (xml, "suffix", rule.suffix);
+            XML_PUT (xml, "</S3Key></Filter>");
+        }
+        for (const char *name; (name = notification_next_name (&rule.kinds));)
+            xml_text (xml, "Event", name);
+        XML_PUT (xml, "<Queue>arn:minio:sqs::");
+        xml_put_text (xml, rule.target);
+        XML_PUT (xml, ":webhook</Queue>");
+        xml_close (xml, "QueueConfiguration");
+    }
     return xml;
 }

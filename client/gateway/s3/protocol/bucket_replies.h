@@ -11,6 +11,7 @@ xml_t *replies_versioning (const dfs_bucket_t *bucket);
 /* BUCKET must have object lock. */
 xml_t *replies_object_lock (const dfs_bucket_t *bucket);
 xml_t *replies_lifecycle (const dfs_bucket_t *bucket);
+xml_t *replies_notification (const dfs_bucket_t *bucket);
 xml_t *replies_retention (const dfs_object_lock_t *lock);
 xml_t *replies_legal_hold (const dfs_object_lock_t *lock);
 

@@ -39,7 +39,7 @@ const failure_t *settings_store (s3_t *s3, const dfs_bucket_t *bucket, int field
         if (error_reason (&err) == REASON_RULES_PRIVATE)
             return s3_refuse (s3, &FAILURE_ACCESS_DENIED, "%s", err.text);
         return s3_refuse (s3, &FAILURE_ACCESS_DENIED,
-                          "Changing versioning, object lock or lifecycle rules needs "
+                          "Changing versioning, object lock or rules needs "
                           "the manage permission. Use a key from 'dfs-client key add "
                           "--s3 --manage'.");
     case DFS_ENOTDIR:

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements the operations on the versioning, object lock configuration and lifecycle
- * rules of a bucket. They run on the request's thread. */
+/* Implements the operations on the versioning, object lock configuration, lifecycle
+ * rules and notification rules of a bucket. They run on the request's thread. */
 #include <stdlib.h>
 
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/bucket_replies.h"
+#include "client/gateway/s3/protocol/notification.h"
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/storage/settings.h"
@@ -24,7 +25,9 @@ static const failure_t *get (s3_t *s3, enum dfs_bucket_fields field)
     if (!failure) {
         xml_t *xml = field == DFS_BUCKET_VERSIONING ? replies_versioning (&bucket)
                      : field == DFS_BUCKET_RULES    ? replies_lifecycle (&bucket)
-                                                    : replies_object_lock (&bucket);
+                     : field == DFS_BUCKET_NOTIFICATIONS
+                         ? replies_notification (&bucket)
+                         : replies_object_lock (&bucket);
         xml_reply (s3->request, 200, &xml);
     }
     dfs_bucket_clear (&bucket);
@@ -74,6 +77,16 @@ const failure_t *s3_get_object_lock (s3_t *s3)
 const failure_t *s3_put_object_lock (s3_t *s3)
 {
     return put (s3, DFS_BUCKET_OBJECT_LOCK, documents_read_object_lock);
+}
+
+const failure_t *s3_get_notification (s3_t *s3)
+{
+    return get (s3, DFS_BUCKET_NOTIFICATIONS);
+}
+
+const failure_t *s3_put_notification (s3_t *s3)
+{
+    return put (s3, DFS_BUCKET_NOTIFICATIONS, notification_read);
 }
 
 const failure_t *s3_get_lifecycle (s3_t *s3)

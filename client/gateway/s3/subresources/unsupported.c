@@ -21,7 +21,6 @@ static const setting_t settings[] = {
     {"accelerate", NULL, "AccelerateConfiguration", ""},
     {"location", NULL, "LocationConstraint", ""},
     {"logging", NULL, "BucketLoggingStatus", ""},
-    {"notification", NULL, "NotificationConfiguration", ""},
     {"ownershipControls", NULL, "OwnershipControls",
      "<Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule>"},
     {"publicAccessBlock", &FAILURE_NO_ACCESS_BLOCK, NULL, NULL},

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Delivers the queue of each webhook, with a thread and a libdfs handle for each.
+ *
+ * A thread posts an event only after the receiver has accepted the previous one, and
+ * acknowledges only accepted events. This alone ensures order and completeness. The
+ * lease on the queue keeps the other gateways from sending duplicates. */
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "client/gateway/s3/events/events.h"
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/thread/thread.h"
+#include "common/units.h"
+
+enum { TIMEOUT_MS = 4000, LEASE_MS = 5000, POLL_MS = 1000 };
+#define BATCH_DELAY (20 * MS) /* lets events accumulate between two reads */
+#define RETRY_MIN   (100 * MS)
+#define RETRY_MAX   (10 * SEC)
+
+typedef struct sender {
+    webhook_t webhook;
+    const char *name;
+    pthread_t thread;
+    dfs_t *dfs;
+    bool registered;
+    uint64_t accepted; /* the last accepted event; 0 once it is acknowledged */
+    uint64_t renew_at, retry_delay;
+    dfs_error_t interruption, logged;
+} sender_t;
+
+static struct {
+    const cluster_t *cluster;
+    const char *user;
+    sender_t senders[CLUSTER_WEBHOOKS];
+    size_t n;
+    sem_t started, wake;
+    atomic_bool stopping;
+} state;
+
+/* Acknowledges the accepted events, and extends the lease or ends it. */
+static int settle (sender_t *self, unsigned lease_ms, dfs_error_t *err)
+{
+    const uint64_t accepted = self->accepted;
+
+    self->accepted = 0;
+    if (accepted && dfs_events_acknowledge (self->dfs, self->name, accepted, err) < 0)
+        return err->code;
+    dfs_events_t *none =
+        dfs_events_read (self->dfs, self->name, UINT64_MAX, 0, lease_ms, err);
+    const int rc = none ? 0 : err->code;
+    dfs_events_destroy (&none);
+    self->renew_at = clock_mono () + SEC;
+    return rc;
+}
+
+static bool proceed (void *arg)
+{
+    sender_t *self = arg;
+
+    if (!self->interruption.code && clock_mono () >= self->renew_at)
+        settle (self, LEASE_MS, &self->interruption);
+    return !self->interruption.code && !state.stopping;
+}
+
+/* A directory that no gateway serves keeps its path, so it cannot pass for a bucket. */
+static const char *bucket_name (const char *path)
+{
+    const char *slash = strrchr (path, '/');
+
+    for (size_t i = 0; slash && i < state.cluster->n_gateways; i++) {
+        const char *root = state.cluster->gateways[i].gateway.s3_root;
+        const size_t len = (size_t)(slash - path);
+        if (strncmp (root, path, len) == 0 && !root[len + strspn (root + len, "/")])
+            return slash + 1;
+    }
+    return path;
+}
+
+static int deliver_batch (sender_t *self, dfs_error_t *err)
+{
+    dfs_events_t *batch =
+        dfs_events_read (self->dfs, self->name, self->accepted, POLL_MS, LEASE_MS, err);
+    int rc = 0;
+
+    if (!batch) {
+        self->registered &= err->code != DFS_ENOENT;
+        self->accepted = 0; /* the queue may be a new one, with other numbers */
+        return err->code;
+    }
+    self->interruption.code = 0;
+    if (batch->n == 0)
+        self->retry_delay = 0;
+    for (size_t i = 0; rc == 0 && i < batch->n && proceed (self); i++) {
+        const dfs_object_event_t *event = batch->items[i];
+        char *body = event_format (event, bucket_name (event->bucket), true);
+        if ((rc = webhook_post (&self->webhook, body, err)) == 0) {
+            self->accepted = event->sequence;
+            self->retry_delay = 0;
+        }
+        free (body);
+    }
+    if (self->interruption.code)
+        rc = fail_from (err, self->interruption.code, &self->interruption);
+    else if (rc < 0) /* another gateway may reach the receiver */
+        settle (self, 0, &self->interruption);
+    else if (batch->n == 0 && self->accepted)
+        rc = settle (self, LEASE_MS, err);
+    dfs_events_destroy (&batch);
+    return rc;
+}
+
+static int open_queue (sender_t *self, dfs_error_t *err)
+{
+    const dfs_options_t options = {
+        .config = state.cluster->path, .user = state.user, .timeout_ms = TIMEOUT_MS};
+
+    if (!self->dfs && !(self->dfs = dfs_open (&options, err)))
+        return err->code;
+    const int rc = dfs_events_register (self->dfs, self->name,
+                                        self->webhook.config->queue_limit, err);
+    self->registered = rc == 0;
+    return rc;
+}
+
+/* Logs a new kind of failure, and returns the delay before the next attempt. */
+static uint64_t back_off (sender_t *self, const dfs_error_t *err)
+{
+    char text[600];
+
+    if (!self->retry_delay || strcmp (err->text, self->logged.text) != 0)
+        log_warn ("webhook_failed", "name=%s err=%s", self->name,
+                  log_quote (text, sizeof text, err->text));
+    self->logged = *err;
+    self->retry_delay = MIN (2 * self->retry_delay + RETRY_MIN, RETRY_MAX);
+    return self->registered ? self->retry_delay : SEC;
+}
+
+static void *run (void *arg)
+{
+    sender_t *self = arg;
+    dfs_error_t err = {0};
+    int rc = open_queue (self, &err);
+
+    sem_post (&state.started);
+    while (!state.stopping &&
+           !thread_sem_wait (&state.wake, rc == 0            ? BATCH_DELAY
+                                          : rc == DFS_EINUSE ? POLL_MS * MS
+                                                             : back_off (self, &err)))
+        rc = self->registered ? deliver_batch (self, &err) : open_queue (self, &err);
+    if (rc == 0)
+        settle (self, 0, &err);
+    webhook_close (&self->webhook);
+    dfs_close (&self->dfs);
+    return NULL;
+}
+
+int delivery_start (const cluster_t *cluster, const char *user, dfs_error_t *err)
+{
+    state.cluster = cluster;
+    state.user = user;
+    state.stopping = false;
+    sem_init (&state.started, 0, 0);
+    sem_init (&state.wake, 0, 0);
+    for (; state.n < cluster->n_webhooks; state.n++) {
+        const cluster_webhook_t *config = &cluster->webhooks[state.n];
+        sender_t *self = &state.senders[state.n];
+        *self =
+            (sender_t){.webhook = {config, proceed, self, NULL}, .name = config->name};
+        if (thread_start (&self->thread, 0, run, self) != 0) {
+            delivery_stop ();
+            return fail (err, DFS_ESYS, "cannot start a thread");
+        }
+    }
+    for (size_t i = 0; i < state.n; i++)
+        thread_sem_wait (&state.started, UINT64_MAX);
+    return 0;
+}
+
+void delivery_stop (void)
+{
+    state.stopping = true;
+    for (size_t i = 0; i < state.n; i++)
+        sem_post (&state.wake);
+    while (state.n > 0)
+        pthread_join (state.senders[--state.n].thread, NULL);
+}
