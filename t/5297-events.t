@@ -160,10 +160,13 @@ test_expect_success 'mc watch needs no rule, shows only permitted keys, and ends
     (s3_key elsewhere --dir /files && test "$(s3_status "$watch")" = 403) && test "$(s3_status "$s3/missing?${watch#*\?}")" = 404
 '
 
-test_expect_success 'watches are limited, and end when the gateway stops' '
-    { s3_curl -N --parallel --parallel-immediate --parallel-max 65 "$watch&ping=[1-65]" >many 2>many.err & } && many=$! &&
-    wait_until 30 grep -q SlowDown many && put watched/served && cluster_down c && ! wait $many &&
-    cat many.err && test "$(grep -c "curl: " many.err)" = 1
+test_expect_success 'watches are limited, and end cleanly when the gateway stops' '
+    {
+        s3_curl -N --no-progress-meter --parallel --parallel-immediate --parallel-max 65 \
+            -w "%{stderr}%{http_code} %{exitcode}\n" "$watch&ping=[1-65]" >many 2>many.err &
+    } && many=$! &&
+    wait_until 30 grep -q SlowDown many && put watched/served && dfs-cluster stop c g1 && ! wait $many &&
+    grep -q "^200 0" many.err && cluster_down c
 '
 for pid in ${receivers-}; do end_job "$pid"; done
 

@@ -42,7 +42,8 @@ void import_events_end (import_bucket_t *self)
                                   fingerprint (&source), fingerprint (&self->dest),
                                   &err);
     for (size_t i = 0; rc == VERDICT_REPLACE && i < source.n_notifications; i++)
-        if (dfs_events_check_target (self->import->dfs, source.notifications[i].target, &err) < 0)
+        if (dfs_events_check_target (self->import->dfs, source.notifications[i].target,
+                                     &err) < 0)
             rc = err.code;
     if (rc == VERDICT_REPLACE && !self->import->args->dry_run &&
         dfs_bucket_set (self->import->dfs, self->path, &source,

@@ -31,7 +31,7 @@ int delivery_start (const cluster_t *cluster, const char *user, dfs_error_t *err
 void delivery_stop (void);
 
 s3_operation_f s3_watch;
-/* Makes all watches end, because the gateway stops. */
+/* Ends all watches before the gateway stops, so that their clients connect again. */
 void watch_end_all (void);
 
 #endif

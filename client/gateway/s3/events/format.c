@@ -90,8 +90,9 @@ char *event_format (const dfs_object_event_t *event, const char *bucket, bool we
         add_content (object, event);
     if (*event->version_id)
         json_object_set_new (object, "versionId", text_value (event->version_id));
-    json_object_set_new (object, "sequencer",
-                         json_sprintf ("%016" PRIX64, SEQUENCER_BASE + event->sequence));
+    json_object_set_new (
+        object, "sequencer",
+        json_sprintf ("%016" PRIX64, SEQUENCER_BASE + event->sequence));
     bucket = json_string_value (bucket_name);
     /* clang-format off */
     json_t *message = json_pack (

@@ -2,6 +2,7 @@
 /* Implements MinIO's ListenBucketNotification, on the request's thread. The brokers
  * check the caller's permissions for each batch. A watch holds one batch at a time, so
  * a slow client loses events instead of using memory. */
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +13,7 @@
 #include "common/log.h"
 
 /* Watches leave two thirds of the request slots to other operations. */
-enum { WATCHES_MAX = 64, POLL_MS = 1000 };
+enum { WATCHES_MAX = 64, POLL_MS = 1000, STEP_MS = 100 };
 
 static atomic_uint watches;
 static atomic_bool ending;
@@ -20,6 +21,11 @@ static atomic_bool ending;
 void watch_end_all (void)
 {
     ending = true;
+    /* The last step lets the server send the ends of the replies. */
+    for (int ms = 0, left = (int)watches; left > 0 && ms < 3 * POLL_MS; ms += STEP_MS) {
+        left = (int)watches;
+        poll (NULL, 0, STEP_MS);
+    }
 }
 
 static const failure_t *read_filter (s3_t *s3, dfs_notification_t *filter)

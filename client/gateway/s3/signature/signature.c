@@ -241,7 +241,7 @@ static int by_name (const void *a, const void *b)
     return order ? order : strcmp (x->value, y->value);
 }
 
-static void write_query (FILE *file, const head_t *head)
+static void write_query (FILE *file, const head_t *head, bool sort)
 {
     field_t *fields;
     int n = url_parse_query (head->query, FIELDS_MAX, true, &fields);
@@ -255,7 +255,8 @@ static void write_query (FILE *file, const head_t *head)
         free (fields[i].value);
         fields[i] = (field_t){name, value};
     }
-    qsort (fields, (size_t)n, sizeof *fields, by_name);
+    if (sort)
+        qsort (fields, (size_t)n, sizeof *fields, by_name);
     for (int i = 0; i < n; i++)
         if (strcmp (fields[i].name, "X-Amz-Signature") != 0) {
             fprintf (file, "%s%s=%s", before, fields[i].name, fields[i].value);
@@ -312,7 +313,7 @@ static void write_headers (FILE *file, const head_t *head, const char *names)
 }
 
 static void hash_request (const head_t *head, const signature_claim_t *claim,
-                          const char *path, char out[SIGNATURE_HEX])
+                          const char *path, bool sort, char out[SIGNATURE_HEX])
 {
     const char *content = head_field (head, "x-amz-content-sha256");
     /* curl before 8.0 omits the header and signs the hash of an empty body. */
@@ -324,7 +325,7 @@ static void hash_request (const head_t *head, const signature_claim_t *claim,
     FILE *file = open_memstream (&text, &len);
     assert (file);
     fprintf (file, "%s\n%s\n", head->method, path);
-    write_query (file, head);
+    write_query (file, head, sort);
     fputc ('\n', file);
     write_headers (file, head, claim->headers);
     fprintf (file, "\n%s\n%s", claim->headers, content);
@@ -380,11 +381,11 @@ static char *canonical_path (const head_t *head)
 }
 
 static void sign_path (const head_t *head, const signature_claim_t *claim,
-                       const char *path, const signature_chain_t *chain,
+                       const char *path, bool sort, const signature_chain_t *chain,
                        char out[SIGNATURE_HEX])
 {
     char hash[SIGNATURE_HEX];
-    hash_request (head, claim, path, hash);
+    hash_request (head, claim, path, sort, hash);
     compute_signature (chain, "", hash, out);
 }
 
@@ -392,12 +393,15 @@ bool signature_check (const head_t *head, const signature_claim_t *claim,
                       const char *secret, signature_chain_t *chain)
 {
     begin_chain (claim, secret, chain);
-    sign_path (head, claim, head->path, chain, chain->last);
+    sign_path (head, claim, head->path, true, chain, chain->last);
+    /* MinIO's clients sign the values of a repeated parameter in the order sent. */
+    if (!equal (chain->last, claim->signature) && strstr (head->query, "&events="))
+        sign_path (head, claim, head->path, false, chain, chain->last);
     if (equal (chain->last, claim->signature))
         return true;
     char *canonical = canonical_path (head);
     if (canonical)
-        sign_path (head, claim, canonical, chain, chain->last);
+        sign_path (head, claim, canonical, true, chain, chain->last);
     free (canonical);
     return equal (chain->last, claim->signature);
 }
