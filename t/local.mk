@@ -103,6 +103,10 @@ t_lib_planted_broker_SOURCES = t/faults/planted_broker.c $(broker_dfs_broker_SOU
 t_lib_planted_broker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=driver_held,--wrap=tentative_read,--wrap=lookup_settle
 t_lib_planted_broker_LDADD = $(broker_dfs_broker_LDADD)
 
+check_PROGRAMS += t/lib/events
+t_lib_events_SOURCES = t/lib/events.c
+t_lib_events_LDADD = $(t_lib_rotate_crash_LDADD)
+
 check_PROGRAMS += t/lib/report_backup
 t_lib_report_backup_SOURCES = t/health/report_backup.c
 t_lib_report_backup_LDADD = $(t_lib_rotate_crash_LDADD)

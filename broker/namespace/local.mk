@@ -130,6 +130,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/lifecycle/expiry.c broker/namespace/lifecycle/expiry.h \
 	broker/namespace/lifecycle/expiry_scan.c broker/namespace/lifecycle/expiry_upload.c \
 	broker/namespace/records/expiry_table.c broker/namespace/records/expiry_table.h \
+	broker/namespace/fsck/fsck_events.c \
 	broker/namespace/fsck/fsck_expiry.c \
 	broker/namespace/ops/make.c \
 	broker/namespace/ops/move_check.c \

@@ -8,8 +8,8 @@ static const tool_verb_t bucket_commands[] = {
      .args = "PATH",
      .help = "show the settings of a bucket",
      .run = verb_bucket_show,
-     .description = "Show the versioning, the object lock and the lifecycle rules of "
-                    "the bucket that is or contains PATH.",
+     .description = "Show the versioning, the object lock, the lifecycle rules and the "
+                    "notification rules of the bucket that is or contains PATH.",
      .examples = "dfs-client bucket show /backups\n"},
     {.name = "set",
      .args = "PATH",

@@ -177,6 +177,28 @@ static json_t *rule_json (const dfs_rule_t *rule)
         optional_number (rule->abort_upload_days));
 }
 
+const char *const event_kind_names[] = {"put",    "post",   "copy", "multipart",
+                                        "delete", "marker", NULL};
+
+static json_t *notifications_json (const dfs_bucket_t *settings)
+{
+    json_t *all = json_array ();
+
+    for (size_t i = 0; i < settings->n_notifications; i++) {
+        const dfs_notification_t *rule = &settings->notifications[i];
+        json_t *events = json_array ();
+
+        for (int bit = 0; event_kind_names[bit]; bit++)
+            if (rule->kinds >> bit & 1)
+                json_array_append_new (events, json_string (event_kind_names[bit]));
+        json_array_append_new (
+            all, json_pack ("{s:o, s:o, s:o, s:o, s:o}", "id", out_text (rule->id),
+                            "target", out_text (rule->target), "events", events, "prefix",
+                            out_text (rule->prefix), "suffix", out_text (rule->suffix)));
+    }
+    return all;
+}
+
 json_t *bucket_json (const bucket_path_t *at)
 {
     const dfs_bucket_t *settings = &at->settings;
@@ -190,11 +212,11 @@ json_t *bucket_json (const bucket_path_t *at)
                                optional_number (settings->default_days), "years",
                                optional_number (settings->default_years));
     return json_pack (
-        "{s:o, s:s, s:b, s:o?, s:o, s:b, s:o, s:o}", "path", out_text (at->bucket),
+        "{s:o, s:s, s:b, s:o?, s:o, s:b, s:o, s:o, s:o}", "path", out_text (at->bucket),
         "versioning", versioning_names[settings->versioning], "object_lock",
         settings->object_lock, "default_retention", retention, "rules", rules,
         "labeling", settings->labeling, "versions", out_number (at->usage.versions),
-        "version_bytes", out_number (at->usage.version_bytes));
+        "version_bytes", out_number (at->usage.version_bytes), "notifications", notifications_json (settings));
 }
 
 json_t *bucket_lock_json (const dfs_object_lock_t *lock)

@@ -47,6 +47,8 @@ char *bucket_version_name (const char *path, const char *id);
 
 /* The names of the values of enum dfs_versioning and enum dfs_retention_mode. */
 extern const char *const versioning_names[], *const retention_mode_names[];
+/* The names of the bits of enum dfs_object_event_kind, followed by NULL. */
+extern const char *const event_kind_names[];
 /* The caller owns the results. */
 json_t *bucket_json (const bucket_path_t *at);
 json_t *bucket_lock_json (const dfs_object_lock_t *lock);

@@ -94,3 +94,11 @@ primary () {
 take_over () {
     dfs-cluster stop c b1 && away dfs-client admin tree take --lost /secret && dfs-cluster start c b1 && wait_until 30 mirror_is late
 }
+
+# webhook LIMIT: gives /events a rule for the queue "app", which no gateway reads.
+webhook () {
+    cluster && dfs-client mkdir /events && events register app "$1" && events rule /events app
+}
+events () {
+    "$builddir/t/lib/events" "$@"
+}

@@ -162,6 +162,8 @@ row KEY_ROTATION_UNFINISHED 'cluster --encrypt' '! "$builddir/t/lib/rotate_crash
 # Gateways, certificates and mirrors.
 subject services
 
+row EVENTS_STALLED 'webhook 0' 'dfs-client cp /file /events/a' 'printed remove' object=app
+row EVENTS_DROPPED 'webhook 1' 'dfs-client cp /file /events/a && dfs-client rm /events/a' 'events take app 1' object=app
 row GATEWAY_DOWN 'cluster --gateways 2' 'dfs-cluster kill c g2' 'printed start' object=g2
 row GATEWAY_DOWN.hung 'shared_gateways --security none && observer=admin' \
     'dfs-cluster kill c g2 STOP' 'dfs-cluster kill c g2 CONT' object=g2 manual

@@ -85,6 +85,10 @@ void event_reads_done (links_t *links, job_t *job)
     const Dfs__EventsReply *reply = job->answer.events_reply;
     Dfs__Events *request = job->env->events;
 
+    if (!links->leads) {
+        reply_error (links, job, reply_not_leader (links, job), job->err.text);
+        return;
+    }
     if (!links->event_reads) {
         links->event_reads = memory_zalloc (sizeof *links->event_reads);
         links->event_reads->leases = map_new (0);

@@ -150,6 +150,8 @@ static int run (fsck_t *f)
     if (rc == 0)
         rc = fsck_expiry (f);
     if (rc == 0)
+        rc = fsck_events (f);
+    if (rc == 0)
         check_counters (f);
     return rc;
 }

@@ -35,7 +35,7 @@ typedef struct fsck {
     uint64_t last_moment;
     uint64_t counted_refs;
     uint64_t counted_slots; /* of inline contents */
-    uint64_t counted_aliases;
+    uint64_t counted_aliases, counted_events;
     uint64_t found_free;   /* chunks without references */
     uint64_t counted_free; /* rows of free and condemned */
     struct dirs *stack;
@@ -64,5 +64,7 @@ int fsck_buckets (fsck_t *f);
 int fsck_versions (fsck_t *f);
 /* The tables `locked` and `expiry` agree with the inodes. */
 int fsck_expiry (fsck_t *f);
+/* Checks that each event queue has exactly its events. */
+int fsck_events (fsck_t *f);
 
 #endif

@@ -101,7 +101,7 @@ static int may_list (event_page_t *self, const watched_event_t *row, const place
 {
     view_t *now = &self->ns->view, latest = *now;
     Dfs__RecInode *rec;
-    int rc = decide (self, now, at, ACCESS_READ_IN);
+    int rc = at->parent ? decide (self, now, at, ACCESS_READ_IN) : 1;
 
     if (rc <= 0 || at->parent == row->dir)
         return rc;
@@ -118,7 +118,7 @@ static int add_watched (event_page_t *self, const watched_event_t *row)
 {
     namespace_t *ns = self->ns;
     const version_key_t key = {{.dir = row->top}, row->path, strlen (row->path)};
-    place_t at = {.parent = row->dir};
+    place_t at = {0}; /* a gap may have no key */
 
     arena_reset (ns->scratch);
     int rc =

@@ -104,7 +104,7 @@ static int distribute (op_t *op, arena_t *arena, const version_change_t *change,
         if (where->top == ROOT_INODE)
             break;
         if (rc >= 0)
-            rc = inode_to_parent (op->view, arena, INODE_LATEST, &where->top, err);
+            rc = inode_to_parent (op->view, arena, INODE_READ, &where->top, err);
         arena_rewind (arena, mark);
     }
     if (rc < 0 || !queued || mirrored ||

@@ -156,6 +156,19 @@ static void print_rule (const dfs_rule_t *rule)
     printf ("\n");
 }
 
+static void print_notification (const dfs_notification_t *rule)
+{
+    print_text ("  webhook      ", rule->target);
+    for (int bit = 0, n = 0; event_kind_names[bit]; bit++)
+        if (rule->kinds >> bit & 1)
+            print_text (n++ ? ", " : ": ", event_kind_names[bit]);
+    if (*rule->prefix)
+        print_text ("; prefix ", rule->prefix);
+    if (*rule->suffix)
+        print_text ("; suffix ", rule->suffix);
+    printf ("\n");
+}
+
 static void print_bucket (const bucket_path_t *at)
 {
     const dfs_bucket_t *settings = &at->settings;
@@ -176,6 +189,8 @@ static void print_bucket (const bucket_path_t *at)
                 units_format_size (size, sizeof size, at->usage.version_bytes));
     for (size_t i = 0; i < settings->n_rules; i++)
         print_rule (&settings->rules[i]);
+    for (size_t i = 0; i < settings->n_notifications; i++)
+        print_notification (&settings->notifications[i]);
     if (settings->labeling)
         printf ("  The brokers are still applying the settings to existing files.\n");
 }

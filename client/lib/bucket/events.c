@@ -77,6 +77,8 @@ dfs_events_t *dfs_events_read (dfs_t *dfs, const char *target, uint64_t after,
 
     request.target = (char *)(uintptr_t)text_of (target);
     message_tell (&request, lease_ms, lease_ms);
+    if (lease_ms > 0 && at_check (dfs, NULL) == 0)
+        client_hold (dfs); /* the lease belongs to the session */
     return query (dfs, &request, after, wait_ms, err);
 }
 

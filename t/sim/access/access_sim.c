@@ -76,6 +76,7 @@ static void assert_coverage (const tally_t *tally)
                    tally->carried[true], tally->lock_queries[true], tally->tentative);
     assert_true (tally->carried[false] && tally->carried[true] && tally->tentative &&
                  tally->lock_queries[false] && tally->lock_queries[true]);
+    assert_true (tally->events[false] && tally->events[true]);
     if (!covered)
         fail_msg ("an operation never succeeded: improve its row in draw.c");
 }

@@ -196,11 +196,12 @@ static void run_leader (world_t *w)
     }
 }
 
-static void check (world_t *w, const step_t *step)
+static void check (world_t *w, const step_t *step, uint64_t watched)
 {
     const state_t *before = w->now;
 
     observe (w);
+    watch_check (w, watched);
     principles_check (w, before, step);
     probe (w, before);
 }
@@ -214,11 +215,12 @@ int world_apply (world_t *w, unsigned actor, void *body)
         check_op (op, true, NULL) < 0)
         return DFS_EINVAL;
     arena_reset (w->fx.arena);
+    const uint64_t watched = w->now ? watch_begin (w) : 0;
     append (w, actor, op);
     const step_t *step = &w->steps[w->index];
     run_leader (w);
     if (w->now && step->code == 0)
-        check (w, step);
+        check (w, step, watched);
     if (members)
         script_print (w, step, members);
     return step->code;
@@ -226,7 +228,7 @@ int world_apply (world_t *w, unsigned actor, void *body)
 
 void world_begin (world_t *w)
 {
-    check (w, &w->steps[w->index]);
+    check (w, &w->steps[w->index], 0);
     if (w->script)
         script_print (w, &w->steps[w->index], "\"op\": \"ready\"");
 }

@@ -26,6 +26,7 @@ typedef struct tally {
     uint64_t refused[ROWS_MAX], succeeded[ROWS_MAX]; /* by row of `operations` */
     uint64_t probes[2], reports, gains;              /* probes: denied and allowed */
     uint64_t carried[2], lock_queries[2];            /* likewise */
+    uint64_t events[2];                              /* likewise */
     uint64_t tentative; /* lookups that had to wait for a commit */
 } tally_t;
 
@@ -96,6 +97,9 @@ void principles_check (world_t *w, const state_t *before, const step_t *step);
 void probe (world_t *w, const state_t *before);
 /* Checks one S3 request for each of the KEYS (policies.c). */
 void check_policies (world_t *w, set_t keys);
+/* watches.c: Starts a watch, and checks who gets its events behind AFTER. */
+uint64_t watch_begin (world_t *w);
+void watch_check (world_t *w, uint64_t after);
 
 /* --- sequences.c --- */
 

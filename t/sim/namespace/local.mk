@@ -37,3 +37,11 @@ t_sim_namespace_version_sim_SOURCES = t/sim/namespace/version_sim.c \
 	t/unit/broker/namespace/ns_versioning.c t/unit/broker/namespace/ns_versioning.h \
 	$(ns_fixture)
 t_sim_namespace_version_sim_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/sim/namespace/event_sim
+t_sim_namespace_event_sim_SOURCES = t/sim/namespace/event_sim.c \
+	t/unit/broker/namespace/ns_versioning.c t/unit/broker/namespace/ns_rollback.c \
+	t/unit/broker/namespace/ns_users.c $(ns_fixture)
+t_sim_namespace_event_sim_LDADD = $(ns_libs)
+t_sim_namespace_event_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=version_event \
+	-Wl,--wrap=version_event_draft
