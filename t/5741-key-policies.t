@@ -103,7 +103,7 @@ test_expect_success 'a policy for all buckets warns, and stays within the permis
 test_expect_success 'an import needs an administrator, imported buckets and a complete export' '
     write_export GetObject "odd/*" && iam 3 && grep "import the buckets first" out && imports 0 "$mock/odd" &&
     iam 5 --user s3-user && grep administrator out && rm export/groups.json && iam 3 && grep groups.json out &&
-    put_json users "{\"secret-1" && iam 1 && grep users.json out
+    put_json users "{\"secret-1" && iam 2 && grep users.json out
 '
 
 test_expect_success 'a dry run predicts the import, which skips inactive accounts' '

@@ -36,7 +36,7 @@ test_expect_success 'an export is audited, and names a key whose directory was r
     dfs-client key add script && dfs-client key add --mount server && dfs-client admin user disable ben &&
     dfs-client rmdir /team/gone && dfs-client mkdir /team/gone && wait_until 60 signs brief "secret of brief" 403 &&
     "$credentials" export >all.json 2>err && grep "key gone of admin: its directory" err && test "$(wc -l <err)" = 1 &&
-    receipt=$(audited "exported all") && test "$("$credentials" "$receipt")" = 6
+    receipt=$(audited "exported all") && test "$("$credentials" "$receipt")" = 7
 '
 
 test_expect_success 'no user, key, mount, gateway or web session can export or import' '

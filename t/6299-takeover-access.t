@@ -68,7 +68,7 @@ test_expect_success 'after the loss of the primary, only the current members of 
     away dfs-client admin group remove temps anna && away dfs-client admin group add temps ben && settle &&
     away dfs-client mv /docs /stuck && away dfs-client key remove revoked && wait_until 60 forgot revoked &&
     end_job $link && away dfs-client mv /stuck /docs && cluster_down away &&
-    dfs-client mirror promote --lost /docs >out 2>err && cat out err && grep "4 access keys" out && grep "key script not copied" err &&
+    dfs-client mirror promote --lost /docs >out 2>err && cat out err && grep "5 access keys" out && grep "key script not copied" err &&
     grep "everyone had read.*means other users" err && test_expect_code 5 dfs-client --user anna ls /docs/modes &&
     test "$(readers /docs/hr)" = anna@away && test "$(readers /docs/old)" = carl@away && test_expect_code 5 dfs-client --user anna cat /docs/hr/f
 '

@@ -55,7 +55,7 @@ POLICIES = {
     "upload": [allow("PutObject", "one/home/* two/home/*")],
     "all": [allow("*", "one one/*")],
     "home": [allow("*", "one/${aws:username}/* two/home/*"), allow("ListBucket", "one", StringLike=["${aws:username}/*"])],
-    "exact": [allow("GetObject", "one/home/x"), allow("DeleteObject", "two/ho*"), allow("ListBucket", "two", StringEquals=["", "home/"])],
+    "exact": [allow("GetObject", "one/home/x"), allow("DeleteObject", "two/ho* one/home/x"), allow("ListBucket", "two", StringEquals=["", "home/"])],
 }
 SERVICES = {"inherits": ("exact", None), "narrows": ("usual", [allow("Get* List*", "one one/home/*")]),
             "of-root": (ROOT, [allow("GetObject", "two/*")])}

@@ -24,6 +24,7 @@ static const struct {
     {"dfs-client", "analyze", "files", "f"},
     {"dfs-client", "df", "help", "h"},
     {"dfs-client", "du", "help", "h"},
+    {"dfs-client", "import", "region", "r"},
     {"dfs-client", "key", "dir", "d"},
     {"dfs-client", "key", "invite", "i"},
     {"dfs-client", "key", "mount", "m"},
