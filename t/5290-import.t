@@ -5,12 +5,6 @@ test_description="dfs-client import copies buckets from MinIO, and names what it
 . "$srcdir/t/lib/import.sh"
 . "$srcdir/t/lib/releases.sh"
 
-PATH=$PATH:$srcdir/build-tools/minio/bin
-
-minio_is_ready () {
-    old=$(sed -n "s|^.*API: *\(http://127.0.0.1:[1-9][0-9]*\).*|\1|p" minio.log) && test -n "$old" &&
-        curl -fs "$old/minio/health/cluster"
-}
 # at_source RESOURCE VALUE…: sets settings of the mock, as import_source.py describes.
 at_source () {
     while test $# -gt 0; do
@@ -237,11 +231,7 @@ test_expect_success 'a source that is down is reported' '
 '
 
 test_expect_success MINIO,BOTO3 'MinIO has buckets of all kinds' '
-    {
-        HOME=$PWD MINIO_ROOT_USER=$AWS_ACCESS_KEY_ID MINIO_ROOT_PASSWORD=$AWS_SECRET_ACCESS_KEY \
-            MINIO_UPDATE=off MINIO_BROWSER=off MINIO_CALLHOME_ENABLE=off \
-            minio server --address 127.0.0.1:0 "$PWD/minio" >minio.log 2>&1 &
-    } && minio=$! && wait_until 120 minio_is_ready && steps fill
+    start_minio && steps fill
 '
 
 test_expect_success MINIO,BOTO3 'a wrong secret and a missing bucket create nothing' '

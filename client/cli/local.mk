@@ -79,9 +79,11 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/import/events.c \
 	client/cli/import/extras.c \
 	client/cli/import/iam.c client/cli/import/iam.h client/cli/import/iam_export.c \
+	client/cli/import/key_file.c \
 	client/cli/import/keys.c \
 	client/cli/import/marks.c \
 	client/cli/import/policy.c \
+	client/cli/import/quota.c \
 	client/cli/import/record.c \
 	client/cli/import/replies.c client/cli/import/replies.h \
 	client/cli/import/report.c \
@@ -201,7 +203,8 @@ t_unit_client_cli_cli_output_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
 check_PROGRAMS += t/lib/client_faults
 t_lib_client_faults_SOURCES = t/lib/client_faults.c
 t_lib_client_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dfs__envelope__unpack,--wrap=dfs_programs,--wrap=dfs_upgrade \
-	-Wl,--wrap=dfs_census,--wrap=dfs_restore,--wrap=dfs_layout,--wrap=locate_version,--wrap=listing_read_entry
+	-Wl,--wrap=dfs_census,--wrap=dfs_restore,--wrap=dfs_layout,--wrap=locate_version,--wrap=listing_read_entry \
+	-Wl,--wrap=dfs_version_set_xattr,--wrap=retention_check_period
 t_lib_client_faults_LDADD = $(client_dfs_client_LDADD)
 
 # Linked whole, so that an installation runs from anywhere (DESTDIR, another prefix).
@@ -213,6 +216,7 @@ client_dfs_client_LDADD = client/cli/libverbs.a client/gateway/libs3protocol.a m
 
 EXTRA_DIST += t/s3/import_cases.py t/s3/import_source.py
 UNIT_TESTS += t/fuzz/import
+EXTRA_DIST += t/s3/import_search.py
 t_fuzz_import_SOURCES = t/fuzz/import.c
 t_fuzz_import_LDADD = $(client_dfs_client_LDADD)
 if FUZZ

@@ -113,3 +113,15 @@ int folder_remove_tree (dfs_t *dfs, const char *path, bool with_key, dfs_error_t
     }
     return rc < 0 || !prune ? rc : dfs_rmdir (dfs, path, err);
 }
+
+int folder_remove_key (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    folder_t folder;
+    int rc = folder_read (dfs, path, &folder, err);
+
+    if (rc == 0 && !folder.has_settings)
+        rc = dfs_at_remove (dfs, (dfs_at_t){0, path}, true, err);
+    if (rc == DFS_ENOTEMPTY || (rc == 0 && folder.has_settings))
+        rc = folder_make_implicit (dfs, &folder, err);
+    return rc;
+}

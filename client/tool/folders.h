@@ -22,6 +22,9 @@ int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err);
 /* Marks a directory with settings as implicit. Returns DFS_EINUSE at a format level at
  * which the brokers would then remove it. */
 int folder_make_implicit (dfs_t *dfs, const folder_t *folder, dfs_error_t *err);
+/* A directory that is a key counts as its version "null". Deleting that version must
+ * add no marker, so the directory becomes implicit, and is removed if it is empty. */
+int folder_remove_key (dfs_t *dfs, const char *path, dfs_error_t *err);
 /* Removes the directory PATH if it contains only implicit directories. Otherwise
  * returns DFS_ENOTEMPTY, or DFS_EINUSE if one of the directories is confidential.
  * WITH_KEY allows PATH itself to have its own encryption key. */

@@ -8,6 +8,8 @@
  *   unlisted     No tree can be listed for a copy.
  *   damaged      The replica on w2 fails its verification, and is then repaired.
  *   lost         All replicas are damaged.
+ *   stale-tags   A change of the tags of a version has no effect.
+ *   any-period   The client believes that a compliance lock can have any length.
  *   unreachable  w2 does not reply.
  *   stranded     w1 is dead, and the replica on w2 is recorded as dropped. */
 #include <assert.h>
@@ -18,6 +20,9 @@
 #include "client/lib/namespace/listing.h"
 #include "common/units.h"
 #include "msgs/control.pb-c.h"
+#include "msgs/path.h"
+#include "msgs/retention.h"
+#include "client/lib/dfs_bucket.h"
 
 #define WRAPPED(name) __typeof__ (name) __real_##name, __wrap_##name
 #define SET(message, field, value)                                                     \
@@ -32,6 +37,8 @@ WRAPPED (dfs_restore);
 WRAPPED (dfs_layout);
 WRAPPED (locate_version);
 WRAPPED (listing_read_entry);
+WRAPPED (dfs_version_set_xattr);
+WRAPPED (retention_check_period);
 /* NOLINTEND(*-reserved-identifier) */
 
 static const char *fault;
@@ -179,6 +186,22 @@ int __wrap_locate_version (dfs_t *dfs, const char *path, const char *id, bool ve
 {
     return __real_locate_version (dfs, path, id, verify, alter_layout,
                                   &(receiver_t){each, arg, verify}, err);
+}
+
+int __wrap_dfs_version_set_xattr (dfs_t *dfs, const char *path, const char *id,
+                                  const char *name, const void *value, size_t size,
+                                  dfs_version_info_t *info, dfs_error_t *err)
+{
+    if (is ("stale-tags") && strcmp (name, TAGS_XATTR) == 0)
+        return 0;
+    return __real_dfs_version_set_xattr (dfs, path, id, name, value, size, info, err);
+}
+
+int __wrap_retention_check_period (Dfs__RetentionMode mode, uint64_t period,
+                                   uint64_t limit, dfs_error_t *err)
+{
+    return is ("any-period") ? 0
+                             : __real_retention_check_period (mode, period, limit, err);
 }
 
 int main (int argc, char **argv)

@@ -81,6 +81,7 @@ BUCKETS |= {
         Version("short", "1", sent=b"da"),
         Version("unknown-parts", "1", etag="2" * 32 + "-2"),
     ],
+    "redirect": [Version("k", "1", headers={"x-amz-website-redirect-location": "/other"})],
     "vanished": [Version("k", "1", etag="0" * 32 + "-2")],  # is deleted after each listing
     "paged": [Version("k", f"id{i}", latest=i == 5) for i in range(5, 0, -1)],
     "endless": [Version("k", "1")],

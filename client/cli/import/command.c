@@ -68,6 +68,10 @@ const tool_option_t import_options[] = {
     {0, "allow-plaintext", NULL,
      "copy encrypted objects into a directory that is not encrypted",
      TOOL_FLAG (import_args_t, allow_plaintext)},
+    {0, "keys", "FILE",
+     "also copy the keys in FILE, which the source omits from its listings; each line "
+     "has the form BUCKET/KEY",
+     TOOL_TEXT (import_args_t, keys)},
     {0, "size-only", NULL,
      "verify only the size, for a source whose ETags are not MD5 digests",
      TOOL_FLAG (import_args_t, size_only)},

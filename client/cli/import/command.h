@@ -9,6 +9,7 @@ typedef struct import_args {
     cluster_bucket_t server; /* its URL has no path */
     const char *bucket;      /* NULL: all buckets */
     const char *root;        /* the directory that receives the buckets */
+    const char *keys;        /* a file that names unlisted keys; may be NULL */
     unsigned jobs;
     bool dry_run, delete_extra, size_only, adopt, allow_plaintext;
     bool iam;

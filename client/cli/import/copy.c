@@ -18,6 +18,7 @@
 typedef struct copy {
     import_key_t *key;
     const listed_t *version;
+    import_record_t *record;
     content_part_t *parts; /* NULL unless the source has told their sizes */
     size_t n_parts;
     s3_reply_t reply;
@@ -163,7 +164,7 @@ static int set_text (copy_t *self, const char *name, const char *text, dfs_error
 static int store_headers (copy_t *self, dfs_error_t *err)
 {
     const s3_reply_t *reply = &self->reply;
-    char *text = import_admit (self->key, reply, err);
+    char *text = import_admit (self->key, reply, self->record, err);
     int rc = text ? set_text (self, HEADERS_XATTR, text, err) : err->code;
 
     free (text);
@@ -407,10 +408,9 @@ static int download (copy_t *self, const import_marks_t *marks, dfs_error_t *err
     }
     if (rc < 0)
         return rc;
-    const import_record_t record = import_marks_record (marks);
     char text[IMPORT_RECORD_TEXT];
 
-    import_record_format (&record, text);
+    import_record_format (self->record, text);
     if (store_content (self, err) < 0 || set_text (self, IMPORT_XATTR, text, err) < 0 ||
         set_text (self, TAGS_XATTR, marks->tags ? marks->tags : "", err) < 0)
         return err->code;
@@ -418,13 +418,14 @@ static int download (copy_t *self, const import_marks_t *marks, dfs_error_t *err
 }
 
 int import_copy (import_key_t *key, const listed_t *version,
-                 const import_marks_t *marks, dfs_error_t *err)
+                 const import_marks_t *marks, import_record_t *record, dfs_error_t *err)
 {
     copy_t *self = memory_zalloc (sizeof *self);
     dfs_version_info_t info = {.marker = version->marker, .lock = marks->lock};
 
     self->key = key;
     self->version = version;
+    self->record = record;
     int rc = version->marker ? start_upload (self, version->time_ns, err)
                              : download (self, marks, err);
     const bool unverified = rc == 0 && !version->marker;
@@ -437,10 +438,8 @@ int import_copy (import_key_t *key, const listed_t *version,
         upload_import_version (self->upload, &info, version->time_ns);
         rc = dfs_upload_commit (&self->upload, NULL, err);
     }
-    if (rc == 0) {
+    if (rc == 0)
         key->bucket->import->unverified += unverified;
-        import_report_headers (key, version->id, &self->reply);
-    }
     reset (self);
     free (self->parts);
     free (self);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "client/cli/import/import.h"
+#include "client/gateway/s3/storage/acl.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"
@@ -48,23 +49,26 @@ static int check_dest (import_bucket_t *self, dfs_error_t *err)
         rc = dfs_key_info (dfs, (dfs_at_t){0, path}, &key, err);
     self->encrypted = key.id != 0;
     dfs_bucket_clear (&outer);
-    free (path);
+    self->existing = path;
     return rc;
 }
 
 int import_dest_open (import_bucket_t *self, dfs_error_t *err)
 {
     const dfs_at_t at = {0, self->path};
-    dfs_xattr_t record = {.name = IMPORT_XATTR};
+    dfs_xattr_t xattrs[] = {{.name = IMPORT_XATTR}, {.name = ACL_XATTR}};
     dfs_public_t policy = {0};
     int rc = check_dest (self, err);
 
     if (rc < 0)
         return rc;
-    if ((rc = dfs_xattr_many (self->import->dfs, at, &record, 1, NULL, err)) < 0)
+    if ((rc = dfs_xattr_many (self->import->dfs, at, xattrs, 2, NULL, err)) < 0)
         return rc == DFS_ENOENT ? 0 : rc;
-    self->record = import_record_parse (record.value);
-    free (record.value);
+    self->record = import_record_parse (xattrs[0].value);
+    if (xattrs[1].value)
+        import_report (self, IMPORT_KEPT, "acl", NULL, 0);
+    free (xattrs[0].value);
+    free (xattrs[1].value);
     if ((rc = dfs_bucket_get (self->import->dfs, at, &self->dest, err)) == 0)
         rc = dfs_public_get (self->import->dfs, self->path, &policy, err);
     self->has_effects = self->dest.n_rules > 0 || policy.n_grants > 0;
@@ -143,10 +147,44 @@ static int check_origin (import_bucket_t *self, import_record_t *record,
     return 0;
 }
 
+static uint64_t origin_of (const import_bucket_t *self)
+{
+    return import_fingerprint ("%s/%s", self->import->args->server.url, self->name);
+}
+
+int import_dest_report_others (import_t *import, const json_t *listed, dfs_error_t *err)
+{
+    dfs_dir_t *dir =
+        dfs_dir_open (import->dfs, (dfs_at_t){0, import->args->root}, NULL, err);
+    const dfs_entry_t *entry;
+    int rc = dir ? 0 : err->code;
+
+    while (rc == 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
+        import_bucket_t bucket = {.import = import, .name = entry->path};
+        dfs_xattr_t record = {.name = IMPORT_XATTR};
+
+        if (S_ISDIR (entry->attr.mode) && !json_object_get (listed, entry->path))
+            rc = dfs_xattr_many (import->dfs, (dfs_at_t){entry->attr.inode, ""},
+                                 &record, 1, NULL, err);
+        if (import_record_parse (record.value).of[FIELD_SOURCE] ==
+            origin_of (&bucket)) {
+            import_report (&bucket, IMPORT_EXTRA, NULL, NULL, 0);
+            import_report_note (import, bucket.name,
+                                "the source no longer lists this bucket; its copy "
+                                "stays, even with --delete");
+        }
+        free (record.value);
+        if (rc > 0 || rc == DFS_EPERM || rc == DFS_ENOENT)
+            rc = 0;
+    }
+    dfs_dir_close (&dir);
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
 int import_dest_claim (import_bucket_t *self, dfs_error_t *err)
 {
     const import_args_t *args = self->import->args;
-    const uint64_t source = import_fingerprint ("%s/%s", args->server.url, self->name);
+    const uint64_t source = origin_of (self);
     import_record_t record = self->record;
 
     if (!args->dry_run &&

@@ -29,7 +29,8 @@ enum import_action {
     IMPORT_UPDATED, /* the tags or the lock of a version */
     IMPORT_DELETED,
     IMPORT_SETTING,
-    IMPORT_KEPT, /* a setting, tags or a lock that differ from the source */
+    IMPORT_KEPT,  /* a setting, tags or a lock that differ from the source */
+    IMPORT_EXTRA, /* a version or a bucket that only the cluster has */
     IMPORT_FAILED,
     IMPORT_ACTIONS
 };
@@ -47,6 +48,9 @@ enum import_field {
     FIELD_HOLD,
     FIELD_UNRECORDED, /* 1 while versions from release 0.4.0 may lack their records */
     FIELD_EVENTS,
+    FIELD_QUOTA,
+    FIELD_HEADERS,
+    FIELD_LOSSES, /* has a bit for each header that the copy lacks */
     IMPORT_FIELDS
 };
 
@@ -74,7 +78,10 @@ typedef struct import {
     atomic_uint_least64_t down_since;  /* monotonic clock; 0 while the source works */
     atomic_uint outages; /* consecutive failures that would affect any object */
     atomic_uint_least64_t done[IMPORT_ACTIONS], bytes, received;
-    atomic_uint_least64_t unchanged, unverified, extra;
+    atomic_uint_least64_t unchanged, unverified;
+    atomic_int_least64_t growth; /* the bytes that a dry run would have added */
+    json_t *named; /* the set of keys from --keys for each remaining bucket */
+    bool met_minio;
 
     pthread_mutex_t lock; /* guards the output and the following members */
     pthread_cond_t idle;  /* signals the end of a task */
@@ -87,20 +94,28 @@ typedef struct import_bucket {
     import_t *import;
     const char *name;
     char *path;
-    dfs_bucket_t source, dest; /* the settings of both sides */
-    bool rules_known;          /* SOURCE has the source's lifecycle rules */
-    bool has_acls;             /* the source supports ACLs */
-    bool encrypted;            /* the destination has a directory key */
-    bool has_effects;          /* the destination had lifecycle rules or grants */
-    bool unrecorded;           /* FIELD_UNRECORDED, for the pool threads */
-    atomic_bool incomplete;    /* a version or a lock could not be copied */
-    atomic_bool has_others;    /* it may have versions that the source lacks */
-    dfs_public_t policy;       /* the source's grants */
-    bool policy_pending;       /* they are to be set after the objects */
-    pthread_mutex_t lock;      /* guards the next two members while tasks run */
+    char *existing;     /* PATH, or else the deepest existing directory above it */
+    const char *prefix; /* limits the source's listing; may be NULL */
+    bool is_minio;
+    uint64_t quota; /* at the source */
+    bool quota_pending, quota_replaced;
+    int64_t growth_max; /* the value of the import's GROWTH that exhausts a quota */
+    atomic_uint_least64_t skipped; /* the versions that need an encrypted directory */
+    dfs_bucket_t source, dest;     /* the settings of both sides */
+    bool rules_known;              /* SOURCE has the source's lifecycle rules */
+    bool has_acls;                 /* the source supports ACLs */
+    bool encrypted;                /* the destination has a directory key */
+    bool has_effects;              /* the destination had lifecycle rules or grants */
+    bool unrecorded;               /* FIELD_UNRECORDED, for the pool threads */
+    atomic_bool incomplete;        /* a version or a lock could not be copied */
+    atomic_bool has_others;        /* it may have versions that the source lacks */
+    dfs_public_t policy;           /* the source's grants */
+    bool policy_pending;           /* they are to be set after the objects */
+    pthread_mutex_t lock;          /* guards the next two members while tasks run */
     import_record_t record;
     bool rules_checked; /* import_rules_pause has nothing left to do */
-    uint64_t *seen;     /* see extras.c; only the main thread uses it */
+    bool rules_removed; /* it has removed them, or would have; guarded too */
+    uint64_t *seen;     /* see extras.c; only the main thread changes it */
     size_t n_seen;
 } import_bucket_t;
 
@@ -116,12 +131,15 @@ typedef struct import_key {
     size_t n, cap;
     int fd;
     uint64_t spilled;
+    bool is_directory; /* the cluster lists a directory as this key */
+    bool null_copied;  /* this run has replaced the null version */
 } import_key_t;
 
 /* The properties of a version that can change. */
 typedef struct import_marks {
     char *tags; /* in the stored form; NULL if they are unknown */
     dfs_object_lock_t lock;
+    bool altered; /* the cluster has changed the headers, the ACL or the time */
 } import_marks_t;
 
 /* --- report.c; any thread --- */
@@ -141,6 +159,8 @@ bool import_succeeded (import_bucket_t *bucket, int rc, const char *what,
 uint64_t import_thread_failures (void);
 /* Prints a warning about NAME, which may be NULL. */
 void import_report_note (import_t *self, const char *name, const char *text);
+/* Prints the lines that concern all versions of a bucket. */
+void import_report_bucket (import_bucket_t *bucket);
 /* Draws the progress bar, and notices signals. The caller holds the lock. */
 void import_report_progress (import_t *self);
 /* Prints the summary, and returns the exit status. */
@@ -167,6 +187,9 @@ int import_source_page (import_t *self, const import_bucket_t *bucket, listing_t
  * NULL. Succeeds without a text if the source has no such setting. */
 int import_source_setting (import_bucket_t *bucket, const char *key, const char *id,
                            const char *name, import_document_t *out, dfs_error_t *err);
+/* Reads JSON from MinIO's administration API. Returns DFS_ENOATTR after a refusal. */
+int import_source_admin (import_t *self, const s3_read_t *read, import_document_t *out,
+                         dfs_error_t *err);
 /* Returns the value of the parameter versionId for ID, which may be NULL. */
 const char *import_source_id (const import_bucket_t *bucket, const char *id);
 /* Reports the ACL of a version or of the bucket, unless it is private. */
@@ -232,6 +255,9 @@ int import_record_settle (import_bucket_t *bucket, enum import_field field, int 
 int import_dest_open (import_bucket_t *bucket, dfs_error_t *err);
 /* Creates the directory, and records its source. */
 int import_dest_claim (import_bucket_t *bucket, dfs_error_t *err);
+/* Reports the imported buckets whose names are not in the set LISTED. */
+int import_dest_report_others (import_t *import, const json_t *listed,
+                               dfs_error_t *err);
 /* A dry run does not create the bucket, so this function turns its DFS_ENOENT into 0.
  */
 int import_unless_missing (const import_bucket_t *bucket, int rc);
@@ -257,13 +283,35 @@ bool import_settings_begin (import_bucket_t *bucket);
 void import_settings_end (import_bucket_t *bucket);
 void import_events_end (import_bucket_t *bucket);
 
-/* --- admission.c; the thread that owns the key --- */
+/* --- quota.c and key_file.c; the main thread --- */
 
-/* Returns the owned value of HEADERS_XATTR for a version with the headers in REPLY, or
- * NULL if the version must not be copied. */
-char *import_admit (const import_key_t *key, const s3_reply_t *reply, dfs_error_t *err);
-/* Reports the headers in REPLY that the copy of the version ID lacks. */
-void import_report_headers (import_key_t *key, const char *id, const s3_reply_t *reply);
+void import_quota_begin (import_bucket_t *bucket);
+void import_quota_end (import_bucket_t *bucket);
+/* Sets NAMED, also after an error. */
+int import_key_file_read (import_t *self, dfs_error_t *err);
+
+/* --- admission.c; any thread --- */
+
+/* Returns the owned value of HEADERS_XATTR for a version with the headers in REPLY, and
+ * describes them in RECORD. Returns NULL if the version must not be copied. */
+char *import_admit (const import_key_t *key, const s3_reply_t *reply,
+                    import_record_t *record, dfs_error_t *err);
+/* Returns the value of FIELD_HEADERS, which is not 0 even if HEADERS is NULL. */
+uint64_t import_headers_fingerprint (const char *headers);
+/* Reports the headers that the copy of the version ID lacks. */
+void import_report_losses (import_key_t *key, const char *id,
+                           const import_record_t *record);
+bool import_is_retained (const dfs_object_lock_t *lock);
+int import_admit_retention (const import_t *import, const dfs_object_lock_t *old,
+                            const dfs_object_lock_t *next, dfs_error_t *err);
+/* Checks that a version with LOCK can be deleted or overwritten. */
+int import_admit_removal (const dfs_object_lock_t *lock, dfs_error_t *err);
+/* Checks that the bucket can get the source's versioning or object lock. */
+int import_admit_setting (const import_bucket_t *bucket, enum import_field field,
+                          dfs_error_t *err);
+/* Stands for import_copy in a dry run. VERSION overwrites REPLACED bytes. */
+int import_rehearse_copy (import_key_t *key, const listed_t *version,
+                          import_record_t *record, uint64_t replaced, dfs_error_t *err);
 
 /* --- marks.c, copy.c and versions.c; the thread that owns the key --- */
 
@@ -280,9 +328,10 @@ void import_marks_update (import_key_t *key, const char *id,
  */
 int import_has_copy (const import_key_t *key, const listed_t *version,
                      dfs_error_t *err);
-/* Downloads, verifies and commits VERSION. */
+/* Downloads and verifies VERSION, completes its RECORD, and commits both. */
 int import_copy (import_key_t *key, const listed_t *version,
-                 const import_marks_t *marks, dfs_error_t *err);
+                 const import_marks_t *marks, import_record_t *record,
+                 dfs_error_t *err);
 /* Imports all versions of KEY. */
 void import_versions (import_key_t *key);
 
@@ -290,14 +339,18 @@ void import_versions (import_key_t *key);
 
 /* Notes that the source has listed the version ID of KEY. */
 void import_extras_note (import_key_t *key, const char *id);
-/* Counts or deletes the versions that only the cluster has. The source's listing must
+/* Returns true if that has been noted. */
+bool import_extras_has (import_key_t *key, const char *id);
+/* Reads the headers of the version ID, and only its first byte if it HAS_DATA. */
+int import_probe (import_key_t *key, const char *id, bool has_data, s3_reply_t *reply,
+                  dfs_error_t *err);
+/* Reports or deletes the versions that only the cluster has. The source's listing must
  * have been complete. */
 void import_extras_find (import_bucket_t *bucket);
 /* Returns 1 if the source lacks the version, 0 if it has it, or an error. After 1, ERR
  * has the reply. Any thread may call this function. */
 int import_is_missing (import_key_t *key, const char *id, dfs_error_t *err);
-/* Deletes the version ID of KEY if the source confirms that it lacks it. Returns true
- * if it was deleted. Any thread may call this function. */
-bool import_extras_remove (import_key_t *key, const char *id);
+/* Deletes the version ID of KEY in the cluster, on any thread. */
+int import_delete (import_key_t *key, const char *id, dfs_error_t *err);
 
 #endif

@@ -8,7 +8,6 @@
 #include "client/cli/import/import.h"
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/tags.h"
-#include "common/clock.h"
 #include "common/memory.h"
 
 #define LATEST_DATE "2262-04-11T00:00:00" /* the last day that dfs can store */
@@ -100,18 +99,13 @@ import_record_t import_marks_record (const import_marks_t *marks)
     return record;
 }
 
-static bool is_retained (const dfs_object_lock_t *lock)
-{
-    return lock->mode && lock->until_ns > clock_wall ();
-}
-
 /* Returns true if FIELD of the lock A protects at least as much as that of B. */
 static bool covers (enum import_field field, const dfs_object_lock_t *a,
                     const dfs_object_lock_t *b)
 {
-    return field == FIELD_HOLD
-               ? a->legal_hold || !b->legal_hold
-               : !is_retained (b) || (a->mode >= b->mode && a->until_ns >= b->until_ns);
+    return field == FIELD_HOLD ? a->legal_hold || !b->legal_hold
+                               : !import_is_retained (b) ||
+                                     (a->mode >= b->mode && a->until_ns >= b->until_ns);
 }
 
 /* Notes that VERDICT was carried out for FIELD. */
@@ -135,8 +129,9 @@ static int update_lock (update_t *self, enum import_field field,
         import->args->delete_extra && self->dest.of[field] == self->record.of[field];
     int fields = field == FIELD_HOLD ? DFS_OBJECT_LEGAL_HOLD : DFS_OBJECT_RETENTION;
 
-    self->is_own[field] = self->dest.of[field] != self->record.of[field] &&
-                          (field == FIELD_HOLD ? dest->legal_hold : is_retained (dest));
+    self->is_own[field] =
+        self->dest.of[field] != self->record.of[field] &&
+        (field == FIELD_HOLD ? dest->legal_hold : import_is_retained (dest));
     if (self->source.of[field] == self->dest.of[field])
         return settle (self, field, VERDICT_EQUAL);
     if (!may_weaken && covers (field, dest, source))
@@ -149,8 +144,11 @@ static int update_lock (update_t *self, enum import_field field,
     if (field == FIELD_RETENTION && dest->mode &&
         (may_weaken || source->mode != dest->mode))
         fields |= DFS_OBJECT_BYPASS;
-    if (!import->args->dry_run &&
-        (import_rules_pause (self->key->bucket, err) < 0 ||
+    if (field == FIELD_RETENTION &&
+        import_admit_retention (import, dest, source, err) < 0)
+        return err->code;
+    if (import_rules_pause (self->key->bucket, err) < 0 ||
+        (!import->args->dry_run &&
          dfs_version_set_lock (import->dfs, self->key->path, self->id, source, fields,
                                err) < 0))
         return err->code;
@@ -206,12 +204,18 @@ void import_marks_update (import_key_t *key, const char *id,
                           const import_record_t *old)
 {
     import_bucket_t *bucket = key->bucket;
-    update_t self = {key, id, import_marks_record (source), import_marks_record (dest),
-                     .record = *old};
+    update_t self = {key,
+                     id,
+                     import_marks_record (source),
+                     import_marks_record (dest),
+                     .record = *old,
+                     .kept = dest->altered};
     char text[IMPORT_RECORD_TEXT];
     const char *failed = NULL;
     dfs_error_t err = {0};
 
+    if (!bucket->source.object_lock)
+        self.kept |= dest->lock.mode || dest->lock.legal_hold;
     if (bucket->source.object_lock &&
         update_locks (&self, &source->lock, &dest->lock, &err) < 0)
         failed = "the lock";

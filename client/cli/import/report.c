@@ -14,10 +14,10 @@
 
 enum { OUTAGES_MAX = 16 };
 
-static const char *const action_names[IMPORT_ACTIONS] = {"copy",    "update", "delete",
-                                                         "setting", "keep",   "fail"};
+static const char *const action_names[IMPORT_ACTIONS] = {
+    "copy", "update", "delete", "setting", "keep", "extra", "fail"};
 static const char *const count_names[IMPORT_ACTIONS] = {
-    "copied", "updated", "deleted", "settings", "kept", "failed"};
+    "copied", "updated", "deleted", "settings", "kept", "extra", "failed"};
 
 static _Thread_local uint64_t thread_failures;
 
@@ -64,8 +64,8 @@ void import_report (import_bucket_t *bucket, enum import_action action, const ch
         json_object_set_new (change, "bytes", out_number (bytes));
         out_array_add (&self->changes, change);
     } else if (self->args->dry_run || tool_common.verbose) {
-        char *text = !id ? memory_printf ("%s: %s", bucket->name, key)
-                         : subject (bucket, key, id);
+        char *text = key && !id ? memory_printf ("%s: %s", bucket->name, key)
+                                : subject (bucket, key, id);
 
         preview_line (action_names[action], text);
         free (text);
@@ -99,7 +99,10 @@ void import_report_failure (import_bucket_t *bucket, const char *key, const char
     self->done[IMPORT_FAILED]++;
     pthread_mutex_lock (&self->lock);
     progress_clear ();
-    tool_error (name, "%s", text);
+    const bool skipped = key && err->code == DFS_ENOKEY && !bucket->encrypted;
+    bucket->skipped += skipped;
+    if (!skipped || tool_common.verbose)
+        tool_error (name, "%s", text);
     if (tool_common.json) {
         json_t *change = describe (bucket, IMPORT_FAILED, key, id);
 
@@ -132,6 +135,19 @@ void import_report_note (import_t *self, const char *name, const char *text)
     pthread_mutex_unlock (&self->lock);
 }
 
+void import_report_bucket (import_bucket_t *bucket)
+{
+    const uint64_t n = bucket->skipped;
+    char *text = memory_printf ("cannot import %" PRIu64
+                                " encrypted version%s (see --verbose), which would be "
+                                "stored unencrypted; " IMPORT_PLAINTEXT_HINT,
+                                n, n == 1 ? "" : "s");
+
+    if (n > 0)
+        import_report_note (bucket->import, bucket->name, text);
+    free (text);
+}
+
 void import_report_progress (import_t *self)
 {
     snprintf (self->label, sizeof self->label,
@@ -143,11 +159,10 @@ void import_report_progress (import_t *self)
 
 static void print_json_summary (import_t *self, bool complete)
 {
-    json_t *summary =
-        json_pack ("{s:b, s:b, s:o, s:o, s:o, s:o}", "dry_run", self->args->dry_run,
-                   "complete", complete, "bytes", out_number (self->bytes), "unchanged",
-                   out_number (self->unchanged), "unverified",
-                   out_number (self->unverified), "extra", out_number (self->extra));
+    json_t *summary = json_pack (
+        "{s:b, s:b, s:o, s:o, s:o}", "dry_run", self->args->dry_run, "complete",
+        complete, "bytes", out_number (self->bytes), "unchanged",
+        out_number (self->unchanged), "unverified", out_number (self->unverified));
 
     for (int i = 0; i < IMPORT_ACTIONS; i++)
         json_object_set_new (summary, count_names[i], out_number (self->done[i]));
@@ -178,7 +193,7 @@ static void print_summary (import_t *self, bool complete)
     print_count (self->resumed, "finished before the interruption");
     print_count (self->done[IMPORT_UPDATED], "with new tags or locks");
     print_count (self->done[IMPORT_DELETED], "deleted");
-    print_count (self->extra, "not at the source (see --delete)");
+    print_count (self->done[IMPORT_EXTRA], "not at the source (see --delete)");
     print_count (settings, settings == 1 ? "setting changed" : "settings changed");
     print_count (self->done[IMPORT_KEPT],
                  "with the cluster's settings or locks (see --verbose)");
@@ -186,10 +201,29 @@ static void print_summary (import_t *self, bool complete)
     tool_say ("%s\n", complete ? "" : "; the import is incomplete");
 }
 
+/* Names the things that the import could not see. */
+static void report_omissions (import_t *self)
+{
+    const char *name;
+    json_t *keys;
+
+    json_object_foreach (self->named, name, keys) import_report_note (
+        self, name, "--keys names this bucket, but this run has not copied it");
+    if (self->met_minio)
+        import_report_note (self, NULL,
+                            "MinIO's users, service accounts and their policies need a "
+                            "separate run with --iam");
+    if (self->met_minio && !self->args->keys)
+        import_report_note (self, NULL,
+                            "MinIO does not list a key a/b while an object a exists; "
+                            "such keys need --keys");
+}
+
 int import_report_end (import_t *self)
 {
     const bool complete = !self->stopped && self->done[IMPORT_FAILED] == 0;
 
+    report_omissions (self);
     progress_end ();
     if (tool_common.json)
         print_json_summary (self, complete);

@@ -41,6 +41,8 @@ static int read_dest (const import_bucket_t *self, uint64_t *sum, dfs_error_t *e
         dfs_bucket_get (self->import->dfs, (dfs_at_t){0, self->path}, &dest, err);
 
     *sum = fingerprint (&dest);
+    if (self->import->args->dry_run && self->rules_removed)
+        *sum = 0;
     dfs_bucket_clear (&dest);
     return import_unless_missing (self, rc);
 }
@@ -62,6 +64,7 @@ static int remove_imported (import_bucket_t *self, dfs_error_t *err)
     if (dest == 0 || dest != self->record.of[FIELD_RULES])
         return 0;
     const int rc = import_record_pause (self, FIELD_RULES, err);
+    self->rules_removed = rc == 0;
     return rc < 0 ? rc : set_rules (self, &(dfs_bucket_t){0}, err);
 }
 

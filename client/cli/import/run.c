@@ -57,6 +57,71 @@ static bool import_objects (import_bucket_t *bucket)
     return rc == 0 && !self->stopped;
 }
 
+static int fail_unlisted (const import_key_t *key, dfs_error_t *err)
+{
+    const char *slash = strrchr (key->key, '/');
+
+    if (!slash || !slash[1] || key->bucket->source.versioning == DFS_VERSIONING_OFF)
+        return fail (err, DFS_ENOENT,
+                     "--keys names it, but the source does not have it");
+    return fail (err, DFS_ENOENT,
+                 "the source lists no version of it; if it exists in MinIO, reveal its "
+                 "versions with 'mc mb ALIAS/%s/%.*s/'",
+                 key->bucket->name, (int)(slash - key->key), key->key);
+}
+
+/* Collects the versions of KEY. MinIO lists a hidden key if it is the whole prefix. If
+ * its parent is an object, this also needs either max-keys=1 or a folder object for the
+ * parent. Returns 1 if the key is not hidden. */
+static int list_key (import_key_t *key, dfs_error_t *err)
+{
+    listing_t page = {.truncated = true};
+    int rc = 0;
+
+    key->bucket->prefix = key->key;
+    for (bool more = true; rc == 0 && more && page.truncated;) {
+        rc = import_source_page (key->bucket->import, key->bucket, &page, err);
+        for (size_t i = 0; rc == 0 && i < page.n; i++) {
+            const listed_t *version = &page.rows[i].version;
+
+            more = strcmp (page.rows[i].key, key->key) == 0;
+            if (more && import_extras_has (key, version->id))
+                rc = 1;
+            else if (more) {
+                import_extras_note (key, version->id);
+                rc = import_key_add (key, version, err);
+            }
+        }
+    }
+    key->bucket->prefix = NULL;
+    listing_clear (&page);
+    return rc == 0 && key->n == 0 ? fail_unlisted (key, err) : rc;
+}
+
+static void import_named_keys (import_bucket_t *bucket)
+{
+    import_t *self = bucket->import;
+    json_t *keys = json_object_get (self->named, bucket->name), *value;
+    const char *name;
+
+    json_object_foreach (keys, name, value)
+    {
+        import_key_t *key = import_key_new (bucket, name, import_versions);
+        dfs_error_t err = {0};
+        const int rc = list_key (key, &err);
+
+        if (rc == 0)
+            import_key_submit (&key);
+        else if (rc < 0) {
+            bucket->incomplete = true;
+            import_report_failure (bucket, name, NULL, "the object", &err);
+        }
+        import_key_destroy (&key);
+    }
+    import_wait (self, 0);
+    json_object_del (self->named, bucket->name);
+}
+
 static void import_bucket (import_t *self, const char *name)
 {
     import_bucket_t bucket = {.import = self,
@@ -71,8 +136,11 @@ static void import_bucket (import_t *self, const char *name)
             "its name must have 3 to 63 lower-case letters, digits, dots and hyphens");
         import_report_failure (&bucket, NULL, NULL, "the bucket", &err);
     } else if (import_settings_begin (&bucket)) {
-        if (import_objects (&bucket))
+        if (import_objects (&bucket)) {
+            import_named_keys (&bucket);
             import_extras_find (&bucket);
+        }
+        import_report_bucket (&bucket);
         if (!self->stopped)
             import_settings_end (&bucket);
     }
@@ -81,6 +149,7 @@ static void import_bucket (import_t *self, const char *name)
     dfs_public_clear (&bucket.policy);
     pthread_mutex_destroy (&bucket.lock);
     free (bucket.seen);
+    free (bucket.existing);
     free (bucket.path);
 }
 
@@ -98,11 +167,17 @@ static int import_buckets (import_t *self)
     import_checkpoint_open (self);
     if (self->args->bucket)
         import_bucket (self, self->args->bucket);
+    json_t *listed = json_object ();
     do
-        for (size_t i = 0; i < page.n && !self->stopped; i++)
+        for (size_t i = 0; i < page.n && !self->stopped; i++) {
+            json_object_set_new_nocheck (listed, page.rows[i].key, json_null ());
             import_bucket (self, page.rows[i].key);
+        }
     while (page.truncated && !self->stopped &&
            (rc = import_source_page (self, NULL, &page, &err)) == 0);
+    if (rc == 0 && !self->args->bucket && !self->stopped)
+        rc = import_dest_report_others (self, listed, &err);
+    json_decref (listed);
     listing_clear (&page);
     if (rc < 0) {
         tool_fail (self->args->server.url, &err);
@@ -147,8 +222,11 @@ int import_run (const import_args_t *args)
     dfs_error_t err = {0};
 
     if ((!has_file && read_environment (&key, &err) < 0) ||
-        s3_client_check (&args->server, &err) < 0)
+        s3_client_check (&args->server, &err) < 0 ||
+        (args->keys && import_key_file_read (&self, &err) < 0)) {
+        json_decref (self.named);
         return tool_fail (NULL, &err);
+    }
     self.dfs = tool_open ();
     self.source = s3_client_new_reader (&args->server, has_file ? NULL : &key);
     self.pool = thread_pool_new (&config, &err);
@@ -159,6 +237,7 @@ int import_run (const import_args_t *args)
     pthread_cond_destroy (&self.idle);
     pthread_mutex_destroy (&self.lock);
     s3_client_destroy (&self.source);
+    json_decref (self.named);
     dfs_close (&self.dfs);
     explicit_bzero (&key, sizeof key);
     return status;

@@ -98,15 +98,20 @@ static int copy_field (import_bucket_t *self, enum import_field field, uint64_t 
     const bool versioning = field == FIELD_VERSIONING;
 
     if (source == 0) /* neither can be removed */
-        return 0;
+        return dest ? import_record_settle (self, field, VERDICT_KEEP,
+                                            self->record.of[field], err)
+                    : 0;
     const int verdict =
         import_record_judge (self->import, &self->record, field, source, dest, err);
     if (!import_succeeded (self, verdict,
                            versioning ? "the versioning" : "the default retention",
                            err))
         return 0;
-    if (verdict == VERDICT_REPLACE && !is_dry_run (self)) {
-        if (dfs_bucket_set (self->import->dfs, self->path, &self->source,
+    if (verdict == VERDICT_REPLACE) {
+        if (import_admit_setting (self, field, err) < 0)
+            return err->code;
+        if (!is_dry_run (self) &&
+            dfs_bucket_set (self->import->dfs, self->path, &self->source,
                             versioning ? DFS_BUCKET_VERSIONING : DFS_BUCKET_OBJECT_LOCK,
                             err) < 0)
             return err->code;
@@ -152,6 +157,8 @@ bool import_settings_begin (import_bucket_t *self)
     usable = usable && import_succeeded (self, copy_fields (self, &err), BUCKET, &err);
     import_rules_begin (self);
     import_source_check_acl (self, NULL, NULL);
+    self->import->met_minio |= self->is_minio;
+    import_quota_begin (self);
     return import_policy_begin (self) && usable;
 }
 
@@ -227,6 +234,7 @@ void import_settings_end (import_bucket_t *self)
     record.of[FIELD_UNRECORDED] = self->unrecorded && self->incomplete;
     import_succeeded (self, import_record_save (self, record, &err), BUCKET, &err);
     import_rules_end (self);
+    import_quota_end (self);
     import_succeeded (
         self, copy_xattr (self, FIELD_TAGS, "tagging", TAGS_XATTR, parse_tags, &err),
         "the tags", &err);

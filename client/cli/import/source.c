@@ -234,6 +234,25 @@ static int read_document (import_t *self, const s3_read_t *read, size_t max,
     return is_disabled (read->query[0].name, &reply) ? DFS_ENOATTR : rc;
 }
 
+/* A refusal is JSON or a proxy's page, which import_source_read takes for an outage. */
+int import_source_admin (import_t *self, const s3_read_t *read, import_document_t *out,
+                         dfs_error_t *err)
+{
+    collector_t collector = {.out = out, .max = SETTING_MAX, .json = true};
+    const s3_sink_t sink = sink_of (&collector);
+    s3_reply_t reply;
+
+    *out = (import_document_t){0};
+    int rc = s3_client_read (self->source, read, &sink, &reply, err);
+    if (reply.status >= 300 && reply.status <= 426)
+        rc = err->code = DFS_ENOATTR;
+    else if (rc < 0)
+        rc = import_source_read (self, read, &sink, &reply, err);
+    if (rc < 0)
+        free (out->text);
+    return rc;
+}
+
 static bool same_marker (const char *a, const char *b)
 {
     return strcmp (a ? a : "", b ? b : "") == 0;
@@ -251,11 +270,14 @@ int import_source_page (import_t *self, const import_bucket_t *bucket, listing_t
         read.bucket = bucket->name;
         read.query[1] = (s3_pair_t){"encoding-type", "url"};
         read.query[2] = (s3_pair_t){"list-type", "2"};
+        read.query[3] = (s3_pair_t){"max-keys", bucket->prefix ? "1" : NULL};
+        read.query[4] = (s3_pair_t){"prefix", bucket->prefix};
     }
     if (versions) {
         read.query[2] = (s3_pair_t){"key-marker", page->next};
-        read.query[3] = (s3_pair_t){"version-id-marker", page->next_id};
-        read.query[4] = (s3_pair_t){"versions", ""};
+        read.query[3] = (s3_pair_t){"prefix", bucket->prefix};
+        read.query[4] = (s3_pair_t){"version-id-marker", page->next_id};
+        read.query[5] = (s3_pair_t){"versions", ""};
     }
     int rc = read_document (self, &read, PAGE_BYTES_MAX, &doc, err);
     const char *text = doc.text ? doc.text : "";
@@ -316,9 +338,11 @@ void import_source_check_acl (import_bucket_t *bucket, const char *key, const ch
                 fail (&err, DFS_EINVAL,
                       "it has grants for others than the owner; use a bucket policy or "
                       "'dfs-client share'");
-        if (!key) /* MinIO has no ACLs, and replies with one that has no owner */
+        if (!key) { /* MinIO has no ACLs, and replies with one that has no owner */
             bucket->has_acls =
                 reply_count (acl.text, acl.len, "AccessControlPolicy/Owner/ID") > 0;
+            bucket->is_minio = !bucket->has_acls;
+        }
     }
     if (rc < 0)
         import_report_failure (bucket, key, id, "the ACL", &err);

@@ -135,19 +135,11 @@ static void remove_empty_folder (const s3_t *s3, const char *key, dfs_error_t *r
     object_clear (&object);
 }
 
-/* A directory that is a key counts as its version "null". Deleting that version must
- * add no marker, so the directory becomes implicit, and is removed if it is empty. */
 static void remove_directory_key (const s3_t *s3, const char *key, dfs_error_t *result)
 {
     char *path = s3_object_path (s3, s3->bucket, key);
-    folder_t folder;
-    int rc = folder_read (s3->dfs, path, &folder, result);
 
-    if (rc == 0 && !folder.has_settings)
-        rc = dfs_at_remove (s3->dfs, (dfs_at_t){0, path}, true, result);
-    if (rc == DFS_ENOTEMPTY || (rc == 0 && folder.has_settings))
-        rc = folder_make_implicit (s3->dfs, &folder, result);
-    result->code = rc;
+    result->code = folder_remove_key (s3->dfs, path, result);
     free (path);
 }
 
