@@ -74,7 +74,8 @@ static int create (const server_t *self, dfs_error_t *err)
     layout_print (&layout, file);
     fprintf (file,
              "\ngateways\n    g1\n        host = " HOST "\n        port = %u\n"
-             "        user = gateway\n        s3-public = yes\n%s",
+             "        user = gateway\n        s3-public = yes\n"
+             "        s3-public-acls = no\n        s3-cors-origins = *\n%s",
              self->port, self->plain ? "        plain = yes\n" : "");
     fclose (file);
     const int rc = init_from_text (self->dir, text, err);

@@ -51,7 +51,8 @@ static const tool_verb_t setup_verbs[] = {
          "the access key named 'serve', which may manage all buckets. New values "
          "replace that key at the next start.",
      .details = "The first run stores the options in DIR/cluster.cfg, and sets "
-                "'s3-public = yes'. To change a setting, edit that file and run the "
+                "'s3-public = yes', 's3-public-acls = no' and 's3-cors-origins = *'. "
+                "To change a setting, edit that file and run the "
                 "command again. The logs are in DIR/logs.\n\n"
                 "If a node exits, the command stops the others and fails, so that a "
                 "service manager can restart it. To grow the cluster, end the command, "
@@ -248,10 +249,13 @@ static const tool_verb_t monitor_verbs[] = {
 };
 
 static const tool_topic_t topics[] = {
-    {"Create and deploy", NULL, setup_verbs}, {"Configure", NULL, configure_verbs},
+    {"Create and deploy", NULL, setup_verbs},
+    {"Configure", NULL, configure_verbs},
     {"Start and stop", NULL, process_verbs},
-    {"Monitor", NULL, monitor_verbs},         {"Maintain", NULL, maintenance_verbs},
-    {"Recover", NULL, recovery_verbs},        {0},
+    {"Monitor", NULL, monitor_verbs},
+    {"Maintain", NULL, maintenance_verbs},
+    {"Recover", NULL, recovery_verbs},
+    {0},
 };
 
 const tool_info_t cluster_info = {

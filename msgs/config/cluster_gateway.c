@@ -32,6 +32,21 @@ static int read_link (const zpl_t *zpl, const zpl_node_t *at, const char *dir,
     return read_keys (&cluster_link_section, zpl, at, node, err);
 }
 
+static bool are_origins (const char *list)
+{
+    for (const char *p = list; p && *(p += strspn (p, ", "));) {
+        const size_t len = strcspn (p, ", "), scheme = strcspn (p, ":, ");
+
+        if (memchr (p, '*', len) != memrchr (p, '*', len))
+            return false;
+        if ((len != 1 || *p != '*') && (strncmp (p + scheme, "://", 3) != 0 ||
+                                        memrchr (p, '/', len) != p + scheme + 2))
+            return false;
+        p += len;
+    }
+    return true;
+}
+
 static int read_gateway (const zpl_t *zpl, const zpl_node_t *at, const char *dir,
                          cluster_node_t *node, dfs_error_t *err)
 {
@@ -53,6 +68,12 @@ static int read_gateway (const zpl_t *zpl, const zpl_node_t *at, const char *dir
             "trusted-proxies: '%s' is not a list of IP addresses or networks, "
             "such as 127.0.0.1,10.0.7.0/24",
             g->trusted_proxies);
+    if (!are_origins (g->s3_cors_origins))
+        return zpl_fail (
+            zpl, at->line, err,
+            "s3-cors-origins: '%s' is not '*' or a list of origins without "
+            "a path, such as https://app.example.org,http://localhost:*",
+            g->s3_cors_origins);
     cluster_make_absolute (dir, &g->certificate);
     cluster_make_absolute (dir, &g->certificate_key);
     bool hidden = !g->certificate && !g->plain;
@@ -137,5 +158,6 @@ void cluster_clear_gateway (cluster_gateway_t *gateway)
     free (gateway->user);
     free (gateway->s3_root);
     free (gateway->s3_domain);
+    free (gateway->s3_cors_origins);
     free (gateway->trusted_proxies);
 }

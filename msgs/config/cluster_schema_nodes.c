@@ -183,6 +183,22 @@ static const schema_key_t gateway_keys[] = {
          "Whether S3 clients may set bucket policies and the ACLs 'public-read' and "
          "'public-read-write', and whether the gateway serves the anonymous "
          "requests that those allow."},
+    {"s3-public-acls", SCHEMA_BOOL, FIELD (gateway.s3_public_acls), "yes",
+     .choices = "no|yes",
+     .help = "Whether 's3-public' includes ACLs. With 'no', only bucket policies allow "
+             "anonymous requests, and the gateway ignores the ACL of a new object or "
+             "bucket, as MinIO does."},
+    {"s3-cors-origins", SCHEMA_TEXT, FIELD (gateway.s3_cors_origins),
+     .syntax = "origins", .example = "https://app.example.org,https://*.example.com",
+     .help = "The origins whose web pages may use the buckets that have no CORS rules, "
+             "separated by commas. Each may contain one '*', and '*' alone allows all "
+             "origins. A request still needs a signature or public access. By default, "
+             "no origin is allowed."},
+    {"s3-trim-slashes", SCHEMA_BOOL, FIELD (gateway.s3_trim_slashes), "no",
+     .choices = "no|yes",
+     .help = "Whether to ignore slashes at the start of an object key, as MinIO does. "
+             "The key '/x' then means 'x', so an object that is stored as '/x' cannot "
+             "be reached through this gateway."},
     {"trusted-proxies", SCHEMA_TEXT, FIELD (gateway.trusted_proxies),
      .syntax = "addresses", .example = "127.0.0.1,10.0.7.0/24",
      .help =

@@ -91,7 +91,9 @@ const failure_t *auth_by_policy (s3_t *s3, const char *key)
     dfs_error_t err = {0};
     dfs_credential_t credential;
     char *bucket = s3_path_join (s3, s3->bucket, NULL);
-    char **acl = s3->route->by_acl ? &s3->grant : NULL;
+    char **acl = s3->route->by_acl && s3->gateway->node->gateway.s3_public_acls
+                     ? &s3->grant
+                     : NULL;
     dfs_t *dfs = backend_dfs (s3->own_backend, &err);
     const bool approved =
         dfs && dfs_public_approve_acl (dfs, bucket, s3->route->action, key, 0,

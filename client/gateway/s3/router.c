@@ -55,7 +55,7 @@ static const failure_t *read_names (s3_t *s3)
     s3->key = s3->bucket && *path ? url_decode (path, strlen (path), false) : NULL;
     if (*path && !s3->key)
         return &FAILURE_INVALID_ARGUMENT;
-    key_escape_decode (s3->key);
+    s3_decode_key (s3, s3->key);
     return s3->key && strlen (s3->key) > OBJECT_KEY_MAX ? &FAILURE_KEY_TOO_LONG : NULL;
 }
 
@@ -146,7 +146,7 @@ static const failure_t *serve (s3_t *s3)
         return route_refuse (s3, "events");
     if (strcmp (s3->head->method, "OPTIONS") == 0)
         return bad_name ? bad_name : cors_preflight (s3);
-    if (s3->bucket && !bad_name)
+    if (!bad_name)
         cors_allow (s3);
     const failure_t *failure = !post_is_form (s3->head) ? auth_request (s3, by_host)
                                : bad_name               ? bad_name

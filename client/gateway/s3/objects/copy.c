@@ -6,7 +6,6 @@
 
 #include "client/gateway/s3/objects/copy.h"
 #include "client/gateway/s3/objects/operations.h"
-#include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/request/permit.h"
@@ -25,9 +24,9 @@ static bool read_source (const s3_t *s3, char **bucket, char **key)
 {
     const char *text = head_field (s3->head, "x-amz-copy-source");
     char *path = url_decode (text, strcspn (text, "?"), false);
-    key_escape_decode (path);
-    const char *from = path && *path == '/' ? path + 1 : path;
-    const char *slash = from ? strchr (from, '/') : NULL;
+    char *from = path && *path == '/' ? path + 1 : path;
+    char *slash = from ? strchr (from, '/') : NULL;
+    s3_decode_key (s3, slash ? slash + 1 : NULL);
     bool good =
         slash && slash > from && slash[1] && strlen (slash + 1) <= OBJECT_KEY_MAX;
     if (good) {

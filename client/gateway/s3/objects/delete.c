@@ -7,9 +7,9 @@
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/objects/removal.h"
 #include "client/gateway/s3/protocol/iso_time.h"
-#include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
@@ -58,6 +58,7 @@ const failure_t *s3_delete (s3_t *s3)
 /* --- DeleteObjects --- */
 
 typedef struct delete_batch {
+    const s3_t *s3;
     removal_t *items; /* has an extra entry for the element that is being read */
     size_t n, cap;
     bool quiet;
@@ -74,7 +75,7 @@ static int read_element (const char *path, const char *text, void *arg)
     delete_batch_t *batch = arg;
     removal_t *next = &batch->items[batch->n];
     if (strcmp (path, OBJECT) == 0) {
-        key_escape_decode (next->key);
+        s3_decode_key (batch->s3, next->key);
         if (batch->n == DELETE_MAX || !next->key || strlen (next->key) > OBJECT_KEY_MAX)
             return -1;
         batch->n++;
@@ -132,7 +133,7 @@ const failure_t *s3_delete_many (s3_t *s3)
 {
     size_t len;
     const failure_t *failure;
-    delete_batch_t batch = {0};
+    delete_batch_t batch = {.s3 = s3};
     char *text = body_read_all (s3, DELETE_BODY, &len, &failure);
     if (!text)
         return failure;

@@ -9,9 +9,9 @@
 
 #include "client/gateway/s3/auth.h"
 #include "client/gateway/s3/objects/operations.h"
-#include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/tags.h"
 #include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/signature/form_policy.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "common/memory.h"
@@ -75,7 +75,7 @@ const failure_t *post_open (s3_t *s3)
                                                  status_cache_now () / SEC))))
         return failure;
     s3->key = key_path_concat (key, "", "");
-    key_escape_decode (s3->key);
+    s3_decode_key (s3, s3->key);
     return strlen (s3->key) > OBJECT_KEY_MAX ? &FAILURE_KEY_TOO_LONG
                                              : fields_to_headers (s3);
 }
@@ -97,10 +97,13 @@ static void reply_stored (s3_t *s3, const char *key, const content_t *content)
 {
     const head_t *sent = request_head (s3->request);
     const char *status = form_field (s3->form, "success_action_status");
-    const char *host = head_field (sent, "host");
-    char *location = memory_printf (
-        "%s://%s%s%s%s", sent->tls ? "https" : "http", host ? host : "", sent->path,
-        sent->path[strlen (sent->path) - 1] == '/' ? "" : "/", key);
+    const char *host = head_field (sent, "host"), *url = s3->gateway->cluster->s3_url;
+    char *location =
+        url ? memory_printf ("%s/%s/%s", url, s3->bucket, key)
+            : memory_printf ("%s://%s%s%s%s", sent->tls ? "https" : "http",
+                             host ? host : "", sent->path,
+                             sent->path[strlen (sent->path) - 1] == '/' ? "" : "/",
+                             key);
 
     reply_field (s3->request, "Location", "%s", location);
     if (status && strcmp (status, "201") == 0) {

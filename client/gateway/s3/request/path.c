@@ -8,7 +8,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/protocol/key_escape.h"
 #include "common/memory.h"
+
+void s3_decode_key (const s3_t *self, char *key)
+{
+    key_escape_decode (key);
+    if (!key || !self->gateway->node->gateway.s3_trim_slashes)
+        return;
+    const char *rest = key + strspn (key, "/");
+    if (*rest) /* an empty key would address the bucket */
+        memmove (key, rest, strlen (rest) + 1);
+}
 
 char *s3_path_join (const s3_t *self, const char *bucket, const char *name)
 {

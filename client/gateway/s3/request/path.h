@@ -9,6 +9,9 @@
 #include "client/gateway/s3/protocol/bucket_name.h"
 #include "client/gateway/s3/request/context.h"
 
+/* Converts an object key from the request in place: it decodes the escapes of
+ * key_escape.h, and applies `s3-trim-slashes`. KEY may be NULL. */
+void s3_decode_key (const s3_t *self, char *key);
 /* Returns "ROOT/BUCKET/NAME", which the caller frees. NAME may be NULL. */
 char *s3_path_join (const s3_t *self, const char *bucket, const char *name);
 /* These two check that the access key may write to the object or bucket of the request,

@@ -16,6 +16,8 @@ int acl_canned_level (const s3_t *s3)
 {
     const char *acl = head_field (s3->head, "x-amz-acl");
 
+    if (!s3->gateway->node->gateway.s3_public_acls && !s3_query (s3, "acl"))
+        return ACL_PRIVATE;
     if (!acl || !*acl || strcmp (acl, "private") == 0 ||
         strcmp (acl, "bucket-owner-full-control") == 0 ||
         strcmp (acl, "bucket-owner-read") == 0)
@@ -25,16 +27,20 @@ int acl_canned_level (const s3_t *s3)
                                                     : -1;
 }
 
-const failure_t *acl_check_level (const s3_t *s3, int level)
+const failure_t *acl_check_level (s3_t *s3, int level)
 {
     if (level < 0)
         return &FAILURE_ACL;
+    if (level > ACL_PRIVATE && !s3->gateway->node->gateway.s3_public_acls)
+        return s3_refuse (s3, &FAILURE_NOT_PUBLIC,
+                          "This gateway has 's3-public-acls = no' in cluster.cfg. "
+                          "Use a bucket policy.");
     return level > ACL_PRIVATE && !s3->gateway->node->gateway.s3_public
                ? &FAILURE_NOT_PUBLIC
                : NULL;
 }
 
-const failure_t *acl_check (const s3_t *s3)
+const failure_t *acl_check (s3_t *s3)
 {
     return s3_is_read (s3) ? NULL : acl_check_level (s3, acl_canned_level (s3));
 }

@@ -18,9 +18,9 @@ enum acl_level { ACL_PRIVATE, ACL_READ, ACL_WRITE };
 /* Returns the level of the request's canned ACL, or -1 if that ACL is not supported. */
 int acl_canned_level (const s3_t *s3);
 /* Refuses a negative LEVEL, and a public one unless the gateway allows public ACLs. */
-const failure_t *acl_check_level (const s3_t *s3, int level);
+const failure_t *acl_check_level (s3_t *s3, int level);
 /* Refuses an x-amz-acl header that this gateway or operation would not obey. */
-const failure_t *acl_check (const s3_t *s3);
+const failure_t *acl_check (s3_t *s3);
 
 /* Returns the attribute that gives LEVEL to the object or bucket of the request, or ""
  * for a private ACL. The caller frees it. */

@@ -13,6 +13,7 @@
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/subresources/operations.h"
+#include "common/memory.h"
 
 #define BODY_MAX (64 * 1024)
 
@@ -113,12 +114,36 @@ static bool apply_rule (const s3_t *s3, const cors_rule_t *rule, const char *ori
     return true;
 }
 
+/* The origins of the gateway's setting may send any request, but without cookies. */
+static bool apply_default (const s3_t *s3, const char *origin)
+{
+    const char *headers = head_field (s3->head, "access-control-request-headers");
+    char *list = memory_strdup (s3->gateway->node->gateway.s3_cors_origins),
+         *rest = list;
+    request_t *request = s3->request;
+    bool allowed = false;
+
+    while (rest && *origin && !allowed)
+        allowed = matches (strsep (&rest, ", "), origin, strlen (origin));
+    free (list);
+    if (!allowed)
+        return false;
+    reply_field (request, "Access-Control-Allow-Origin", "%s", origin);
+    reply_field (request, "Access-Control-Allow-Methods",
+                 "GET, HEAD, PUT, POST, DELETE");
+    reply_field (request, "Access-Control-Expose-Headers", "*");
+    if (headers && *headers)
+        reply_field (request, "Access-Control-Allow-Headers", "%s", headers);
+    return true;
+}
+
 static const failure_t *apply_rules (s3_t *s3, const char *origin)
 {
-    char *path = s3_path_join (s3, s3->bucket, NULL), *text;
-    const failure_t *failure = object_get_setting (s3, path, CORS_XATTR, &text);
+    char *path = s3->bucket ? s3_path_join (s3, s3->bucket, NULL) : NULL, *text = NULL;
+    const failure_t *failure =
+        path ? object_get_setting (s3, path, CORS_XATTR, &text) : NULL;
     cors_rule_t rule = {0};
-    bool allowed = false;
+    bool allowed = !failure && (!text || !*text) && apply_default (s3, origin);
 
     for (char *rest = text; next_rule (&rest, &rule);)
         allowed = allowed || apply_rule (s3, &rule, origin);
@@ -147,8 +172,7 @@ const failure_t *cors_preflight (s3_t *s3)
     reply_field (
         s3->request, "Vary",
         "Origin, Access-Control-Request-Headers, Access-Control-Request-Method");
-    const failure_t *failure =
-        s3->bucket ? apply_rules (s3, origin) : &FAILURE_CORS_DENIED;
+    const failure_t *failure = apply_rules (s3, origin);
     if (!failure)
         reply_send (s3->request, 200, NULL, "", 0);
     return failure;

@@ -58,7 +58,7 @@ const failure_t *s3_put_tags (s3_t *s3)
                       : NULL;
 
     if (tags)
-        failure = object_set_xattr (s3, TAGS_XATTR, tags, s3->key ? 200 : 204);
+        failure = object_set_xattr (s3, TAGS_XATTR, tags, 200);
     free (text);
     free (tags);
     return failure;
