@@ -65,6 +65,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/auth/keys.c msgs/auth/keys.h msgs/auth/names.h \
 	msgs/auth/credentials.c msgs/auth/credentials.h \
 	msgs/auth/key_grant.c msgs/auth/key_grant.h \
+	msgs/auth/session_token.c msgs/auth/session_token.h \
 	msgs/auth/text_token.c msgs/auth/text_token.h \
 	msgs/auth/account.c msgs/auth/account.h \
 	msgs/auth/token.c msgs/auth/token.h \

@@ -327,6 +327,7 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
         op.session = ns->touched.session = entry->session;
         op.user = op.asker = entry->user;
         attr = entry->attr;
+        ns->view.token = entry->token;
         rc = corrected < 0 ? corrected : apply_entry (&op, entry, result, err);
         checked = *result == op.result ? entry->op : NULL;
         if (corrected > 0) /* any entry can carry a correction */
@@ -343,6 +344,7 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     }
     if (rc < 0) {
         ns->view.broken = true;
+        ns->view.token = NULL;
         return rc;
     }
     ns->applied = index;
@@ -352,9 +354,10 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     if (attr && op.previous)
         set_field (*result, previous, op.previous);
     rc = hand_over (arena, result, err);
-    return rc < 0 || !attr
-               ? rc
-               : tell_attributes (ns, op.user, checked, arena, *result, err);
+    if (rc == 0 && attr)
+        rc = tell_attributes (ns, op.user, checked, arena, *result, err);
+    ns->view.token = NULL;
+    return rc;
 }
 
 int namespace_entry_failed (uint64_t index, dfs_error_t *err)

@@ -95,6 +95,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/permissions.c \
 	broker/namespace/access/redact.c \
 	broker/namespace/access/share.c \
+	broker/namespace/access/token.c \
 	broker/namespace/access/transfer.c \
 	broker/namespace/access/transfer.h \
 	broker/namespace/access/exposure.c \

@@ -39,6 +39,7 @@ void mail_free (void *item)
     case MAIL_JOB:
         arena_destroy (&((job_t *)mail)->arena);
         arena_destroy (&((job_t *)mail)->out);
+        dfs__session_token__free_unpacked (((job_t *)mail)->token, NULL);
         free_lost (((job_t *)mail)->lost);
         break;
     case MAIL_ACTIONS:

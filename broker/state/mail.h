@@ -151,7 +151,7 @@ typedef struct job {
     bool on_follower;      /* a linearizable read that a follower serves */
     uint32_t client_level; /* the highest format level that its program knows */
     bool old_client;       /* the client predates encryption */
-    Dfs__SessionToken *token; /* narrows USER, or NULL; it is in OUT */
+    Dfs__SessionToken *token; /* owned; narrows USER, or NULL */
     Dfs__Envelope answer;
     /* Verify: the chunks of the page asked for, and where the next one starts; 0: there
      * is none. */

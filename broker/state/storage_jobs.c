@@ -101,10 +101,12 @@ static bool look_up (tables_t *tables, job_t *job)
     if (!is_observable (job->env))
         tentative_read_all (tentative);
     namespace_observe (tables->ns, tentative_any (tentative) ? tentative : NULL);
+    namespace_use_token (tables->ns, job->token);
     if (job->env->body_case == DFS__ENVELOPE__BODY_LIST)
         answered = list_small (tables, job);
     else
         lookup_job (tables, job);
+    namespace_use_token (tables->ns, NULL);
     namespace_observe (tables->ns, NULL);
     job->head.needs = tentative->needs;
     return answered;

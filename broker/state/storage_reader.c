@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The reader thread: what takes long, and what is asked about a moment that has passed. It
- * sees only what is committed. */
+/* The reader thread: what takes long, and what is asked about a moment that has passed.
+ * It sees only what is committed. */
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -27,8 +27,8 @@ static uint64_t moment_of (const Dfs__Envelope *env)
     }
 }
 
-/* Everything acknowledged before it was asked must be in there, as far as it changes the
- * answer: a moment that has passed stays as it was. */
+/* Everything acknowledged before it was asked must be in there, as far as it changes
+ * the answer: a moment that has passed stays as it was. */
 bool storage_reader_knows (const storage_t *self, const job_t *job)
 {
     uint64_t at = moment_of (job->env);
@@ -86,12 +86,14 @@ static void read_moment (storage_t *self, job_t *job)
 
 static void read_job (storage_t *self, job_t *job)
 {
+    namespace_reader_use_token (self->reader, job->token);
     if (job->env->body_case == DFS__ENVELOPE__BODY_LIST ||
         job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
         read_listing (self, job);
         atomic_fetch_sub (&self->listings, 1);
     } else
         read_moment (self, job);
+    namespace_reader_use_token (self->reader, NULL);
     const bool suspects = job->lost && job->lost->n_suspects > 0 &&
                           job->answer.body_case == DFS__ENVELOPE__BODY_LISTING;
 

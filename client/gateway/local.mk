@@ -99,6 +99,8 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/multipart/operations.h \
 	client/gateway/s3/routes.c client/gateway/s3/routes.h \
 	client/gateway/s3/minio.c client/gateway/s3/minio.h \
+	client/gateway/s3/protocol/assume_role.c client/gateway/s3/protocol/assume_role.h \
+	client/gateway/s3/sts.c client/gateway/s3/sts.h \
 	client/gateway/s3/router.c client/gateway/s3/router.h \
 	client/gateway/web/api.c client/gateway/web/api.h \
 	client/gateway/web/assets.h \
@@ -173,7 +175,15 @@ t_fuzz_documents_LDADD = $(gateway_libs)
 UNIT_TESTS += t/fuzz/gateway
 t_fuzz_gateway_SOURCES = t/fuzz/gateway.c
 t_fuzz_gateway_LDADD = $(gateway_libs)
+UNIT_TESTS += t/fuzz/sts
+t_fuzz_sts_SOURCES = t/fuzz/sts.c
+t_fuzz_sts_LDADD = $(gateway_libs)
 if FUZZ
+noinst_PROGRAMS += t/fuzz/sts_search
+t_fuzz_sts_search_SOURCES = t/fuzz/sts.c
+t_fuzz_sts_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
+t_fuzz_sts_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
+t_fuzz_sts_search_LDADD = $(gateway_libs)
 noinst_PROGRAMS += t/fuzz/documents_search
 t_fuzz_documents_search_SOURCES = t/fuzz/documents.c
 t_fuzz_documents_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER

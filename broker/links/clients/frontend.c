@@ -3,6 +3,7 @@
  * request, and the Hello handshake of clients. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "broker/links/clients/frontend.h"
@@ -22,6 +23,7 @@
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "msgs/auth/token.h"
 #include "msgs/features.h"
 #include "msgs/flush.h"
@@ -164,6 +166,8 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
     if (session->trace)
         log_debug ("request", "req=%016" PRIx64 " kind=%s session=%016" PRIx64,
                    session->trace, envelope_kind (job->env), job->session);
+    if (session->token && login_check_token (self, job, session->token) < 0)
+        return job->err.code;
     if (upgrade_check_request (self, job->env, &job->err) < 0)
         return job->err.code;
     if (row->access == LINK_ADMINS && !registry_is_admin (self->registry, job->user) &&
@@ -384,11 +388,13 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     if (use == KEYRING_UNKNOWN)
         return fail (&job->err, DFS_EAUTH, "this key is no longer valid for user %s",
                      user->name);
+    if (login_check_token (self, job, hello->as) < 0)
+        return job->err.code;
+    const char *as = job->token ? job->token->access : hello->as;
     uint8_t machine[32] = {0};
     const Dfs__User *target =
-        hello->as ? login_resolve_user (self, user, hello->as, machine, &job->err)
-                  : NULL;
-    if (hello->as && !target)
+        as ? login_resolve_user (self, user, as, machine, &job->err) : NULL;
+    if (as && !target)
         return job->err.code;
     conn = register_connection (self, job);
     uint32_t acts_for = target ? target->id : 0;
@@ -403,6 +409,8 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
                    : fail (&job->err, DFS_EAUTH,
                            "cannot open or resume the requested session");
     }
+    free (session->token);
+    session->token = job->token ? memory_strdup (hello->as) : NULL;
     session->node = node;
     session->invited = use == KEYRING_INVITED;
     memcpy (session->login_key, machine, sizeof machine);

@@ -18,9 +18,11 @@
 #include "common/units.h"
 #include "msgs/auth/account.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/session_token.h"
 #include "msgs/auth/token.h"
 #include "msgs/check.h"
 #include "msgs/config/public_url.h"
+#include "msgs/features.h"
 #include "msgs/reason.h"
 
 #define LINK_SECONDS    (5 * 60)
@@ -87,6 +89,23 @@ bool login_is_recorded (links_t *self, const Dfs__User *user, const char *token)
     return session &&
            account_digests_match (&session->digest,
                                   &(ProtobufCBinaryData){sizeof digest, digest});
+}
+
+int login_check_token (links_t *self, job_t *job, const char *text)
+{
+    if (!job->token && !(job->token = session_token_decode (text)))
+        return DFS_OK;
+    if (self->level < FEATURE_SESSION_TOKENS)
+        return fail_reason (&job->err, DFS_EVERSION, REASON_LEVEL_TOO_LOW);
+    const Dfs__User *key = registry_user_by_id (self->registry, job->token->key);
+    if (key && key->access && !key->anonymous &&
+        strcmp (key->access, job->token->access) == 0 &&
+        links_log_time (self) / SEC < job->token->expires)
+        return DFS_OK;
+    return fail (&job->err,
+                 job->env->body_case == DFS__ENVELOPE__BODY_HELLO ? DFS_EAUTH
+                                                                  : DFS_EPERM,
+                 "the temporary credential has expired, or its access key was revoked");
 }
 
 const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway,

@@ -10,6 +10,8 @@
 
 /* Handles Users.login: issues a login link, or exchanges a link for a token. */
 link_handler_f login_request;
+/* If TEXT is a session token, sets job->token, and fails unless it is still valid. */
+int login_check_token (links_t *self, job_t *job, const char *text);
 /* Handles Users.gateways. */
 int login_list_gateways (links_t *self, job_t *job);
 /* Returns the user for whom GATEWAY acts. AS is the value of Hello.as, which is a token

@@ -206,6 +206,7 @@ void change_propose (links_t *links, pending_change_t *change)
     entry.has_user = change->session || change->user;
     entry.user = change->user;
     message_tell (&entry, program, change->program);
+    entry.token = change->program ? change->job->token : NULL;
     message_tell (&entry, old_gateway,
                   change->old_gateway && links->level >= FEATURE_VERSIONS);
     if (links->level >= FEATURE_POSIX_ACLS)

@@ -140,6 +140,7 @@ static void free_session (void *entry)
     session_t *session = entry;
 
     jobs_release (&session->verifies);
+    free (session->token);
     free (session);
 }
 

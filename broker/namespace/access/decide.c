@@ -227,8 +227,7 @@ static int is_permitted_on_object (decision_t *d, int need, unsigned flags)
     return directory && flags & ON_WAY ? leads_to_readable (d) : 0;
 }
 
-/* Evaluates the credential, the role, the shares and the one-day rule. */
-static int is_permitted (decision_t *d)
+int decision_is_permitted (decision_t *d)
 {
     const access_rule_t *rule = &access_rules[d->action];
     const place_t *at = d->at;
@@ -333,7 +332,9 @@ int access_decide (view_t *view, arena_t *arena, subject_t subject,
             return allowed;
     }
     if (rc > 0 && needs_permission)
-        rc = is_permitted (&d);
+        rc = decision_is_permitted (&d);
+    if (rc > 0 && (needs_permission || d.action == ACCESS_S3) && token_narrows (&d))
+        rc = token_permits (&d);
     if (rc > 0 && needs_permission && has_caller (&d))
         rc = is_caller_permitted (&d);
     if (d.action == ACCESS_S3)
@@ -365,6 +366,13 @@ bool access_everywhere (view_t *view, arena_t *arena, subject_t subject,
         return true;
     if (has_caller (&d) && acl_any_enforces (view, arena))
         return false;
+    if (token_narrows (&d)) {
+        Dfs__User key;
+        const decision_t narrow = token_decision (&d, &key);
+
+        if (!permissions_everywhere (&narrow, need))
+            return false;
+    }
     return need == MANAGE ? d.admin && !d.key : permissions_everywhere (&d, need);
 }
 

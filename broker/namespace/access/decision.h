@@ -45,6 +45,11 @@ typedef struct decision {
     access_verdict_t verdict;
 } decision_t;
 
+typedef struct dir_list {
+    uint64_t *dirs;
+    size_t n, cap;
+} dir_list_t;
+
 static inline bool place_is_directory (const place_t *at)
 {
     return at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
@@ -54,6 +59,8 @@ static inline bool place_is_directory (const place_t *at)
 
 decision_t decision_begin (view_t *view, arena_t *arena, subject_t subject,
                            const place_t *at, unsigned action, dfs_error_t *err);
+/* Evaluates the credential, the role, the shares and the one-day rule. */
+int decision_is_permitted (decision_t *d);
 /* Returns the refusal for a denied action. */
 int decision_refuse (const access_verdict_t *verdict, dfs_error_t *err);
 
@@ -87,10 +94,29 @@ int permissions_in (const decision_t *d, uint64_t dir, access_verdict_t *out);
 /* Works likewise for the lowest permission in DIR and below it. */
 int permissions_in_tree (const decision_t *d, uint64_t dir, access_verdict_t *out);
 bool permissions_everywhere (const decision_t *d, int right);
+/* Appends the directories that lead to the grants of d->key to OUT. Only a negative
+ * result has a meaning. */
+int permissions_grant_ways (const decision_t *d, dir_list_t *out);
+void dir_list_sort (dir_list_t *list);
 /* Sets the flags in OUT of the user or the group members to whom SHARE applies. Returns
  * true if SHARE applies to everyone. */
 bool permissions_mark_holders (const Dfs__Share *share, Dfs__User *const *users,
                                size_t n, bool *out);
+
+/* --- token.c --- */
+
+/* Returns true if d->key asks through a session token, which the other functions need.
+ */
+bool token_narrows (const decision_t *d);
+/* Returns a copy of D in which only the token's grants count. It borrows the buffer
+ * KEY. */
+decision_t token_decision (const decision_t *d, Dfs__User *key);
+/* Do those grants allow the action that D has allowed to the parent key? */
+int token_permits (decision_t *d);
+/* Replaces the visible directories of that key. Returns 0 or a negative code. */
+int token_narrow_ways (const decision_t *d, dir_list_t *ways);
+/* Returns 0 if the token is valid for an operation of the kind WHAT, or a refusal. */
+int token_check_op (const op_t *op, const Dfs__Op *what, dfs_error_t *err);
 
 /* --- modes.c --- */
 

@@ -304,7 +304,7 @@ static int check_moved (op_t *op, const where_t *where, bool exchange, dfs_error
 {
     const Dfs__User *key = principal_program_key (op->view->catalog, op->user);
 
-    if (!key || !key->n_grants)
+    if (!key || (!key->n_grants && !op->view->token))
         return 0;
     const int rc = access_check (op->view, op->scratch, SUBJECT_OF (op), where, 0,
                                  ACCESS_READ_IN | ACCESS_NO_MODES, NULL, err);
@@ -372,6 +372,8 @@ int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_
 
     op->proves = false;
     op->checked = NULL;
+    if (op->view->token && (rc = token_check_op (op, what, err)) < 0)
+        return rc;
     if (need.use == ACCESS_DELIVER)
         return access_require (op->view, op->scratch, SUBJECT_OF (op),
                                INSIDE (ROOT_INODE), need.use, err);

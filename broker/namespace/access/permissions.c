@@ -128,22 +128,22 @@ bool access_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir)
     return n > 0 && bsearch (&dir, dirs, n, sizeof *dirs, by_number);
 }
 
-/* Appends DIR and all its ancestors to *LIST. */
-static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, uint64_t **list,
-                          size_t *n, size_t *cap, dfs_error_t *err)
+/* Appends DIR and all its ancestors to LIST. */
+static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, dir_list_t *list,
+                          dfs_error_t *err)
 {
     for (unsigned depth = 0; dir != 0 && depth < DEPTH_MAX; depth++) {
-        if (*n == *cap) {
-            size_t more = *cap ? 2 * *cap : 64;
+        if (list->n == list->cap) {
+            size_t more = list->cap ? 2 * list->cap : 64;
             uint64_t *grown = arena_alloc (arena, more * sizeof *grown);
             if (!grown)
                 return refuse (err, DFS_ENOMEM);
-            if (*n > 0)
-                memcpy (grown, *list, *n * sizeof *grown);
-            *list = grown;
-            *cap = more;
+            if (list->n > 0)
+                memcpy (grown, list->dirs, list->n * sizeof *grown);
+            list->dirs = grown;
+            list->cap = more;
         }
-        (*list)[(*n)++] = dir;
+        list->dirs[list->n++] = dir;
         if (dir == ROOT_INODE)
             break;
         int rc = inode_to_parent (view, arena, INODE_READ, &dir, err);
@@ -153,30 +153,39 @@ static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, uint64_t *
     return 0;
 }
 
-static int find_visible_dirs (const decision_t *d, uint64_t **out, size_t *n)
+void dir_list_sort (dir_list_t *list)
 {
-    Dfs__RecAcl *acl;
+    if (list->n > 0)
+        qsort (list->dirs, list->n, sizeof *list->dirs, by_number);
+}
+
+int permissions_grant_ways (const decision_t *d, dir_list_t *out)
+{
     Dfs__KeyGrant grant;
-    size_t cap = 0;
     int rc = 0;
 
-    *out = NULL;
-    *n = 0;
-    if (d->key && d->key->anonymous)
-        return 0;
     decision_t owner = *d; /* decides for the directory above a missing prefix */
     owner.key = NULL;
     for (size_t i = 0; rc >= 0 && d->key && key_grant_at (d->key, i, &grant); i++)
         if ((rc = credential_resolve (d, &grant)) == 0 &&
             (rc = permissions_in (d->key->n_grants ? &owner : d, grant.dir,
                                   &(access_verdict_t){0})) > 0)
-            rc = add_ancestors (d->view, d->arena, grant.dir, out, n, &cap, d->err);
+            rc = add_ancestors (d->view, d->arena, grant.dir, out, d->err);
+    return rc;
+}
+
+static int find_visible_dirs (const decision_t *d, dir_list_t *out)
+{
+    Dfs__RecAcl *acl;
+
+    if (d->key && d->key->anonymous)
+        return 0;
+    int rc = permissions_grant_ways (d, out);
     for (uint64_t dir = 0;
          rc >= 0 && (rc = acl_next (d->view, d->arena, &dir, &acl, d->err)) > 0;)
         if (best_share (d, dir, acl).right && (rc = credential_limit (d, dir)) > 0)
-            rc = add_ancestors (d->view, d->arena, dir, out, n, &cap, d->err);
-    if (*n > 0)
-        qsort (*out, *n, sizeof **out, by_number);
+            rc = add_ancestors (d->view, d->arena, dir, out, d->err);
+    dir_list_sort (out);
     return rc;
 }
 
@@ -197,27 +206,39 @@ static bool has_prefix (const Dfs__User *key)
 
 /* The result is cached, because every lookup of a directory that the user may not read
  * needs it, and computing it scans the permissions of all directories. */
+static int cached_visible_dirs (const decision_t *d, dir_list_t *out)
+{
+    const uint32_t user = d->subject.user;
+    ways_t *cache = cache_of (d->view, user);
+
+    if (cache && cache->user == user && cache->epoch == d->view->ways_epoch) {
+        *out = (dir_list_t){.dirs = cache->dirs, .n = cache->n};
+        return 0;
+    }
+    const int rc = find_visible_dirs (d, out);
+    const size_t size = out->n * sizeof *out->dirs;
+    if (rc < 0 || !cache || out->n > CACHED_DIRS_MAX || has_prefix (d->key))
+        return rc;
+    free (cache->dirs);
+    *cache = (ways_t){user, d->view->ways_epoch, memory_zalloc (size + 1), out->n,
+                      cache->least};
+    if (size > 0)
+        memcpy (cache->dirs, out->dirs, size);
+    return rc;
+}
+
 int access_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint64_t **out,
                          size_t *n, dfs_error_t *err)
 {
-    ways_t *cache = cache_of (view, user);
-
-    if (cache && cache->user == user && cache->epoch == view->ways_epoch) {
-        *out = cache->dirs;
-        *n = cache->n;
-        return 0;
-    }
     const decision_t d =
         decision_begin (view, arena, SUBJECT (user), NULL, ACCESS_STAT, err);
-    const int rc = find_visible_dirs (&d, out, n);
-    if (rc < 0 || !cache || *n > CACHED_DIRS_MAX ||
-        has_prefix (principal_program_key (view->catalog, user)))
-        return rc;
-    free (cache->dirs);
-    *cache = (ways_t){user, view->ways_epoch, memory_zalloc (*n * sizeof **out + 1), *n,
-                      cache->least};
-    if (*n > 0)
-        memcpy (cache->dirs, *out, *n * sizeof **out);
+    dir_list_t ways = {0};
+    int rc = cached_visible_dirs (&d, &ways);
+
+    if (rc >= 0 && token_narrows (&d))
+        rc = token_narrow_ways (&d, &ways);
+    *out = ways.dirs;
+    *n = ways.n;
     return rc;
 }
 
@@ -249,7 +270,7 @@ static int find_minimum (const decision_t *d, uint64_t top, access_verdict_t *ou
 int permissions_in_tree (const decision_t *d, uint64_t dir, access_verdict_t *out)
 {
     const uint32_t user = d->subject.user;
-    ways_t *cache = cache_of (d->view, user);
+    ways_t *cache = token_narrows (d) ? NULL : cache_of (d->view, user);
 
     if (cache && cache->least.user == user && cache->least.dir == dir &&
         cache->least.epoch == d->view->ways_epoch)

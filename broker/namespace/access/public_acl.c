@@ -168,6 +168,8 @@ int access_record_acl (op_t *op, const Dfs__RecXattr *old, Dfs__RecInode *rec,
             return err->code;
     }
     const bool sets = xattr && publishes (catalog, xattr);
+    if (op->view->token && (sets || path.len))
+        return fail_reason (err, DFS_EPERM, REASON_TOKEN_DENIED);
     if (sets || publishes (catalog, old)) {
         if (!(op->acl_change = arena_alloc (op->scratch, sizeof *op->acl_change)))
             return refuse (err, DFS_ENOMEM);

@@ -21,8 +21,8 @@ static int redact_content (const decision_t *d, Dfs__Attr *attr,
                            const Dfs__RecInode *listed)
 {
     /* Such a key may be able to write a file that it cannot read. */
-    const bool by_grants = d->key && d->key->n_grants && !listed &&
-                           attr->type == DFS__FILE_TYPE__FILE_REGULAR;
+    const bool by_grants = d->key && (d->key->n_grants || token_narrows (d)) &&
+                           !listed && attr->type == DFS__FILE_TYPE__FILE_REGULAR;
     size_t kept = 0;
 
     if (d->view->at

@@ -29,7 +29,8 @@ struct namespace_reader {
     arena_t *scratch;
     ways_t ways[WAYS_KEPT]; /* by user; their epoch is the index of the snapshot */
     uint32_t asker;
-    namespace_lost_t *lost; /* borrowed */
+    const Dfs__SessionToken *token; /* borrowed */
+    namespace_lost_t *lost;         /* borrowed */
     namespace_t *asked; /* what namespace_reader_begin gives; NULL: never yet */
 };
 
@@ -74,6 +75,12 @@ void namespace_reader_ask_as (namespace_reader_t *self, uint32_t asker)
     self->asker = asker;
 }
 
+void namespace_reader_use_token (namespace_reader_t *self,
+                                 const Dfs__SessionToken *token)
+{
+    self->token = token;
+}
+
 uint32_t reader_asker (const namespace_reader_t *self)
 {
     return self->asker;
@@ -100,9 +107,9 @@ bool reader_suspect (const namespace_reader_t *self, const copykey_t *key, size_
 {
     namespace_lost_t *lost = self->lost;
 
-    if (!lost || (!lost->any && (lost->n_keys == 0 ||
-                                 !bsearch (key, lost->keys, lost->n_keys, sizeof *key,
-                                           compare))))
+    if (!lost ||
+        (!lost->any && (lost->n_keys == 0 || !bsearch (key, lost->keys, lost->n_keys,
+                                                       sizeof *key, compare))))
         return false;
     ARRAY_GROW (lost->suspects, lost->cap_suspects, lost->n_suspects);
     lost->suspects[lost->n_suspects++] = (namespace_suspect_t){*key, entry};
@@ -148,6 +155,7 @@ int reader_take (namespace_reader_t *self, uint64_t index, snapshot_t *out,
 {
     arena_reset (self->scratch);
     *out = (snapshot_t){.view = {.kv = self->ns->view.kv, .catalog = &self->catalog}};
+    out->view.token = self->token;
     if (index)
         out->view.txn = take_kept (self, index);
     if (!out->view.txn)

@@ -9,10 +9,13 @@
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "common/clock.h"
+#include "common/hash/digest.h"
 #include "common/units.h"
+#include "msgs/auth/session_token.h"
 
 /* All anonymous requests share the request slots of one user. */
 #define ANONYMOUS_USER UINT32_MAX
+#define TOKEN_FIELD    "x-amz-security-token"
 
 static const failure_t *find_key (s3_t *s3, const char *id)
 {
@@ -24,27 +27,102 @@ static const failure_t *find_key (s3_t *s3, const char *id)
                : NULL;
 }
 
+uint32_t auth_key_number (const s3_t *s3)
+{
+    const char *colon = strchr (s3->access.identity, ':');
+
+    return colon ? (uint32_t)strtoul (colon + 1, NULL, 10) : 0;
+}
+
+/* Replaces the parent key in s3->access by the temporary credential ID. */
+static const failure_t *narrow_key (s3_t *s3, const char *id,
+                                    const Dfs__SessionToken *token)
+{
+    keyring_key_t *key = &s3->access;
+    session_credential_t credential;
+
+    session_token_derive (s3->token, key->secret, key->acl_secret, &credential);
+    strcpy (key->secret, credential.secret);
+    explicit_bzero (credential.secret, sizeof credential.secret);
+    key->right = DFS_RIGHT_NONE; /* only the brokers evaluate the grants */
+    for (size_t i = 0; i < token->n_grants; i++)
+        key->has_policy |= token->grants[i]->s3 != NULL;
+    if (!key->actions || token->key != auth_key_number (s3) ||
+        strcmp (id, credential.id) != 0)
+        return &FAILURE_INVALID_KEY_ID;
+    return token->expires <= status_cache_now () / SEC ? &FAILURE_TOKEN_EXPIRED : NULL;
+}
+
+/* TEXT is the request's token, or NULL. A permanent key works despite a token of
+ * another service, which SDKs take from the environment. */
+static const failure_t *find_credential (s3_t *s3, const char *id, const char *text)
+{
+    if (!session_token_has_prefix (text))
+        return find_key (s3, id);
+    Dfs__SessionToken *token = session_token_decode (text);
+    const failure_t *failure =
+        token ? find_key (s3, token->access) : &FAILURE_TOKEN_INVALID;
+
+    s3->token = text;
+    if (token && !failure)
+        failure = narrow_key (s3, id, token);
+    dfs__session_token__free_unpacked (token, NULL);
+    return failure;
+}
+
 static const failure_t *use_key (s3_t *s3)
 {
     if (*s3->access.identity)
-        s3->gateway->backend =
-            backend_pool_acquire (s3->gateway->backend_pool, s3->access.identity);
+        s3->gateway->backend = backend_pool_acquire (
+            s3->gateway->backend_pool, s3->token ? s3->token : s3->access.identity);
     return NULL;
+}
+
+static const failure_t *read_claim (s3_t *s3, bool sts, signature_claim_t *claim)
+{
+    const head_t *sent = request_head (s3->request);
+    const failure_t *failure = signature_parse (sent, status_cache_now () / SEC, claim);
+
+    if (failure == &FAILURE_SKEWED) /* the wrong clock may be that of a single broker */
+        failure = signature_parse (sent, clock_wall () / SEC, claim);
+    if (!failure && claim->sts != sts)
+        return s3_refuse (
+            s3, claim->in_url ? &FAILURE_BAD_AUTH_QUERY : &FAILURE_BAD_AUTH,
+            "The request must be signed for the service '%s'.", sts ? "sts" : "s3");
+    return failure;
+}
+
+const failure_t *auth_sts (s3_t *s3, const char *body)
+{
+    signature_claim_t claim;
+    uint8_t digest[DIGEST_LEN];
+    const failure_t *failure = read_claim (s3, true, &claim);
+
+    if (failure == &FAILURE_ACCESS_DENIED)
+        return s3_refuse (s3, failure,
+                          "dfs implements only AssumeRole, which needs a signature.");
+    if (failure ||
+        (failure = find_credential (s3, claim.id, head_field (s3->head, TOKEN_FIELD))))
+        return failure;
+    digest_sha256 (body, strlen (body), digest);
+    digest_hex (digest, sizeof digest, claim.payload);
+    return signature_check (request_head (s3->request), &claim, s3->access.secret,
+                            &s3->chain)
+               ? NULL
+               : &FAILURE_SIGNATURE;
 }
 
 const failure_t *auth_request (s3_t *s3, bool by_host)
 {
     const head_t *sent = request_head (s3->request);
     signature_claim_t claim;
-    const failure_t *failure =
-        signature_parse (sent, status_cache_now () / SEC, &claim);
+    const failure_t *failure = read_claim (s3, false, &claim);
 
-    if (failure == &FAILURE_SKEWED) /* the wrong clock may be that of a single broker */
-        failure = signature_parse (sent, clock_wall () / SEC, &claim);
     s3->anonymous = failure == &FAILURE_ACCESS_DENIED;
     if (s3->anonymous)
         return NULL;
-    if (failure || (failure = find_key (s3, claim.id)))
+    if (failure ||
+        (failure = find_credential (s3, claim.id, head_field (s3->head, TOKEN_FIELD))))
         return failure;
     if (claim.version_2)
         return signature_v2_check (s3->head, by_host ? s3->bucket : NULL, &claim,
@@ -76,7 +154,8 @@ const failure_t *auth_form (s3_t *s3)
          !signature_parse_form (form_field (s3->form, "x-amz-algorithm"), credential,
                                 form_field (s3->form, "x-amz-date"), &claim)))
         return &FAILURE_FORM_AUTH;
-    const failure_t *failure = find_key (s3, credential ? claim.id : id);
+    const failure_t *failure = find_credential (s3, credential ? claim.id : id,
+                                                form_field (s3->form, TOKEN_FIELD));
     if (failure)
         return failure;
     return (credential
@@ -113,6 +192,7 @@ static void drop_key (s3_t *s3)
     s3->gateway->backend = s3->own_backend;
     free (s3->access.dir);
     explicit_bzero (&s3->access, sizeof s3->access);
+    s3->token = NULL;
     s3->anonymous = true;
 }
 

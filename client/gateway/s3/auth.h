@@ -11,6 +11,10 @@
 const failure_t *auth_request (s3_t *s3, bool by_host);
 /* Like auth_request, but checks the signature over the policy of a POST form. */
 const failure_t *auth_form (s3_t *s3);
+/* Checks the signature of an STS request with BODY, but keeps the current backend. */
+const failure_t *auth_sts (s3_t *s3, const char *body);
+/* Returns the number of the request's access key, or 0 if the brokers state none. */
+uint32_t auth_key_number (const s3_t *s3);
 /* Admits the request if a bucket policy or a public ACL covers it. A signed request
  * gives up its access key for that. */
 const failure_t *auth_anonymous (s3_t *s3);

@@ -16,6 +16,7 @@
 #include "client/gateway/s3/routes.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/encryption.h"
+#include "client/gateway/s3/sts.h"
 #include "client/gateway/s3/subresources/cors.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
@@ -142,6 +143,8 @@ static const failure_t *serve (s3_t *s3)
     const failure_t *bad_name = read_names (s3);
     if (!by_host && minio_is_probe (s3))
         return minio_probe (s3);
+    if (!by_host && sts_is_request (s3->head))
+        return sts_serve (s3);
     if (!s3->bucket && s3_query (s3, "events")) /* it would pass for a listing */
         return route_refuse (s3, "events");
     if (strcmp (s3->head->method, "OPTIONS") == 0)
@@ -173,6 +176,8 @@ static const failure_t *serve (s3_t *s3)
 
 size_t s3_prefetch (const head_t *head)
 {
+    if (sts_is_request (head))
+        return STS_BODY_MAX + 1;
     return post_is_form (head) ? FORM_FIELDS_BYTES : 0;
 }
 

@@ -77,6 +77,9 @@ static void assert_coverage (const tally_t *tally)
     assert_true (tally->carried[false] && tally->carried[true] && tally->tentative &&
                  tally->lock_queries[false] && tally->lock_queries[true]);
     assert_true (tally->events[false] && tally->events[true]);
+    print_message ("# %" PRIu64 " allowed and %" PRIu64 " denied probes of tokens\n",
+                   tally->tokens[true], tally->tokens[false]);
+    assert_true (tally->tokens[false] && tally->tokens[true]);
     if (!covered)
         fail_msg ("an operation never succeeded: improve its row in draw.c");
 }
@@ -184,6 +187,8 @@ int main (int argc, char **argv)
         PLANTED (ACCESS_BUG_RESTORES_MODES, "may now read"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "displaced the private"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "given other managers"),
+        PLANTED (ACCESS_BUG_TOKEN_OWNS_FILES, "with the verbs"),
+        PLANTED (ACCESS_BUG_TOKEN_SHOWS_WAYS, " sees "),
     };
 
     if (argc == 3 && strcmp (argv[1], "--script") == 0)

@@ -20,6 +20,9 @@ void check_policies (world_t *w, set_t keys)
 
         for (int i = 0; i < GRANTS_MAX && grants[i].s3; i++)
             allowed |= strstr (row[1], world_text (w, " %s ", grants[i].s3)) != NULL;
+        if (w->token)
+            allowed &= strstr (row[1],
+                               world_text (w, " %s ", w->token->grants[0]->s3)) != NULL;
         if ((namespace_may (w->fx.ns, &request, key, &(dfs_error_t){0}) == 0) !=
             allowed)
             world_fail (w, "the policy of %s decides %s wrongly", world_name (w, key),

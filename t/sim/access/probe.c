@@ -210,7 +210,7 @@ static int public_can (world_t *w, const name_t *name, bool directory,
 
 /* --- comparisons --- */
 
-static int can (world_t *w, unsigned subject, const name_t *name, enum action action)
+int probe_can (world_t *w, unsigned subject, const name_t *name, enum action action)
 {
     const bool directory = w->now->nodes[name->inode].kind == DIRECTORY;
     const where_t where = path_of (name->path);
@@ -326,8 +326,8 @@ static void check_name (world_t *w, const name_t *name, set_t subjects)
     EACH (subject, subjects) {
         arena_reset (w->fx.arena);
         for (int action = 0; action < ACTIONS; action++)
-            compare (w, subject, can (w, subject, name, action), name->may[action],
-                     action, name->path, "");
+            compare (w, subject, probe_can (w, subject, name, action),
+                     name->may[action], action, name->path, "");
         if (subject == PUBLIC || node->kind == DIRECTORY)
             continue;
         compare (w, subject, opens (w, subject, number, 0), node->may[READ], READ,

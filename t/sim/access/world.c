@@ -100,6 +100,7 @@ static Dfs__Entry entry_of (const world_t *w, unsigned actor, Dfs__Op *op)
     entry.version = 1;
     entry.time_ns = w->fx.time;
     entry.op = op;
+    entry.token = w->token;
     message_tell (&entry, user, BIT (actor) & CALLERS ? MOUNT : actor);
     message_tell (&entry, caller_uid, BIT (actor) & CALLERS ? world_uid (actor) : 0);
     return entry;
@@ -113,7 +114,7 @@ const Dfs__OpResult *world_try (world_t *w, unsigned actor, void *body)
     Dfs__OpResult *result, unused;
     op_t undo = {
         .ns = ns, .view = &ns->view, .scratch = ns->scratch, .result = &unused};
-    uint8_t packed[2048];
+    uint8_t *packed = arena_need (w->fx.arena, dfs__entry__get_packed_size (&entry));
 
     assert_ok (namespace_apply (ns, w->index + 1, 1, packed,
                                 dfs__entry__pack (&entry, packed), w->fx.arena, &result,
@@ -204,6 +205,7 @@ static void check (world_t *w, const step_t *step, uint64_t watched)
     watch_check (w, watched);
     principles_check (w, before, step);
     probe (w, before);
+    tokens_probe (w);
 }
 
 int world_apply (world_t *w, unsigned actor, void *body)
@@ -215,9 +217,12 @@ int world_apply (world_t *w, unsigned actor, void *body)
         check_op (op, true, NULL) < 0)
         return DFS_EINVAL;
     arena_reset (w->fx.arena);
+    const bool by_token = tokens_try (w, actor, op, body);
     const uint64_t watched = w->now ? watch_begin (w) : 0;
     append (w, actor, op);
     const step_t *step = &w->steps[w->index];
+    if (by_token && step->code == DFS_EPERM)
+        world_fail (w, "a token has exceeded its parent");
     run_leader (w);
     if (w->now && step->code == 0)
         check (w, step, watched);

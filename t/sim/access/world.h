@@ -27,6 +27,7 @@ typedef struct tally {
     uint64_t probes[2], reports, gains;              /* probes: denied and allowed */
     uint64_t carried[2], lock_queries[2];            /* likewise */
     uint64_t events[2];                              /* likewise */
+    uint64_t tokens[2];                              /* likewise */
     uint64_t tentative; /* lookups that had to wait for a commit */
 } tally_t;
 
@@ -45,6 +46,7 @@ typedef struct world {
     uint64_t seed, index;
     tally_t *tally;
     tentative_t tentative;
+    Dfs__SessionToken *token; /* of the entries of world_try, or NULL */
     bool script, exhaustive;
     bool fixed;         /* it runs one of the sequences, on two empty trees */
     unsigned actor;     /* of the operation that is being drawn */
@@ -100,6 +102,14 @@ void check_policies (world_t *w, set_t keys);
 /* watches.c: Starts a watch, and checks who gets its events behind AFTER. */
 uint64_t watch_begin (world_t *w);
 void watch_check (world_t *w, uint64_t after);
+/* Tries ACTION with real requests. A result other than true or false means unknown. */
+int probe_can (world_t *w, unsigned subject, const name_t *name, enum action action);
+
+/* --- tokens.c --- */
+
+void tokens_probe (world_t *w);
+/* Returns true if OP, which wraps BODY, would succeed with a random token of ACTOR. */
+bool tokens_try (world_t *w, unsigned actor, const Dfs__Op *op, void *body);
 
 /* --- sequences.c --- */
 

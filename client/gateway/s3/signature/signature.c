@@ -30,6 +30,11 @@ static const char *copy_token (const char *from, const char *end, char *out, siz
     return from + len;
 }
 
+static const char *service_of (const signature_claim_t *claim)
+{
+    return claim->sts ? "sts" : "s3";
+}
+
 /* Parses "ID/20261219/region/s3/aws4_request", which ends at a character in END. The ID
  * may itself contain slashes. */
 static const char *read_credential (const char *text, const char *end,
@@ -44,9 +49,13 @@ static const char *read_credential (const char *text, const char *end,
             return NULL;
         *parts[i]++ = 0;
     }
-    if (!rest || strcmp (parts[3], "aws4_request") || strcmp (parts[2], "s3") ||
-        strncmp (parts[0], claim->date, 8) || strlen (parts[0]) != 8 ||
-        !copy_token (parts[1], "", claim->region, sizeof claim->region) ||
+    claim->sts = rest && strcmp (parts[2], "sts") == 0;
+    const bool no_region = claim->sts && !*parts[1]; /* as in MinIO's SDKs */
+    if (!rest || strcmp (parts[3], "aws4_request") ||
+        strcmp (parts[2], service_of (claim)) || strncmp (parts[0], claim->date, 8) ||
+        strlen (parts[0]) != 8 ||
+        (!no_region &&
+         !copy_token (parts[1], "", claim->region, sizeof claim->region)) ||
         !copy_token (whole, "", claim->id, sizeof claim->id))
         return NULL;
     return rest;
@@ -213,7 +222,7 @@ bool signature_parse_form (const char *algorithm, const char *credential,
         strlen (date) != sizeof claim->date - 1)
         return false;
     strcpy (claim->date, date);
-    return read_credential (credential, "", claim) != NULL;
+    return read_credential (credential, "", claim) && !claim->sts;
 }
 
 bool signature_is_header (const field_t *field)
@@ -315,7 +324,8 @@ static void write_headers (FILE *file, const head_t *head, const char *names)
 static void hash_request (const head_t *head, const signature_claim_t *claim,
                           const char *path, bool sort, char out[SIGNATURE_HEX])
 {
-    const char *content = head_field (head, "x-amz-content-sha256");
+    const char *content =
+        *claim->payload ? claim->payload : head_field (head, "x-amz-content-sha256");
     /* curl before 8.0 omits the header and signs the hash of an empty body. */
     if (!content)
         content = claim->in_url ? "UNSIGNED-PAYLOAD" : SIGNATURE_EMPTY_HASH;
@@ -345,12 +355,12 @@ static void begin_chain (const signature_claim_t *claim, const char *secret,
     int len = snprintf (text, sizeof text, "AWS4%s", secret);
     digest_hmac (text, (size_t)len, claim->date, 8, key);
     digest_hmac (key, 32, claim->region, strlen (claim->region), key);
-    digest_hmac (key, 32, "s3", 2, key);
+    digest_hmac (key, 32, service_of (claim), strlen (service_of (claim)), key);
     digest_hmac (key, 32, "aws4_request", 12, key);
     explicit_bzero (text, sizeof text);
     strcpy (chain->date, claim->date);
-    snprintf (chain->scope, sizeof chain->scope, "%.8s/%s/s3/aws4_request", claim->date,
-              claim->region);
+    snprintf (chain->scope, sizeof chain->scope, "%.8s/%s/%s/aws4_request", claim->date,
+              claim->region, service_of (claim));
 }
 
 static void compute_signature (const signature_chain_t *chain, const char *kind,
