@@ -4,6 +4,7 @@ test_description="The brokers queue one event for each change of a key, through 
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/two_clusters.sh"
+. "$srcdir/t/lib/gateway.sh"
 fuse_prereq
 
 events () { timeout 300 "$builddir/t/lib/events" "$@"; }
@@ -16,12 +17,15 @@ queued () {
 refused () { # WORDS COMMAND...
     words=$1 && shift && ! "$@" 2>err && cat err && grep -q "$words" err
 }
+is_shown () {
+    write /shop/hidden a && write /shop/shown a && test "$(grep -c shown stream)" -ge 2
+}
 has_condition () {
     dfs-client status --json >status.json && grep -q "$1" status.json
 }
 
 test_expect_success 'a manager sets rules, but only for targets that exist' '
-    cluster_up away --brokers 3 --workers 1 --replicas 1 --base-port $away_port &&
+    cluster_up away --brokers 3 --gateways 1 --workers 1 --replicas 1 --base-port $away_port &&
     dfs-client admin user add -q mia --here && dfs-client mkdir -p /data/b/private /data/plain /full &&
     dfs-client share -q / mia --write && events register app 0 && refused EPERM as_mia events rule /data/b app &&
     dfs-client share -q /data mia --manage && refused "no webhook other" as_mia events rule /data/b other &&
@@ -53,6 +57,20 @@ test_expect_success 'a watch needs no rule, and reports the removal of a tree as
     dfs-client mkdir /data/plain/d && write /data/plain/d/f a && wait_until 60 grep d/f seen &&
     dfs-client rm -r /data/plain/d && write /data/plain/g ab && wait $watcher &&
     printf "%s\n" ready "1 /data/plain/d/f 1 mia" lost "1 /data/plain/g 2 mia" | diff - seen
+'
+
+cat >policy.json <<EOF
+{"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": "s3:ListenBucketNotification", "Resource": "arn:aws:s3:::shop"},
+  {"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::shop/*"},
+  {"Effect": "Allow", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::shop",
+   "Condition": {"StringLike": {"s3:prefix": "sh*"}}}]}
+EOF
+
+test_expect_success 'a watch omits the keys that a policy does not let its access key list' '
+    dfs-client mkdir /shop && s3_key narrow --owner mia --policy policy.json &&
+    { s3_curl -N "$s3/shop?events=s3%3AObjectCreated%3APut" >stream & } && watcher=$! && wait_until 60 is_shown &&
+    as_mia dfs-client key remove narrow && wait $watcher && files_lack hidden stream
 '
 
 test_expect_success 'a queue has one reader, who continues under a new leader' '

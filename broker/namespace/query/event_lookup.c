@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Answers the request Events on the storage thread: it lists the queues, or reads the
  * events of a queue or of a watch. */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -11,6 +12,7 @@
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/versions/version_key.h"
+#include "common/memory.h"
 #include "msgs/transport/envelope.h"
 #include "msgs/unpack.h"
 
@@ -23,6 +25,7 @@ typedef struct event_page {
     size_t bytes;
     uint64_t bucket;          /* of the previous event */
     ProtobufCBinaryData path; /* of BUCKET; empty if it was deleted */
+    const char *name;         /* of the watched bucket, as the client calls it */
     dfs_error_t *err;
 } event_page_t;
 
@@ -114,6 +117,16 @@ static int may_list (event_page_t *self, const watched_event_t *row, const place
     return now->broken ? rc : rc > 0;
 }
 
+/* The policy of an access key can be narrower than its grants on directories. */
+static int policy_allows (event_page_t *self, const char *action, const char *key)
+{
+    char *request = memory_printf ("%s:%s/%s", action, self->name, key);
+    const int rc = decide (self, &self->ns->view, &(place_t){.name = request}, ACCESS_S3);
+
+    free (request);
+    return rc;
+}
+
 static int add_watched (event_page_t *self, const watched_event_t *row)
 {
     namespace_t *ns = self->ns;
@@ -131,11 +144,15 @@ static int add_watched (event_page_t *self, const watched_event_t *row)
         self->reply->lost = true;
         return 0;
     }
+    if ((rc = policy_allows (self, "ListBucket", event->key)) <= 0)
+        return rc;
     /* The mode of a file that has left its key is unknown. */
     rc = at.inode == row->inode ||
          access_everywhere (&ns->view, ns->scratch, SUBJECT (ns->asker), ACCESS_OWN);
     if (rc > 0)
         rc = decide (self, &ns->view, &at, ACCESS_READ);
+    if (rc > 0)
+        rc = policy_allows (self, "GetObject", event->key);
     if (rc == 0) {
         event->headers = event->content = NULL;
         set_field (event, withheld, true);
@@ -160,6 +177,9 @@ static int read_watch (event_page_t *self, const Dfs__Events *request, uint64_t 
         rc = refuse (self->err, DFS_ENOTDIR);
     if (rc < 0 || (rc = event_watch_renew (ns, at.inode, now, &since, self->err)) < 0)
         return rc;
+    self->name = request->path.len
+                     ? basename (arena_dup (self->arena, request->path.data, request->path.len))
+                     : "";
     reply->lost = request->after && request->after < since;
     reply->next = request->after ? MAX (request->after, since) : end;
     for (int i = 0; rc == 0 && i < PAGE_EVENTS && self->bytes < PAGE_BYTES; i++) {

@@ -33,7 +33,8 @@ static void check_event (world_t *w, unsigned subject, const Dfs__ObjectEvent *e
 
     for (const name_t *name = s->names + 1; name < s->names + s->n_names; name++) {
         const node_t *dir = &s->nodes[name->dir];
-        const bool lists = dir->may[READ] & BIT (subject);
+        /* No policy of draw_grants.c lets a key list the root. */
+        const bool lists = dir->may[READ] & BIT (subject) && !s->principals[subject].grants->s3;
 
         if (strcmp (name->path + 1, event->key) != 0 || event->kind != OBJECT_PUT ||
             s->nodes[name->inode].kind != REGULAR)
