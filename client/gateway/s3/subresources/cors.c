@@ -118,8 +118,8 @@ static bool apply_rule (const s3_t *s3, const cors_rule_t *rule, const char *ori
 static bool apply_default (const s3_t *s3, const char *origin)
 {
     const char *headers = head_field (s3->head, "access-control-request-headers");
-    char *list = memory_strdup (s3->gateway->node->gateway.s3_cors_origins),
-         *rest = list;
+    const char *origins = s3->gateway->node->gateway.s3_cors_origins;
+    char *list = memory_strdup (origins ? origins : ""), *rest = list;
     request_t *request = s3->request;
     bool allowed = false;
 
