@@ -64,6 +64,14 @@ test_expect_success 'a ZIP archive has a folder or a selection, and lists its om
     api_is 403 GET "archive?format=zip&path=/other&only=a.png"
 '
 
+test_expect_success jar,unzip 'Java reads a ZIP archive as a stream, and unzip restores modes, times and links' '
+    mkdir -p sizes/empty && for size in 0 1 65535 65536 131070; do head -c $size tree/big >sizes/$size || return 1; done &&
+    ln -s 1 sizes/link && chmod 750 sizes/1 && touch -d @1000000001 sizes/1 && dfs-client put -r sizes /library/sizes &&
+    api_is 200 GET "archive?format=zip&path=/library/sizes" && mkdir java && (cd java && jar x <../out) &&
+    diff -r -x link sizes java/sizes && unzip -d unzipped out && diff -r --no-dereference sizes unzipped/sizes &&
+    test "$(stat -c "%a %Y" unzipped/sizes/1)" = "750 1000000001"
+'
+
 # The first file is larger than all buffers, so the gateway cannot reach the second before the move.
 test_expect_success 'an archive lists the files that are moved during the download' '
     head -c 64000000 /dev/zero | dfs-client put -p - /library/busy/a && echo text | dfs-client put -p - /library/busy/old/b &&

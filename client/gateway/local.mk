@@ -108,6 +108,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/web/files.c client/gateway/web/files.h \
 	client/gateway/web/files_history.c \
 	client/gateway/web/files_archive.c client/gateway/web/files_copy.c \
+	client/gateway/web/zip.c client/gateway/web/zip.h \
 	client/gateway/web/files_list.c client/gateway/web/files_preview.c \
 	client/gateway/web/files_search.c client/gateway/web/account.c client/gateway/web/overview.c \
 	client/gateway/web/attempts.c client/gateway/web/attempts.h \

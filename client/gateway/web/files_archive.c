@@ -15,6 +15,7 @@
 
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/files.h"
+#include "client/gateway/web/zip.h"
 #include "client/lib/dfs_encryption.h"
 #include "common/filetime.h"
 #include "common/log.h"
@@ -47,6 +48,12 @@ typedef struct names {
     size_t omitted_len;
     void *encoded; /* a tsearch tree of the written names that contain a percent sign */
 } names_t;
+
+/* Exactly one member is set. */
+typedef struct writer {
+    struct archive *tar;
+    zip_t *zip;
+} writer_t;
 
 static void omit (names_t *names, const char *name, const char *reason)
 {
@@ -216,18 +223,34 @@ static la_ssize_t write_archive (struct archive *archive, void *request,
     return -1;
 }
 
-static int write_data (const void *data, size_t len, void *archive)
+static int write_data (const void *data, size_t len, void *arg)
 {
-    return archive_write_data (archive, data, len) != (la_ssize_t)len;
+    const writer_t *archive = arg;
+
+    return archive->zip
+               ? !zip_write (archive->zip, data, len)
+               : archive_write_data (archive->tar, data, len) != (la_ssize_t)len;
+}
+
+static bool write_header (writer_t *archive, struct archive_entry *entry)
+{
+    return archive->zip ? zip_add (archive->zip, entry)
+                        : archive_write_header (archive->tar, entry) >= ARCHIVE_WARN;
+}
+
+static const char *write_error (writer_t *archive)
+{
+    return archive->zip ? "the client closed the connection"
+                        : archive_error_string (archive->tar);
 }
 
 /* Writes the content of FILE as the archive's current member. */
-static int add_content (struct archive *archive, dfs_file_t *file, dfs_error_t *err)
+static int add_content (writer_t *archive, dfs_file_t *file, dfs_error_t *err)
 {
     uint64_t size = dfs_file_size (file);
     int64_t n = dfs_file_pass (file, size, 0, write_data, archive, err);
     if (n == DFS_ECANCELED)
-        return fail (err, DFS_ECANCELED, "%s", archive_error_string (archive));
+        return fail (err, DFS_ECANCELED, "%s", write_error (archive));
     if (n >= 0 && (uint64_t)n < size)
         return fail (err, DFS_EIO, "a file ended before its expected size");
     return n < 0 ? (int)n : 0;
@@ -273,8 +296,8 @@ static bool claim_name (names_t *names, const char *name)
     return true;
 }
 
-static int add_member (const gateway_t *gateway, struct archive *archive,
-                       names_t *names, const member_t *member, dfs_error_t *err)
+static int add_member (const gateway_t *gateway, writer_t *archive, names_t *names,
+                       const member_t *member, dfs_error_t *err)
 {
     const char *base = strrchr (names->top, '/') + 1;
     char *path = files_path_in (names->top, member->name);
@@ -307,8 +330,8 @@ static int add_member (const gateway_t *gateway, struct archive *archive,
                                                                          : AE_IFREG);
         if (member->target)
             archive_entry_set_symlink (entry, member->target);
-        if (archive_write_header (archive, entry) < ARCHIVE_WARN)
-            rc = fail (err, DFS_EIO, "%s", archive_error_string (archive));
+        if (!write_header (archive, entry))
+            rc = fail (err, DFS_EIO, "%s", write_error (archive));
         else if (file)
             rc = add_content (archive, file, err);
         archive_entry_free (entry);
@@ -320,8 +343,7 @@ static int add_member (const gateway_t *gateway, struct archive *archive,
 }
 
 /* A download has no other way to tell the user that it is incomplete. */
-static int add_omissions (struct archive *archive, const names_t *names,
-                          dfs_error_t *err)
+static int add_omissions (writer_t *archive, const names_t *names, dfs_error_t *err)
 {
     struct archive_entry *entry = archive_entry_new ();
 
@@ -329,28 +351,24 @@ static int add_omissions (struct archive *archive, const names_t *names,
     archive_entry_set_mtime (entry, time (NULL), 0);
     archive_entry_set_mode (entry, AE_IFREG | 0644);
     archive_entry_set_size (entry, (la_int64_t)names->omitted_len);
-    const bool failed = archive_write_header (archive, entry) < ARCHIVE_WARN ||
+    const bool failed = !write_header (archive, entry) ||
                         write_data (names->omitted_text, names->omitted_len, archive);
     archive_entry_free (entry);
-    return failed ? fail (err, DFS_EIO, "%s", archive_error_string (archive)) : 0;
+    return failed ? fail (err, DFS_EIO, "%s", write_error (archive)) : 0;
 }
 
 static void send_archive (const gateway_t *gateway, request_t *request, names_t *names)
 {
-    const locale_t previous = files_use_utf8 (); /* ZIP then marks its names as UTF-8 */
+    const locale_t previous = files_use_utf8 (); /* for make_portable */
     dfs_error_t err = {0};
-    struct archive *archive = archive_write_new ();
-    assert (archive);
-    if (names->zip) {
-        archive_write_set_format_zip (archive);
-        /* Deflating is slower than the network, and most large files do not shrink. */
-        archive_write_set_options (archive, "compression=store");
-        archive_write_set_bytes_in_last_block (archive, 1);
-    } else {
-        archive_write_set_format_pax_restricted (archive);
-        archive_write_set_options (archive, "hdrcharset=BINARY");
+    writer_t *archive = &(writer_t){.zip = names->zip ? zip_new (request) : NULL};
+    if (!names->zip) {
+        archive->tar = archive_write_new ();
+        assert (archive->tar);
+        archive_write_set_format_pax_restricted (archive->tar);
+        archive_write_set_options (archive->tar, "hdrcharset=BINARY");
+        archive_write_open (archive->tar, request, NULL, write_archive, NULL);
     }
-    archive_write_open (archive, request, NULL, write_archive, NULL);
     int rc = 0;
     for (size_t i = 0; i < names->n && rc == 0; i++)
         rc = add_member (gateway, archive, names, names->all[i], &err);
@@ -360,10 +378,14 @@ static void send_archive (const gateway_t *gateway, request_t *request, names_t 
     if (rc < 0) {
         char text[600];
         log_warn ("archive", "err=%s", log_quote (text, sizeof text, err.text));
-        archive_write_fail (archive); /* prevents the end marker from being written */
+        if (archive->tar) /* prevents the end marker from being written */
+            archive_write_fail (archive->tar);
         reply_abort (request);
     }
-    archive_write_free (archive);
+    if (archive->zip)
+        zip_finish (&archive->zip, rc == 0);
+    else
+        archive_write_free (archive->tar);
     uselocale (previous);
 }
 
