@@ -8,7 +8,8 @@
 
 /* Offsets in the fixed part of an entry. The path and the extended attributes follow
  * it. Each attribute starts with the lengths of its name and its value. The
- * attributes of an encrypted entry start with its key ID, under an empty name. */
+ * attributes of an encrypted entry start with its key ID, under an empty name. A
+ * serial comes next, under the name "\0", which older clients never look up. */
 enum {
     AT_INODE = 0,
     AT_SIZE = 8,
@@ -23,6 +24,7 @@ enum {
     FIXED = 50,
     XATTR_FIXED = 6,
     KEY_XATTR = XATTR_FIXED + 8,
+    SERIAL_XATTR = XATTR_FIXED + 1 + 8,
 };
 
 static bool has_key_xattr (const Dfs__Attr *attr)
@@ -32,7 +34,8 @@ static bool has_key_xattr (const Dfs__Attr *attr)
 
 static size_t xattrs_size (const Dfs__Attr *attr)
 {
-    size_t size = has_key_xattr (attr) ? KEY_XATTR : 0;
+    size_t size =
+        (has_key_xattr (attr) ? KEY_XATTR : 0u) + (attr->serial ? SERIAL_XATTR : 0u);
 
     for (size_t i = 0; i < attr->n_xattrs; i++)
         size += XATTR_FIXED + attr->xattrs[i]->name.len + attr->xattrs[i]->value.len;
@@ -63,6 +66,13 @@ void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *att
         put_le32 (out + 2, sizeof attr->key_id);
         put_le64 (out + XATTR_FIXED, attr->key_id);
         out += KEY_XATTR;
+    }
+    if (attr->serial) {
+        put_le16 (out, 1);
+        put_le32 (out + 2, sizeof attr->serial);
+        out[XATTR_FIXED] = 0;
+        put_le64 (out + XATTR_FIXED + 1, attr->serial);
+        out += SERIAL_XATTR;
     }
     for (size_t i = 0; i < attr->n_xattrs; i++) {
         const Dfs__Xattr *xattr = attr->xattrs[i];
@@ -108,6 +118,12 @@ bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at,
         entry->attr.key_id = get_le64 (entry->xattrs.data + XATTR_FIXED);
         entry->xattrs.data += KEY_XATTR;
         entry->xattrs.len -= KEY_XATTR;
+    }
+    if (entry->xattrs.len >= SERIAL_XATTR && entry->xattrs.data[XATTR_FIXED] == 0) {
+        entry->attr.has_serial = true;
+        entry->attr.serial = get_le64 (entry->xattrs.data + XATTR_FIXED + 1);
+        entry->xattrs.data += SERIAL_XATTR;
+        entry->xattrs.len -= SERIAL_XATTR;
     }
     *at += FIXED + path_len + xattrs_len;
     return true;

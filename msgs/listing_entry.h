@@ -13,8 +13,8 @@
 /* An unpacked entry, which borrows from the listing. */
 typedef struct listing_entry {
     ProtobufCBinaryData path;
-    /* It has only the required fields, ctime_ns, special and setuid. An entry with
-     * extended attributes also has key_id. */
+    /* It has only the required fields, ctime_ns, special, setuid and serial. An entry
+     * with extended attributes also has key_id. */
     Dfs__Attr attr;
     ProtobufCBinaryData xattrs;
 } listing_entry_t;

@@ -215,10 +215,14 @@ xattr_set_t xattr_set_diff_renewed (const xattr_set_t *source, const xattr_set_t
                                     const xattr_set_t *base)
 {
     xattr_set_t self = xattr_set_diff (source, dest, base);
-    const Dfs__Xattr *capability = xattr_set_find (source, XATTR_CAPABILITY);
+    /* New content also clears the S3 headers and tags. */
+    static const char *const cleared[] = {XATTR_CAPABILITY, HEADERS_XATTR, TAGS_XATTR};
 
-    if (capability && same_value (source, dest, &capability->name))
-        xattr_set_add (&self, capability);
+    for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++) {
+        const Dfs__Xattr *xattr = xattr_set_find (source, cleared[i]);
+        if (xattr && same_value (source, dest, &xattr->name))
+            xattr_set_add (&self, xattr);
+    }
     return self;
 }
 

@@ -128,6 +128,10 @@ EXTENDED_TESTS += t/5293-import-truth.t
 SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5320-web-admin.t
 EXTENDED_TESTS += t/5300-web.t t/5350-web-files.t t/5360-web-journeys.t
 
+# S3 headers across interfaces, and the habits of MinIO
+EXTENDED_TESTS += t/5235-headers.t t/5275-minio-habits.t
+EXTRA_DIST += t/s3/headers.py
+
 # Monitoring, health and diagnosis
 SHELL_TESTS += t/3330-monitor.t t/5400-metrics.t t/5405-alarm.t t/5407-mute.t t/5408-doctor.t \
 	t/6020-requests.t

@@ -62,6 +62,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/setid.c broker/namespace/records/setid.h \
 	broker/namespace/records/recent_versions.c broker/namespace/records/recent_versions.h \
 	broker/namespace/records/recent_changes.c broker/namespace/records/recent_changes.h \
+	broker/namespace/records/object_headers.c broker/namespace/records/object_headers.h \
 	broker/namespace/records/recount.c broker/namespace/records/recount.h \
 	broker/namespace/records/usage.c broker/namespace/records/usage.h \
 	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h \
@@ -222,6 +223,7 @@ ns_plantable = \
 	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
 	broker/namespace/retention/snapshot_retain.c broker/namespace/retention/prune.c \
 	broker/namespace/retention/erase.c broker/namespace/history/lock.c \
+	broker/namespace/records/object_headers.c broker/namespace/records/object_headers.h \
 	broker/namespace/records/recount.c broker/namespace/history/object_lock.c
 # The namespace of t/sim/namespace/lock_sim, which checks all promises after each entry.
 lock_world = \

@@ -310,7 +310,7 @@ static void try_content (const char *text)
 {
     content_t content;
     uint64_t offset, length;
-    content_parse (text, 20, 1, &content);
+    content_parse (text, 20, 1, 0, &content);
     assert (content.n_parts <= PARTS_MAX && strlen (content.etag) >= 34);
     if (content_find_part (&content, 2, 20, &offset, &length)) {
         assert (offset + length <= 20);

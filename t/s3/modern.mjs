@@ -54,6 +54,12 @@ async function minioClient(bucket) {
     }
     const names = (await client.listObjectsV2(bucket, "", true).toArray()).map((o) => o.name);
     assert.deepEqual(names, ["large", "small"]);
+    await client.setBucketTagging(bucket, {team: "web"});
+    await client.putObject(bucket, "small", "x", 1, {"Content-Type": "text/x", "Cache-Control": "no-cache", "shot_by-name": "a<b"});
+    await client.setObjectTagging(bucket, "small", {a: "b"});
+    const [{metadata, tags}] = await client.extensions.listObjectsV2WithMetadata(bucket, "s", true).toArray();
+    assert.deepEqual([metadata["content-type"], metadata["cache-control"], metadata["X-Amz-Meta-Shot_by-Name"], tags],
+        ["text/x", "no-cache", "a<b", {a: "b"}]);
     await client.removeObjects(bucket, names);
     await client.removeBucket(bucket);
 }

@@ -14,6 +14,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/dirkey.h"
+#include "broker/namespace/records/object_headers.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/setid.h"
@@ -147,10 +148,10 @@ static int check_embedded (const Dfs__OpSetattr *set, dfs_error_t *err)
     return 0;
 }
 
-int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
-                      dfs_error_t *err)
+int renew_attributes (op_t *op, const Dfs__OpSetattr *set, bool appends,
+                      Dfs__RecInode *rec, dfs_error_t *err)
 {
-    int rc = xattrs_drop_content (op, rec, err);
+    int rc = object_headers_renew (op, set, appends, rec, err);
     if (rc < 0 || !set)
         return rc;
     /* New content may have any record, because it lacks the source's ID and time. */
@@ -176,7 +177,7 @@ int check_attributes (op_t *op, const Dfs__OpSetattr *set, const Dfs__RecInode *
     Dfs__RecInode trial = DFS__REC_INODE__INIT;
     if (old)
         trial = *old;
-    return set ? renew_attributes (op, set, &trial, err) : 0;
+    return set ? renew_attributes (op, set, true, &trial, err) : 0;
 }
 
 /* What is made by others than these has no uid: it is theirs where they are. */

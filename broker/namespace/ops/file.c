@@ -393,7 +393,7 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
     rec->mtime_ns = commit->has_mtime_ns ? commit->mtime_ns : op->time;
     rc = set_ownership (op, &plan, rec, err);
     if (rc == 0)
-        rc = renew_attributes (op, commit->set, rec, err);
+        rc = renew_attributes (op, commit->set, plan.append, rec, err);
     answer (op, id, rec);
     if (!plan.new_inode)
         recent_changes_add (op, plan.at.parent, plan.at.name, plan.at.name_len, id);

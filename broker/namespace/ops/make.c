@@ -106,7 +106,7 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
         rc = tree_finish (&tree, op->scratch, &rec, err);
     }
     if (rc == 0)
-        rc = renew_attributes (op, make->set, &rec, err);
+        rc = renew_attributes (op, make->set, false, &rec, err);
     if (rc == 0)
         rc = inherit_acl (op, at.dir, make->masked_bits, &rec, err);
     inherit_group (op, at.dir, &rec);

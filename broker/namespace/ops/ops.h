@@ -33,7 +33,8 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version,
 int make_parents (op_t *op, place_t *at, dfs_error_t *err);
 /* Policy of what is made at AT. */
 int inherited_policy (op_t *op, place_t *at, uint32_t *policy, dfs_error_t *err);
-/* Refuses AT as the place of a new inode if it is only an inode number, without a name. */
+/* Refuses AT as the place of a new inode if it is only an inode number, without a name.
+ */
 int check_named (const place_t *at, dfs_error_t *err);
 /* Puts inode ID under the name AT, which is new, or replaces what is there (a name less
  * for that inode); the directory's times follow. */
@@ -65,10 +66,10 @@ int check_symlink_target (const ProtobufCBinaryData *target, dfs_error_t *err);
 /* DFS_ECONFLICT unless REC has the version asked for. */
 int check_version (const Dfs__RecInode *rec, bool asked, uint64_t version,
                    dfs_error_t *err);
-/* REC, in memory, gets other content: attributes that tell of the old one go, and it
- * changes as SET (may be NULL) says, which came with the operation. */
-int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
-                      dfs_error_t *err);
+/* Prepares REC, in memory, for new content: it calls object_headers_renew, and applies
+ * the operation's SET, which may be NULL. */
+int renew_attributes (op_t *op, const Dfs__OpSetattr *set, bool appends,
+                      Dfs__RecInode *rec, dfs_error_t *err);
 /* Works like renew_attributes for an operation that keeps the content of REC. */
 int amend_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
                       dfs_error_t *err);

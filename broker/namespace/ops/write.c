@@ -221,7 +221,8 @@ static int plan_attributes (op_t *op, const write_plan_t *plan, dfs_error_t *err
         plan->rec->mtime_ns = op->time;
     else if (namespace_level (op->ns) >= FEATURE_VERSIONS)
         return amend_attributes (op, plan->write->set, plan->rec, err);
-    return renew_attributes (op, plan->write->set, plan->rec, err);
+    const bool appends = plan->n == 0 || plan->edits[0].from >= plan->rec->size;
+    return renew_attributes (op, plan->write->set, appends, plan->rec, err);
 }
 
 /* Refuses to merge a retained draft, because the brokers cannot verify that a merge

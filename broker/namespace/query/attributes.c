@@ -11,6 +11,7 @@
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/object_headers.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
 #include "common/units.h"
@@ -50,6 +51,7 @@ static void fill_basic (const view_t *view, uint64_t id, const Dfs__RecInode *re
     out->has_special = rec->has_special;
     out->special = rec->special;
     message_tell (out, key_id, rec->key_id);
+    message_tell (out, serial, object_headers_serial (id, rec));
 }
 
 /* The rest. OUT borrows from REC. */

@@ -254,6 +254,13 @@ int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
     return rc < 0 ? rc : xattrs_drop_capability (op, rec, err);
 }
 
+int xattrs_drop_headers (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const int rc = put (op, rec, HEADERS_XATTR, NULL, 0, err);
+
+    return rc < 0 ? rc : put (op, rec, TAGS_XATTR, NULL, 0, err);
+}
+
 static bool is_setting (const Dfs__RecXattr *xattr)
 {
     return path_xattr_is_setting (xattr->name.data, xattr->name.len);

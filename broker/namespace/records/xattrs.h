@@ -16,6 +16,8 @@ int xattrs_change (op_t *op, Dfs__Xattr *const *changes, size_t n, Dfs__RecInode
 /* Removes the "content." attributes and the capability from REC, whose content is about
  * to change. */
 int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
+/* Removes the S3 headers and tags. */
+int xattrs_drop_headers (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
 /* Returns the attribute with the public ACL of REC, or NULL. */
 Dfs__RecXattr *xattrs_public_acl (const Dfs__RecInode *rec);
 /* Removes it from REC, which is being copied, renamed or undeleted. */

@@ -17,6 +17,7 @@
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/key_roots.h"
+#include "broker/namespace/records/object_headers.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/restore/restore_links.h"
@@ -108,6 +109,7 @@ static int copy_from_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
     rec->mtime_ns = want->mtime_ns;
     rec->n_xattrs = want->n_xattrs;
     rec->xattrs = want->xattrs;
+    object_headers_restore (op, pair->have.id, rec);
     set_field (rec, restored, op->index);
     return rc;
 }
@@ -121,6 +123,7 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, const pair_
 
     rec->nlink = 1;
     rec->since = rec->version = op->index;
+    object_headers_restore (op, id, rec);
     inode_stamp (op, rec, true);
     rec->has_orphan = rec->has_orphan_owner = false;
     rec->has_last_parent = rec->has_last_scope = rec->has_last_name = false;

@@ -52,6 +52,7 @@ static Dfs__ObjectEvent *describe (const op_t *op, arena_t *arena,
         return event;
     set_field (event, size, rec->size);
     set_field (event, version, rec->version);
+    message_tell (event, serial, rec->serial);
     copy_xattr (arena, rec, "user.s3", "", HEADERS_MAX, &event->headers);
     if (rec->key_id)
         set_field (event, withheld, true);

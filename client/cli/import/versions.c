@@ -34,7 +34,7 @@ static int look_up (const import_key_t *key, const char *id, stored_t *out,
     out->tags = xattrs[1].value;
     if (rc == 0)
         content_etag (xattrs[0].value, xattrs[0].size, out->attr.size,
-                      out->attr.version, out->etag);
+                      out->attr.version, out->info.serial, out->etag);
     out->record = import_record_parse (xattrs[2].value);
     const uint64_t headers = out->record.of[FIELD_HEADERS];
     out->altered = xattrs[4].value ||

@@ -139,7 +139,8 @@ dfs_dir_t *dfs_versions_open (dfs_t *dfs, const char *bucket,
 
 void dfs_dir_version (const dfs_dir_t *self, dfs_version_info_t *info)
 {
-    *info = (dfs_version_info_t){0};
+    *info = (dfs_version_info_t){
+        .serial = self->listing->attr ? self->listing->attr->serial : 0};
     if (!self->listing->attr || self->listing->page->has_rows)
         return;
     const Dfs__Attr *attr = self->listing->attr;

@@ -28,7 +28,8 @@ void version_info_of_attr (const Dfs__Attr *attr, dfs_version_info_t *out)
 {
     *out = (dfs_version_info_t){.latest = true,
                                 .tracked = attr->tracked || attr->bucket,
-                                .expires_ns = attr->expires_ns};
+                                .expires_ns = attr->expires_ns,
+                                .serial = attr->serial};
     if (attr->object)
         take_version (attr->object, out);
     if (attr->expiry_rule)

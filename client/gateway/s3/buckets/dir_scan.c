@@ -49,7 +49,7 @@ dir_scan_entry_t dir_scan_entry (const dfs_attr_t *attr, const char *text, size_
                               .implicit = attr->implicit,
                               .size = S_ISDIR (attr->mode) ? 0 : attr->size,
                               .ctime_ns = (uint64_t)attr->ctime_ns};
-    content_etag (text, len, entry.size, attr->version, entry.etag);
+    content_etag (text, len, entry.size, attr->version, 0, entry.etag);
     return entry;
 }
 

@@ -23,12 +23,11 @@ static void report (const key_walk_query_t *query, const dfs_dir_t *list,
                             .written_ns = entry->attr.written_ns,
                             .etag = etag};
 
-    content_etag (text, len, item.size, entry->attr.version, etag);
+    dfs_dir_version (list, &version);
+    content_etag (text, len, item.size, entry->attr.version, version.serial, etag);
     item.reduced = dfs_dir_xattr (list, CLASS_XATTR, &len) != NULL;
-    if (query->versions && !item.common) {
-        dfs_dir_version (list, &version);
+    if (query->versions && !item.common)
         item.version = &version;
-    }
     query->each (&item, query->arg);
 }
 

@@ -9,7 +9,9 @@
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/storage/metadata.h"
+#include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/storage/versions.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
@@ -24,6 +26,8 @@ typedef struct list {
     s3_t *s3;
     bool encode; /* URL-encode the keys */
     bool owner;
+    bool metadata; /* MinIO's extension: add the headers and tags of each object */
+    const failure_t *failure; /* of reading them */
     xml_t *xml;
     key_walk_query_t query;
     char last[OBJECT_KEY_MAX + 1];         /* the last key or common prefix */
@@ -74,6 +78,52 @@ static void write_fields (const list_t *self, const key_walk_item_t *object)
         XML_PUT (xml, "</Size><StorageClass>" CLASS_STANDARD "</StorageClass>");
 }
 
+static const failure_t *read_object (const s3_t *s3, const char *key, object_t *object)
+{
+    dfs_error_t err = {0};
+    const failure_t *failure =
+        permit_operation (s3, "GetObject", s3->bucket, key, object->id);
+
+    if (!failure && object_resolve (s3->dfs, object, &err) < 0)
+        return failure_from_error (&err, &FAILURE_NO_KEY);
+    if (failure || (failure = object_load (s3->dfs, object, NULL)))
+        return failure;
+    failure = permit_operation (s3, "GetObjectTagging", s3->bucket, key, object->id);
+    if (failure)
+        *object->metadata.text[METADATA_TAGS] = 0;
+    return failure == &FAILURE_ACCESS_DENIED ? NULL : failure;
+}
+
+/* The permission to list a key does not include its metadata, so each object is read
+ * separately. It may have changed since the listing, so all fields come from that read.
+ */
+static void write_object (list_t *self, const key_walk_item_t *listed)
+{
+    if (!self->metadata || self->failure) {
+        write_fields (self, listed);
+        return;
+    }
+    const s3_t *s3 = self->s3;
+    key_walk_item_t item = *listed;
+    object_t object;
+
+    object_init (s3, s3->bucket, item.key, &object);
+    object.id = item.version && *item.version->id ? item.version->id : NULL;
+    const failure_t *failure = read_object (s3, item.key, &object);
+    if (!failure) {
+        item.etag = object.content.etag;
+        item.size = object.st.type == DFS_FILE ? object.st.size : 0;
+        item.written_ns = object.written_ns;
+        item.reduced = *object.metadata.text[METADATA_CLASS];
+    }
+    write_fields (self, &item);
+    if (!failure)
+        metadata_add_elements (self->xml, item.key, &object.metadata);
+    else if (failure->status != 403 && failure->status != 404)
+        self->failure = failure;
+    object_clear (&object);
+}
+
 static void write_version (list_t *self, const key_walk_item_t *object)
 {
     const dfs_version_info_t *version = object->version;
@@ -84,7 +134,7 @@ static void write_version (list_t *self, const key_walk_item_t *object)
     xml_text (self->xml, "VersionId",
               version && *version->id ? version->id : VERSION_NULL);
     xml_text (self->xml, "IsLatest", !version || version->latest ? "true" : "false");
-    write_fields (self, object);
+    write_object (self, object);
     xml_close (self->xml, element);
 }
 
@@ -103,7 +153,7 @@ static void add_item (const key_walk_item_t *object, void *arg)
         write_version (self, object);
     else {
         XML_PUT (self->xml, "<Contents>");
-        write_fields (self, object);
+        write_object (self, object);
         XML_PUT (self->xml, "</Contents>");
     }
 }
@@ -111,7 +161,8 @@ static void add_item (const key_walk_item_t *object, void *arg)
 /* Parses the parameters that the three operations share, and begins the reply. */
 static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
 {
-    const char *encoding = s3_query (s3, "encoding-type");
+    const char *encoding = s3_query (s3, "encoding-type"),
+               *metadata = s3_query (s3, "metadata");
     const char *prefix = s3_query (s3, "prefix"),
                *delimiter = s3_query (s3, "delimiter");
     long max = s3_query_number (s3, "max-keys", PAGE_MAX, INT32_MAX);
@@ -119,6 +170,8 @@ static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
         return &FAILURE_INVALID_ARGUMENT;
     *self = (list_t){.s3 = s3,
                      .encode = encoding && *encoding,
+                     .metadata =
+                         metadata && strcmp (metadata, "true") == 0 && !s3->anonymous,
                      .query = {.bucket = s3->bucket,
                                .prefix = prefix ? prefix : "",
                                .delimiter = delimiter ? delimiter : "",
@@ -158,7 +211,7 @@ static const failure_t *run (list_t *self, bool *more)
         return s3_refuse (self->s3, &FAILURE_INVALID_ARGUMENT,
                           "The version-id-marker names no version. Use the "
                           "NextVersionIdMarker of the previous page.");
-    return rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET) : NULL;
+    return rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET) : self->failure;
 }
 
 static const failure_t *end (list_t *self, const failure_t *failure)

@@ -60,7 +60,7 @@ static void add_content (json_t *object, const dfs_object_event_t *event)
     if (event->size > 0)
         json_object_set_new (object, "size", out_number (event->size));
     content_etag (event->content, strlen (event->content), event->size, event->version,
-                  etag);
+                  event->serial, etag);
     if (!event->encrypted)
         json_object_set_new (object, "eTag",
                              json_stringn (etag + 1, strcspn (etag + 1, "\"")));

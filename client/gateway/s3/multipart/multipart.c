@@ -99,7 +99,7 @@ int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after,
             continue;
         char *copy = memory_strndup (text ? text : "", len);
         content_t content;
-        content_parse (copy, entry->attr.size, entry->attr.version, &content);
+        content_parse (copy, entry->attr.size, entry->attr.version, 0, &content);
         rc = each (number, &entry->attr, &content, arg) == 0;
         content_clear (&content);
         free (copy);

@@ -84,6 +84,9 @@ const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from)
         from->id = s3->source_id;
         failure = load_source (s3, dfs, from);
     }
+    if (!failure &&
+        strcmp (stored_headers_type (key), stored_headers_type (s3->key)) != 0)
+        stored_headers_add_type (&from->metadata.text[METADATA_HEADERS], key);
     free (bucket);
     free (key);
     return failure;
@@ -230,7 +233,7 @@ static void describe_created (const assembly_t *assembly, object_t *created)
 {
     char *text = assembly->content ? content_format (assembly->content) : NULL;
 
-    content_parse (text ? text : "", assembly->result.size, assembly->result.version,
+    content_parse (text ? text : "", assembly->result.size, assembly->result.version, 0,
                    &created->content);
     created->st.version = assembly->result.version;
     created->version = assembly->version;
@@ -251,7 +254,7 @@ static int store_copy (object_copy_t *self, backend_put_options_t options,
     if (!self->new_tags)
         metadata.text[METADATA_TAGS] = from->metadata.text[METADATA_TAGS];
     if (!has_bytes && ingest_is_folder (&self->to, &options)) {
-        content_parse ("", 0, 0, &self->created.content);
+        content_parse ("", 0, 0, 0, &self->created.content);
         return ingest_folder (self->s3->dfs, self->to.path, &metadata, err);
     }
     headers_read_mtime (self->s3->head, &options);

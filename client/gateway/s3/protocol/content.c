@@ -20,7 +20,7 @@
 #define PREFIX     "x-amz-checksum-" /* of the checksum header names */
 
 void content_etag (const char *text, size_t len, uint64_t size, uint64_t version,
-                   char out[ETAG_SIZE])
+                   uint64_t serial, char out[ETAG_SIZE])
 {
     char *etag = stpcpy (out, "\"");
     const char *end = text && len > 5 && memcmp (text, "etag=", 5) == 0
@@ -38,7 +38,8 @@ void content_etag (const char *text, size_t len, uint64_t size, uint64_t version
     if (size == 0)
         strcpy (out, "\"" MD5_EMPTY "\"");
     else
-        snprintf (out, ETAG_SIZE, "\"%032" PRIx64 "-1\"", version);
+        snprintf (out, ETAG_SIZE, "\"%016" PRIx64 "%016" PRIx64 "-1\"", serial,
+                  version);
 }
 
 /* --- the stored form --- */
@@ -92,12 +93,13 @@ static void read_fields (const field_t *fields, size_t n, content_t *self)
     read_sums (field_find (fields, n, "sums"), self);
 }
 
-void content_parse (const char *text, uint64_t size, uint64_t version, content_t *self)
+void content_parse (const char *text, uint64_t size, uint64_t version, uint64_t serial,
+                    content_t *self)
 {
     field_t *fields;
     *self = (content_t){0};
     self->known = *text;
-    content_etag (text, strlen (text), size, version, self->etag);
+    content_etag (text, strlen (text), size, version, serial, self->etag);
     int n = url_parse_query (text, FIELDS_MAX, false, &fields);
     if (n < 0)
         return;

@@ -32,12 +32,13 @@ typedef struct content {
 
 /* Writes the ETag of a file of SIZE bytes to OUT. TEXT is the file's attribute and has
  * LEN bytes, or is NULL. Without a stored ETag, a file that is not empty gets one that
- * is derived from VERSION. That ETag has the form used for multipart objects, so
- * clients do not compare it with an MD5. */
+ * is derived from VERSION and SERIAL (dfs_version_info_t). That ETag has the form used
+ * for multipart objects, so clients do not compare it with an MD5. */
 void content_etag (const char *text, size_t len, uint64_t size, uint64_t version,
-                   char out[ETAG_SIZE]);
-/* Parses the attribute TEXT of a file with SIZE and VERSION. */
-void content_parse (const char *text, uint64_t size, uint64_t version, content_t *self);
+                   uint64_t serial, char out[ETAG_SIZE]);
+/* Parses the attribute TEXT of a file with SIZE, VERSION and SERIAL. */
+void content_parse (const char *text, uint64_t size, uint64_t version, uint64_t serial,
+                    content_t *self);
 /* Returns the value for the attribute, which the caller frees. The checksums of the
  * parts, and then their sizes, are omitted if they would exceed CONTENT_MAX. */
 char *content_format (const content_t *self);

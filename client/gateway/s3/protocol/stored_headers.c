@@ -68,8 +68,24 @@ static char *stored_encodings (const char *list)
     return out;
 }
 
-/* Returns true if FIELD must be stored. A content type is omitted if the key's
- * extension implies it. */
+void stored_headers_add_type (char **text, const char *key)
+{
+    field_t *fields;
+    const int n = url_parse_query (*text, STORED_FIELDS_MAX, false, &fields);
+
+    if (n < 0)
+        return;
+    if (n < STORED_FIELDS_MAX && !field_find (fields, (size_t)n, "content-type")) {
+        char *type = url_encode (stored_headers_type (key), true), *old = *text;
+        *text = memory_printf ("content-type=%s%s%s", type, *old ? "&" : "", old);
+        free (type);
+        free (old);
+    }
+    fields_free (fields, (size_t)n);
+}
+
+/* Returns true if FIELD is stored and counts toward the limits. A content type that the
+ * key's extension implies does not count, so it is added afterward. */
 static bool is_stored (const field_t *field, const char *key)
 {
     if (strcmp (field->name, "content-type") == 0)
@@ -105,6 +121,8 @@ char *stored_headers_encode (const field_t *fields, size_t n_fields, const char 
         free (value);
     }
     fclose (file);
+    if (field_find (fields, n_fields, "content-type"))
+        stored_headers_add_type (&text, key);
     if (bytes <= BYTES_MAX && n <= STORED_FIELDS_MAX)
         return text;
     free (text);

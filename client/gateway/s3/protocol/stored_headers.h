@@ -29,6 +29,9 @@ extern const char *const stored_headers[STORED_HEADERS][3];
 char *stored_headers_encode (const field_t *fields, size_t n_fields, const char *key);
 /* Returns the content type of the object KEY if it has no stored one. */
 const char *stored_headers_type (const char *key);
+/* Adds that type to the allocated stored form *TEXT, unless it has one or is full. The
+ * object then keeps its type under another key. */
+void stored_headers_add_type (char **text, const char *key);
 /* Returns true if NAME is that of user metadata. */
 bool stored_headers_is_user (const char *name);
 /* Parses seconds since 1970 with an optional fraction, the form in which rclone and

@@ -127,7 +127,7 @@ static const failure_t *put_folder (s3_t *s3, dfs_t *dfs, const char *path,
     size_t len;
 
     free (body_read_all (s3, 0, &len, &failure));
-    content_parse ("", 0, 0, content);
+    content_parse ("", 0, 0, 0, content);
     return !failure && ingest_folder (dfs, path, metadata, &err) < 0
                ? failure_from_error (&err, &FAILURE_NO_BUCKET)
                : failure;

@@ -2,6 +2,7 @@
 /* Converts between HTTP headers and the extended attributes that store them. */
 #include "client/gateway/s3/storage/metadata.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -160,6 +161,39 @@ static void add_sandbox_headers (s3_t *s3, const char *type)
         reply_field (s3->request, "Content-Security-Policy", "sandbox");
 }
 
+/* Other interfaces can write the attribute too, so a name may be invalid in a reply. */
+static bool is_valid_name (const char *name)
+{
+    return islower ((unsigned char)*name) &&
+           !name[strspn (name, "abcdefghijklmnopqrstuvwxyz0123456789-_.")];
+}
+
+void metadata_add_elements (xml_t *xml, const char *key, const metadata_t *self)
+{
+    field_t *fields = NULL;
+    const int n = url_parse_query (self->text[METADATA_HEADERS], STORED_FIELDS_MAX,
+                                   false, &fields);
+
+    xml_open (xml, "UserMetadata", NULL);
+    if (n <= 0 || !field_find (fields, (size_t)n, "content-type"))
+        xml_text (xml, "content-type", stored_headers_type (key));
+    for (int i = 0; i < n; i++) {
+        char *name = fields[i].name;
+        const bool capitalize = stored_headers_is_user (name);
+        if (!is_valid_name (name))
+            continue;
+        for (char *p = name; capitalize && *p; p++)
+            if (p == name || p[-1] == '-')
+                *p = (char)toupper (*p);
+        xml_text (xml, name, fields[i].value);
+    }
+    xml_close (xml, "UserMetadata");
+    if (*self->text[METADATA_TAGS])
+        xml_text (xml, "UserTags", self->text[METADATA_TAGS]);
+    if (n >= 0)
+        fields_free (fields, (size_t)n);
+}
+
 void metadata_add_headers (s3_t *s3, const metadata_t *self)
 {
     const char *key = s3->key, *text = self->text[METADATA_HEADERS];
@@ -184,10 +218,7 @@ void metadata_add_headers (s3_t *s3, const metadata_t *self)
             strcmp (fields[i].name, STORED_MTIME) == 0)
             continue;
         char *value = mime_encode (fields[i].value);
-        /* Other interfaces can write the attribute too, so the name may be invalid in a
-         * header. */
-        if (strspn (fields[i].name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") ==
-            strlen (fields[i].name))
+        if (is_valid_name (fields[i].name))
             reply_field (s3->request, fields[i].name, "%s", value);
         else
             missing++;

@@ -7,6 +7,7 @@
 
 #include "client/gateway/s3/protocol/content.h"
 #include "client/gateway/s3/protocol/stored_headers.h"
+#include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/context.h"
 #include "client/lib/dfs_bucket.h"
 
@@ -55,5 +56,7 @@ int metadata_store (dfs_upload_t *upload, const metadata_t *self,
 char *metadata_mtime (const metadata_t *self);
 /* Adds the metadata to the reply. The query's response- parameters take precedence. */
 void metadata_add_headers (s3_t *s3, const metadata_t *self);
+/* Adds the metadata of the object KEY to an entry of a listing, in MinIO's format. */
+void metadata_add_elements (xml_t *xml, const char *key, const metadata_t *self);
 
 #endif

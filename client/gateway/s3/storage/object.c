@@ -278,7 +278,8 @@ static int read_all (dfs_t *dfs, dfs_at_t at, object_t *object, dfs_file_t **fil
         *same = rc == 0;
     }
     if (*same) {
-        content_parse (content, attr.size, attr.version, &object->content);
+        content_parse (content, attr.size, attr.version, version.serial,
+                       &object->content);
         object->metadata = metadata;
         object->version = version;
         object->written_ns = attr.written_ns;
@@ -308,7 +309,7 @@ const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file)
     }
     if (object->st.type == DFS_FILE)
         return &FAILURE_SLOW_DOWN;
-    content_parse ("", 0, 0, &object->content);
+    content_parse ("", 0, 0, 0, &object->content);
     dfs_error_t err = {0};
     dfs_attr_t attr;
     if (metadata_read (dfs, (dfs_at_t){object->st.inode, ""}, &object->metadata, &attr,

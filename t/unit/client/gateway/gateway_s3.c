@@ -498,7 +498,7 @@ static void etags_are_of_the_content_or_the_version (void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char etag[ETAG_SIZE];
         const char *text = cases[i].text;
-        content_etag (text, text ? strlen (text) : 0, cases[i].size, 42, etag);
+        content_etag (text, text ? strlen (text) : 0, cases[i].size, 42, 0, etag);
         assert_string_equal (etag, cases[i].etag);
     }
 }
@@ -529,7 +529,7 @@ static void join_parts (enum checksum_kind kind, const size_t *sizes, size_t n)
     checksum_to_base64 (raw, checksum_finish (whole, raw), text);
     assert_string_equal (content.checksum, text);
     char *written = content_format (&content);
-    content_parse (written, size, 1, &again);
+    content_parse (written, size, 1, 0, &again);
     assert_string_equal (again.checksum, text);
     assert_string_equal (again.etag, content.etag);
     assert_int_equal (again.n_parts, n);
@@ -566,7 +566,7 @@ static void parts_that_cannot_be_are_none (void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         content_t content;
-        content_parse (cases[i], 10, 1, &content);
+        content_parse (cases[i], 10, 1, 0, &content);
         assert_int_equal (content.n_parts, 0);
         content_clear (&content);
     }
@@ -587,7 +587,7 @@ static void what_does_not_fit_is_left_out (void **state)
     content_join_finish (&join);
     char *text = content_format (&content);
     assert_true (strlen (text) <= CONTENT_MAX);
-    content_parse (text, size, 1, &again);
+    content_parse (text, size, 1, 0, &again);
     assert_string_equal (again.etag, content.etag);
     assert_int_equal (again.n_parts, 0);
     assert_false (content_find_part (&again, 1, size, &offset, &length));
