@@ -160,6 +160,16 @@ test_expect_success 'mc watch needs no rule, shows only permitted keys, and ends
     (s3_key elsewhere --dir /files && test "$(s3_status "$watch")" = 403) && test "$(s3_status "$s3/missing?${watch#*\?}")" = 404
 '
 
+test_expect_success 'a key with a policy needs the action, and its watch ends with the permission of its owner' '
+    dfs-client admin user add guest --here --read /watched && rm ended watch.out &&
+    policy="{\"Statement\": [{\"Effect\": \"Allow\", \"Action\": [\"s3:ListBucket\", \"s3:%s\"], \"Resource\": \"arn:aws:s3:::watched\"}]}" &&
+    printf "$policy" GetBucketLocation >list.json && printf "$policy" ListenBucketNotification >listen.json &&
+    (s3_key list --owner guest --policy list.json && test "$(s3_status "$watch")" = 403) &&
+    { (s3_key listen --owner guest --policy listen.json && s3_curl -N "$watch" >watch.out; touch ended) & } &&
+    wait_until 30 is_watching && dfs-client share /watched guest  && put watched/no.txt &&
+    wait_until 30 test -e ended && files_lack no.txt watch.out
+'
+
 test_expect_success 'watches are limited, and end cleanly when the gateway stops' '
     {
         s3_curl -N --no-progress-meter --parallel --parallel-immediate --parallel-max 65 \
