@@ -166,7 +166,7 @@ test_expect_success 'a key with a policy needs the action, and its watch ends wi
     printf "$policy" GetBucketLocation >list.json && printf "$policy" ListenBucketNotification >listen.json &&
     (s3_key list --owner guest --policy list.json && test "$(s3_status "$watch")" = 403) &&
     { (s3_key listen --owner guest --policy listen.json && s3_curl -N "$watch" >watch.out; touch ended) & } &&
-    wait_until 30 is_watching && dfs-client share /watched guest  && put watched/no.txt &&
+    wait_until 30 is_watching && dfs-client unshare /watched guest && put watched/no.txt &&
     wait_until 30 test -e ended && files_lack no.txt watch.out
 '
 

@@ -100,7 +100,7 @@ def main():
     rows = [line.split("|") for line in open(MANUAL, encoding="utf-8") if re.match(r"\| `[A-Z]", line)]
     listed = {name for row in rows for name in re.findall(r"`(\w+)`", row[1])}
     listed |= {"GetBucketLifecycle", "PutBucketLifecycle", "GetBucketNotification", "PutBucketNotification"}  # older names
-    assert listed - set(model.operation_names) == {"PostObject"}, listed - set(model.operation_names)
+    assert listed - set(model.operation_names) == {"PostObject", "ListenBucketNotification"}, listed - set(model.operation_names)
     assert "RenameObject" in model.operation_names
     names = prepare()
     before, wrong, calls = state(), [], 0
@@ -115,7 +115,7 @@ def main():
                 wrong.append(f"{name} with {option} changed something")
                 names = prepare()
                 before = state()
-    for name in sorted(listed - {"PostObject"}):
+    for name in sorted(listed & set(model.operation_names)):
         if call(model.operation_model(name), prepare(), None) in ("NotImplemented", "MethodNotAllowed"):
             wrong.append(f"{name} is listed, but not implemented")
     print(f"{len(model.operation_names)} operations, {calls} calls that must be refused")
