@@ -122,7 +122,7 @@ SHELL_TESTS += t/5200-s3.t t/5270-serve.t t/5280-s3-versions.t t/5289-import-bas
 EXTENDED_TESTS += t/5210-s3-clients.t t/5230-one-file.t t/5240-small-reads.t \
 	t/5250-s3-safety.t t/5260-s3-migration.t t/5290-import.t t/5295-version-model.t t/6546-version-jobs.t \
 	t/5296-event-queues.t t/6580-versions.t t/6582-bucket-moves.t t/6585-locked-versions.t
-EXTENDED_TESTS += t/5293-import-truth.t
+EXTENDED_TESTS += t/5291-import-faults.t t/5292-import-servers.t t/5293-import-truth.t
 
 # The web interface
 SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5320-web-admin.t
