@@ -29,6 +29,7 @@ test_expect_success LONG 'a dead source stops the import at one object' 'scenari
 test_expect_success LONG 'an unreadable object and a stalled connection do not stop it' 'scenario dead_object'
 test_expect_success 'damaged data from Amazon is refused despite SSE-S3' 'scenario amazon'
 test_expect_success 'Ceph may refuse the request for a website, but not that for locks' 'scenario ceph'
+test_expect_success 'Garage has no document for missing CORS rules' 'scenario garage'
 test_expect_success 'objects from R2 keep their encoding' 'scenario r2'
 
 test_expect_success 'the cluster stops' 'kill "$mock_pid" && cluster_down c'

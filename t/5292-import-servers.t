@@ -11,8 +11,9 @@ imports_from () {
 }
 
 test_expect_success micromamba 'Garage and SeaweedFS are installed' '
-    { command -v garage && command -v weed; } ||
+    if ! command -v garage || ! command -v weed; then
         micromamba create -q -y -p "$srcdir/build-tools/sources" -c conda-forge garage=2.2 seaweedfs=4.18
+    fi
 '
 
 test_expect_success BOTO3,MINIO 'MinIO, also with encryption' 'imports_from minio'

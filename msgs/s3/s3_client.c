@@ -99,10 +99,11 @@ static bool succeeded (const request_t *request)
 {
     long status = status_of (request);
 
+    if (request->any_range)
+        return status == 200 || status == 206;
     if (*request->range)
-        return status == 206 || (status == 200 && request->resumes);
-    return status == 200 || (status == 204 && !request->sink) ||
-           (status == 206 && is_head (request)); /* the reply for a part */
+        return status == 206;
+    return status == 200 || (status == 204 && !request->sink);
 }
 
 static const char *reply_header (const request_t *request, const char *name)
@@ -253,7 +254,7 @@ static const char *hint_for (const request_t *request, const char *code)
 {
     const long status = request->status;
 
-    if (request->outcome == S3_OUTAGE && !*code)
+    if (request->outcome == S3_OUTAGE && !*code && status != 429)
         return ": the reply is not a complete S3 document, so check the port and any "
                "proxy";
     if (strcmp (code, "ExpiredToken") == 0)
@@ -331,7 +332,8 @@ static enum s3_outcome classify (const request_t *request, const char *code)
     if (succeeded (request))
         return !sink || !sink->is_valid || sink->is_valid (sink->arg) ? S3_DONE
                                                                       : S3_OUTAGE;
-    if (status && status == request->unset_status && request->reply_len == 0)
+    if (request->empty_is_unset && (status == 204 || status == 404) &&
+        request->reply_len == 0)
         return S3_NOT_SET;
     /* These refusals need no document, and the reply to HEAD never has one. */
     if (status < 400 || status == 412 || status == 416 ||
@@ -392,7 +394,7 @@ static int attempt (request_t *request, dfs_error_t *err)
     if (request->details)
         request->details->n_headers = request->details->used = 0;
     request->failure.code = DFS_OK;
-    if (request->sink)
+    if (request->sink && request->sink->start)
         request->sink->start (request->sink->arg);
     struct curl_slist *headers = s3_sign (request, &credentials);
     int rc =

@@ -28,7 +28,7 @@ typedef struct s3_cursor {
 
 /* Receives the body of a successful reply. */
 typedef struct s3_sink {
-    void (*start) (void *arg); /* precedes each attempt of the request */
+    void (*start) (void *arg); /* may be NULL; precedes each attempt of the request */
     /* A negative result ends the request with that code. */
     int (*write) (void *arg, const uint8_t *data, size_t len, dfs_error_t *err);
     void *arg;
@@ -90,9 +90,10 @@ typedef struct s3_read {
     bool first_byte; /* requests only that range */
     uint64_t offset; /* requests the rest from here; the server may send all data */
     const char *if_match; /* the ETag that the object must have; may be NULL */
-    bool encoded;      /* accepts compressed data, which the sink receives as it is */
-    bool checksums;    /* requests the x-amz-checksum-* headers */
-    long unset_status; /* means S3_NOT_SET if the reply has no body; may be 0 */
+    bool is_part;   /* the query selects a part, so the reply may have status 206 */
+    bool encoded;   /* accepts compressed data, which the sink receives as it is */
+    bool checksums; /* requests the x-amz-checksum-* headers */
+    bool empty_is_unset; /* status 204 or 404 without a body means S3_NOT_SET */
 } s3_read_t;
 
 /* The meaning of a reply. A proxy sends its own pages while the server is down, so only

@@ -34,12 +34,12 @@ typedef struct request {
     const uint8_t *sum; /* NULL unless the request has a body, which is in FD */
     int fd;
     uint64_t len;
-    char md5[25];      /* of the body, in Base64; may be empty */
-    long unset_status; /* as in s3_read_t */
+    char md5[25];        /* of the body, in Base64; may be empty */
+    bool empty_is_unset; /* as in s3_read_t */
     const char *if_match;
     bool checksums, encoded;
-    bool resumes; /* the sink also accepts the entire object instead of the range */
-    bool once;    /* the caller repeats it */
+    bool any_range;      /* the caller accepts both status 200 and 206 */
+    bool once;           /* the caller repeats it */
     s3_reply_t *details; /* may be NULL */
 
     /* The state of one attempt. */

@@ -51,16 +51,16 @@ int s3_client_read (s3_client_t *self, const s3_read_t *read, const s3_sink_t *s
                          .url = url_of (self, read),
                          .sink = sink,
                          .checksums = read->checksums,
-                         .unset_status = read->unset_status,
+                         .empty_is_unset = read->empty_is_unset,
                          .if_match = read->if_match,
                          .encoded = read->encoded,
-                         .resumes = read->offset > 0,
+                         .any_range = read->offset > 0 || read->is_part,
                          .once = true,
                          .details = reply};
 
     if (read->first_byte)
         strcpy (request.range, "0-0");
-    if (request.resumes)
+    if (read->offset > 0)
         snprintf (request.range, sizeof request.range, "%" PRIu64 "-", read->offset);
     reply->retry_seconds = 0;
     *reply->code = 0;

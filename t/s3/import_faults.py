@@ -33,6 +33,12 @@ Result = namedtuple("Result", "status summary failed errors")
 class Source(Mock):
     """Adds ranges and conditions. Buckets that begin with "r2" change the encoding of data to the accepted one."""
 
+    def serve_bucket(self, bucket, query):
+        if "list-type" not in query:
+            return super().serve_bucket(bucket, query)
+        rows = "".join(version.xml() for version in BUCKETS[bucket]).replace("Version>", "Contents>")
+        self.reply(200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{rows}</ListBucketResult>")
+
     def reply(self, status, body, headers=None):
         headers = dict(headers or {})
         if "ETag" in headers:
@@ -70,7 +76,7 @@ class FaultyProxy(Proxy):
         if time.time() < self.not_before.pop(self.path, 0):
             network.violations.append(f"{self.path} ignores Retry-After")
         if (due := self.delivered.get(self.path)) and "Accept-Encoding" not in self.headers:
-            if range_start(self) != due or "If-Match" not in self.headers:
+            if range_start(self) != due or ("If-Match" in self.headers) == ("versionId" in self.path):
                 network.violations.append(f"{self.path} does not resume at byte {due}")
         if fault in REPLIES:
             status, kind, page = REPLIES[fault]
@@ -215,6 +221,7 @@ def search_seed(seed):
     for version in rng.sample(BUCKETS[bucket], 5):
         tag(bucket, version.key, version.key)
     jobs, finished = rng.randint(2, 4), set()
+    certain = {f"/{bucket}/k{i:02}?versionId=1": fault for i, fault in enumerate(FAULTS)}
 
     def choose(request):
         attempts[request.path] += 1
@@ -224,9 +231,11 @@ def search_seed(seed):
             return "stall"
         if len(net.requests) == 1 or attempts[request.path] % 5 == 0:
             return None
+        if request.path in certain:
+            return certain.pop(request.path)
         if is_download(request) and dice.random() < 0.6:
             return dice.choice(FAULTS[-3:])
-        return dice.choice(FAULTS) if dice.random() < 0.15 else None
+        return dice.choice(FAULTS) if dice.random() < 0.1 else None
 
     for ending, last in (rng.choice([signal.SIGINT, signal.SIGKILL]), rng.randrange(10, 20)), (None, None):
         result = net.run(bucket, f"-j{jobs}", choose=choose)
@@ -245,7 +254,7 @@ def search():
         print(f"IMPORT_SEED={seed}", flush=True)
         search_seed(seed)
     print(net.faults)
-    assert "IMPORT_SEED" in os.environ or all(net.faults[name] for name in FAULTS)
+    assert all(net.faults[name] for name in FAULTS)
 
 
 def fill(bucket, keys):
@@ -289,8 +298,9 @@ def replaced():
                 return second
             return "cut" if is_download(request) else None
 
-        fill(bucket, "a")
-        assert "changed at the source" in net.run(bucket, "--size-only", choose=choose).errors and not stored(bucket)
+        BUCKETS[bucket], SETTINGS[bucket, "versioning"] = [Version("a", "null", b"a" * 100)], "<VersioningConfiguration/>"
+        assert "changed at the source" in net.run(bucket, "--size-only", choose=choose).errors
+        assert b"<Key>" not in get(bucket)
 
 
 def signals():
@@ -344,6 +354,12 @@ def ceph():
     SETTINGS["ceph", "website"] = SETTINGS["ceph-locks", "object-lock"] = "status 405 MethodNotAllowed"
     check_copy("ceph", net.run("ceph"))
     assert net.run("ceph-locks").status == 1
+
+
+def garage():
+    """Version 2.2 reports missing CORS rules with this status, and no document."""
+    SETTINGS["garage", "cors"] = "status 404"
+    check_copy("garage", net.run("garage"))
 
 
 def cut_once(request):

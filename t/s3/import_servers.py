@@ -115,11 +115,12 @@ def check_bucket(kind, **options):
     if versioned:
         old.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
         fill(bucket, expected)
-        old.delete_object(Bucket=bucket, Key="text")
     fill(bucket, expected, **options)
+    if versioned:
+        old.delete_object(Bucket=bucket, Key="text")
     result = net.run(bucket, "--allow-plaintext", choose=cut_once, timeout="2m")
     print(bucket, result.summary)
-    assert result.status == 0 and result.summary["copied"] == len(expected) + versioned, result
+    assert result.status == result.summary["unverified"] == 0 and result.summary["copied"] == len(expected) + versioned, result
     for key, version, body, more in expected:
         name = {"Bucket": bucket, "Key": key, **({"VersionId": version} if versioned else {})}
         copy = new.get_object(**name)

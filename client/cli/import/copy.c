@@ -30,8 +30,8 @@ typedef struct copy {
 
     /* The state of one download. */
     s3_read_t read;
-    char if_match[256];
-    bool recoded; /* the source may have decompressed the object */
+    char validator[256]; /* the ETag of the first reply; empty if it is unusable */
+    bool recoded;        /* the source may have decompressed the object */
     dfs_upload_t *upload;
     dfs_error_t failure;
     uint64_t received, part_received;
@@ -51,6 +51,7 @@ static s3_read_t request_of (const copy_t *self, const char *part)
         .key = self->key->key,
         .query = {{"partNumber", part},
                   {"versionId", import_source_id (bucket, self->version->id)}},
+        .is_part = part != NULL,
         .encoded = self->encoded,
         .checksums = true};
 }
@@ -71,20 +72,30 @@ static enum checksum_kind find_checksum (const s3_reply_t *reply, char *out, siz
     return CHECKSUM_NONE;
 }
 
-/* The reply to HEAD has no document, so a GET shows the meaning of status 404. */
+static int refuse_body (void *arg, const uint8_t *data, size_t len, dfs_error_t *err)
+{
+    (void)arg;
+    (void)data;
+    (void)len;
+    return fail (err, DFS_ECANCELED, "only the headers are needed");
+}
+
+/* Reads the headers of a part. Only a GET shows the meaning of status 404, and only a
+ * GET makes SeaweedFS describe the part instead of the entire object. */
 static int read_part (copy_t *self, const char *number, dfs_error_t *err)
 {
     import_t *import = self->key->bucket->import;
     s3_read_t read = request_of (self, number);
 
-    read.unset_status = 404;
+    read.empty_is_unset = true;
     int rc = import_source_read (import, &read, NULL, &self->reply, err);
-    if (rc != DFS_ENOATTR)
+    if (rc != DFS_ENOATTR && (rc < 0 || self->reply.status == 206 ||
+                              !*s3_reply_header (&self->reply, "x-amz-mp-parts-count")))
         return rc;
-    if (import_is_missing (self->key, self->version->id, err) != 0)
-        return err->code;
-    read.unset_status = 0;
-    return import_source_read (import, &read, NULL, &self->reply, err);
+    read.empty_is_unset = false;
+    rc = import_source_read (import, &read, &(s3_sink_t){.write = refuse_body},
+                             &self->reply, err);
+    return rc == DFS_ECANCELED && !import->stopped ? 0 : rc;
 }
 
 /* The ETag of a multipart object depends on the sizes of its parts, which may differ.
@@ -139,7 +150,7 @@ static void on_attempt (void *arg)
     copy_t *self = arg;
 
     self->has_data = false;
-    if (!self->read.if_match)
+    if (!*self->validator)
         reset (self);
 }
 
@@ -199,8 +210,11 @@ static int begin (copy_t *self, dfs_error_t *err)
                          err, DFS_EPROTO,
                          "the reply lacks its ETag; a proxy may be changing the data");
     }
-    if (is_strong && strlen (etag) < sizeof self->if_match)
-        self->read.if_match = strcpy (self->if_match, etag);
+    if (is_strong && strlen (etag) < sizeof self->validator)
+        strcpy (self->validator, etag);
+    /* SeaweedFS compares If-Match with the current version, not the requested one. */
+    if (*self->validator && !import_source_id (self->key->bucket, self->version->id))
+        self->read.if_match = self->validator;
     content->kind =
         find_checksum (&self->reply, content->checksum, sizeof content->checksum);
     content->composite =
@@ -225,7 +239,7 @@ static int resume (copy_t *self, dfs_error_t *err)
     const int len =
         snprintf (expected, sizeof expected, "bytes %" PRIu64 "-", self->read.offset);
 
-    if (strcmp (s3_reply_header (&self->reply, "etag"), self->if_match) != 0)
+    if (strcmp (s3_reply_header (&self->reply, "etag"), self->validator) != 0)
         return fail_changed (err);
     if (*range && strncmp (range, expected, (size_t)len) != 0)
         return fail (err, DFS_EPROTO,
@@ -281,7 +295,7 @@ static int store (copy_t *self, const uint8_t *data, size_t len, dfs_error_t *er
                      "the source sent more than its %" PRIu64 " bytes",
                      self->version->size);
     self->received += len;
-    if (self->read.if_match && len > 0) /* a range cannot be empty */
+    if (*self->validator && len > 0) /* a range cannot be empty */
         self->read.offset = self->received - (self->received == self->version->size);
     self->key->bucket->import->received += len;
     if (self->parts)
@@ -382,6 +396,7 @@ static int receive (copy_t *self, dfs_error_t *err)
     int rc = self->parts ? 0 : find_parts (self, err);
 
     self->read = request_of (self, NULL);
+    *self->validator = 0;
     self->failure.code = 0;
     if (rc == 0)
         rc = import_source_read (self->key->bucket->import, &self->read, &sink,

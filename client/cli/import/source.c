@@ -301,11 +301,10 @@ const char *import_source_id (const import_bucket_t *bucket, const char *id)
 
 /* Garage reports these missing settings without a document. A proxy could send the same
  * reply, but their absence neither deletes nor publishes an object. */
-static long unset_status_of (const char *name)
+static bool may_be_empty (const char *name)
 {
-    if (strcmp (name, "lifecycle") == 0)
-        return 404;
-    return strcmp (name, "cors") == 0 || strcmp (name, "website") == 0 ? 204 : 0;
+    return strcmp (name, "lifecycle") == 0 || strcmp (name, "cors") == 0 ||
+           strcmp (name, "website") == 0;
 }
 
 int import_source_setting (import_bucket_t *bucket, const char *key, const char *id,
@@ -314,7 +313,7 @@ int import_source_setting (import_bucket_t *bucket, const char *key, const char 
     const s3_read_t read = {
         .bucket = bucket->name,
         .key = key,
-        .unset_status = unset_status_of (name),
+        .empty_is_unset = may_be_empty (name),
         .query = {{name, ""}, {"versionId", import_source_id (bucket, id)}}};
     int rc = read_document (bucket->import, &read, SETTING_MAX, out, err);
 
