@@ -192,9 +192,10 @@ static json_t *notifications_json (const dfs_bucket_t *settings)
             if (rule->kinds >> bit & 1)
                 json_array_append_new (events, json_string (event_kind_names[bit]));
         json_array_append_new (
-            all, json_pack ("{s:o, s:o, s:o, s:o, s:o}", "id", out_text (rule->id),
-                            "target", out_text (rule->target), "events", events, "prefix",
-                            out_text (rule->prefix), "suffix", out_text (rule->suffix)));
+            all,
+            json_pack ("{s:o, s:o, s:o, s:o, s:o}", "id", out_text (rule->id), "target",
+                       out_text (rule->target), "events", events, "prefix",
+                       out_text (rule->prefix), "suffix", out_text (rule->suffix)));
     }
     return all;
 }
@@ -216,7 +217,8 @@ json_t *bucket_json (const bucket_path_t *at)
         "versioning", versioning_names[settings->versioning], "object_lock",
         settings->object_lock, "default_retention", retention, "rules", rules,
         "labeling", settings->labeling, "versions", out_number (at->usage.versions),
-        "version_bytes", out_number (at->usage.version_bytes), "notifications", notifications_json (settings));
+        "version_bytes", out_number (at->usage.version_bytes), "notifications",
+        notifications_json (settings));
 }
 
 json_t *bucket_lock_json (const dfs_object_lock_t *lock)

@@ -13,14 +13,16 @@
 
 #include "client/lib/dfs_events.h"
 
-static int receive (dfs_t *dfs, bool watch, const char *name, long wanted, dfs_error_t *err)
+static int receive (dfs_t *dfs, bool watch, const char *name, long wanted,
+                    dfs_error_t *err)
 {
     uint64_t after = 0;
 
     do {
         dfs_events_t *events =
             watch ? dfs_events_watch (dfs, name, after, 2000, err)
-                  : dfs_events_read (dfs, name, after, after ? 2000 : 0, after ? 60000 : 0, err);
+                  : dfs_events_read (dfs, name, after, after ? 2000 : 0,
+                                     after ? 60000 : 0, err);
         if (!events)
             return err->code;
         if (!watch && events->n > 0)
@@ -50,15 +52,17 @@ int main (int argc, char **argv)
     if (argc != 4)
         return 2;
     dfs_notification_t rule = {.target = argv[3], .kinds = 63};
-    const dfs_bucket_t bucket = {.notifications = &rule, .n_notifications = *argv[3] != 0};
+    const dfs_bucket_t bucket = {.notifications = &rule,
+                                 .n_notifications = *argv[3] != 0};
     const long number = strtol (argv[3], NULL, 10);
     dfs_t *dfs = dfs_open (&(dfs_options_t){0}, &err);
-    const int rc = !dfs ? err.code
-                   : strcmp (argv[1], "register") == 0
-                       ? dfs_events_register (dfs, argv[2], (uint32_t)number, &err)
-                   : strcmp (argv[1], "rule") == 0
-                       ? dfs_bucket_set (dfs, argv[2], &bucket, DFS_BUCKET_NOTIFICATIONS, &err)
-                       : receive (dfs, strcmp (argv[1], "watch") == 0, argv[2], number, &err);
+    const int rc =
+        !dfs ? err.code
+        : strcmp (argv[1], "register") == 0
+            ? dfs_events_register (dfs, argv[2], (uint32_t)number, &err)
+        : strcmp (argv[1], "rule") == 0
+            ? dfs_bucket_set (dfs, argv[2], &bucket, DFS_BUCKET_NOTIFICATIONS, &err)
+            : receive (dfs, strcmp (argv[1], "watch") == 0, argv[2], number, &err);
 
     if (rc < 0)
         fprintf (stderr, "%s: %s\n", dfs_error_name (rc), err.text);

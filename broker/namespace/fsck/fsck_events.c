@@ -18,12 +18,14 @@ static void check_queue (fsck_t *f, const uint8_t *name, size_t len, void *rec)
         bytes += dfs__object_event__get_packed_size (event);
     }
     if (sequence != queue->next || bytes != queue->bytes)
-        fsck_fault (f, "event_queue %.*s: it does not match its events", (int)len, name);
+        fsck_fault (f, "event_queue %.*s: it does not match its events", (int)len,
+                    name);
 }
 
 int fsck_events (fsck_t *f)
 {
-    const int rc = fsck_each (f, T_EVENT_QUEUE, &dfs__event_queue__descriptor, check_queue);
+    const int rc =
+        fsck_each (f, T_EVENT_QUEUE, &dfs__event_queue__descriptor, check_queue);
 
     if (rc == 0 && f->counted_events != table_size (&f->view, T_EVENT))
         fsck_fault (f, "event: some events belong to no queue");

@@ -100,7 +100,9 @@ int version_delete (op_t *op, const version_key_t *key, const version_t *version
         rc = note_deletion (op, key, err);
     if (rc == 0 && version->rec->draft)
         rc = open_files_end_draft (op, version->rec->draft, version->inode, err);
-    const version_change_t change = {.key = *key, .at = at};
+    version_change_t change = {.key = *key, .at = at};
+    if (!reachable) /* the key may continue behind the name that is in its way */
+        change.at.rest_len = strlen (change.at.rest = at.name + at.name_len);
     if (rc == 0 && version->rec->draft)
         rc = version_event (op, &change, OBJECT_PUT, version->inode, version->rec, err);
     if (rc == 0)

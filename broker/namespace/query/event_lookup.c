@@ -121,7 +121,8 @@ static int may_list (event_page_t *self, const watched_event_t *row, const place
 static int policy_allows (event_page_t *self, const char *action, const char *key)
 {
     char *request = memory_printf ("%s:%s/%s", action, self->name, key);
-    const int rc = decide (self, &self->ns->view, &(place_t){.name = request}, ACCESS_S3);
+    const int rc =
+        decide (self, &self->ns->view, &(place_t){.name = request}, ACCESS_S3);
 
     free (request);
     return rc;
@@ -177,9 +178,10 @@ static int read_watch (event_page_t *self, const Dfs__Events *request, uint64_t 
         rc = refuse (self->err, DFS_ENOTDIR);
     if (rc < 0 || (rc = event_watch_renew (ns, at.inode, now, &since, self->err)) < 0)
         return rc;
-    self->name = request->path.len
-                     ? basename (arena_dup (self->arena, request->path.data, request->path.len))
-                     : "";
+    self->name =
+        request->path.len
+            ? basename (arena_dup (self->arena, request->path.data, request->path.len))
+            : "";
     reply->lost = request->after && request->after < since;
     reply->next = request->after ? MAX (request->after, since) : end;
     for (int i = 0; rc == 0 && i < PAGE_EVENTS && self->bytes < PAGE_BYTES; i++) {

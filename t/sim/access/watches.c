@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Watches the root during each step, and compares the events that each subject gets with
- * the model's permission to list their directories. */
+/* Watches the root during each step, and compares the events that each subject gets
+ * with the model's permission to list their directories. */
 #include "broker/namespace/events/event_watch.h"
 #include "t/sim/access/world.h"
 
@@ -34,7 +34,8 @@ static void check_event (world_t *w, unsigned subject, const Dfs__ObjectEvent *e
     for (const name_t *name = s->names + 1; name < s->names + s->n_names; name++) {
         const node_t *dir = &s->nodes[name->dir];
         /* No policy of draw_grants.c lets a key list the root. */
-        const bool lists = dir->may[READ] & BIT (subject) && !s->principals[subject].grants->s3;
+        const bool lists =
+            dir->may[READ] & BIT (subject) && !s->principals[subject].grants->s3;
 
         if (strcmp (name->path + 1, event->key) != 0 || event->kind != OBJECT_PUT ||
             s->nodes[name->inode].kind != REGULAR)
@@ -44,7 +45,8 @@ static void check_event (world_t *w, unsigned subject, const Dfs__ObjectEvent *e
             world_fail (w, "%s %s the event of %s", world_name (w, subject),
                         seen ? "gets" : "misses", name->path);
         if (seen && !seen->withheld && !(name->may[READ] & BIT (subject)))
-            world_fail (w, "%s gets the headers of %s", world_name (w, subject), name->path);
+            world_fail (w, "%s gets the headers of %s", world_name (w, subject),
+                        name->path);
     }
 }
 
@@ -53,9 +55,11 @@ void watch_check (world_t *w, uint64_t after)
     Dfs__EventsReply all, own;
 
     assert_ok (ask (w, LEADER, true, after, &all));
-    EACH (subject, all.n_events ? w->now->active & w->now->subjects & -BIT (ADMIN) : 0) {
+    EACH (subject,
+          all.n_events ? w->now->active & w->now->subjects & -BIT (ADMIN) : 0) {
         if ((ask (w, subject, false, 0, &own) == 0) != (subject == ADMIN))
-            world_fail (w, "%s has the wrong access to the queues", world_name (w, subject));
+            world_fail (w, "%s has the wrong access to the queues",
+                        world_name (w, subject));
         if (ask (w, subject, true, after, &own) < 0)
             continue;
         for (size_t i = 0, k = 0; i < all.n_events; i++) {

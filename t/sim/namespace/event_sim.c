@@ -25,15 +25,15 @@ static const char *const paths[PATHS] = {"/b//a", "/b//a/x", "/b//d/y", "/b//d/e
 static char live[] = "live", dead[] = "dead";
 static enum bug planted;
 
+/* It has no padding, so memcmp can compare it. */
 typedef struct object {
     struct known {
         char id[24];
-        uint64_t size, version;
-        bool marker;
+        uint64_t size, version, marker;
     } all[KEY_VERSIONS_MAX];
     size_t n;
     uint64_t inode, draft; /* of the current file; a draft is not among ALL */
-    bool hides_null;       /* the draft has replaced the version "null" */
+    uint64_t hides_null;   /* the draft has replaced the version "null" */
 } object_t;
 
 typedef struct consumer {
@@ -51,26 +51,30 @@ typedef struct world {
     const char *failure;
 } world_t;
 
-__typeof__ (version_event) __real_version_event, __wrap_version_event;
-__typeof__ (version_event_draft) __real_version_event_draft, __wrap_version_event_draft;
+__typeof__ (version_event) real_version_event __asm__("__real_version_event");
+__typeof__ (version_event) wrap_version_event __asm__("__wrap_version_event");
+__typeof__ (version_event_draft)
+    real_version_event_draft __asm__("__real_version_event_draft");
+__typeof__ (version_event_draft)
+    wrap_version_event_draft __asm__("__wrap_version_event_draft");
 
-int __wrap_version_event (op_t *op, const version_change_t *change,
-                          enum object_event_kind kind, uint64_t id,
-                          const Dfs__RecInode *rec, dfs_error_t *err)
+int wrap_version_event (op_t *op, const version_change_t *change,
+                        enum object_event_kind kind, uint64_t id,
+                        const Dfs__RecInode *rec, dfs_error_t *err)
 {
     if (planted == LOSES_DELETIONS && kind == OBJECT_DELETED && change->restores)
         return 0;
     if (planted == REPEATS_EVENTS && kind == OBJECT_PUT)
-        assert_ok (__real_version_event (op, change, kind, id, rec, err));
-    return __real_version_event (op, change, kind, id, rec, err);
+        assert_ok (real_version_event (op, change, kind, id, rec, err));
+    return real_version_event (op, change, kind, id, rec, err);
 }
 
-int __wrap_version_event_draft (op_t *op, uint64_t id, const Dfs__RecInode *rec,
-                                dfs_error_t *err)
+int wrap_version_event_draft (op_t *op, uint64_t id, const Dfs__RecInode *rec,
+                              dfs_error_t *err)
 {
     return planted == LOSES_DRAFTS && !op->session
                ? 0
-               : __real_version_event_draft (op, id, rec, err);
+               : real_version_event_draft (op, id, rec, err);
 }
 
 static size_t pick (world_t *w, uint64_t n)
@@ -93,9 +97,9 @@ static void observe (world_t *w, const char *path, object_t *out)
     char id[VERSION_ID_MAX + 1];
 
     assert_ok (state_begin (w->fx.ns, NULL));
-    const size_t n =
-        w->rules ? read_versions (&w->fx, path, found)
-                 : version_current (&w->fx.ns->view, w->fx.arena, &key, found, NULL) > 0;
+    const size_t n = w->rules ? read_versions (&w->fx, path, found)
+                              : version_current (&w->fx.ns->view, w->fx.arena, &key,
+                                                 found, NULL) > 0;
     memset (out, 0, sizeof *out);
     for (size_t i = 0; i < n; i++) {
         const Dfs__RecInode *rec = found[i].rec;
@@ -133,6 +137,9 @@ static void replay (world_t *w, consumer_t *self, const Dfs__ObjectEvent *event)
     object_t *object = &self->keys[k];
     struct known *known = find (object, id);
     assert_string_equal (event->bucket_path, "/b");
+    if (getenv ("NS_SEED"))
+        print_message ("# entry %" PRIu64 ": event %u of %s, version %s\n",
+                       namespace_applied (w->fx.ns), event->kind, event->key, id);
     expect (w, memcmp (&w->before[k], &w->now[k], sizeof *w->now) != 0,
             "an unchanged key or a continued draft has an event");
     expect (w, !known || event->kind == OBJECT_DELETED || strcmp (id, "null") == 0,
@@ -144,7 +151,8 @@ static void replay (world_t *w, consumer_t *self, const Dfs__ObjectEvent *event)
         return;
     }
     known = known ? known : &object->all[object->n++];
-    *known = (struct known){"", event->size, event->version, event->kind == OBJECT_MARKED};
+    *known =
+        (struct known){"", event->size, event->version, event->kind == OBJECT_MARKED};
     snprintf (known->id, sizeof known->id, "%s", id);
     w->for_dead += self == &w->queue && !known->marker && k == 3;
 }
@@ -167,7 +175,8 @@ static Dfs__EventsReply ask (world_t *w, const Dfs__Events *request)
 {
     Dfs__EventsReply reply;
 
-    assert_ok (namespace_events (w->fx.ns, request, w->fx.time, w->fx.arena, &reply, NULL));
+    assert_ok (
+        namespace_events (w->fx.ns, request, w->fx.time, w->fx.arena, &reply, NULL));
     return reply;
 }
 
@@ -190,7 +199,8 @@ static void consume (world_t *w, consumer_t *self, bool may_lose)
 
 /* --- steps --- */
 
-static int change_queue (world_t *w, char *target, uint32_t limit, uint64_t acknowledged)
+static int change_queue (world_t *w, char *target, uint32_t limit,
+                         uint64_t acknowledged)
 {
     Dfs__OpEventQueue body = DFS__OP_EVENT_QUEUE__INIT;
 
@@ -286,8 +296,8 @@ static void change_tree (world_t *w, const char *path)
 static void change_names (world_t *w, const char *path, const char *other)
 {
     const Dfs__Attr *from = ns_stat (&w->fx, path), *to = ns_stat (&w->fx, other);
-    static int (*const changes[]) (ns_fixture_t *, const char *, const char *) = {
-        ns_mv, ns_mv, ns_exchange, ns_cp};
+    static int (*const changes[]) (ns_fixture_t *, const char *,
+                                   const char *) = {ns_mv, ns_mv, ns_exchange, ns_cp};
 
     if (from && from->type != DFS__FILE_TYPE__FILE_DIRECTORY &&
         (!to || to->type != DFS__FILE_TYPE__FILE_DIRECTORY))
@@ -312,7 +322,8 @@ static void step (world_t *w)
     } else if (what < 6)
         delete_object (fx, path);
     else if (what < 8)
-        delete_version (fx, paths[k], object->n ? object->all[pick (w, object->n)].id : "null");
+        delete_version (fx, paths[k],
+                        object->n ? object->all[pick (w, object->n)].id : "null");
     else if (what < 11)
         extend_file (fx, object->inode, what > 8);
     else if (what < 13)
@@ -320,7 +331,8 @@ static void step (world_t *w)
     else if (what < 16)
         change_names (w, path, paths[pick (w, PATHS)]);
     else if (what == 16)
-        import_version (fx, path, *tags ? tags : NULL, NULL, fx->time - 9 * SECOND + 7, fx->time);
+        import_version (fx, path, *tags ? tags : NULL, NULL, fx->time - 9 * SECOND + 7,
+                        fx->time);
     else if (what == 17)
         change_tree (w, path);
     else if (w->rules)
@@ -375,12 +387,14 @@ static const char *run (uint64_t seed, bool watches, unsigned __int128 *sum)
         if (w->rules)
             consume (w, &w->queue, false);
         if (watches)
-            consume (w, &w->watch, w->resync || w->moved_tree || w->fx.time > time + 30 * SECOND);
+            consume (w, &w->watch,
+                     w->resync || w->moved_tree || w->fx.time > time + 30 * SECOND);
         w->resync = w->moved_tree = false;
     }
     const Dfs__EventsReply full = ask (w, &(Dfs__Events){.target = dead});
-    expect (w, full.n_events == (w->for_dead < DEAD_LIMIT ? w->for_dead : DEAD_LIMIT) &&
-                   full.n_events + full.queues[0]->dropped == w->for_dead,
+    expect (w,
+            full.n_events == (w->for_dead < DEAD_LIMIT ? w->for_dead : DEAD_LIMIT) &&
+                full.n_events + full.queues[0]->dropped == w->for_dead,
             "the full queue has the wrong length");
     expect (w, w->rules || table_size (&w->fx.ns->view, T_EVENT) == 0,
             "a bucket without rules has stored events");
