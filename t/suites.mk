@@ -88,8 +88,8 @@ EXTENDED_TESTS += t/3610-survivor.t t/3620-damaged-sources.t t/6531-slow-copies.
 EXTENDED_TESTS += t/5740-key-grants.t
 EXTENDED_TESTS += t/5741-key-policies.t t/5742-iam-minio.t
 EXTRA_DIST += t/s3/iam_cases.py
-EXTENDED_TESTS += t/5745-temporary-credentials.t
-EXTRA_DIST += t/s3/sts.mjs t/s3/sts.py
+EXTENDED_TESTS += t/5745-temporary-credentials.t t/5299-minio-application.t
+EXTRA_DIST += t/s3/application.mjs t/s3/application.py t/s3/sts.mjs t/s3/sts.py
 SHELL_TESTS += t/4000-strangers.t t/4100-sealed.t t/4300-people.t t/4310-rights.t t/4320-keys.t \
 	t/4340-owners.t t/4350-overviews.t
 EXTENDED_TESTS += t/4200-faults.t t/4330-shut-out.t t/5330-revocation.t t/5335-rejoin.t
