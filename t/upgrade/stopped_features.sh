@@ -50,7 +50,7 @@ cases_features "at level $old_release"
 
 test_expect_success 'AssumeRole asks for the upgrade' '
     curl -sS --aws-sigv4 aws:amz:us-east-1:sts --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" \
-        -d Action=AssumeRole "$s3/" >out && cat out && grep -q "<ErrorResponse.*admin upgrade" out
+        -d Action=AssumeRole "$s3/" >out && grep -q "<ErrorResponse.*admin upgrade" out
 '
 
 test_expect_success OLD 'before the upgrade, the old release can run the cluster again and reads the new data' '
