@@ -234,7 +234,8 @@ const failure_t *removal_run (s3_t *s3, removal_t *items, size_t n)
     repeat_without_ids (s3->dfs, removals, n_removals);
     for (size_t i = 0; i < n_removals; i++)
         finish (s3, owners[i], &removals[i]);
-    /* A bucket without settings cannot have had the version, so its ID is a mistake. A policy for a prefix hides the settings. */
+    /* A bucket without settings cannot have had the version, so its ID is a mistake. A
+     * policy for a prefix hides the settings. */
     for (removal_t *item = items; item < items + n; item++)
         if (item->missing && !is_tracked (&batch) && item->id &&
             !versions_is_null (item->id) && !s3->access.has_policy)
