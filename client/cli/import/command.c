@@ -98,6 +98,8 @@ int verb_import (tool_call_t *call)
         copy_text (args.server.region ? args.server.region : "us-east-1");
     if (args.root_user && !args.iam)
         tool_usage ("--root-user needs --iam");
+    if (args.keys && args.iam)
+        tool_usage ("--keys names objects, so it cannot be used with --iam");
     if (!args.iam)
         parse_url (&args, call->operands[0]);
     args.server.timeout_ns =
