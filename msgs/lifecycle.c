@@ -6,8 +6,12 @@
 
 #include <stdbool.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "msgs/key_path.h"
+#include "msgs/path.h"
+#include "msgs/version_id.h"
+#include "msgs/xattr_set.h"
 
 /* S3 allows 128 and 256 characters, each of up to four bytes. */
 enum { TAG_KEY_MAX = 4 * 128, TAG_VALUE_MAX = 4 * 256 };
@@ -258,4 +262,54 @@ uint32_t rules_newer_max (const Dfs__Lifecycle *lifecycle)
             most = rule->newer_noncurrent;
     }
     return most;
+}
+
+/* --- the forecast --- */
+
+static bool is_due (const rules_forecast_t *self, enum rule_target target,
+                    const char *key, const Dfs__Attr *version)
+{
+    rule_subject_t subject = {.target = target,
+                              .key = key,
+                              .marker = version->object && version->object->marker,
+                              .size = version->size,
+                              .since = version->has_written_ns ? version->written_ns
+                                                               : version->ctime_ns,
+                              .newer = self->newer};
+
+    if (target == TARGET_NONCURRENT)
+        subject.since = MAX (subject.since, version->noncurrent_ns);
+    for (size_t i = 0; i < version->n_xattrs; i++)
+        if (xattr_has_name (version->xattrs[i], TAGS_XATTR))
+            subject.tags = version->xattrs[i]->value;
+    return rules_due (self->lifecycle, &subject, NULL) <= self->now;
+}
+
+/* Newer versions count even if they expire too, because the expiry may take them last.
+ */
+enum rules_fate rules_forecast (rules_forecast_t *self, const char *key,
+                                const Dfs__Attr *version)
+{
+    const Dfs__ObjectVersion *object = version->object;
+    const bool is_null =
+        !object || version_id_is_null (object->alias.data, object->alias.len);
+
+    if (!object || object->latest) {
+        const bool marker = object && object->marker;
+        const bool due = is_due (self, marker ? TARGET_EXPIRED_MARKER : TARGET_CURRENT,
+                                 key, version);
+        const bool expires = due && !marker;
+        self->marker_due = due && marker;
+        self->null_is_gone =
+            expires && self->versioning != DFS__VERSIONING__VERSIONING_ENABLED;
+        self->newer = expires && !(is_null && self->null_is_gone);
+        return self->newer ? FATE_HIDDEN : expires ? FATE_DELETED : FATE_STAYS;
+    }
+    const bool locked =
+        object->lock && (object->lock->hold || object->lock->until_ns > self->now);
+    const bool deleted = !locked && ((is_null && self->null_is_gone) ||
+                                     is_due (self, TARGET_NONCURRENT, key, version));
+    self->newer++;
+    self->marker_due &= deleted;
+    return deleted ? FATE_DELETED : FATE_STAYS;
 }

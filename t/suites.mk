@@ -121,7 +121,7 @@ SHELL_TESTS += t/5200-s3.t t/5270-serve.t t/5280-s3-versions.t t/5289-import-bas
 	t/5220-s3-features.t t/6547-object-locks.t
 EXTENDED_TESTS += t/5210-s3-clients.t t/5230-one-file.t t/5240-small-reads.t \
 	t/5250-s3-safety.t t/5260-s3-migration.t t/5290-import.t t/5295-version-model.t t/6546-version-jobs.t \
-	t/5296-event-queues.t t/6580-versions.t t/6582-bucket-moves.t t/6585-locked-versions.t
+	t/5296-event-queues.t t/6580-versions.t t/6582-bucket-moves.t t/6585-locked-versions.t t/6586-expired-versions.t
 EXTENDED_TESTS += t/5291-import-faults.t t/5292-import-servers.t t/5293-import-truth.t
 
 # The web interface

@@ -58,10 +58,16 @@ static const tool_topic_t bucket_topics[] = {
     {0},
 };
 
+static const tool_option_t version_at_options[] = {
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {0},
+};
+
 static const tool_verb_t version_commands[] = {
     {.name = "list",
      .args = "PATH",
      .help = "list the versions of a file or a tree",
+     .options = version_at_options,
      .run = verb_version_list,
      .description = "List the versions and delete markers at and below PATH, which may "
                     "have been deleted. The versions of each file appear newest first.",
@@ -70,16 +76,20 @@ static const tool_verb_t version_commands[] = {
     {.name = "cat",
      .args = "PATH ID",
      .help = "write a version to standard output",
+     .options = version_at_options,
      .run = verb_version_cat,
      .description = "Write the content of the version ID of PATH to standard output.",
      .examples = "dfs-client version cat /docs/report.pdf null >old.pdf\n"},
     {.name = "restore",
      .args = "PATH ID",
      .help = "make a copy of a version the current file",
+     .options = version_at_options,
      .run = verb_version_restore,
      .description = "Copy the version ID of PATH to a new current version. No data is "
                     "transferred, and the lock of the old version is not copied.",
-     .examples = "dfs-client version restore /docs/report.pdf null\n"},
+     .details = "With --at, the version may have been deleted since then.",
+     .examples = "dfs-client version restore /docs/report.pdf null\n"
+                 "dfs-client version restore --at 2h /docs/report.pdf null\n"},
     {.name = "lock",
      .args = "PATH [ID]",
      .help = "set the retention or the legal hold of a version",

@@ -29,7 +29,7 @@ MODES = ["GOVERNANCE", "GOVERNANCE", "COMPLIANCE"]
 DAY = 86400
 WEIGHTS = dict(put=14, multipart=1, copy=3, delete=7, delete_version=20, delete_many=2, get=8, tag=3, retain=6, hold=4,
                configure=3, list=2, write=7, append=3, truncate=2, unlink=3, rename=4, chmod=1, link=1, read=4, mark=2,
-               restore=3, cut_synced=3)
+               restore=3, restore_version=4, cut_synced=3)
 
 
 def expect(found: object, wanted: object, what: str) -> None:
@@ -68,6 +68,7 @@ class Programs:
         self.buckets = [Bucket(options.name + "-locked", True, "Enabled"), Bucket(options.name + "-switched")]
         self.bucket = self.buckets[0]  # the bucket of the running step
         self.touched: list[tuple[Bucket, str]] = []
+        self.old_versions: dict[int, dict[tuple[Bucket, str], list[Version]]] = {}
         self.points: list[tuple[int, dict[tuple[Bucket, str], Version | None]]] = []
         self.start = int(time.time())
 
@@ -399,6 +400,20 @@ class Programs:
         state = {(bucket, key): bucket.current(key) for bucket in self.buckets for key in KEYS}
         self.points.append((json.loads(put.stdout)[0]["version"], state))
         self.note(self.points[-1][0])
+        self.old_versions[self.points[-1][0]] = {(bucket, key): bucket.versions(key)[:] for bucket, key in state if bucket.versioning}
+
+    def step_restore_version(self) -> None:
+        point, key = self.random.choice(self.points[-3:])[0], self.pick_key(FILE_KEYS)
+        old = self.old_versions[point].get((self.bucket, key), [])
+        if all(version.data is None for version in old):
+            return
+        arguments = ["--json", "--at", str(point), f"/{self.bucket.name}/{key}"]
+        rows = json.loads(subprocess.check_output(["dfs-client", "version", "list", *arguments]))
+        expect([row["version_id"] for row in rows], [version.id for version in old], "the old versions")
+        version = self.random.choice([version for version in old if version.data is not None])
+        self.note(point, version.id)
+        row = json.loads(subprocess.check_output(["dfs-client", "version", "restore", *arguments, str(version.id)]))
+        self.bucket.identify(key, self.bucket.write(key, Version(version.data)), row["version_id"])
 
     def step_restore(self) -> None:
         bucket, (point, state) = self.bucket, self.random.choice(self.points[-3:])
@@ -410,7 +425,10 @@ class Programs:
                 return
             os.makedirs(os.path.dirname(self.path(keys[0])), exist_ok=True)
         self.note(path, point)
-        subprocess.run(["dfs-client", "restore", "-q", "--at", str(point), path], check=True)
+        report = json.loads(subprocess.check_output(["dfs-client", "restore", "--json", "--at", str(point), path]))
+        missing = [version for key in keys for version in self.old_versions[point].get((bucket, key), [])[1:]
+                   if version.data is not None and version not in bucket.versions(key)]
+        expect(report["missing_versions"], len(missing), "the number of missing versions")
         listed = self.listed(bucket)
         for key in keys:
             then, now = state[bucket, key], bucket.current(key)

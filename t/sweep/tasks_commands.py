@@ -67,6 +67,14 @@ def bucket(place):
     place.store({"src/a": b"the second version", "kept": b"kept"})
 
 
+def deleted_version(place):
+    bucket(place)
+    path = place.top + "/src/a"
+    oldest = connect().versions(path)[-1].version_id
+    place.store_local({"../old": f"--at {connect().stat(path).version} {path} {oldest}".encode()})
+    connect().remove_version(path, oldest)
+
+
 def encrypted(place):
     connect().mkdir_encrypted(place.top + "/src")
     place.store(TREE)
@@ -134,6 +142,8 @@ main([
     command("rm-bucket", bucket, "rm -rf $TOP/src", observe=versions),
     command("rm-purge", bucket, "rm -q -rf --purge $TOP/src", "admin", observe=versions),
     command("version-remove", bucket, "version remove -q --all $TOP/src", observe=versions),
+    command("version-restore", deleted_version, "version restore -q $(cat ../old)", observe=versions),
+    command("rule-preview", bucket, "bucket rule add --dry-run --json --expire-on 2020-01-01 $TOP rule"),
     command("chmod", tree, "chmod -q -R 750 $TOP/src"),
     command("chown", tree, "chown -q -R ben $TOP/src", "admin", observe=listed("owner")),
     command("policy-assign", tree, "admin policy assign -q -r two $TOP/src", "admin", observe=listed("replicas")),

@@ -14,6 +14,7 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/last_name.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/versions/version_key.h"
 #include "msgs/path.h"
 
 enum { HEIRS_MAX = 256 }; /* after these, only the last file of each name counts */
@@ -119,6 +120,32 @@ static int visit_places (heir_search_t *s, place_t at, const Dfs__RecInode *rec)
     return rc;
 }
 
+/* A noncurrent version never moves, but its key can get a deeper directory. Its only
+ * heir is the version itself, now or at its deletion, which has the log index END. */
+static int visit_version (heir_search_t *s, uint64_t inode, const Dfs__RecInode *rec,
+                          uint64_t end)
+{
+    view_t last = *s->view;
+    version_key_t key;
+    place_t at;
+
+    last.at = end ? end - 1 : 0;
+    int rc = version_key_of_inode (s->view, s->arena, inode, &key, s->err);
+    if (rc <= 0)
+        return rc;
+    rc = version_key_place (&last, s->arena, &key, &at, s->err);
+    last.at = 0;
+    if (rc == DFS_EPRUNED) /* a snapshot has outlasted the history of the deletion */
+        rc = version_key_place (&last, s->arena, &key, &at, s->err);
+    s->view->broken |= last.broken;
+    return rc < 0
+               ? rc
+               : s->visit (
+                     s->arg,
+                     &(place_t){.parent = at.parent, .inode = inode, .type = rec->type},
+                     rec);
+}
+
 static int visit_file (heir_search_t *s, const place_t *file)
 {
     const bool full = s->n_seen == HEIRS_MAX;
@@ -132,8 +159,10 @@ static int visit_file (heir_search_t *s, const place_t *file)
         s->seen[s->n_seen++] = file->inode;
     int rc =
         seen ? 0 : inode_latest (s->view, s->arena, file->inode, &rec, &end, s->err);
-    if (rc <= 0 || rec->hidden || rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+    if (rc <= 0 || rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         return rc < 0 ? rc : 1;
+    if (rec->hidden)
+        return visit_version (s, file->inode, rec, end);
     place_t at = {.parent = rec->parent, .inode = file->inode, .type = rec->type};
     if (rec->orphan &&
         (rc = open_files_orphan_dir (s->view, s->arena, rec, &at.parent, s->err)) < 0)

@@ -238,6 +238,8 @@ static int describe (merge_t *self, uint64_t inode, Dfs__RecInode *rec, Dfs__Att
         return rc;
     if (!self->versions)
         (*out)->ctime_ns = inode_written (rec);
+    if (rec->hidden)
+        set_field (*out, noncurrent_ns, rec->noncurrent_ns);
     (*out)->below = NULL; /* the user may not be entitled to the totals */
     for (size_t i = 0; wanted->len > 0 && i < rec->n_xattrs; i++)
         if (rec->xattrs[i]->name.len >= wanted->len &&
@@ -246,9 +248,11 @@ static int describe (merge_t *self, uint64_t inode, Dfs__RecInode *rec, Dfs__Att
             shown.xattrs = &rec->xattrs[i]; /* the names are sorted */
     shown.n_xattrs = n;
     rc = xattrs_describe (l->view, arena, &shown, NULL, *out, l->err);
-    return rc < 0 || !l->modes ? rc
-                               : access_redact (l->view, l->scratch, SUBJECT (l->asker),
-                                                *out, rec, false, l->err);
+    const bool hides_content = l->modes || (l->restricted && l->view->at);
+    return rc < 0 || !hides_content
+               ? rc
+               : access_redact (l->view, l->scratch, SUBJECT (l->asker), *out, rec,
+                                false, l->err);
 }
 
 /* Adds the first LEN bytes of KEY. ATTR is NULL for a common prefix. */

@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "client/cli/buckets/lock_options.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
+#include "client/lib/bucket/version_scan.h"
+#include "client/lib/dfs_past.h"
 #include "client/tool/buckets.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -19,7 +22,7 @@
 typedef struct request {
     dfs_bucket_t settings;
     int fields;
-    bool has_mode;
+    bool has_mode, dry_run;
     dfs_rule_t rule;
     size_t tags_cap;
 } request_t;
@@ -108,6 +111,9 @@ const tool_option_t bucket_rule_options[] = {
      TOOL_NUMBER (request_t, rule.keep_noncurrent, 1, 100)},
     {0, "abort-uploads-after", "DAYS", "abort multipart uploads of this age",
      TOOL_PARSED (request_t, rule.abort_upload_days, parse_days)},
+    {0, "dry-run", NULL,
+     "list the files and versions that would expire at once, and change nothing",
+     TOOL_FLAG (request_t, dry_run)},
     {0, "split-links", NULL, SPLIT_HELP,
      TOOL_BITS (request_t, fields, DFS_BUCKET_SPLIT_LINKS)},
     {0},
@@ -221,6 +227,64 @@ static int show (dfs_t *dfs, const char *path, dfs_error_t *err)
     return rc;
 }
 
+/* --- the preview of rules --- */
+
+typedef struct expiring {
+    const char *bucket;
+    uint64_t hidden, deleted, bytes;
+} expiring_t;
+
+static void print_fate (const char *key, const char *id, uint64_t size,
+                        enum rules_fate fate, void *arg)
+{
+    expiring_t *sums = arg;
+    char *path = bucket_key_path (sums->bucket, "/", key),
+         *name = bucket_version_name (path, id);
+
+    preview_line (fate == FATE_HIDDEN ? "hide" : "delete", name);
+    sums->hidden += fate == FATE_HIDDEN;
+    sums->deleted += fate == FATE_DELETED;
+    sums->bytes += fate == FATE_DELETED ? size : 0;
+    free (name);
+    free (path);
+}
+
+static int preview_rules (dfs_t *dfs, const char *path, const dfs_bucket_t *settings,
+                          dfs_error_t *err)
+{
+    expiring_t sums = {.bucket = path};
+    dfs_usage_t usage;
+    uint64_t now;
+    char size[32];
+
+    if (dfs_confirmed_time (dfs, &now, err) < 0 ||
+        dfs_usage (dfs, (dfs_at_t){0, path}, &usage, err) < 0)
+        return err->code;
+    const int64_t examined =
+        bucket_forecast (dfs, path, settings, now, print_fate, &sums, err);
+    if (examined < 0)
+        return (int)examined;
+    const uint64_t total = usage.files + usage.versions;
+    const uint64_t skipped =
+        total > (uint64_t)examined ? total - (uint64_t)examined : 0;
+    if (skipped)
+        tool_error (path,
+                    "warning: the preview omits %" PRIu64
+                    " of the files and versions, such as those in private directories",
+                    skipped);
+    if (tool_common.json)
+        out_json (json_pack (
+            "{s:o, s:o, s:o, s:o, s:o}", "path", out_text (path), "deleted",
+            out_number (sums.deleted), "bytes", out_number (sums.bytes), "hidden",
+            out_number (sums.hidden), "skipped", out_number (skipped)));
+    else
+        tool_say ("the rules would now delete %" PRIu64
+                  " version%s (%s), and hide %" PRIu64 " behind delete markers\n",
+                  sums.deleted, sums.deleted == 1 ? "" : "s",
+                  units_format_size (size, sizeof size, sums.bytes), sums.hidden);
+    return 0;
+}
+
 /* --- changes --- */
 
 static int report_link (const char *rel, void *arg)
@@ -266,23 +330,26 @@ static int set (dfs_t *dfs, char *path, request_t *self, const dfs_bucket_t *old
     return store (dfs, path, settings, self->fields, err);
 }
 
-/* Replaces the rule ID with RULE, or removes it if RULE is NULL. */
-static int change_rule (dfs_t *dfs, char *path, const char *id, const dfs_rule_t *rule,
-                        int fields, const dfs_bucket_t *old, dfs_error_t *err)
+/* Replaces the rule of the request with RULE, or removes it if RULE is NULL. */
+static int change_rule (dfs_t *dfs, char *path, const request_t *self,
+                        const dfs_rule_t *rule, const dfs_bucket_t *old,
+                        dfs_error_t *err)
 {
     dfs_bucket_t settings = {
         .version = old->version,
+        .versioning = old->versioning,
         .rules = memory_zalloc ((old->n_rules + 1) * sizeof *settings.rules)};
 
     for (size_t i = 0; i < old->n_rules; i++)
-        if (!old->rules[i].id || strcmp (old->rules[i].id, id) != 0)
+        if (!old->rules[i].id || strcmp (old->rules[i].id, self->rule.id) != 0)
             settings.rules[settings.n_rules++] = old->rules[i];
     if (rule)
         settings.rules[settings.n_rules++] = *rule;
-    fields |= DFS_BUCKET_RULES | DFS_BUCKET_IF_VERSION;
+    const int fields = self->fields | DFS_BUCKET_RULES | DFS_BUCKET_IF_VERSION;
     const int rc = !rule && settings.n_rules == old->n_rules
                        ? fail (err, DFS_ENOENT, "the bucket has no such rule")
-                       : store (dfs, path, &settings, fields, err);
+                   : self->dry_run ? preview_rules (dfs, path, &settings, err)
+                                   : store (dfs, path, &settings, fields, err);
     free (settings.rules);
     return rc;
 }
@@ -301,8 +368,7 @@ static int change (dfs_t *dfs, char *path, request_t *self, enum action action,
     if (rc == 0 && action == SET)
         rc = set (dfs, path, self, &old.settings, err);
     else if (rc == 0)
-        rc = change_rule (dfs, path, self->rule.id,
-                          action == ADD_RULE ? &self->rule : NULL, self->fields,
+        rc = change_rule (dfs, path, self, action == ADD_RULE ? &self->rule : NULL,
                           &old.settings, err);
     bucket_path_clear (&old);
     return rc;
@@ -320,7 +386,8 @@ static int run (tool_call_t *call, enum action action)
     do /* each repetition follows the success of another change */
         rc = changes ? change (dfs, path, &request, action, &err) : 0;
     while (rc == DFS_ECONFLICT && error_reason (&err) == REASON_BUCKET_CHANGED);
-    if (rc == 0 && (!changes || tool_common.json || !tool_common.quiet))
+    if (rc == 0 && !request.dry_run &&
+        (!changes || tool_common.json || !tool_common.quiet))
         rc = show (dfs, path, &err);
     const int status = rc < 0 ? tool_fail (path, &err) : 0;
     free (request.rule.tags);

@@ -8,6 +8,7 @@
 #include "client/cli/buckets/lock_options.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
+#include "client/lib/dfs_past.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -119,16 +120,11 @@ static int print_result (command_t *self, const char *id)
 static int restore (command_t *self)
 {
     dfs_version_info_t info;
-    dfs_attr_t attr;
-    int rc = dfs_version_stat (self->dfs, self->at.object, self->ids[0], NULL, 0, &attr,
-                               &info, &self->err);
+    const int rc =
+        dfs_version_restore (self->dfs, self->path, self->ids[0], &info, &self->err);
 
-    if (rc == 0 && info.marker)
-        rc = fail (&self->err, DFS_EINVAL, "this version is a delete marker");
-    if (rc == 0 && !info.latest)
-        rc = dfs_object_clone (self->dfs, (dfs_at_t){attr.inode, ""}, attr.version,
-                               self->at.object, NULL, &self->err);
-    return rc < 0 ? rc : print_result (self, NULL);
+    dfs_read_at (self->dfs, 0);
+    return rc < 0 ? rc : print_result (self, info.id);
 }
 
 static int lock (command_t *self)

@@ -11,6 +11,7 @@
 
 #include "client/cli/history/diff.h"
 #include "client/cli/verbs.h"
+#include "client/lib/dfs_bucket.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
@@ -28,6 +29,7 @@ typedef struct restorer {
     bool missing, dry, partial, permissions;
     uint64_t changed; /* the count of a dry run, which includes re-encrypted files */
     uint64_t planned_permissions; /* another count of a dry run */
+    json_t *missing_versions;     /* for --dry-run and --missing */
 } restorer_t;
 
 /* --- one request --- */
@@ -81,6 +83,28 @@ static int report_status (const restorer_t *self, const outcome_t *outcome, int 
     return rc < 0 ? dfs_error_status (rc) : failed ? TOOL_EXIT_FAILED : 0;
 }
 
+/* Warns about the versions that a restore of PATH to the version AT leaves out. Returns
+ * their number for the JSON output, which is null if it is unknown. */
+static json_t *warn_of_versions (dfs_t *dfs, const char *path, uint64_t at)
+{
+    dfs_error_t err = {0};
+    uint64_t n = 0;
+
+    if (at && dfs_versions_missing (dfs, path, at, &n, &err) < 0) {
+        tool_error (path, "warning: cannot check for deleted noncurrent versions: %s",
+                    err.text);
+        return json_null ();
+    }
+    if (n > 0)
+        tool_error (
+            path,
+            "warning: a restore does not bring back %" PRIu64
+            " deleted noncurrent version%s; "
+            "use 'dfs-client version list' and 'version restore' with --at %" PRIu64,
+            n, n == 1 ? "" : "s", at);
+    return out_number (n);
+}
+
 /* --- differences --- */
 
 typedef struct sums {
@@ -129,6 +153,7 @@ static int print_plan (const restorer_t *self, const char *path, const diff_t *d
         json_object_set_new (o, "bytes", out_number (sums.bytes));
         json_object_set_new (o, "lost", out_number (sums.lost));
         json_object_set_new (o, "permissions", out_number (self->planned_permissions));
+        json_object_set (o, "missing_versions", self->missing_versions);
         out_json (o);
         return 0;
     }
@@ -173,8 +198,9 @@ static int restore_missing (const restorer_t *self, const char *path, const diff
         files += !counted && row->type != DFS_DIRECTORY;
     }
     if (tool_common.json)
-        out_json (json_pack ("{s:o,s:o}", "path", out_text (path), "back",
-                             out_number (files)));
+        out_json (json_pack ("{s:o,s:o,s:O}", "path", out_text (path), "back",
+                             out_number (files), "missing_versions",
+                             self->missing_versions));
     else
         tool_say ("restored %" PRIu64 " file%s\n", files, files == 1 ? "" : "s");
     return status;
@@ -194,7 +220,7 @@ static int restore_from_diff (const restorer_t *self, const char *path)
 
 /* --- a complete path --- */
 
-static void print_json (const char *dest, const outcome_t *outcome)
+static void print_json (const char *dest, const outcome_t *outcome, json_t *missing)
 {
     const dfs_restore_report_t *report = &outcome->report;
     json_t *o = json_object ();
@@ -208,6 +234,7 @@ static void print_json (const char *dest, const outcome_t *outcome)
     json_object_set_new (o, "gone", out_number (report->gone));
     json_object_set_new (o, "failed", out_number (report->failed));
     json_object_set_new (o, "permissions", out_number (report->permissions));
+    json_object_set (o, "missing_versions", missing);
     out_json (o);
 }
 
@@ -271,10 +298,13 @@ static int restore_tree (const restorer_t *self, const char *path)
                       &outcome, &err);
     if (rc == DFS_EINVAL && strcmp (path, "/") == 0 && !self->to)
         return restore_root (self);
+    json_t *missing =
+        rc == 0 ? warn_of_versions (self->dfs, path, outcome.report.at) : NULL;
     if (rc == 0 && tool_common.json)
-        print_json (dest, &outcome);
+        print_json (dest, &outcome, missing);
     else if (rc == 0)
         print_result (dest, existed, &outcome);
+    json_decref (missing);
     if (rc == 0 && !outcome.report.at)
         warn_of_settings (self->dfs, dest);
     return report_status (self, &outcome, rc, &err);
@@ -412,7 +442,9 @@ static int restore_one (const restorer_t *self, const char *path)
     }
     own.changed = trial.report.changed;
     own.planned_permissions = trial.report.permissions;
+    own.missing_versions = warn_of_versions (self->dfs, path, own.at);
     tool_worst (&status, restore_from_diff (&own, path));
+    json_decref (own.missing_versions);
     return status;
 }
 

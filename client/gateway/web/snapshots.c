@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Lists, creates, deletes and restores snapshots. files.c reads their contents. */
 #include "client/gateway/web/manage.h"
+#include "client/lib/dfs_bucket.h"
 #include "client/tool/output.h"
 #include "common/units.h"
 
@@ -57,6 +58,13 @@ int snapshots_restore (api_call_t *call)
         .report = &report};
     int rc =
         dfs_restore (call->dfs, api_param (call, "path"), &options, NULL, &call->err);
+    uint64_t missing;
+    if (rc == 0 && options.flags & DFS_RESTORE_DRY_RUN)
+        json_object_set_new (call->reply, "missing_versions",
+                             dfs_versions_missing (call->dfs, api_param (call, "path"),
+                                                   options.at, &missing, NULL) == 0
+                                 ? out_number (missing)
+                                 : json_null ());
     json_object_set_new (call->reply, "recovered", out_number (report.back));
     json_object_set_new (call->reply, "reverted", out_number (report.changed));
     json_object_set_new (call->reply, "deleted", out_number (report.gone));

@@ -44,9 +44,10 @@ async function showList(main) {
 async function restore(snapshot, ref) {
     const request = `rollback?path=${query(ref)}&at=${encode(snapshot)}`, name = lastName(ref);
     /* The second plan also undoes moves into places with fewer readers. */
-    const {recovered, reverted, deleted, permissions} = await call("POST", `${request}&dry-run=yes`).catch((error) =>
+    const {recovered, reverted, deleted, permissions, missing_versions: missing} = await call("POST", `${request}&dry-run=yes`).catch((error) =>
         call("POST", `${request}&dry-run=yes&permissions=yes`).catch(() => Promise.reject(error)));
-    const effect = `This recovers ${count(recovered, "deleted item")}, reverts ${count(reverted, "changed item")} and deletes ${count(deleted, "newer item")}. The current state stays in the history for its retention time.`;
+    const omitted = missing === 0 ? "" : ` It does not bring back ${missing ? count(missing, "deleted noncurrent version") : "deleted noncurrent versions"}.`;
+    const effect = `This recovers ${count(recovered, "deleted item")}, reverts ${count(reverted, "changed item")} and deletes ${count(deleted, "newer item")}.${omitted} The current state stays in the history for its retention time.`;
     const fields = permissions ? {[`Also roll back the permissions of ${count(permissions, "item")}, which can bring back revoked access`]: false} : {};
     if (!await askAndRun(`Restore “${name}” from “${snapshot}”?`, effect, "Restore", {danger: deleted + reverted > 0, fields},
         ([rollBack]) => call("POST", rollBack ? `${request}&permissions=yes` : request).then(() => true)))

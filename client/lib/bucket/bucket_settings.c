@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/dfs_bucket.h"
+#include "client/lib/bucket/version_scan.h"
 #include "client/lib/session/lookup_batch.h"
 #include "common/memory.h"
 #include "msgs/features.h"
@@ -159,7 +159,7 @@ static Dfs__LifecycleRule *describe_rule (const dfs_rule_t *from, arena_t *arena
     return to;
 }
 
-static Dfs__Lifecycle *describe_rules (const dfs_bucket_t *from, arena_t *arena)
+Dfs__Lifecycle *bucket_describe_rules (const dfs_bucket_t *from, arena_t *arena)
 {
     Dfs__Lifecycle *to = arena_need (arena, sizeof *to);
 
@@ -208,7 +208,7 @@ int dfs_bucket_set (dfs_t *dfs, const char *path, const dfs_bucket_t *bucket,
     if (body.has_object_lock && bucket->default_mode != DFS_RETENTION_NONE)
         body.retention = &retention;
     if (fields & DFS_BUCKET_RULES)
-        body.lifecycle = describe_rules (bucket, arena);
+        body.lifecycle = bucket_describe_rules (bucket, arena);
     if (fields & DFS_BUCKET_NOTIFICATIONS)
         body.notifications = describe_notifications (bucket, arena);
     body.has_split_links = body.split_links = (fields & DFS_BUCKET_SPLIT_LINKS) != 0;

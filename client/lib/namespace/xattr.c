@@ -11,6 +11,7 @@
 #include "client/lib/keys/key_lookup.h"
 #include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/namespace/xattr.h"
+#include "client/lib/namespace/names.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "client/lib/util/version_info.h"
@@ -258,14 +259,12 @@ int dfs_at_version (dfs_t *dfs, dfs_at_t at, dfs_xattr_t *xattrs, size_t n,
     return run_query (dfs, at, NULL, &(query_t){xattrs, n, attr, info}, err);
 }
 
-int dfs_version_stat (dfs_t *dfs, const char *path, const char *id, dfs_xattr_t *xattrs,
-                      size_t n, dfs_attr_t *attr, dfs_version_info_t *info,
-                      dfs_error_t *err)
+int xattr_query_version (dfs_t *dfs, const char *path, const char *id,
+                         dfs_xattr_t *xattrs, size_t n, dfs_attr_t *attr,
+                         dfs_version_info_t *info, dfs_error_t *err)
 {
-    if (id && !*id)
-        return fail (err, DFS_EINVAL, "the version ID is empty");
-    return run_query (dfs, (dfs_at_t){0, path}, id ? id : "",
-                      &(query_t){xattrs, n, attr, info}, err);
+    return run_query (dfs, (dfs_at_t){0, path}, id, &(query_t){xattrs, n, attr, info},
+                      err);
 }
 
 /* Sets *OUT to the owned value to store for XATTR of the file AT. */

@@ -14,7 +14,7 @@ If you pass no `config`, the module finds cluster.cfg as dfs-client does: it tri
 its subclasses, such as FileNotFoundError or PermissionError.
 """
 
-from dfs.client import Client, Entry, open
+from dfs.client import Client, Entry, ObjectVersion, open
 from dfs.library import version
 
-__all__ = ["Client", "Entry", "open", "version"]
+__all__ = ["Client", "Entry", "ObjectVersion", "open", "version"]

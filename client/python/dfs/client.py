@@ -8,7 +8,7 @@ import os
 import warnings
 from collections.abc import Callable
 from contextlib import suppress
-from ctypes import addressof, byref, c_void_p
+from ctypes import addressof, byref, c_uint64, c_void_p
 from dataclasses import dataclass
 from typing import IO, Any, Literal, Optional, Union
 
@@ -49,6 +49,21 @@ class Entry:
     target: Optional[str]
 
 
+@dataclass(frozen=True)
+class ObjectVersion:
+    """A version or delete marker in a bucket with versioning. Times are seconds since the Unix epoch."""
+
+    path: str
+    version_id: str  # "null" for a file that was written without versioning
+    latest: bool  # the file has no newer version or marker
+    delete_marker: bool
+    size: int
+    written: float
+    retention: Optional[Literal["governance", "compliance"]]
+    retain_until: Optional[float]
+    legal_hold: bool
+
+
 def _encode(path: Path) -> bytes:
     name = os.fspath(path)
     name = name.encode("utf-8", "surrogateescape") if isinstance(name, str) else name
@@ -79,6 +94,21 @@ def _entry(path: str, st: library.Stat) -> Entry:
         owner=_decode(st.owner),
         replicas=st.replicas,
         target=_decode(st.target) if st.target else None,
+    )
+
+
+def _object_version(listed: library.ListedVersion) -> ObjectVersion:
+    info, attr = listed.info, listed.attr.contents
+    return ObjectVersion(
+        path=_decode(listed.path),
+        version_id=_decode(info.id),
+        latest=info.latest,
+        delete_marker=info.marker,
+        size=attr.size,
+        written=attr.written_ns / 1e9,
+        retention=(None, "governance", "compliance")[info.lock.mode],
+        retain_until=info.lock.until_ns / 1e9 or None,
+        legal_hold=info.lock.legal_hold,
     )
 
 
@@ -120,12 +150,13 @@ class Client:
         errors: Optional[str] = None,
         newline: Optional[str] = None,
         at: Optional[PointInTime] = None,
+        version_id: Optional[str] = None,
     ) -> IO[Any]:
         """Open a file, like the built-in `open`. The default text encoding is UTF-8.
 
         Writes go to a local temporary file, which `close` stores in the cluster atomically.
         Nothing is stored if a `with` block ends with an exception or the file is never closed.
-        `at` reads an earlier state, as it does for a whole client.
+        `at` reads an earlier state, as it does for a whole client. `version_id` reads one of the `versions`.
         """
         letters = set(mode)
         action = letters & set("rwax")
@@ -133,16 +164,18 @@ class Client:
             raise ValueError(f"invalid mode: {mode!r}")
         if {"b", "t"} <= letters or ("b" in letters and (encoding or errors or newline)):
             raise ValueError("binary mode cannot be combined with 't', encoding, errors or newline")
-        binary = self._open(path, action.pop(), "+" in letters, at)
+        if version_id is not None and letters & set("wax+"):
+            raise ValueError("a version is read-only: omit 'version_id' to write")
+        binary = self._open(path, action.pop(), "+" in letters, at, version_id)
         if "b" in letters:
             return binary
         return text_of(binary, encoding, errors, newline)
 
-    def _open(self, path: Path, action: str, update: bool, at: Optional[PointInTime]) -> IO[bytes]:
-        connection = self._connections.get() if at is None else self._connections.at(at)
+    def _open(self, path: Path, action: str, update: bool, at: Optional[PointInTime], version_id: Optional[str]) -> IO[bytes]:
+        connection = self._connections.at(at)
         shown = _decode(_encode(path))
         if action == "r" and not update:
-            reader = Reader(connection, shown, _encode(path))
+            reader = Reader(connection, shown, _encode(path), None if version_id is None else _encode(version_id))
             return io.BufferedReader(reader, BUFFER)
         connection.check_writable(shown)
         target, there = self._behind(shown)
@@ -444,6 +477,7 @@ class Client:
         """Roll `path` back to `at`, or undo its deletion. Return the counts of `dfs-client restore --json`.
 
         With `permissions`, also roll back enforced modes, and undo moves to places with fewer readers.
+        Deleted noncurrent versions do not come back, and cause a warning.
         """
         report = library.RestoreReport()
         options = library.RestoreOptions(
@@ -452,7 +486,51 @@ class Client:
             report=addressof(report),
         )
         self._call("dfs_restore", path, byref(options), None)
-        return {name: getattr(report, name) for name in library.RESTORE_COUNTS}
+        counts = {name: getattr(report, name) for name in library.RESTORE_COUNTS}
+        missing = c_uint64()
+        try:
+            self._connections.get().transfer("dfs_versions_missing", _encode(path), report.at, byref(missing), path=path)
+        except OSError as error:
+            warnings.warn(f"cannot check for deleted noncurrent versions: {error}", stacklevel=2)
+            return counts
+        if missing:
+            remedy = f"use restore_version with at={report.at}"
+            warnings.warn(f"{path!r}: deleted noncurrent versions ({missing.value}) do not come back: {remedy}", stacklevel=2)
+        return {**counts, "missing_versions": missing.value}
+
+    # --- object versions ---
+
+    def versions(self, path: Path, at: Optional[PointInTime] = None) -> list[ObjectVersion]:
+        """Return the versions and delete markers at and below `path`, the newest of each file first.
+
+        Subdirectories that the user may not read are omitted. Raise OSError with errno.EINVAL outside
+        of a bucket with versioning.
+        """
+        found: list[ObjectVersion] = []
+
+        def each(listed: Any, _: Any) -> int:
+            found.append(_object_version(listed.contents))
+            return 0
+
+        self._connections.at(at).transfer("dfs_versions_list", _encode(path), library.EACH_VERSION(each), None, path=path)
+        return found
+
+    def restore_version(self, path: Path, version_id: str, at: Optional[PointInTime] = None) -> str:
+        """Make a copy of a version the current file, and return its ID.
+
+        With `at`, the version may have been deleted since then.
+        """
+        info = library.VersionInfo()
+        self._connections.get().check_writable(path)
+        self._connections.at(at).call("dfs_version_restore", _encode(path), _encode(version_id), byref(info), path=path)
+        return _decode(info.id)
+
+    def remove_version(self, path: Path, version_id: str, bypass_governance: bool = False) -> None:
+        """Delete a version or delete marker permanently. Raise PermissionError if it is locked."""
+        if not version_id:
+            raise ValueError("the version ID is empty")
+        removal = library.Removal(path=_encode(path), id=_encode(version_id), bypass=bypass_governance)
+        self._connections.get().call("dfs_versions_remove", byref(removal), 1, path=path)
 
     # --- encrypted directories ---
 

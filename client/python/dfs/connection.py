@@ -121,9 +121,9 @@ class Connections:
         )
         self._mine = Connection(self._options, at)  # reports configuration errors immediately
 
-    def at(self, at: PointInTime) -> Connection:
-        """Open another connection, which reads an earlier state."""
-        return Connection(self._options, at)
+    def at(self, at: Optional[PointInTime]) -> Connection:
+        """Open another connection, which reads an earlier state. For None, return the usual one."""
+        return self.get() if at is None else Connection(self._options, at)
 
     def get(self) -> Connection:
         """Return the connection of the current process."""

@@ -37,12 +37,15 @@ def _umask() -> int:
 class Reader(io.RawIOBase):
     """Reads one version of a file, even if other clients replace or remove the file."""
 
-    def __init__(self, connection: Connection, path: str, name: bytes) -> None:
+    def __init__(self, connection: Connection, path: str, name: bytes, version_id: Optional[bytes] = None) -> None:
         self.name = path
         self._file: Optional[int] = None
         self._connection = connection
         self._position = 0
-        self._file = connection.call("dfs_file_open", name, path=path)
+        if version_id is None:
+            self._file = connection.call("dfs_file_open", name, path=path)
+        else:
+            self._file = connection.call("dfs_version_open", name, version_id, path=path)
         self._size = int(library.load().dfs_file_size(self._file))
 
     def readable(self) -> bool:

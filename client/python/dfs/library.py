@@ -205,6 +205,42 @@ class EncryptOptions(ctypes.Structure):
     ]
 
 
+class Attr(ctypes.Structure):
+    _fields_ = [("inode", c_uint64), ("size", c_uint64), ("unused", c_uint64 * 16), ("written_ns", c_uint64)]
+
+
+class ObjectLock(ctypes.Structure):
+    _fields_ = [("mode", c_int), ("legal_hold", c_bool), ("until_ns", c_uint64), ("reserved", c_uint64 * 2)]
+
+
+class VersionInfo(ctypes.Structure):
+    _fields_ = [
+        ("id", c_char * 129),
+        *((name, c_bool) for name in ("marker", "latest", "tracked")),
+        ("lock", ObjectLock),
+        ("expires_ns", c_uint64),
+        ("expiry_rule", c_char * 256),
+        ("position", c_char * 24),
+        ("reserved", c_uint64 * 5),
+    ]
+
+
+class ListedVersion(ctypes.Structure):
+    _fields_ = [*((name, c_char_p) for name in ("key", "path", "object")), ("attr", POINTER(Attr)), ("info", VersionInfo)]
+
+
+class Removal(ctypes.Structure):
+    _fields_ = [
+        ("path", c_char_p),
+        ("id", c_char_p),
+        ("if_version", c_uint64),
+        ("bypass", c_bool),
+        ("error", Error),
+        ("info", VersionInfo),
+        ("reserved", c_uint64 * 4),
+    ]
+
+
 class TreeEvent(ctypes.Structure):
     _fields_ = [("kind", c_int), ("code", c_int), ("path", c_char_p), ("text", c_char_p), ("size", c_uint64)]
 
@@ -227,6 +263,7 @@ DIRECTORY_MODE = 0o755 | 0o022 << MODE_MASKED_SHIFT
 PUT_CREATE, PUT_REPLACE, PUT_APPEND, PUT_PARENTS = 1, 2, 4, 8
 EACH_ENTRY = ctypes.CFUNCTYPE(c_int, c_char_p, POINTER(Stat), c_void_p)
 EACH_HOLDER = ctypes.CFUNCTYPE(c_int, POINTER(Holder), c_void_p)
+EACH_VERSION = ctypes.CFUNCTYPE(c_int, POINTER(ListedVersion), c_void_p)
 
 # Name: result, arguments between the handle and the error.
 _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
@@ -246,6 +283,11 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_get": (c_int, [POINTER(GetItem), c_size_t, POINTER(GetOptions)]),
     "dfs_file_open": (c_void_p, [c_char_p]),
     "dfs_file_read": (c_ssize_t, [c_void_p, c_size_t, c_uint64]),
+    "dfs_versions_list": (c_int, [c_char_p, EACH_VERSION, c_void_p]),
+    "dfs_versions_missing": (c_int, [c_char_p, c_uint64, POINTER(c_uint64)]),
+    "dfs_versions_remove": (c_int, [POINTER(Removal), c_size_t]),
+    "dfs_version_open": (c_void_p, [c_char_p, c_char_p]),
+    "dfs_version_restore": (c_int, [c_char_p, c_char_p, POINTER(VersionInfo)]),
     "dfs_key_info": (c_int, [At, POINTER(KeyInfo)]),
     "dfs_mkdir_encrypted": (c_int, [c_char_p, POINTER(EncryptOptions), POINTER(c_void_p)]),
     "dfs_vault_export": (c_void_p, [c_char_p]),
@@ -259,7 +301,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
 # These change the cluster, which a client that reads history must not do.
 CHANGES = frozenset(
     "dfs_mkdir dfs_rmdir dfs_unlink dfs_rename dfs_symlink dfs_setattr dfs_put "
-    "dfs_mkdir_encrypted dfs_change_many dfs_restore".split()
+    "dfs_mkdir_encrypted dfs_change_many dfs_restore dfs_versions_remove".split()
 )
 
 # errno of a DFS_E… code; the others are EIO.

@@ -50,6 +50,7 @@ static const struct {
     {"dfs-client", "sync", "progress", "p"},
     {"dfs-client", "sync", "timeout", "ti"},
     {"dfs-client", "sync", "user", "u"},
+    {"dfs-client", "version", "all", "a"},
 
     {"dfs-cluster", "broker", "data", "d"},
     {"dfs-cluster", "broker", "help", "h"},

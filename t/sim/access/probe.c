@@ -370,6 +370,38 @@ static bool is_sampled (world_t *w, unsigned one_in)
     return w->exhaustive || rng_below (&w->sampler, one_in) == 0;
 }
 
+/* An old state of a version needs the shares of its present place too. It stays open to
+ * the people who may read the version, unless its place or the modes can differ. */
+static void check_old_version (world_t *w, unsigned inode, const state_t *then)
+{
+    const node_t *node = &w->now->nodes[inode];
+    const unsigned dir = model_deepest (w->now, node->parent, node->name);
+
+    if (inode >= then->n_nodes || !then->nodes[inode].exists)
+        return;
+    const bool same = !w->now->nodes[dir].enforced &&
+                      dir == model_deepest (then, node->parent, node->name);
+    EACH (subject, sample (w,
+                           w->now->subjects & PEOPLE & ~CALLERS & ~BIT (PUBLIC) &
+                               (same ? ALL : ~node->shared[READ]),
+                           SAMPLE))
+        compare (w, subject, opens (w, subject, (where_t){inode, "", 0}, then->index),
+                 node->shared[READ], READ, node->name,
+                 world_text (w, " as a version of %u", (unsigned)then->index));
+}
+
+static void check_version (world_t *w, unsigned inode)
+{
+    const node_t *node = &w->now->nodes[inode];
+
+    EACH (subject, sample (w, w->now->subjects & ~CALLERS & ~BIT (PUBLIC), SAMPLE))
+        compare (w, subject, opens (w, subject, (where_t){inode, "", 0}, 0),
+                 node->may[READ], READ, node->name, " as a version");
+    for (unsigned i = 0; i < w->n_states; i++)
+        if (is_sampled (w, 8))
+            check_old_version (w, inode, w->states[i]);
+}
+
 static void check_history (world_t *w)
 {
     const state_t *s = w->now;
@@ -381,10 +413,7 @@ static void check_history (world_t *w)
     for (unsigned i = ROOT; i < s->n_nodes; i++)
         if (s->nodes[i].kind == VERSION && s->nodes[i].exists && s->nodes[i].content &&
             is_sampled (w, 8))
-            EACH (subject, sample (w, s->subjects & ~CALLERS & ~BIT (PUBLIC), SAMPLE))
-                compare (w, subject, opens (w, subject, (where_t){i, "", 0}, 0),
-                         s->nodes[i].may[READ], READ, s->nodes[i].name,
-                         " as a version");
+            check_version (w, i);
 }
 
 /* --- tentative entries --- */

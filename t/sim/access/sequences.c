@@ -248,6 +248,14 @@ static void use_an_abandoned_twin (world_t *w)
     assert_ok (enter_twin (w));
 }
 
+static void cover_a_version_with_a_private_directory (world_t *w)
+{
+    enable_versions (w, "/p");
+    must (w, ANNA, new_file (w, "/p/f"));
+    remove_tree (w, "/p/f");
+    make_private (w, "/p/f", ANNA);
+}
+
 static void move_shares_over_a_version (world_t *w)
 {
     enable_versions (w, "/p");
@@ -292,6 +300,7 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (close_the_old_place),
     SEQUENCE (restore_a_directory_that_stays),
     SEQUENCE (use_an_abandoned_twin),
+    SEQUENCE (cover_a_version_with_a_private_directory),
     SEQUENCE (move_shares_over_a_version),
     SEQUENCE (delete_the_directory_of_a_version),
 };

@@ -118,7 +118,7 @@ typedef struct sequence {
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 16 };
+enum { SEQUENCES = 17 };
 extern const sequence_t sequences[SEQUENCES];
 
 /* --- script.c --- */

@@ -32,6 +32,11 @@ t_sim_namespace_clock_sim_LDADD = $(broker_libs) $(ns_libs)
 t_sim_namespace_clock_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=namespace_confirmed \
 	-Wl,--wrap=time_index_rewind
 
+UNIT_TESTS += t/sim/namespace/expiry_sim
+t_sim_namespace_expiry_sim_SOURCES = t/sim/namespace/expiry_sim.c \
+	t/unit/broker/namespace/ns_versioning.c $(ns_fixture)
+t_sim_namespace_expiry_sim_LDADD = $(ns_libs)
+
 UNIT_TESTS += t/sim/namespace/version_sim
 t_sim_namespace_version_sim_SOURCES = t/sim/namespace/version_sim.c \
 	t/unit/broker/namespace/ns_versioning.c t/unit/broker/namespace/ns_versioning.h \
