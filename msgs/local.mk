@@ -28,7 +28,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/xattr_set.c msgs/xattr_set.h \
 	msgs/version_id.c msgs/version_id.h \
 	msgs/lifecycle.c msgs/lifecycle.h \
-	msgs/notification.c msgs/notification.h \
+	msgs/notification.h \
 	msgs/retention.c msgs/retention.h \
 	msgs/key_path.c msgs/key_path.h \
 	msgs/access.h msgs/caller.h msgs/public_grant.h \

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Validates and matches the notification rules of buckets. The module has no state. */
+/* The kinds of object events, and the validation of their requests in check.c. */
 #ifndef MSGS_NOTIFICATION_H
 #define MSGS_NOTIFICATION_H
-
-#include <stdbool.h>
 
 #include "common/error.h"
 #include "msgs/entry.pb-c.h"
@@ -22,8 +20,5 @@ enum { TARGET_NAME_MAX = 63 };
 
 int notification_check (const Dfs__Notifications *rules, dfs_error_t *err);
 int notification_check_queue (const Dfs__OpEventQueue *request, dfs_error_t *err);
-/* Returns true if rule I is the first one that sends EVENT to its target. */
-bool notification_selects (const Dfs__Notifications *rules, size_t i,
-                           const Dfs__ObjectEvent *event);
 
 #endif

@@ -104,7 +104,7 @@ t_lib_planted_broker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=driver_held,--wrap=tenta
 t_lib_planted_broker_LDADD = $(broker_dfs_broker_LDADD)
 
 check_PROGRAMS += t/lib/events
-t_lib_events_SOURCES = t/lib/events.c
+t_lib_events_SOURCES = t/s3/event_tool.c
 t_lib_events_LDADD = $(t_lib_rotate_crash_LDADD)
 
 check_PROGRAMS += t/lib/report_backup

@@ -94,6 +94,27 @@ static int append (op_t *op, Dfs__EventQueue *queue, Dfs__ObjectEvent *event,
     return rc < 0 ? rc : write_queue (op, queue, err);
 }
 
+static bool matches (const Dfs__NotificationRule *rule, const Dfs__ObjectEvent *event)
+{
+    const size_t len = strlen (event->key), suffix = strlen (rule->suffix);
+
+    return rule->kinds & event->kind && suffix <= len &&
+           strncmp (event->key, rule->prefix, strlen (rule->prefix)) == 0 &&
+           strcmp (event->key + len - suffix, rule->suffix) == 0;
+}
+
+/* Returns true if rule I is the first one that sends EVENT to its target. */
+static bool is_selected (const Dfs__Notifications *rules, size_t i,
+                         const Dfs__ObjectEvent *event)
+{
+    bool selects = matches (rules->rules[i], event);
+
+    for (size_t k = 0; selects && k < i; k++)
+        selects = strcmp (rules->rules[k]->target, rules->rules[i]->target) != 0 ||
+                  !matches (rules->rules[k], event);
+    return selects;
+}
+
 int event_queue_append (op_t *op, arena_t *arena, const Dfs__Notifications *rules,
                         Dfs__ObjectEvent *event, dfs_error_t *err)
 {
@@ -101,7 +122,7 @@ int event_queue_append (op_t *op, arena_t *arena, const Dfs__Notifications *rule
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < rules->n_rules; i++) {
-        if (!notification_selects (rules, i, event))
+        if (!is_selected (rules, i, event))
             continue;
         event->rule = rules->rules[i]->id;
         rc = event_queue_read (op->view, arena, rules->rules[i]->target, &queue, err);

@@ -3,13 +3,13 @@
 #include <string.h>
 
 #include "client/lib/dfs_events.h"
-#include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "msgs/transport/envelope.h"
 
 typedef struct batch {
     dfs_events_t events;
-    arena_t *arena; /* holds the batch and all its texts */
+    arena_t *arena;         /* holds the batch */
+    Dfs__Envelope *message; /* holds the texts */
 } batch_t;
 
 static const char *text_of (const char *text)
@@ -38,17 +38,20 @@ static dfs_object_event_t take_event (const Dfs__ObjectEvent *from)
 static dfs_events_t *query (dfs_t *dfs, Dfs__Events *request, uint64_t after,
                             unsigned wait_ms, dfs_error_t *err)
 {
-    arena_t *arena = arena_new (SIZE_MAX);
-    void *message;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *message;
 
     message_tell (request, after, after);
     message_tell (request, wait_ms, wait_ms);
-    if (client_raw_query (dfs, &request->base, &dfs__events_reply__descriptor, arena,
-                          &message, err) < 0) {
-        arena_destroy (&arena);
+    envelope_put (&env, &request->base);
+    if (client_query (dfs, &env, &message, err) < 0)
+        return NULL;
+    if (message->body_case != DFS__ENVELOPE__BODY_EVENTS_REPLY) {
+        dfs__envelope__free_unpacked (message, NULL);
+        fail (err, DFS_EPROTO, "unexpected reply type from broker");
         return NULL;
     }
-    const Dfs__EventsReply *reply = message;
+    const Dfs__EventsReply *reply = message->events_reply;
+    arena_t *arena = arena_new (SIZE_MAX);
     dfs_object_event_t **items =
         arena_need (arena, (reply->n_events + 1) * sizeof *items);
     batch_t *batch = arena_need (arena, sizeof *batch);
@@ -57,7 +60,8 @@ static dfs_events_t *query (dfs_t *dfs, Dfs__Events *request, uint64_t after,
         items[i] = arena_need (arena, sizeof **items);
         *items[i] = take_event (reply->events[i]);
     }
-    *batch = (batch_t){{items, reply->n_events, reply->next, reply->lost}, arena};
+    *batch =
+        (batch_t){{items, reply->n_events, reply->next, reply->lost}, arena, message};
     return &batch->events;
 }
 
@@ -103,9 +107,12 @@ int dfs_events_check_target (dfs_t *dfs, const char *target, dfs_error_t *err)
 
 void dfs_events_destroy (dfs_events_t **events_p)
 {
-    arena_t *arena = *events_p ? ((batch_t *)*events_p)->arena : NULL;
+    if (!*events_p)
+        return;
+    batch_t batch = *(batch_t *)*events_p;
 
-    arena_destroy (&arena);
+    dfs__envelope__free_unpacked (batch.message, NULL);
+    arena_destroy (&batch.arena);
     *events_p = NULL;
 }
 
