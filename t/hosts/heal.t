@@ -9,8 +9,9 @@ data=/var/lib/dfs/data
 prepare () {
     root_on store1 "rm -f $data/*/last-damage" && wait_until 60 leads_when_asked b1 && writer_progress && since=$EPOCHSECONDS
 }
+# journalctl cannot expand a pattern of units if a power cut has torn one of its files.
 logged () { # HOST PATTERN
-    root_on "$1" journalctl -o cat --since "@$since" -u "dfs-*" | grep "$2"
+    root_on "$1" journalctl -o cat --since "@$since" -t dfs-broker -t dfs-worker | grep "$2"
 }
 recovers () {
     wait_until 120 healthy && writer_progress && writer_check && writer_no_errors
