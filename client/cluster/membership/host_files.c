@@ -45,6 +45,7 @@ char *host_files_enter (const cluster_t *cluster)
     char *script = memory_printf (
         "set -e; cd \"$dir\"; config=%s keys=%s master=%s; "
         "if test -e \"$config\" && ! grep -qi '^ *id *= *\"*%s' \"$config\"; then "
+        "test -r \"$config\" || exit 1; "
         "echo \"$(pwd) already holds another cluster\" >&2; exit 4; fi; "
         "show () { test ! -e \"$1\" || tr -d '\\0' <\"$1\"; }; "
         "state=$({ show \"$config\"; show \"$master\"; "
@@ -89,8 +90,9 @@ char *host_files_as_dfs (const cluster_t *cluster, char *script, bool adopt)
                      tool_quoted (script), script};
     char *text = memory_printf (
         "as=; case $mode:$(stat -L -c %%U \"$dir\" 2>&1) in service:* | new:dfs) "
-        "(%s && cd \"$dir\" && chown -fhR dfs:dfs -- %s %s .deploy " HOST_CLUSTERS
-        "); as='setpriv --reuid dfs --regid dfs --init-groups' ;; esac; "
+        "as='setpriv --reuid dfs --regid dfs --init-groups'; "
+        "(%s && cd \"$dir\" || exit; set -- %s %s .deploy " HOST_CLUSTERS "; "
+        "chown -fhR dfs:dfs -- \"$@\"; $as chmod -fR u+rX -- \"$@\") ;; esac; "
         "exec $as sh -c %s",
         adopt ? "true" : "false", words[0], words[1], words[2]);
 
