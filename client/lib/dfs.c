@@ -332,6 +332,11 @@ const struct sock_identity *client_identity (const dfs_t *dfs)
     return &dfs->id;
 }
 
+uint64_t client_compliance_max (dfs_t *dfs)
+{
+    return client_facts (dfs).compliance_max_ns;
+}
+
 bool client_lists_settings (dfs_t *dfs)
 {
     return client_facts (dfs).level_max >= FEATURE_LISTED_SETTINGS;

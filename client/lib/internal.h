@@ -91,6 +91,8 @@ int list_with_xattrs (dfs_t *dfs, const char *path, const dfs_list_options_t *op
 bool client_has_level (dfs_t *dfs, uint32_t level);
 /* Returns true if the broker reports the settings of directories in tree_entry_t. */
 bool client_lists_settings (dfs_t *dfs);
+/* Returns the limit of compliance locks that the broker has reported, in ns. */
+uint64_t client_compliance_max (dfs_t *dfs);
 /* Returns the last entry of DIR as the broker has sent it. */
 const Dfs__Attr *dir_wire_attr (const dfs_dir_t *dir);
 /* Returns the name under which DFS authenticates. */

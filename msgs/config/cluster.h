@@ -150,7 +150,6 @@ int cluster_check_name (const char *name, dfs_error_t *err);
 const cluster_node_t *cluster_broker (const cluster_t *self, const char *name);
 const cluster_node_t *cluster_worker (const cluster_t *self, const char *name);
 const cluster_node_t *cluster_gateway (const cluster_t *self, const char *name);
-const cluster_webhook_t *cluster_webhook (const cluster_t *self, const char *name);
 /* Frees the members of WEBHOOK. */
 void cluster_clear_webhook (cluster_webhook_t *webhook);
 /* Member I of all: brokers, workers, gateways, links; NULL behind the last. ROLE (may

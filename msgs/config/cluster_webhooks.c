@@ -99,11 +99,3 @@ void cluster_clear_webhook (cluster_webhook_t *webhook)
     free (webhook->token_file);
     free (webhook->ca);
 }
-
-const cluster_webhook_t *cluster_webhook (const cluster_t *self, const char *name)
-{
-    for (size_t i = 0; i < self->n_webhooks; i++)
-        if (strcmp (self->webhooks[i].name, name) == 0)
-            return &self->webhooks[i];
-    return NULL;
-}

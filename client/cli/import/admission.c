@@ -6,7 +6,7 @@
 
 #include "client/cli/import/import.h"
 #include "client/gateway/s3/protocol/stored_headers.h"
-#include "client/lib/session/client.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "msgs/retention.h"
 
@@ -69,7 +69,7 @@ static int admit_period (const import_t *import, enum dfs_retention_mode mode,
                          uint64_t period, dfs_error_t *err)
 {
     return retention_check_period ((Dfs__RetentionMode)mode, period,
-                                   client_facts (import->dfs).compliance_max_ns, err);
+                                   client_compliance_max (import->dfs), err);
 }
 
 int import_admit_retention (const import_t *import, const dfs_object_lock_t *old,

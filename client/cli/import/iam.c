@@ -11,7 +11,7 @@
 #include "client/cli/import/import.h"
 #include "client/gateway/s3/protocol/bucket_name.h"
 #include "client/lib/dfs_account.h"
-#include "client/lib/session/client.h"
+#include "client/lib/internal.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/credentials.h"
 #include "client/tool/output.h"
