@@ -37,8 +37,8 @@ libdfs_sources = \
 	client/lib/admin/upgrade.c \
 	client/lib/bucket/bucket_settings.c \
 	client/lib/bucket/events.c \
-	client/lib/bucket/bucket_path.c client/lib/bucket/bucket_path.h \
-	client/lib/bucket/version_scan.c client/lib/bucket/version_scan.h \
+	client/lib/bucket/bucket_path.c \
+	client/lib/bucket/version_scan.c \
 	client/lib/bucket/versions.c \
 	client/lib/file/file.c client/lib/file/file.h \
 	client/lib/file/file_append_check.c \

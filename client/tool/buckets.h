@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "client/lib/bucket/bucket_path.h"
+#include "client/lib/internal.h"
 
 /* The names of the values of enum dfs_versioning and enum dfs_retention_mode. */
 extern const char *const versioning_names[], *const retention_mode_names[];

@@ -8,7 +8,7 @@
 #include "client/cli/buckets/lock_options.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
-#include "client/lib/bucket/version_scan.h"
+#include "client/lib/internal.h"
 #include "client/lib/dfs_past.h"
 #include "client/tool/buckets.h"
 #include "client/tool/output.h"

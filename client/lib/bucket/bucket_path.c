@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Converts between paths and keys with the rules of msgs/key_path.h. */
-#include "client/lib/bucket/bucket_path.h"
+#include "client/lib/internal.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -193,11 +193,8 @@ int dfs_version_stat (dfs_t *dfs, const char *path, const char *id, dfs_xattr_t 
     version_search_t search = {.id = id};
     bucket_path_t at;
 
-    if (id && !*id)
-        return fail (err, DFS_EINVAL, "the version ID is empty");
-    if (!dfs || !dfs->at)
-        return xattr_query_version (dfs, path, id ? id : "", xattrs, n, attr, info,
-                                    err);
+    if (!dfs || !dfs->at || (id && !*id))
+        return xattr_query_version (dfs, path, id, xattrs, n, attr, info, err);
     for (size_t i = 0; i < n; i++)
         xattrs[i] = (dfs_xattr_t){.name = xattrs[i].name};
     int rc = bucket_find_versioned (dfs, path, &at, err);

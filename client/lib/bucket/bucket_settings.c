@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/bucket/version_scan.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/lookup_batch.h"
 #include "common/memory.h"
 #include "msgs/features.h"

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Scans listings for the versions that rules would delete, and for those that have been
  * deleted. A scan holds one page of each listing, and runs in the calling thread. */
-#include "client/lib/bucket/version_scan.h"
+#include "client/lib/internal.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/bucket/bucket_path.h"
 #include "client/lib/namespace/listing.h"
 #include "client/lib/session/at.h"
 #include "common/memory.h"

@@ -15,8 +15,7 @@ void names_build_remove (const dfs_change_t *what, arena_t *arena, Dfs__Op *op);
  */
 int names_move_to_twin (dfs_t *dfs, uint64_t dir, uint64_t twin, dfs_change_t *renames,
                         size_t n, dfs_error_t *err);
-/* Implements dfs_version_stat for the current state. An empty ID selects the newest
- * version. */
+/* Implements dfs_version_stat for the current state. */
 int xattr_query_version (dfs_t *dfs, const char *path, const char *id,
                          dfs_xattr_t *xattrs, size_t n, dfs_attr_t *attr,
                          dfs_version_info_t *info, dfs_error_t *err);

@@ -263,8 +263,10 @@ int xattr_query_version (dfs_t *dfs, const char *path, const char *id,
                          dfs_xattr_t *xattrs, size_t n, dfs_attr_t *attr,
                          dfs_version_info_t *info, dfs_error_t *err)
 {
-    return run_query (dfs, (dfs_at_t){0, path}, id, &(query_t){xattrs, n, attr, info},
-                      err);
+    if (id && !*id)
+        return fail (err, DFS_EINVAL, "the version ID is empty");
+    return run_query (dfs, (dfs_at_t){0, path}, id ? id : "",
+                      &(query_t){xattrs, n, attr, info}, err);
 }
 
 /* Sets *OUT to the owned value to store for XATTR of the file AT. */
@@ -325,7 +327,7 @@ int dfs_version_set_xattr (dfs_t *dfs, const char *path, const char *id,
     Dfs__Xattr xattr = DFS__XATTR__INIT, *list = &xattr;
     dfs_version_info_t found;
     dfs_attr_t attr;
-    int rc = dfs_version_stat (dfs, path, id, NULL, 0, &attr, &found, err);
+    int rc = xattr_query_version (dfs, path, id, NULL, 0, &attr, &found, err);
 
     if (rc < 0)
         return rc;
