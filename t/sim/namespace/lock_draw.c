@@ -275,6 +275,7 @@ static const rule_t rules[] = {
     {"", "from", TEXT, 90, a_path},
     {"", "to", TEXT, 90, a_path},
     {"", "like", TEXT, 50, a_path},
+    {"EventQueue", "target", TEXT, 100, a_name},
     {"", "target", TEXT, 50, a_path},
     {"", "_base", NUMBER, 0, zero},
     {"", "inode", NUMBER, 10, an_inode},

@@ -334,11 +334,13 @@ static void promises_hold (void **state)
 static uint64_t first_seed (int bug)
 {
     if (bug == LOCK_BUG_LOSES_REPLICAS)
-        return 364;
+        return 484;
     if (bug == LOCK_BUG_VERSIONS_LOSE_REPLICAS)
-        return 301;
+        return 311;
     if (bug == LOCK_BUG_ERASES_PATH)
-        return 32;
+        return 96;
+    if (bug == LOCK_BUG_TRUSTS_CLOCK)
+        return 61;
     return bug >= LOCK_BUG_TRUSTS_CLOCK ? 1 : 2;
 }
 
