@@ -13,7 +13,7 @@ declared () { # DIRECTORY-OF-HEADERS OTHER…
     headers=$(cd "$1" && printf "#include <%s>\n" dfs*.h)
     for dir; do set -- "$@" -I"$dir"; shift; done
     echo "$headers" | ${CC:-gcc} -E -P "$@" - |
-        grep -oE '\bdfs_[a-z_]+ *\(' | tr -d ' (' | sort -u
+        grep -oE '\bdfs_[a-z0-9_]+ *\(' | tr -d ' (' | sort -u
 }
 
 test_expect_success 'what the headers declare is there for programs, and nothing else' '
