@@ -172,7 +172,7 @@ row GATEWAY_DOWN.old 'shared_gateways && restart_old g2 && never_lists GATEWAY_D
     object=g2 needs=OLD unhealthy
 row GATEWAY_DOWN.user 'cluster --gateways 2' 'start_as_other_user' 'end_job $other && printed start' object=g2
 row NODE_UNCHECKED.gateway 'cluster --gateways 2' 'restart_old g2' 'printed restart' object=g2 needs=OLD
-row RESTART_WOULD_FAIL.gateway 'tls_gateway' 'mv c/tls.key .' 'mv tls.key c' object=g2 manual
+row RESTART_WOULD_FAIL.gateway 'tls_gateway' 'mv c/keys/tls.key .' 'mv tls.key c/keys' object=g2 manual
 row RESTART_WOULD_FAIL.link 'mirror' 'mv c/keys/user-link_secret .' 'mv user-link_secret c/keys' object=l1 manual
 row CERTIFICATE_EXPIRING 'tls_gateway' 'certificate "-85 days" "+5 days"' 'printed_renewal' object=g2
 row CERTIFICATE_MISMATCH 'tls_gateway' 'public_name' 'printed_renewal' object=g2
