@@ -64,7 +64,9 @@ test_expect_success 'each element that dfs cannot express is refused by name' '
     policy GetObject "b/\${aws:username}/*" | refused aws:username && policy GetObject b | refused "does not apply" &&
     policy "*" b "\"Condition\":{\"IpAddress\":{}}" | refused IpAddress && policy "*" b "\"Principal\":\"*\"" | refused Principal &&
     policy "*" b "\"Condition\":{\"StringEquals\":{\"s3:prefix\":\"a*\"}}" | refused StringLike &&
-    policy "*" "$(seq -s " " 101)" | refused "at most 100" && iconv -t UTF-16 p | refused UTF-8 &&
+    policy "*" "$(seq -s " " 101)" | refused "at most 100" &&
+    policy "*" b "\"Condition\":{\"StringLike\":{\"s3:prefix\":[$(yes \"a\" | head -n 101 | paste -sd,)]}}" | refused "at most 100" &&
+    iconv -t UTF-16 p | refused UTF-8 &&
     test_expect_code 2 dfs-client key add bad --policy p --read &&
     test_must_fail dfs-client key set first --policy p 2>err && grep "created with a policy" err
 '

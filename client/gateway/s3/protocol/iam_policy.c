@@ -248,6 +248,10 @@ static int add_pattern (compiler_t *self, const char *bucket, const char *key)
             bucket);
     if (!self->prefixes)
         return add_rule (self->out, actions, bucket, key ? key : "*", self->err);
+    /* Repeated prefixes add no rule, but each resource would read them again. */
+    if (json_array_size (self->prefixes) > KEY_GRANTS_MAX)
+        return fail (self->err, DFS_EINVAL, "s3:prefix has at most %d values",
+                     KEY_GRANTS_MAX);
     for (size_t i = 0; rc == 0 && policy_item (self->prefixes, i); i++) {
         const char *text = json_string_value (policy_item (self->prefixes, i));
         char *prefix =
