@@ -102,6 +102,18 @@ test_expect_success 'a policy for all buckets warns, and stays within the permis
     set_policy "*" "*" 2>err && grep warning err && is 200 GET pub/q && is 403 GET closed && is 403 PUT closed/x
 '
 
+test_expect_success 'a key for a prefix works with the versioning and the object lock of its bucket' '
+    s3_key creator --manage && is 200 PUT locked -H "x-amz-bucket-object-lock-enabled: true" &&
+    dfs-client bucket rule add /locked old --expire-after 9 &&
+    policy "*Object PutObjectRetention GetObjectLegalHold" "locked/p/*" >p && s3_key part --policy p &&
+    is 200 POST "locked/p/parts?uploads=" -H "x-amz-object-lock-mode: GOVERNANCE" \
+        -H "x-amz-object-lock-retain-until-date: 2099-01-01T00:00:00Z" &&
+    is 200 PUT locked/p/x && is 200 GET "locked/p/x?legal-hold=" &&
+    is 200 PUT locked/p/folder/ -D head && grep -i "^x-amz-version-id" head &&
+    is 204 DELETE locked/p/x && is 404 GET locked/p/x -D head && grep -i "^x-amz-delete-marker: true" head &&
+    (s3_key prefix --grant read:/locked//p/ && is 404 GET "locked?lifecycle=")
+'
+
 test_expect_success 'an import needs an administrator, imported buckets and a complete export' '
     write_export GetObject "odd/*" && iam 3 && grep "import the buckets first" out && imports 0 "$mock/odd" &&
     iam 5 --user s3-user && grep administrator out && rm export/groups.json && iam 3 && grep groups.json out &&

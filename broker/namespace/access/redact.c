@@ -75,6 +75,25 @@ static uint64_t hash_shares (const Dfs__RecAcl *acl)
     return hash;
 }
 
+/* The gateway needs the kind of a bucket to serve a key for a part of it. The rules of
+ * the bucket stay hidden, because they name other prefixes. */
+static int redact_bucket (const decision_t *d, Dfs__Attr *attr)
+{
+    decision_t owner = *d;
+    int rc = 0;
+
+    owner.subject.user = d->person;
+    if (attr->tracked && d->key && d->key->access &&
+        (d->key->n_grants || token_narrows (d)))
+        rc = may_list (&owner, attr->inode);
+    if (rc > 0) {
+        attr->tracked->settings->lifecycle = NULL;
+        attr->tracked->settings->notifications = NULL;
+    } else
+        attr->tracked = NULL;
+    return rc < 0 ? rc : 0;
+}
+
 static int add_settings (const decision_t *d, Dfs__Attr *attr, bool readable)
 {
     uint64_t dir = attr->inode, access_class = 0;
@@ -93,10 +112,8 @@ static int add_settings (const decision_t *d, Dfs__Attr *attr, bool readable)
         message_set (attr, access_class, access_class);
     message_tell (attr, enforce_modes, rc > 0 && acl->enforce_modes);
     message_tell (attr, denied, !readable);
-    if (attr->denied) {
-        attr->tracked = NULL;
-        return 0;
-    }
+    if (attr->denied)
+        return redact_bucket (d, attr);
     message_tell (attr, shares_hash, rc > 0 ? hash_shares (acl) : 0);
     rc = dirstat_read (d->view, dir, &row, d->err);
     message_tell (attr, quota_bytes, row.n[D_QUOTA_BYTES]);
