@@ -150,6 +150,11 @@ test_expect_success 'an import takes over no user and no key' '
     write_export GetObject "odd/*" && sed -i s/ben/boss/ export/svcaccts.json && iam 1 && grep "timed.*--root-user" out
 '
 
+test_expect_success 'a service account is imported although its user has an unusual name' '
+    write_export GetObject "odd/*" && sed -i "s/ben/ben+dev@example.org/; s/timed/service/" export/*.json && iam 1 &&
+    grep "ben+dev.*access key ID" out && grep "^created service" out && use service && is 200 GET odd/new
+'
+
 test_expect_success 'the cluster stops, and its metadata is consistent' '
     cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '

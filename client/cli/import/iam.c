@@ -3,6 +3,7 @@
  * the lack of a login identify the users of an earlier import. */
 #include "client/cli/import/iam.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -109,10 +110,12 @@ static void make_name (const char *prefix, const char *id, char name[KEY_USER])
 {
     if (snprintf (name, KEY_USER, "%s%s", prefix, id) >= KEY_USER ||
         keys_check_user (name, NULL) < 0) {
-        const size_t len = strcspn (name, "@");
+        size_t len = 0;
 
-        sprintf (name + (len < 40 ? len : 40), "-%016" PRIx64,
-                 import_fingerprint ("%s", id));
+        while (len < 40 && name[len] &&
+               (isalnum ((unsigned char)name[len]) || strchr ("._-", name[len])))
+            len++;
+        sprintf (name + len, "-%016" PRIx64, import_fingerprint ("%s", id));
     }
 }
 
