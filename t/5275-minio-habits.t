@@ -32,6 +32,11 @@ test_expect_success 'a new server allows every origin without cookies, unless th
     s3_curl -X PUT -d "<CORSConfiguration>$rule</CORSConfiguration>" "$s3/ruled?cors=" && preflight 403 http://a ruled/k
 '
 
+test_expect_success 'another origin can read the reply to AssumeRole' '
+    curl -sf -D head --aws-sigv4 aws:amz:us-east-1:sts --user app:app-secret -H "Origin: http://a" -d Action=AssumeRole "$s3/" >out &&
+    grep -q SessionToken out && grep -i "allow-origin: http://a" head
+'
+
 test_expect_success 'it ignores the ACL of an upload, refuses to set one, and serves a policy' '
     put_public bucket/ignored && unsigned 403 "$s3/bucket/ignored" && put_public open && unsigned 403 "$s3/open" &&
     ! put_public "bucket/ignored?acl=" >out && grep s3-public-acls out &&

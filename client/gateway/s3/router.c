@@ -143,14 +143,14 @@ static const failure_t *serve (s3_t *s3)
     const failure_t *bad_name = read_names (s3);
     if (!by_host && minio_is_probe (s3))
         return minio_probe (s3);
-    if (!by_host && sts_is_request (s3->head))
-        return sts_serve (s3);
     if (!s3->bucket && s3_query (s3, "events")) /* it would pass for a listing */
         return route_refuse (s3, "events");
     if (strcmp (s3->head->method, "OPTIONS") == 0)
         return bad_name ? bad_name : cors_preflight (s3);
     if (!bad_name)
         cors_allow (s3);
+    if (!by_host && sts_is_request (s3->head))
+        return sts_serve (s3);
     const failure_t *failure = !post_is_form (s3->head) ? auth_request (s3, by_host)
                                : bad_name               ? bad_name
                                                         : post_open (s3);
