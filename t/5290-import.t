@@ -90,6 +90,14 @@ test_expect_success 'later rules and grants do not reach the files that a collea
     imports 0 --delete "$mock/shared" && has "shared?lifecycle" "Days>1<" && has "shared?policy" Allow
 '
 
+test_expect_success 'a key is not written through a symbolic link in the cluster' '
+    mkdir -p links/odd && ln -s /outside links/odd/d && dfs-client put -r links /links && dfs-client mkdir /outside &&
+    imports 1 -n --adopt "$mock/odd" /links && counts copied=29 failed=2 &&
+    imports 1 --adopt --delete "$mock/odd" /links && counts copied=29 failed=2 &&
+    grep "symbolic link; remove /links/odd/d" err && dfs-client ls /outside >listed && test_must_be_empty listed &&
+    dfs-client rm /links/odd/d && imports 0 "$mock/odd" /links && counts copied=2 extra=0
+'
+
 test_expect_success 'locks, tags and settings that were set in the cluster stay, also with --delete' '
     at_source "own?object-lock" 1 && imports 0 "$mock/own" &&
     in_cluster "own/k?legal-hold" ON && in_cluster "own/k?retention" "GOVERNANCE 2200" && in_cluster "own/k?tagging" mine &&

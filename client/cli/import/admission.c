@@ -3,11 +3,13 @@
  * one of these functions before a dry run and a real run diverge, so both report the
  * same failures. The brokers still enforce their rules. Any thread may call them. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/cli/import/import.h"
 #include "client/gateway/s3/protocol/stored_headers.h"
 #include "client/lib/internal.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "msgs/retention.h"
 
 /* The index of a row is its bit in FIELD_LOSSES, which is stored. */
@@ -19,6 +21,29 @@ static const struct {
     {"x-amz-missing-meta", "some of the metadata",
      "the source cannot send it in headers"},
 };
+
+/* The brokers would follow the link, and replace another object or a file outside the
+ * bucket. */
+int import_admit_path (const import_key_t *key, dfs_error_t *err)
+{
+    const import_bucket_t *bucket = key->bucket;
+    const char *below = key->path + strlen (bucket->path) + strlen ("//");
+    int rc = 0;
+
+    for (const char *end = below;
+         rc == 0 && bucket->may_have_links && (end = strchr (end, '/')); end++) {
+        char *path = memory_printf ("%s/%.*s", bucket->path, (int)(end - below), below);
+        dfs_stat_t st = {0};
+
+        rc = dfs_stat (bucket->import->dfs, path, false, &st, err);
+        if (rc == 0 && st.type == DFS_SYMLINK)
+            rc =
+                fail (err, DFS_EEXIST, "its path has a symbolic link; remove %s", path);
+        dfs_stat_clear (&st);
+        free (path);
+    }
+    return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc;
+}
 
 uint64_t import_headers_fingerprint (const char *headers)
 {

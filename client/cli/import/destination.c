@@ -58,12 +58,15 @@ int import_dest_open (import_bucket_t *self, dfs_error_t *err)
     const dfs_at_t at = {0, self->path};
     dfs_xattr_t xattrs[] = {{.name = IMPORT_XATTR}, {.name = ACL_XATTR}};
     dfs_public_t policy = {0};
+    dfs_usage_t usage;
     int rc = check_dest (self, err);
 
     if (rc < 0)
         return rc;
     if ((rc = dfs_xattr_many (self->import->dfs, at, xattrs, 2, NULL, err)) < 0)
         return rc == DFS_ENOENT ? 0 : rc;
+    self->may_have_links =
+        dfs_usage (self->import->dfs, at, &usage, err) < 0 || usage.others > 0;
     self->record = import_record_parse (xattrs[0].value);
     if (xattrs[1].value)
         import_report (self, IMPORT_KEPT, "acl", NULL, 0);

@@ -106,6 +106,7 @@ typedef struct import_bucket {
     bool has_acls;                 /* the source supports ACLs */
     bool encrypted;                /* the destination has a directory key */
     bool has_effects;              /* the destination had lifecycle rules or grants */
+    bool may_have_links;           /* the destination may contain a symlink */
     bool unrecorded;               /* FIELD_UNRECORDED, for the pool threads */
     atomic_bool incomplete;        /* a version or a lock could not be copied */
     atomic_bool has_others;        /* it may have versions that the source lacks */
@@ -292,6 +293,8 @@ int import_key_file_read (import_t *self, dfs_error_t *err);
 
 /* --- admission.c; any thread --- */
 
+/* Checks that the path of KEY does not lead through a symlink. */
+int import_admit_path (const import_key_t *key, dfs_error_t *err);
 /* Returns the owned value of HEADERS_XATTR for a version with the headers in REPLY, and
  * describes them in RECORD. Returns NULL if the version must not be copied. */
 char *import_admit (const import_key_t *key, const s3_reply_t *reply,

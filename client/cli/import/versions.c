@@ -143,6 +143,8 @@ static int import_version (import_key_t *key, const listed_t *version, dfs_error
         return fail (err, DFS_EINVAL,
                      "its ID is not printable ASCII, or is longer than %d bytes",
                      DFS_VERSION_ID_MAX);
+    if (import_admit_path (key, err) < 0)
+        return err->code;
     int present = look_up (key, version->id, &stored, err);
     if (present > 0)
         present = compare (key, version, &stored, err);
