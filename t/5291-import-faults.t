@@ -17,6 +17,7 @@ test_expect_success OLD 'the search finds the faulty retries of release 4' '
 '
 
 test_expect_success 'a resumed run repeats failures, finds new versions, and names what it omits' 'scenario checkpoint'
+test_expect_success 'a checkpoint outlasts a wrong secret, an expired token and an outage' 'scenario failed_attempts'
 test_expect_success 'a checkpoint grows beyond its first blocks' 'scenario large_checkpoint'
 
 test_expect_success 'an import works without a place for its checkpoint' '

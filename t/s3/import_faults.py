@@ -283,6 +283,22 @@ def checkpoint():
     assert (result.summary["resumed"], result.summary["updated"]) == (0, 1), result
 
 
+def failed_attempts():
+    """Each run fails before it reaches the versions of the second bucket."""
+    fill("second", "abz")
+    SETTINGS["", ""] = ("<ListAllMyBucketsResult><Buckets><Bucket><Name>first</Name></Bucket><Bucket><Name>second</Name></Bucket>"
+                        "</Buckets></ListAllMyBucketsResult>")
+    interrupt("", "/z?")
+    for buckets, reply in (["first", "second"], "403 SignatureDoesNotMatch"), (["second"], "400 ExpiredToken"):
+        SETTINGS.update({(bucket, "versioning"): "status " + reply for bucket in buckets})
+        assert net.run("").summary["failed"] == len(buckets)
+        SETTINGS.update({(bucket, "versioning"): "" for bucket in buckets})
+    result = net.run("", timeout=SHORT, choose=lambda request: "throttling" if request.path.startswith("/second") else None)
+    assert (result.summary["failed"], result.summary["resumed"]) == (1, 1), result
+    SETTINGS["first", "versioning"] = "status 403 AccessDenied"
+    assert [net.run("").summary["resumed"] for _ in range(2)] == [2, 0]
+
+
 def large_checkpoint():
     fill("large", [f"{i:03}" for i in range(400)])
     interrupt("large", "?website", "-j16")

@@ -90,8 +90,10 @@ void import_checkpoint_open (import_t *import)
 void import_checkpoint_close (import_t *import)
 {
     import_checkpoint_t *self = import->checkpoint;
-    const bool removed = self->fd >= 0 && !import->args->dry_run && !import->stopped &&
-                         !import->listing_broke && unlink (self->path) == 0;
+    const bool finished =
+        import->has_listed && !import->stopped && !import->interrupted;
+    const bool removed =
+        self->fd >= 0 && !import->args->dry_run && finished && unlink (self->path) == 0;
     char since[64];
 
     if (import->resumed > 0) {

@@ -72,7 +72,9 @@ typedef struct import {
     atomic_bool stopped;
     import_checkpoint_t *checkpoint;
     atomic_uint_least64_t resumed; /* the versions that were found in the checkpoint */
-    bool listing_broke;  /* an outage has ended a listing; only for the main thread */
+    /* Only the main thread uses the next two members. */
+    bool has_listed;     /* the listing of a bucket was complete */
+    bool interrupted;    /* by an outage, or by the end of the access key */
     atomic_bool reached; /* the source has replied like an S3 server */
     atomic_uint_least64_t quiet_until; /* delays the next message about waiting */
     atomic_uint_least64_t down_since;  /* monotonic clock; 0 while the source works */

@@ -137,13 +137,15 @@ static void import_bucket (import_t *self, const char *name)
         import_report_failure (&bucket, NULL, NULL, "the bucket", &err);
     } else if (import_settings_begin (&bucket)) {
         if (import_objects (&bucket)) {
+            self->has_listed = true;
             import_named_keys (&bucket);
             import_extras_find (&bucket);
         }
         import_report_bucket (&bucket);
         if (!self->stopped)
             import_settings_end (&bucket);
-    }
+    } else
+        self->interrupted |= self->outages > 0;
     dfs_bucket_clear (&bucket.source);
     dfs_bucket_clear (&bucket.dest);
     dfs_public_clear (&bucket.policy);

@@ -225,6 +225,9 @@ static int read_document (import_t *self, const s3_read_t *read, size_t max,
 
     *out = (import_document_t){0};
     int rc = import_source_read (self, read, &sink, &reply, err);
+    if (!read->key && (strcmp (reply.code, "ExpiredToken") == 0 ||
+                       strcmp (reply.code, "InvalidAccessKeyId") == 0))
+        self->interrupted = true;
     if (rc == 0 && out->len > 0)
         out->text[out->len] = 0;
     else {
@@ -288,7 +291,7 @@ int import_source_page (import_t *self, const import_bucket_t *bucket, listing_t
         same_marker (next.next_id, page->next_id))
         rc = fail (err, DFS_EPROTO, "the source repeats a page of its listing");
     free (doc.text);
-    self->listing_broke |= rc == DFS_EUNAVAIL;
+    self->interrupted |= rc == DFS_EUNAVAIL;
     listing_clear (page);
     *page = next;
     return rc;
