@@ -82,6 +82,9 @@ const tool_option_t import_options[] = {
     {0, "root-user", "NAME",
      "with --iam: also import the service accounts of MinIO's root user NAME",
      TOOL_TEXT (import_args_t, root_user)},
+    {0, "from", "URL",
+     "with --iam: give access only to the buckets that were imported from this server",
+     TOOL_TEXT (import_args_t, from)},
     {'n', "dry-run", NULL, "list the changes without making them",
      TOOL_FLAG (import_args_t, dry_run)},
     {TOOL_DEFAULTS (import_args_t, .jobs = JOBS_DEFAULT)},
@@ -100,8 +103,12 @@ int verb_import (tool_call_t *call)
         tool_usage ("--root-user needs --iam");
     if (args.keys && args.iam)
         tool_usage ("--keys names objects, so it cannot be used with --iam");
-    if (!args.iam)
-        parse_url (&args, call->operands[0]);
+    if (args.from && (!args.iam || args.adopt))
+        tool_usage ("--from needs --iam, and cannot be used with --adopt");
+    if (!args.iam || args.from)
+        parse_url (&args, args.iam ? args.from : call->operands[0]);
+    if (args.from && args.bucket)
+        tool_usage ("--from needs the URL of a server, without a bucket");
     args.server.timeout_ns =
         tool_common.timeout_ms ? tool_common.timeout_ms * MS : TIMEOUT_SECONDS * SEC;
     char *root = path_remote (call->n > 1 ? call->operands[1] : "/");

@@ -14,6 +14,7 @@ typedef struct import_args {
     bool dry_run, delete_extra, size_only, adopt, allow_plaintext;
     bool iam;
     const char *root_user; /* of MinIO, or NULL */
+    const char *from;      /* with IAM: the URL of that MinIO server, or NULL */
 } import_args_t;
 
 /* Runs the import on the main thread, and returns the exit status. */

@@ -203,6 +203,7 @@ int import_dest_claim (import_bucket_t *self, dfs_error_t *err)
         record.of[FIELD_VERSIONING] = 0;
     }
     record.of[FIELD_SOURCE] = source;
+    record.of[FIELD_SERVER] = import_fingerprint ("%s", args->server.url);
     self->unrecorded = record.of[FIELD_UNRECORDED];
     return import_record_save (self, record, err);
 }

@@ -31,6 +31,7 @@ typedef struct importer {
     json_t *buckets; /* the names of those that keys may reach */
     json_t *users;   /* for each name: true if an import may use it */
     json_t *rows;    /* for --json */
+    uint64_t server; /* the FIELD_SERVER of those buckets */
     access_keys_t keys;
     bool admin, incomplete;
 } importer_t;
@@ -71,30 +72,51 @@ static int note_user (const dfs_user_t *user, void *arg)
     return 0;
 }
 
+/* Returns 1 if the export's policies may apply to the directory ENTRY, else 0 or an
+ * error. A policy for all buckets means only those of its own server. */
+static int is_source_bucket (importer_t *self, const dfs_entry_t *entry,
+                             dfs_error_t *err)
+{
+    dfs_xattr_t record = {.name = IMPORT_XATTR};
+
+    if (self->args->adopt)
+        return 1;
+    const int rc = dfs_xattr_many (self->dfs, (dfs_at_t){entry->attr.inode, ""},
+                                   &record, 1, NULL, err);
+    const uint64_t server = import_record_parse (record.value).of[FIELD_SERVER];
+
+    free (record.value);
+    if (rc < 0 || !server)
+        return rc < 0 ? rc : 0;
+    if (self->args->from)
+        return server == import_fingerprint ("%s", self->args->server.url);
+    if (self->server && self->server != server)
+        return fail (err, DFS_ECONFLICT,
+                     "%s has buckets that were imported from several URLs: name the "
+                     "server of the export with --from URL",
+                     self->args->root);
+    self->server = server;
+    return 1;
+}
+
 static int find_buckets (importer_t *self, dfs_error_t *err)
 {
     dfs_dir_t *dir =
         dfs_dir_open (self->dfs, (dfs_at_t){0, self->args->root}, NULL, err);
     const dfs_entry_t *entry;
-    int rc = dir ? 1 : err->code;
+    int rc = dir ? 0 : err->code;
 
-    while (rc > 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
-        if (!S_ISDIR (entry->attr.mode) || !s3_is_bucket_name (entry->path))
-            continue;
-        if (self->args->adopt ||
-            dfs_xattr_get (self->dfs, (dfs_at_t){entry->attr.inode, ""}, IMPORT_XATTR,
-                           &(char){0}, 1, err) >= 0)
+    while (rc >= 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0)
+        if (S_ISDIR (entry->attr.mode) && s3_is_bucket_name (entry->path) &&
+            (rc = is_source_bucket (self, entry, err)) > 0)
             json_object_set_new (self->buckets, entry->path, json_true ());
-        else if (err->code != DFS_ENOATTR)
-            rc = err->code;
-    }
     dfs_dir_close (&dir);
     return rc < 0 || json_object_size (self->buckets) > 0
                ? rc
                : fail (err, DFS_ENOENT,
-                       "%s has no imported bucket: import the buckets first, or use "
+                       "%s has no imported bucket%s: import the buckets first, or use "
                        "--adopt",
-                       self->args->root);
+                       self->args->root, self->args->from ? " from this URL" : "");
 }
 
 static bool is_imported (const importer_t *self, const access_key_t *key)

@@ -51,6 +51,7 @@ enum import_field {
     FIELD_QUOTA,
     FIELD_HEADERS,
     FIELD_LOSSES, /* has a bit for each header that the copy lacks */
+    FIELD_SERVER,
     IMPORT_FIELDS
 };
 

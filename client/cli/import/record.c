@@ -12,9 +12,9 @@
 #include "common/bytes.h"
 
 static const char *const names[IMPORT_FIELDS] = {
-    "source",     "paused",       "versioning", "object-lock", "lifecycle",
-    "policy",     "cors",         "tagging",    "retention",   "legal-hold",
-    "unrecorded", "notification", "quota",      "headers",     "losses"};
+    "source", "paused",  "versioning", "object-lock", "lifecycle",  "policy",
+    "cors",   "tagging", "retention",  "legal-hold",  "unrecorded", "notification",
+    "quota",  "headers", "losses",     "server"};
 
 uint64_t import_fingerprint (const char *format, ...)
 {
