@@ -28,6 +28,10 @@ has_quota () {
     dfs-client quota --json "$1" >quota.json && test "$(json 0.quota_bytes quota.json)" = "$2"
 }
 
+test_expect_success 'a time before 1970 does not stop the import of its bucket' '
+    predicts 0 "$mock/ancient" && counts copied=2 && imports 0 "$mock/ancient" && counts unchanged=2
+'
+
 test_expect_success 'a header that dfs lacks is a failure in every run' '
     predicts 1 "$mock/redirect" && counts copied=1 && predicts 1 "$mock/redirect" && grep "website redirect" err && kill "$mock_pid"
 '
@@ -53,6 +57,7 @@ test_expect_success 'the file may have a BOM, CRLF, repeated and listed keys, an
     { printf "\357\273\277flat/visible\r\n\r\n" && cat keys.txt keys.txt; } >more.txt &&
     imports 0 --keys more.txt "$old/flat" && counts unchanged=7 && grep "deep: --keys names" err &&
     echo flat/vis >wrong.txt && imports 1 --keys wrong.txt "$old/flat" && grep "flat/vis:.*does not have it" err &&
+    echo flta/a/b >typo.txt && imports 1 --keys typo.txt "$old" && grep "flta:.*does not have it" err &&
     echo ./flat/a/b >>wrong.txt && ! imports 0 --keys wrong.txt "$old" && grep "line 2 " err
 '
 

@@ -84,6 +84,7 @@ BUCKETS |= {
     "redirect": [Version("k", "1", headers={"x-amz-website-redirect-location": "/other"})],
     "vanished": [Version("k", "1", etag="0" * 32 + "-2")],  # is deleted after each listing
     "paged": [Version("k", f"id{i}", latest=i == 5) for i in range(5, 0, -1)],
+    "ancient": [Version("epoch", "1", time="1970-01-01T00:00:00.000Z"), Version("zero", "1", time="0001-01-01T00:00:00Z")],
     "endless": [Version("k", "1")],
     "retry": [
         Version("k", "3", b"3", NEW),

@@ -54,6 +54,16 @@ static bool is_usable_id (const char *id)
     return strlen (id) <= DFS_VERSION_ID_MAX;
 }
 
+/* The cluster takes the time 0 for an absent one, and stores no earlier time. */
+static bool read_time (const char *text, uint64_t *ns)
+{
+    static const char first[] = "1970-01-01T00:00:01Z";
+    const bool is_earlier =
+        strspn (text, "0123456789") == 4 && strcmp (text, first) < 0;
+
+    return iso_time_parse (is_earlier ? first : text, ns);
+}
+
 static void read_member (page_reader_t *self, const char *name, const char *text)
 {
     listed_t *version = &self->row.version;
@@ -70,7 +80,7 @@ static void read_member (page_reader_t *self, const char *name, const char *text
     else if (strcmp (name, "Size") == 0)
         self->has_size = reply_number (text, &version->size);
     else if (strcmp (name, "LastModified") == 0)
-        self->has_time = iso_time_parse (text, &version->time_ns);
+        self->has_time = read_time (text, &version->time_ns);
 }
 
 static int add_row (listing_t *page, listing_row_t *row)

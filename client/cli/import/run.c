@@ -155,6 +155,19 @@ static void import_bucket (import_t *self, const char *name)
     free (bucket.path);
 }
 
+/* LISTED has all buckets of the source. */
+static void report_unknown_buckets (import_t *self, const json_t *listed)
+{
+    const char *name;
+    json_t *keys;
+    dfs_error_t err;
+
+    fail (&err, DFS_ENOENT, "--keys names it, but the source does not have it");
+    json_object_foreach (self->named, name, keys) if (!json_object_get (listed, name))
+        import_report_failure (&(import_bucket_t){.import = self, .name = name}, NULL,
+                               NULL, "the bucket", &err);
+}
+
 static int import_buckets (import_t *self)
 {
     listing_t page = {0};
@@ -177,8 +190,10 @@ static int import_buckets (import_t *self)
         }
     while (page.truncated && !self->stopped &&
            (rc = import_source_page (self, NULL, &page, &err)) == 0);
-    if (rc == 0 && !self->args->bucket && !self->stopped)
+    if (rc == 0 && !self->args->bucket && !self->stopped) {
+        report_unknown_buckets (self, listed);
         rc = import_dest_report_others (self, listed, &err);
+    }
     json_decref (listed);
     listing_clear (&page);
     if (rc < 0) {
