@@ -170,6 +170,15 @@ test_expect_success 'a key with a policy needs the action, and its watch ends wi
     wait_until 30 test -e ended && files_lack no.txt watch.out
 '
 
+# ends_watch KEY COMMAND…: checks that a watch of a new key ends after the command of dfs-client.
+ends_watch () {
+    rm -f ended watch.out && { (s3_key "$1" --policy listen.json && s3_curl -N "$watch" >watch.out; touch ended) & } && shift &&
+        wait_until 30 is_watching && dfs-client --user s3-user "$@" && wait_until 30 test -e ended
+}
+test_expect_success 'a watch ends with the secret of its key, and with the action in its policy' '
+    ends_watch renewed key renew renewed && ends_watch narrowed key set narrowed --policy list.json
+'
+
 test_expect_success 'watches are limited, and end cleanly when the gateway stops' '
     {
         s3_curl -N --no-progress-meter --parallel --parallel-immediate --parallel-max 65 \

@@ -70,6 +70,26 @@ static const failure_t *find_credential (s3_t *s3, const char *id, const char *t
     return failure;
 }
 
+bool auth_is_current (s3_t *s3)
+{
+    keyring_key_t key;
+    session_credential_t credential;
+    dfs_error_t err = {0};
+
+    if (keyring_find (s3->gateway->keyring, s3->key_id, &key, &err) < 0)
+        return false;
+    if (s3->token)
+        session_token_derive (s3->token, key.secret, key.acl_secret, &credential);
+    const bool same =
+        strcmp (s3->token ? credential.secret : key.secret, s3->access.secret) == 0;
+
+    s3->access.has_policy |= key.has_policy;
+    free (key.dir);
+    explicit_bzero (&key, sizeof key);
+    explicit_bzero (&credential, sizeof credential);
+    return same;
+}
+
 static const failure_t *use_key (s3_t *s3)
 {
     if (*s3->access.identity)

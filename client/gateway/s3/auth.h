@@ -13,6 +13,10 @@ const failure_t *auth_request (s3_t *s3, bool by_host);
 const failure_t *auth_form (s3_t *s3);
 /* Checks the signature of an STS request with BODY, but keeps the current backend. */
 const failure_t *auth_sts (s3_t *s3, const char *body);
+/* Returns true if the request's access key still exists with the same secret. A request
+ * without an end must repeat this check. It also notes a policy that the key has
+ * gained. */
+bool auth_is_current (s3_t *s3);
 /* Returns the number of the request's access key, or 0 if the brokers state none. */
 uint32_t auth_key_number (const s3_t *s3);
 /* Admits the request if a bucket policy or a public ACL covers it. A signed request

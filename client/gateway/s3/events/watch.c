@@ -7,9 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/auth.h"
 #include "client/gateway/s3/events/events.h"
 #include "client/gateway/s3/protocol/notification.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/request/permit.h"
 #include "common/log.h"
 
 /* Watches leave two thirds of the request slots to other operations. */
@@ -98,6 +100,8 @@ static const failure_t *stream (s3_t *s3, const char *path,
         const uint64_t next = batch->next;
         dfs_events_destroy (&batch);
         batch = dfs_events_watch (s3->dfs, path, next, POLL_MS, &err);
+        if (!auth_is_current (s3) || permit_request (s3))
+            break;
     }
     dfs_events_destroy (&batch);
     return NULL;
