@@ -893,8 +893,8 @@
        "the modes of more than {1} entries cannot be checked in one step: remove the " \
        "subdirectories first, or ask an administrator", NOT_FROZEN) \
     X (349, RULES_MODES, (), \
-       "lifecycle rules ignore modes, so only an administrator may set them where " \
-       "modes are enforced", NOT_FROZEN) \
+       "lifecycle and notification rules ignore modes, so only an administrator may " \
+       "set them where modes are enforced", NOT_FROZEN) \
     X (350, RESTORE_KEEPS_MOVED, (), \
        "it was moved here, and stays because its old place may be skipped", \
        NOT_FROZEN) \

@@ -86,6 +86,12 @@ test_expect_success 'mc adds, lists and removes rules, and each refusal names it
     files_lack 1.png got && files_lack b/1.jpg got && files_lack Removed got
 '
 
+test_expect_success 'only an administrator adds rules where modes hide names from a manager' '
+    dfs-client mkdir -p /homes/all/own && dfs-client share --enforce-modes /homes/all && dfs-client chmod 700 /homes/all/own &&
+    refused "ignore modes" mc event add dfs/homes $arn && (s3_key root --owner admin --manage && mc event add dfs/homes $arn) &&
+    dfs-client put small /homes/all/own/f && arrives Created:Put homes/all/own/f && mc event rm --force dfs/homes
+'
+
 test_expect_success 'the requests equal those of MinIO' '
     receiver theirs && {
         HOME=$PWD MINIO_ROOT_USER=$AWS_ACCESS_KEY_ID MINIO_ROOT_PASSWORD=$AWS_SECRET_ACCESS_KEY \

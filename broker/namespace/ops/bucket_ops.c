@@ -111,19 +111,24 @@ static int store_settings (op_t *op, uint64_t dir, Dfs__RecBucket *row,
     return rc;
 }
 
+/* Rules delete and report files regardless of their modes. */
+static int check_may_ignore_modes (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    if (access_everywhere (op->view, op->scratch, SUBJECT (op->user), ACCESS_OWN))
+        return 0;
+    const int rc = acl_tree_enforces (op->view, op->scratch, dir, err);
+    return rc > 0 ? fail_reason (err, DFS_EPERM, REASON_RULES_MODES) : rc;
+}
+
 /* Lifecycle rules also delete the files of private directories. */
 static int check_may_expire (op_t *op, uint64_t dir, dfs_error_t *err)
 {
-    int rc = access_decide (op->view, op->scratch, SUBJECT_OF (op), INSIDE (dir),
-                            ACCESS_WRITE_TREE, NULL, err);
+    const int rc = access_decide (op->view, op->scratch, SUBJECT_OF (op), INSIDE (dir),
+                                  ACCESS_WRITE_TREE, NULL, err);
 
     if (rc == 0)
         return fail_reason (err, DFS_EPERM, REASON_RULES_PRIVATE);
-    if (rc > 0 &&
-        !access_everywhere (op->view, op->scratch, SUBJECT (op->user), ACCESS_OWN) &&
-        (rc = acl_tree_enforces (op->view, op->scratch, dir, err)) > 0)
-        return fail_reason (err, DFS_EPERM, REASON_RULES_MODES);
-    return rc < 0 ? rc : 0;
+    return rc < 0 ? rc : check_may_ignore_modes (op, dir, err);
 }
 
 /* Prepares ROW of DIR for its new SETTINGS. Events carry the path in case the bucket is
@@ -137,7 +142,9 @@ static int change_notifications (op_t *op, uint64_t dir, Dfs__RecBucket *row,
     row->path = NULL;
     if (!settings->notifications)
         return old && !settings->versioning ? open_files_drop_drafts (op, dir, err) : 0;
-    int rc = event_queue_check_rules (op, old, settings->notifications, err);
+    int rc = check_may_ignore_modes (op, dir, err);
+    if (rc == 0)
+        rc = event_queue_check_rules (op, old, settings->notifications, err);
     if (rc == 0)
         rc =
             dir_path_join (op->view, op->ns->item, op->scratch, dir, &path, &path, err);

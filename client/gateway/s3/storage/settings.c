@@ -36,7 +36,8 @@ const failure_t *settings_store (s3_t *s3, const dfs_bucket_t *bucket, int field
     case 0:
         return NULL;
     case DFS_EPERM:
-        if (error_reason (&err) == REASON_RULES_PRIVATE)
+        if (error_reason (&err) == REASON_RULES_PRIVATE ||
+            error_reason (&err) == REASON_RULES_MODES)
             return s3_refuse (s3, &FAILURE_ACCESS_DENIED, "%s", err.text);
         return s3_refuse (s3, &FAILURE_ACCESS_DENIED,
                           "Changing versioning, object lock or rules needs "
