@@ -87,6 +87,11 @@ test_expect_success 'a full queue drops its oldest events, and the rest outlives
     dfs-client admin webhook remove small && dfs-client admin webhook list --json >out && ! grep small out
 '
 
+test_expect_success 'the events of a deleted bucket have its last name' '
+    dfs-client mkdir /first && events rule /first app && dfs-client mv /first /data/last && write /data/last/f a &&
+    dfs-client rm -r /data/last && queued "1 /data/last/f 1 mia" "16 /data/last/f 0 admin"
+'
+
 test_expect_success 'an export of the settings brings the rules back' '
     dfs-client admin settings export saved.json && events rule /data/b "" && write /data/b/silent a &&
     dfs-client admin settings import saved.json && write /data/b/3 a && queued "1 /data/b/3 1 mia"

@@ -308,6 +308,22 @@ int bucket_check_move (op_t *op, const place_t *from, bool leaves, bool enters,
     return rc < 0 ? rc : check_unguarded (op, from, err);
 }
 
+int bucket_note_move (op_t *op, uint64_t dir, const place_t *to, dfs_error_t *err)
+{
+    ProtobufCBinaryData path = {to->name_len, (uint8_t *)(uintptr_t)to->name};
+    tracked_t bucket;
+    int rc = bucket_read (op->view, op->scratch, dir, &bucket, err);
+
+    if (rc <= 0 || !bucket_notifies (&bucket))
+        return rc < 0 ? rc : 0;
+    rc = dir_path_join (op->view, op->ns->item, op->scratch, to->parent, &path, &path,
+                        err);
+    if (rc < 0)
+        return rc;
+    bucket.rec->path = arena_dup (op->scratch, path.data, path.len);
+    return bucket_write (op, &bucket, err);
+}
+
 /* A mirror must repeat the key roots of its primary, which may be older than the
  * settings. They are harmless while no version lies below them. */
 int bucket_check_key_root (op_t *op, const place_t *at, dfs_error_t *err)

@@ -158,6 +158,8 @@ static int leave (op_t *op, const keys_t *keys, const place_t *from, Dfs__RecIno
         (rc = version_event_tree (op, from, from->inode, err)) == 0)
         rc = version_event_tree (op, to, from->inode, err);
     if (rc == 0 && subdirs)
+        rc = bucket_note_move (op, from->inode, to, err);
+    if (rc == 0 && subdirs)
         rc = acl_note_move (op, from->parent, to->parent, err);
     if (rc == 0 && subdirs) /* a bucket policy is for one bucket name */
         rc = acl_unpublish (op, from->inode, err);

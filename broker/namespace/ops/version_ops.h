@@ -68,6 +68,8 @@ int bucket_check_remove_tree (op_t *op, const place_t *at, dfs_error_t *err);
  * its new name lie in a tracked bucket. */
 int bucket_check_move (op_t *op, const place_t *from, bool leaves, bool enters,
                        dfs_error_t *err);
+/* Updates the path that the events of DIR carry, if DIR is a bucket with rules. */
+int bucket_note_move (op_t *op, uint64_t dir, const place_t *to, dfs_error_t *err);
 /* Checks that the directory AT, which may be missing, may get an encryption key. */
 int bucket_check_key_root (op_t *op, const place_t *at, dfs_error_t *err);
 /* Checks that the file REC may get the additional name TO. */

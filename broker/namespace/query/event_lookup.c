@@ -29,7 +29,7 @@ typedef struct event_page {
     dfs_error_t *err;
 } event_page_t;
 
-/* The current path of the bucket replaces the one under which it got its rules. */
+/* The current path of the bucket replaces the one that the event has stored. */
 static int add_event (event_page_t *self, uint64_t bucket, Dfs__ObjectEvent *event)
 {
     Dfs__RecInode *rec;
