@@ -21,7 +21,14 @@ test_expect_success OLD 'release 4 gives restored files one ETag' '
 '
 test_expect_success OLD 'the upgrade changes only those ETags' '
     dfs-cluster start old && s3_key second && etags d/a d/b >>right && test "$(sort -u right | wc -l)" = 4 &&
-    dfs-client admin upgrade && etags put s3 d/a d/b | test_cmp right - && cluster_down old
+    dfs-client admin upgrade && etags put s3 d/a d/b | test_cmp right -
+'
+renames_are_shown () {
+    dfs-client mv /bucket/d/a /bucket/d/c && dfs-client mv /bucket/d/c /bucket/d/a && grep -q '"d/c"' stream
+}
+test_expect_success OLD 'an event has the ETag of such a file' '
+    { s3_curl -N "$s3/bucket?events=s3%3AObjectCreated%3APut" >stream & } && watcher=$! && wait_until 30 renames_are_shown &&
+    dfs-cluster stop old g1 && wait $watcher && cluster_down old && grep -F "$(sed -n 3p right)" stream
 '
 
 test_expect_success FUSE,BOTO3 'a user has three buckets, a mount and a web session' '

@@ -10,6 +10,7 @@
 #include "broker/namespace/events/event_watch.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/object_headers.h"
 #include "msgs/transport/envelope.h"
 
 enum { HEADERS_MAX = 16384, ETAG_FIELD_MAX = 64 };
@@ -34,7 +35,7 @@ static void copy_xattr (arena_t *arena, const Dfs__RecInode *rec, const char *na
 
 static Dfs__ObjectEvent *describe (const op_t *op, arena_t *arena,
                                    const tracked_t *bucket, enum object_event_kind kind,
-                                   const Dfs__RecInode *rec)
+                                   uint64_t id, const Dfs__RecInode *rec)
 {
     const bool created = rec && kind < OBJECT_DELETED;
     const Dfs__User *user = catalog_user (
@@ -52,7 +53,7 @@ static Dfs__ObjectEvent *describe (const op_t *op, arena_t *arena,
         return event;
     set_field (event, size, rec->size);
     set_field (event, version, rec->version);
-    message_tell (event, serial, rec->serial);
+    message_tell (event, serial, object_headers_serial (id, rec));
     copy_xattr (arena, rec, "user.s3", "", HEADERS_MAX, &event->headers);
     if (rec->key_id)
         set_field (event, withheld, true);
@@ -131,7 +132,7 @@ int version_event (op_t *op, const version_change_t *change,
     watched_event_t where = {.dir = named ? change->at.parent : rec->parent,
                              .inode = id};
     const int rc = distribute (op, arena, change, &where,
-                               describe (op, arena, bucket, kind, rec), err);
+                               describe (op, arena, bucket, kind, id, rec), err);
 
     arena_destroy (&arena);
     return rc;
