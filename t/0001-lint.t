@@ -211,6 +211,7 @@ hello reply
 relay
 dispatch
 reads
+event
 registry
 founding
 pending results
