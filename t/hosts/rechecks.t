@@ -44,7 +44,7 @@ test_expect_success 'a worker releases a disk that the host has unmounted, and u
 '
 
 test_expect_success 'a worker notices that the content of a disk was deleted' '
-    root_on store3 "find /mnt/b -type f -delete" && wait_until 30 has_note "w3: .*deleted.*/mnt/b\|w3: /mnt/b.*deleted" &&
+    root_on store3 "find /mnt/b -type f -delete" && wait_until 30 has_note "DISK_MISSING.*w3: \(.*deleted.*/mnt/b\|.*/mnt/b.*deleted\)" &&
     writer_progress && writer_check && writer_no_errors
 '
 
