@@ -15,6 +15,12 @@ serves () { wait_until 30 has_address "$1" && wait_until 20 smb_saves $address &
 stands_by () { wait_until 30 shows "$1" standby && root_on "$1" systemctl start smbd nfs-ganesha && is_idle "$1"; }
 invite () { dfs-client key add "$1" --mount --dir /office --invite >out && token_in out; }
 reported_down () { dfs-client status --json >status.json && test "$(grep -o '"[a-z]*:/srv/[a-z]*"' status.json | sort -u | xargs)" = "$*"; }
+# Release 4 is a binary for Debian 12 on x86-64. Debian 13 lacks its libfuse, so the host gets that of this machine.
+install_old_mount () {
+    local libfuse=/usr/lib/x86_64-linux-gnu/libfuse3.so.3
+    test -e $libfuse || { host_install "$1"; return; }
+    root_on "$1" "test -e $libfuse || cat >$libfuse" <$libfuse && host_install_release 4 "$1"
+}
 
 test_expect_success 'an office has a file server, as in the manual' '
     hosts_up workstation store1 files && ws dfs-cluster init office --hosts store1 --replicas 1 && ws dfs-cluster apply office &&
@@ -30,7 +36,7 @@ test_expect_success 'a wrong address or directory changes nothing' '
 '
 
 test_expect_success 'after an upgrade, a running mount of release 4 returns from a kill' '
-    hosts_up_bare standby && if test $(uname -m) = x86_64; then host_install_release 4 standby; else host_install standby; fi &&
+    hosts_up_bare standby && install_old_mount standby &&
     root_on standby "rmdir /usr/local/etc && ln -s /etc /usr/local/etc && cp /etc/fstab /root" && invite standby &&
     root_on standby "dfs-mount -o snapshots=gmt --install $token /srv/office && sed -i s,/usr/local,, /etc/fstab" &&
     host_install standby && mount_script standby postinst configure 0.4.0 &&
