@@ -144,13 +144,6 @@ test_expect_success 'only --delete removes the keys that the export lacks' '
     iam 0 --delete && test "$(grep ^removed out)" = "removed timed"
 '
 
-test_expect_success 'a policy for all buckets does not reach those of another server' '
-    other=http://localhost:${mock##*:} && imports 0 "$other/foreign" && ! iam 0 && grep "several URLs.*--from" out &&
-    iam 3 --from http://127.0.0.1:1 && iam 2 --from "$mock/odd" && iam 0 --from "$mock/" &&
-    use ann && wait_until 60 is 200 GET odd/new && is 403 GET foreign/k &&
-    iam 1 --from "$other" && wait_until 60 is 200 GET foreign/k && is 403 GET odd/new
-'
-
 test_expect_success 'an import takes over no user and no key' '
     dfs-client admin user add minio.cleo >/dev/null && echo secret-3 | dfs-client key add --s3 --id dora dora &&
     sed -i "s/ann/cleo/; s/ben/dora/" export/*.json && iam 1 && grep "cleo.*own login" out && grep "already has this ID" out &&
@@ -160,6 +153,14 @@ test_expect_success 'an import takes over no user and no key' '
 test_expect_success 'a service account is imported although its user has an unusual name' '
     write_export GetObject "odd/*" && sed -i "s/ben/ben+dev@example.org/; s/timed/service/" export/*.json && iam 1 &&
     grep "ben+dev.*access key ID" out && grep "^created service" out && use service && is 200 GET odd/new
+'
+
+test_expect_success 'a policy for all buckets does not reach those of another server' '
+    write_export GetObject "odd/*" && other=http://localhost:${mock##*:} && imports 0 "$other/foreign" &&
+    iam 4 && grep "several URLs.*--from" out &&
+    iam 3 --from http://127.0.0.1:1 && iam 2 --from "$mock/odd" && iam 0 --from "$mock/" &&
+    use ann && wait_until 60 is 200 GET odd/new && is 403 GET foreign/k &&
+    iam 1 --from "$other" && wait_until 60 is 200 GET foreign/k && is 403 GET odd/new
 '
 
 test_expect_success 'the cluster stops, and its metadata is consistent' '
