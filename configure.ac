@@ -48,6 +48,7 @@ AC_SEARCH_LIBS([dlopen], [dl])
 DFS_LIBRARY([CMOCKA], [cmocka >= 1.1], [libcmocka-dev])
 # Older versions of cowsql raft lose committed entries.
 DFS_LIBRARY([RAFT], [raft >= 0.22.1], [libraft-dev])
+DFS_LIBRARY([PAM], [pam >= 1.5.2], [libpam0g-dev])
 # zxcvbn-c has no pkg-config file.
 AC_CHECK_LIB([zxcvbn], [ZxcvbnMatch], [AC_SUBST([ZXCVBN_LIBS], [-lzxcvbn])],
   [DFS_MISSING([libzxcvbn], [libzxcvbn-dev])], [-lm])

@@ -77,6 +77,7 @@ enum {
     FEATURE_FRESH_HEADERS = 5,   /* S3 headers, tags and ETags follow the content */
     FEATURE_KEY_GRANTS = 5,      /* a key has several grants, or follows its owner */
     FEATURE_KEY_NAMES = 5,       /* the name of a key is unique only for its owner */
+    FEATURE_REAL_NAMES = 5,      /* names may have spaces, accents and an '@' */
     FEATURE_KEY_ORIGINS = 5,     /* a key is revoked with the machine that created it */
     FEATURE_SESSION_TOKENS = 5,  /* temporary credentials narrow an access key */
     FEATURE_HMAC_ROTATION = 5,   /* the metadata names the valid cluster-hmac */

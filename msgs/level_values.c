@@ -19,5 +19,9 @@ const level_value_t level_values[] = {
     {&dfs__job_kind__descriptor, "JOB_LABEL", 4},
     {&dfs__job_kind__descriptor, "JOB_EXPIRY_SCAN", 4},
     {&dfs__user_step__descriptor, "USER_MAP", 4},
+    {&dfs__user_step__descriptor, "USER_RENAME", 5},
+    {&dfs__user_step__descriptor, "USER_EXTERNAL", 5},
+    {&dfs__account_step__descriptor, "ACCOUNT_PAM_LOGIN", 5},
+    {&dfs__account_step__descriptor, "ACCOUNT_SSO_LOGIN", 5},
 };
 const size_t level_n_values = sizeof level_values / sizeof level_values[0];

@@ -67,6 +67,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/auth/key_grant.c msgs/auth/key_grant.h \
 	msgs/auth/session_token.c msgs/auth/session_token.h \
 	msgs/auth/text_token.c msgs/auth/text_token.h \
+	msgs/auth/user_name.c msgs/auth/user_name.h \
 	msgs/auth/account.c msgs/auth/account.h \
 	msgs/auth/token.c msgs/auth/token.h \
 	msgs/frames/aead.c msgs/frames/aead.h \

@@ -907,6 +907,31 @@
     X (362, NO_WEB_SESSION, (), "this session has already ended", NOT_FROZEN) \
     X (363, ACCOUNT_NOT_PERSON, (), \
        "a group, key, gateway or remote user cannot have a password", NOT_FROZEN) \
+    X (3860, NAME_RULES, (TEXT, NUMBER), \
+       "invalid name '{1.80}': use at most {2} bytes of UTF-8 with letters, digits, " \
+       "composed accents, single spaces and the characters ._-'&()+, or an email " \
+       "address, and begin with a letter or digit", NOT_FROZEN) \
+    X (3861, NAME_FIXED, (TEXT), \
+       "cannot rename {1}: it is a key, a gateway, a remote user, or a user from the " \
+       "brokers' key directory", NOT_FROZEN) \
+    X (3862, NO_EXTERNAL, (TEXT), "no external user or group is named {1.80}", \
+       NOT_FROZEN) \
+    X (3863, NOT_ADOPTABLE, (TEXT), \
+       "{1} cannot become external: it is an administrator, a gateway, a remote " \
+       "user, or a user from the brokers' key directory", NOT_FROZEN) \
+    X (3864, LOCAL_NAME_TAKEN, (TEXT), "the name belongs to the local user or group {1}", \
+       NOT_FROZEN) \
+    X (3865, OTHER_KIND, (TEXT, NUMBER), "{1} already exists as a {2:user|group}", \
+       NOT_FROZEN) \
+    X (3866, EXTERNAL_ID_INVALID, (NUMBER), \
+       "an external ID must be printable text of 1 to {1} bytes, without a backslash", \
+       NOT_FROZEN) \
+    X (3867, EXTERNAL_PASSWORD, (), \
+       "an external user logs in through the organization's directory, and has no " \
+       "password in dfs", NOT_FROZEN) \
+    X (3868, NOT_EXTERNAL, (), \
+       "only an active external user who is not an administrator can log in this way", \
+       NOT_FROZEN) \
     X (364, ACCOUNT_MALFORMED, (), \
        "the password, invitation or session in the request is malformed", NOT_FROZEN) \
     /* Renames that a plain copy must not replace. These are never stored. */ \
@@ -1104,6 +1129,13 @@
     X (10051, AUDIT_WEB_LOGIN, (NUMBER, TEXT, TEXT), \
        "web login with {1:an invitation, which set the password,|a password|a link} " \
        "at {2}{3? from {3}}", NOT_FROZEN) \
+    X (13860, AUDIT_EXTERNAL_LOGIN, (NUMBER, TEXT, TEXT), \
+       "web login with {1:a directory password|single sign-on} at {2}{3? from {3}}", \
+       NOT_FROZEN) \
+    X (13861, AUDIT_RENAME, (TEXT, TEXT), "renamed '{1}' to '{2}'", NOT_FROZEN) \
+    X (13862, AUDIT_EXTERNAL, (NUMBER, TEXT, TEXT, NUMBER), \
+       "external {1:user|group} {3} is '{2}'{4:|, disabled}", NOT_FROZEN) \
+    X (13863, AUDIT_LOCAL, (TEXT), "made '{1}' local", NOT_FROZEN) \
     X (10052, AUDIT_PASSWORD_CHANGE, (), "password changed", NOT_FROZEN) \
     X (10053, AUDIT_SESSION_END, (), "web session ended", NOT_FROZEN)
 

@@ -79,8 +79,10 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/users/credentials_export.c \
 	broker/namespace/users/credentials_import.c \
 	broker/namespace/users/users_hmac.c \
+	broker/namespace/users/users_identity.c \
 	broker/namespace/users/users_map.c \
 	broker/namespace/users/key_records.c broker/namespace/users/key_records.h \
+	broker/namespace/users/groups.c \
 	broker/namespace/users/logout.c \
 	broker/namespace/users/accounts.c \
 	broker/namespace/users/rate_limit.c \

@@ -36,6 +36,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/access/rate_limit.c \
 	client/cli/access/share.c \
 	client/cli/access/vault.c \
+	client/cli/access/groups.c client/cli/access/users_identity.c \
 	client/cli/access/users.c client/cli/access/users.h \
 	client/cli/access/whoami.c \
 	client/cli/remote/clusters.c client/cli/remote/clusters.h \

@@ -49,9 +49,9 @@ tool_run_f verb_mirror_create, verb_mirror_list, verb_mirror_check, verb_mirror_
 tool_run_f verb_conflict_list, verb_conflict_resolve;
 tool_run_f admin_user_list, admin_user_add, admin_user_invite, admin_user_uninvite,
     admin_user_revoke, admin_user_disable, admin_user_enable, admin_user_transfer,
-    admin_user_remove, admin_id_list, admin_id_set, admin_id_remove, admin_group_list,
-    admin_group_add, admin_group_remove, admin_limit_list, admin_limit_set,
-    admin_limit_remove, admin_audit;
+    admin_user_remove, admin_user_rename, admin_user_set, admin_id_list, admin_id_set,
+    admin_id_remove, admin_group_list, admin_group_add, admin_group_remove,
+    admin_limit_list, admin_limit_set, admin_limit_remove, admin_audit;
 tool_run_f admin_health_list, admin_health_mute, admin_health_unmute;
 tool_run_f admin_maintenance_start, admin_maintenance_end;
 tool_run_f admin_policy_list, admin_policy_create, admin_policy_set,

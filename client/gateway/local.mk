@@ -112,6 +112,8 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/web/files_list.c client/gateway/web/files_preview.c \
 	client/gateway/web/files_search.c client/gateway/web/account.c client/gateway/web/overview.c \
 	client/gateway/web/attempts.c client/gateway/web/attempts.h \
+	client/gateway/pam.c client/gateway/pam.h \
+	client/gateway/web/sso.c client/gateway/web/sso.h \
 	client/gateway/web/passwords.c client/gateway/web/passwords.h \
 	client/gateway/web/resumable.c client/gateway/web/resumable.h \
 	client/gateway/web/keys.c client/gateway/web/keys.h \
@@ -152,7 +154,7 @@ client_dfs_gateway_LDADD = $(gateway_libs)
 
 gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a msgs/s3/libs3.a client/link/liblink.a client/tool/libdfstool.a \
 	$(libdfs_libs) \
-	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) $(ZXCVBN_LIBS) -lm
+	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) $(ZXCVBN_LIBS) $(PAM_LIBS) -lm
 UNIT_TESTS += t/unit/client/gateway/gateway_http
 t_unit_client_gateway_gateway_http_SOURCES = t/unit/client/gateway/gateway_http.c
 t_unit_client_gateway_gateway_http_LDADD = $(gateway_libs) $(CMOCKA_LIBS)

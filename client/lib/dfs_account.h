@@ -52,6 +52,23 @@ int dfs_account_accept (dfs_t *dfs, const char *secret, const char *password,
 int dfs_account_login_link (dfs_t *dfs, const char *token,
                             const dfs_session_options_t *options, dfs_login_t *login,
                             dfs_error_t *err);
+/* An external user, whom a gateway authenticates itself. */
+typedef struct dfs_external_account {
+    uint32_t user; /* the ID in dfs */
+    uint32_t uid;  /* 0: none */
+    char name[DFS_ACCOUNT_TEXT];
+    uint64_t reserved[4];
+} dfs_external_account_t;
+/* Finds the external user NAME, or the one with the external ID if NAME is NULL.
+ * Returns DFS_ENOENT if there is none, or if the user is disabled. */
+int dfs_account_find_external (dfs_t *dfs, const char *name, const char *id,
+                               dfs_external_account_t *account, dfs_error_t *err);
+/* Starts a session for ACCOUNT, whom the caller has authenticated through PAM, or with
+ * SSO through single sign-on. Returns DFS_ECONFIG unless the brokers' cluster.cfg
+ * enables that method for the gateway. */
+int dfs_account_login_external (dfs_t *dfs, const dfs_external_account_t *account,
+                                bool sso, const dfs_session_options_t *options,
+                                dfs_login_t *login, dfs_error_t *err);
 
 /* --- the account of the calling user: dfs_account(3) --- */
 

@@ -77,6 +77,11 @@ typedef struct dfs_user {
     /* Only that user and administrators receive the next two members. */
     bool password; /* the user has a password for the web interface */
     bool invited;  /* the user has an open invitation link */
+    bool remote;   /* it belongs to another cluster */
+    /* the ID of an external user or group, or NULL; only that user and administrators
+     * receive it */
+    const char *external;
+    bool disabled_outside; /* only dfs_external_set has disabled this user */
 } dfs_user_t;
 /* Returns true if the handle acts as this user or key. USER must be the pointer that
  * the callback of dfs_users has received. */
@@ -115,6 +120,26 @@ int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
 int dfs_user_retire (dfs_t *dfs, const char *name, const char *machine,
                      dfs_error_t *err);
 
+/* Renames a user or group. Its files, permissions, keys and sessions stay. Requires an
+ * administrator and format level 5. */
+int dfs_user_rename (dfs_t *dfs, const char *name, const char *new_name,
+                     dfs_error_t *err);
+
+/* A user or group that a directory or an identity provider manages. */
+typedef struct dfs_external {
+    const char *id; /* its permanent ID there; NULL: NAME becomes local again */
+    const char *name;
+    bool group;
+    bool disabled; /* false does not undo dfs_user_disable */
+    bool adopt; /* a local user or group with NAME becomes external, and keeps its data
+                 */
+    uint64_t reserved[8];
+} dfs_external_t;
+/* Creates the external user or group with this ID, or updates its name and state.
+ * Another external principal that has the name is renamed to NAME~NUMBER. Returns
+ * DFS_EEXIST if a local one has it. Requires an administrator and format level 5. */
+int dfs_external_set (dfs_t *dfs, const dfs_external_t *external, dfs_error_t *err);
+
 /* Limits the total size and the number of the files that a user owns. A value of 0
  * removes a limit, and UINT64_MAX leaves it unchanged. Existing files remain. */
 int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
@@ -140,8 +165,8 @@ int dfs_ids (dfs_t *dfs, int (*each) (const dfs_ids_t *ids, void *arg), void *ar
 int dfs_at_chown (dfs_t *dfs, dfs_at_t at, const char *owner, dfs_error_t *err);
 
 /* Adds users to a group, and creates the group if necessary. If REMOVE is true, removes
- * them instead. A group is deleted with its last member, or if REMOVE is true and N is
- * 0. */
+ * them instead. A local group is deleted with its last member, and any group if REMOVE
+ * is true and N is 0. */
 int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, size_t n,
                     bool remove, dfs_error_t *err);
 

@@ -70,8 +70,10 @@ static char *format_config (const Dfs__Invitation *invitation, const char *keys_
     digest_hex (invitation->cluster_id.data, 16, id);
     fprintf (file, HEADING "\n\ncluster\n    name = ");
     zpl_print (file, invitation->cluster);
-    fprintf (file, "\n    id = %s\n    keys = %s\n    user = %s\n\nbrokers\n", id,
-             strrchr (keys_dir, '/') + 1, invitation->user);
+    fprintf (file, "\n    id = %s\n    keys = %s\n    user = ", id,
+             strrchr (keys_dir, '/') + 1);
+    zpl_print (file, invitation->user);
+    fprintf (file, "\n\nbrokers\n");
     for (size_t i = 0; i < invitation->n_brokers; i++)
         fprintf (file, "    %s\n        host = %s\n        port = %u\n",
                  invitation->brokers[i]->name, invitation->brokers[i]->host,

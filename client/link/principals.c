@@ -16,7 +16,7 @@
 
 bool link_principal_is_from (const json_t *entry, const char *cluster)
 {
-    const char *at = strchr (credentials_text (entry, "name"), '@');
+    const char *at = strrchr (credentials_text (entry, "name"), '@');
 
     return at && strcmp (at + 1, cluster) == 0 && json_object_get (entry, "origin");
 }

@@ -100,6 +100,8 @@ static int sync_user (dfs_t *local, const user_list_t *local_users,
     const user_keys_t *old = user_list_find (local_users, user.name);
     copy_keys (key_index, original, &user);
     *n += user.n_keys > 0;
+    if (old && !old->origin) /* a local user's email address looks like this name */
+        return 0;
     /* The name now belongs to another person, who must not inherit the permissions. */
     if (old && old->origin != user.origin) {
         rc = dfs_user_remove (local, user.name, err);
@@ -116,7 +118,7 @@ static int sync_user (dfs_t *local, const user_list_t *local_users,
  * "b". */
 static bool is_from (const char *name, const char *cluster)
 {
-    const char *at = strchr (name, '@');
+    const char *at = strrchr (name, '@');
 
     return at && strcmp (at + 1, cluster) == 0;
 }
@@ -132,9 +134,9 @@ static int remove_stale (dfs_t *local, const user_list_t *local_users,
     for (size_t i = 0; rc == 0 && i < local_users->n; i++) {
         char name[sizeof local_users->all[i].name];
         snprintf (name, sizeof name, "%s", local_users->all[i].name);
-        if (!is_from (name, cluster))
+        if (!local_users->all[i].origin || !is_from (name, cluster))
             continue;
-        *strchr (name, '@') = 0;
+        *strrchr (name, '@') = 0;
         if (!remote_users || !user_list_find (remote_users, name))
             rc = dfs_user_remove (local, local_users->all[i].name, err);
         if (rc == DFS_ENOENT) /* another dfs-link was faster */
@@ -181,10 +183,10 @@ static int fetch_users (const char *config, const char *cluster, char **own_name
 
 /* Returns false for the other cluster's own remote users, for its dfs-link user, and
  * for the user as whom this cluster connects there. */
-static bool is_importable (const char *name, const char *own_name)
+static bool is_importable (const user_keys_t *user, const char *own_name)
 {
-    return !strchr (name, '@') && strcmp (name, own_name) != 0 &&
-           strcmp (name, CLUSTER_LINK_USER) != 0;
+    return !user->origin && strcmp (user->name, own_name) != 0 &&
+           strcmp (user->name, CLUSTER_LINK_USER) != 0;
 }
 
 int remote_users_sync (dfs_t *local, const char *config, const char *cluster, size_t *n,
@@ -206,7 +208,7 @@ int remote_users_sync (dfs_t *local, const char *config, const char *cluster, si
          fetched && i < remote_users.n && rc != DFS_EUNAVAIL && rc != DFS_ETIMEOUT;
          i++) {
         dfs_error_t cause = {0};
-        if (is_importable (remote_users.all[i].name, own_name) &&
+        if (is_importable (&remote_users.all[i], own_name) &&
             sync_user (local, &local_users, &key_index, &remote_users.all[i], cluster,
                        n, &cause) < 0)
             rc = fail (err, cause.code, "%s", cause.text);

@@ -26,7 +26,13 @@ int account_check_length (const char *password, dfs_error_t *err)
 bool account_is_person (const Dfs__User *user)
 {
     return user && !user->owner && !user->group && !user->gateway && !user->removed &&
-           !strchr (user->name, '@');
+           !user->has_origin;
+}
+
+bool account_is_external (const Dfs__User *user)
+{
+    return account_is_person (user) && user->external && !user->admin &&
+           !user->disabled;
 }
 
 bool account_cost_is_valid (const Dfs__Password *password)

@@ -23,6 +23,8 @@ int account_check_length (const char *password, dfs_error_t *err);
 /* Returns true if USER, which may be NULL, is a user of this cluster who can have a
  * password. */
 bool account_is_person (const Dfs__User *user);
+/* Returns true if a gateway that has authenticated USER may start a session. */
+bool account_is_external (const Dfs__User *user);
 /* Returns true if the salt and the cost of PASSWORD, which may be NULL, are valid. */
 bool account_cost_is_valid (const Dfs__Password *password);
 /* Compares two SHA-256 digests in constant time. Other lengths never match. */

@@ -7,6 +7,7 @@
 #include "msgs/auth/key_grant.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
+#include "msgs/auth/user_name.h"
 
 int credentials_check_import (const Dfs__OpCredentials *request, dfs_error_t *err)
 {
@@ -14,9 +15,12 @@ int credentials_check_import (const Dfs__OpCredentials *request, dfs_error_t *er
 
     if (!given)
         return 0;
-    const bool remote = given->origin || given->group || strchr (given->name, '@');
-    const int rc =
-        (remote ? keys_validate_guest : keys_validate_user) (given->name, err);
+    const bool remote = given->origin || given->group ||
+                        user_name_check (given->name, USER_NAME_EXTERNAL, NULL) < 0;
+    const int rc = request->owner && !given->origin && !strchr (given->name, '@')
+                       ? keys_validate_user (given->name, err)
+                   : remote || request->owner ? keys_validate_guest (given->name, err)
+                                              : 0;
     if (rc < 0)
         return rc;
     if (given->web && (remote || !account_cost_is_valid (given->web->password) ||

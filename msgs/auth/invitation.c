@@ -7,6 +7,7 @@
 
 #include "msgs/auth/keys.h"
 #include "msgs/auth/text_token.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/check.h"
 #include "msgs/config/cluster.h"
 
@@ -29,8 +30,9 @@ static int check (const Dfs__Invitation *invitation, dfs_error_t *err)
     if (rc == 0)
         rc = check_text (invitation->cluster, 63, "cluster name", err);
     if (rc == 0)
-        rc = invitation->guests ? cluster_check_name (invitation->guests, err)
-                                : keys_validate_user (invitation->user, err);
+        rc = invitation->guests
+                 ? cluster_check_name (invitation->guests, err)
+                 : user_name_check (invitation->user, USER_NAME_EXTERNAL, err);
     if (rc == 0 && (invitation->n_brokers == 0 || invitation->n_brokers > BROKERS_MAX))
         rc = fail (err, DFS_EINVAL, "invalid number of brokers (%zu)",
                    invitation->n_brokers);

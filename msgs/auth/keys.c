@@ -15,6 +15,7 @@
 #include "common/units.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/config/cluster.h"
 #include "msgs/reason.h"
 
@@ -81,7 +82,8 @@ int keys_save (const char *dir, const char *role, const char *name,
     int rc = keys_save_public (dir, role, name, pair->public_key, err);
     if (rc < 0)
         return rc;
-    int n = snprintf (text, sizeof text,
+    int n =
+        snprintf (text, sizeof text,
                   "#   CURVE **secret** certificate of dfs %s %s: keep it to yourself\n"
                   "metadata\ncurve\n    public-key = \"%s\"\n    secret-key = \"%s\"\n",
                   role, name, pair->public_text, pair->secret_text);
@@ -203,7 +205,7 @@ int keys_validate_user (const char *name, dfs_error_t *err)
 
 int keys_validate_guest (const char *name, dfs_error_t *err)
 {
-    if (keys_check_guest (name, NULL) == DFS_OK)
+    if (user_name_check (name, USER_NAME_REMOTE, NULL) == DFS_OK)
         return DFS_OK;
     return fail (err, DFS_EINVAL,
                  "invalid name '%.80s': a remote user must be named NAME@CLUSTER, with "

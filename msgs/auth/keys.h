@@ -9,8 +9,8 @@
 
 #include "common/error.h"
 
-#define KEY_TEXT 41 /* Z85 of 32 bytes and a NUL */
-#define KEY_USER 64 /* name of a user and a NUL */
+#define KEY_TEXT      41         /* Z85 of 32 bytes and a NUL */
+#define KEY_USER      64         /* name of a user and a NUL */
 #define KEYS_EVERYONE "everyone" /* who has a key: no user is called so */
 
 typedef struct keypair {
@@ -37,8 +37,8 @@ int keys_load_public (const char *dir, const char *role, const char *name,
 int keys_check_user (const char *name, dfs_error_t *err);
 /* Likewise of somebody of another cluster: "anna@b". */
 int keys_check_guest (const char *name, dfs_error_t *err);
-/* Brokers store the errors of the two functions above, so their wording cannot change.
- * A client that shows the error to a user calls these equivalents instead. */
+/* The two functions above have the rules below format level 5. A client calls these
+ * instead, for the name of a program key and of a remote user. See also user_name.h. */
 int keys_validate_user (const char *name, dfs_error_t *err);
 int keys_validate_guest (const char *name, dfs_error_t *err);
 /* Whether FILE of DIR is the public key of a user, whose NAME it tells. What an editor

@@ -10,9 +10,6 @@
 /* As the label of USER_FORGET, this name selects the user's unused invitations. */
 #define NAMES_INVITATIONS "(invitations)"
 
-/* Formats the name and the ID of a removed user whose name has been used again. */
-#define NAMES_FORMER_USER "%.52s~%u"
-
 /* A program key that shares its name is stored as OWNER/NAME. This function returns
  * NAME. */
 static inline const char *names_short (const char *stored)

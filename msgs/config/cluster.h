@@ -27,6 +27,8 @@ typedef struct cluster_gateway {
     char *s3_domain;                     /* BUCKET.s3_domain is a host; or NULL */
     char *s3_cors_origins;               /* for buckets without CORS rules; or NULL */
     char *trusted_proxies;               /* for addresses_match; or NULL */
+    char *pam_service;                   /* checks external passwords; or NULL */
+    char *sso_secret_sha256;             /* in hexadecimal; NULL: no single sign-on */
     uint64_t session_idle_ns;            /* 0: the default */
 } cluster_gateway_t;
 

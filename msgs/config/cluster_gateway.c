@@ -59,6 +59,12 @@ static int read_gateway (const zpl_t *zpl, const zpl_node_t *at, const char *dir
             zpl, at->line, err,
             "gateway '%s': set both 'certificate' and 'certificate-key', or neither",
             at->name);
+    const char *digest = g->sso_secret_sha256;
+    if (digest && (strspn (digest, "0123456789abcdefABCDEF") != 64 || digest[64]))
+        return zpl_fail (
+            zpl, at->line, err,
+            "sso-secret-sha256: the value must be the 64 hexadecimal digits "
+            "that sha256sum prints");
     if (*g->s3_root != '/')
         return zpl_fail (zpl, at->line, err, "s3-root: '%s' does not begin with '/'",
                          g->s3_root);
@@ -156,6 +162,8 @@ void cluster_clear_gateway (cluster_gateway_t *gateway)
     free (gateway->certificate);
     free (gateway->certificate_key);
     free (gateway->user);
+    free (gateway->pam_service);
+    free (gateway->sso_secret_sha256);
     free (gateway->s3_root);
     free (gateway->s3_domain);
     free (gateway->s3_cors_origins);

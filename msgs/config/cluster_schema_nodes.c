@@ -206,6 +206,19 @@ static const schema_key_t gateway_keys[] = {
          "Each proxy must append the address of its client to the header "
          "'X-Forwarded-For'. The audit log, the list of sessions and the delay after "
          "wrong passwords then use that address. By default, the header is ignored."},
+    {"pam-service", SCHEMA_TEXT, FIELD (gateway.pam_service), .syntax = "name",
+     .example = "dfs",
+     .help = "The PAM service that checks the web passwords of external users: a file "
+             "in /etc/pam.d, or an absolute path. The brokers then trust this gateway "
+             "to log in any external user. By default, these users cannot log in with "
+             "a password."},
+    {"sso-secret-sha256", SCHEMA_TEXT, FIELD (gateway.sso_secret_sha256),
+     .syntax = "digest",
+     .example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
+     .help =
+         "The SHA-256 of the secret with which a single sign-on proxy authenticates "
+         "at the route '/sso'. The brokers then trust this gateway to log in any "
+         "external user. By default, single sign-on is off."},
     {"session-idle", SCHEMA_DURATION, FIELD (gateway.session_idle_ns), .min = SEC,
      .max = 12 * 3600 * SEC, .example = "1h",
      .help =

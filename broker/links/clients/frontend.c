@@ -353,6 +353,8 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
 
     const bool is_fence = strcmp (hello->name, LINKS_FENCE_NAME) == 0;
     int rc = hello->relayed ? relay_accept (self, job) : DFS_OK;
+    if (rc == DFS_OK && !is_fence)
+        keyring_follow_rename (self, job);
     if (rc == DFS_OK)
         rc = hello_check (self, job,
                           is_fence ? DFS__ROLE__ROLE_BROKER : DFS__ROLE__ROLE_CLIENT,

@@ -239,10 +239,12 @@ static int admit_session (links_t *self, Dfs__OpAccount *request, dfs_error_t *e
 {
     Dfs__WebSession *session = request->session;
     const char *texts[] = {request->gateway, session->address, session->browser};
-    const uint64_t latest = links_log_time (self) / SEC +
-                            (request->step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN
-                                 ? TOKEN_SECONDS
-                                 : ACCOUNT_SESSION_DAYS * 24 * 3600);
+    const uint64_t latest =
+        links_log_time (self) / SEC +
+        (request->step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN ||
+                 request->step == DFS__ACCOUNT_STEP__ACCOUNT_SSO_LOGIN
+             ? TOKEN_SECONDS
+             : ACCOUNT_SESSION_DAYS * 24 * 3600);
 
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         if (texts[i] && *texts[i] &&
@@ -279,6 +281,28 @@ static int admit_link (links_t *self, job_t *job, Dfs__OpAccount *request,
     return DFS_OK;
 }
 
+/* The brokers cannot check the credential of an external user. They trust the gateway
+ * only if their own configuration gives it this way of logging in. */
+static int admit_external (const links_t *self, const Dfs__User *sender,
+                           const Dfs__OpAccount *request, dfs_error_t *err)
+{
+    const bool sso = request->step == DFS__ACCOUNT_STEP__ACCOUNT_SSO_LOGIN;
+
+    if (!sso && request->step != DFS__ACCOUNT_STEP__ACCOUNT_PAM_LOGIN)
+        return DFS_OK;
+    if (!request->session || !request->gateway)
+        return fail_reason (err, DFS_EINVAL, REASON_ACCOUNT_MALFORMED);
+    const cluster_node_t *node =
+        cluster_gateway (self->config.cluster, request->gateway);
+    if (node && (sso ? node->gateway.sso_secret_sha256 : node->gateway.pam_service) &&
+        strcmp (node->gateway.user, sender->name) == 0)
+        return DFS_OK;
+    return fail (err, DFS_ECONFIG,
+                 "the brokers' cluster.cfg has no '%s' for gateway %s: run "
+                 "'dfs-cluster apply'",
+                 sso ? "sso-secret-sha256" : "pam-service", request->gateway);
+}
+
 int login_admit (links_t *self, const session_t *session, job_t *job,
                  Dfs__OpAccount *request, dfs_error_t *err)
 {
@@ -289,6 +313,8 @@ int login_admit (links_t *self, const session_t *session, job_t *job,
         (session->acts_for || !sender || !(sender->gateway || sender->admin)))
         return fail (err, DFS_EPERM, "only a gateway may start a web session");
     if (request->session && admit_session (self, request, err) < 0)
+        return err->code;
+    if (admit_external (self, sender, request, err) < 0)
         return err->code;
     if (request->step != DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION)
         message_set (request, session_id, session->login_id);

@@ -114,6 +114,18 @@ const Dfs__User *keyring_user (const links_t *links, const char *name,
     return named;
 }
 
+void keyring_follow_rename (const links_t *links, job_t *job)
+{
+    char name[CORE_NAME_MAX] = "";
+
+    if (links->config.cluster->secure && job->from.has_key)
+        zap_lookup (links->config.zap, "front", job->from.key, name, sizeof name);
+    const Dfs__User *user = registry_user (links->registry, name);
+    if (user && user->renamed &&
+        keyring_status (links, user, job->from.key) != KEYRING_UNKNOWN)
+        job->env->hello->name = arena_dup (job->out, name, strlen (name));
+}
+
 static void add_user_key (links_t *links, const Dfs__User *user,
                           const ProtobufCBinaryData *key)
 {

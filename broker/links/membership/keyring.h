@@ -38,5 +38,7 @@ enum keyring_status keyring_status (const links_t *links, const Dfs__User *user,
  * those that share this name. */
 const Dfs__User *keyring_user (const links_t *links, const char *name,
                                const uint8_t *key);
+/* Puts the current name into the Hello of JOB if the user of its key was renamed. */
+void keyring_follow_rename (const links_t *links, job_t *job);
 
 #endif

@@ -50,6 +50,13 @@ static int audit_user_edit (op_t *op, const Dfs__OpUserEdit *edit, dfs_error_t *
                        reason_if (user->has_uid, user->uid),
                        reason_if (user->has_gid, user->gid));
     }
+    if (edit->step == DFS__USER_STEP__USER_RENAME)
+        return RECORD (REASON_AUDIT_RENAME, edit->name, edit->new_name);
+    if (edit->step == DFS__USER_STEP__USER_EXTERNAL && !edit->external)
+        return RECORD (REASON_AUDIT_LOCAL, edit->name);
+    if (edit->step == DFS__USER_STEP__USER_EXTERNAL)
+        return RECORD (REASON_AUDIT_EXTERNAL, edit->group, edit->name, edit->external,
+                       edit->disabled);
     if (edit->step == DFS__USER_STEP__USER_GUEST)
         return RECORD (REASON_AUDIT_REMOTE_USER, edit->name, edit->n_keys);
     if (edit->step == DFS__USER_STEP__USER_FORGET)
@@ -77,6 +84,12 @@ static int audit_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *
         return RECORD (REASON_AUDIT_WEB_INVITE, request->name);
     if (request->step == DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD)
         return RECORD (REASON_AUDIT_PASSWORD_CHANGE);
+    const bool sso = request->step == DFS__ACCOUNT_STEP__ACCOUNT_SSO_LOGIN;
+    if (sso || request->step == DFS__ACCOUNT_STEP__ACCOUNT_PAM_LOGIN)
+        return audit_write (op, request->user,
+                            REASON (REASON_AUDIT_EXTERNAL_LOGIN, sso, request->gateway,
+                                    request->session->address),
+                            err);
     const uint32_t credential = request->step - DFS__ACCOUNT_STEP__ACCOUNT_ACCEPT;
     return audit_write (op, request->user,
                         REASON (REASON_AUDIT_WEB_LOGIN, credential, request->gateway,

@@ -6,11 +6,25 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/user_name.h"
 
 const Dfs__User *principal_find (const catalog_t *catalog, const char *name)
 {
     for (size_t i = 0; i < catalog->n_users; i++)
         if (!catalog->users[i]->removed && strcmp (catalog->users[i]->name, name) == 0)
+            return catalog->users[i];
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (catalog->users[i]->external && !catalog->users[i]->removed &&
+            user_name_equal (catalog->users[i]->name, name))
+            return catalog->users[i];
+    return NULL;
+}
+
+const Dfs__User *principal_find_external (const catalog_t *catalog, const char *id)
+{
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (catalog->users[i]->external && !catalog->users[i]->removed &&
+            strcmp (catalog->users[i]->external, id) == 0)
             return catalog->users[i];
     return NULL;
 }

@@ -11,8 +11,11 @@
 #define PRINCIPAL_ANYONE                                                               \
     UINT32_MAX /* a user who has only the permissions of everyone */
 
-/* Returns the principal called NAME, or NULL if it does not exist or was removed. */
+/* Returns the principal called NAME, or NULL if it does not exist or was removed. The
+ * name of an external principal matches in any case. */
 const Dfs__User *principal_find (const catalog_t *catalog, const char *name);
+/* Returns the principal with the external ID, or NULL. */
+const Dfs__User *principal_find_external (const catalog_t *catalog, const char *id);
 /* Works like principal_find, but finds only users, who can own files and keys. */
 const Dfs__User *principal_find_user (const catalog_t *catalog, const char *name);
 /* Returns the name of WHO: "everyone" for 0, and "?" for an unknown ID. */

@@ -16,6 +16,7 @@
 #include "broker/namespace/records/xattrs.h"
 #include "common/units.h"
 #include "msgs/auth/names.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/transport/envelope.h"
 
 /* As POSIX counts: a directory has its name, "." and the ".." of those in it. One that
@@ -100,7 +101,7 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
 static char *owner_name (const catalog_t *catalog, uint32_t id, arena_t *arena)
 {
     const Dfs__User *user = catalog_user (catalog, id);
-    char former[64];
+    char former[USER_NAME_SIZE];
 
     if (!user)
         return NULL;
@@ -108,7 +109,7 @@ static char *owner_name (const catalog_t *catalog, uint32_t id, arena_t *arena)
          i--)
         if (!catalog->users[i]->owner &&
             strcmp (catalog->users[i]->name, user->name) == 0) {
-            snprintf (former, sizeof former, NAMES_FORMER_USER, user->name, id);
+            user_name_former (user->name, id, former);
             return arena_dup (arena, former, strlen (former));
         }
     return arena_dup (arena, user->name, strlen (user->name));

@@ -16,6 +16,7 @@
 #include "common/units.h"
 #include "msgs/auth/account.h"
 #include "msgs/auth/names.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
@@ -127,6 +128,8 @@ static int authorize (const op_t *op, const Dfs__OpAccount *request,
         if (!principal_is_admin (catalog, op->user))
             return refuse (err, DFS_EPERM);
         *user = principal_find (catalog, request->name ? request->name : "");
+        if (*user && (*user)->external)
+            return fail_reason (err, DFS_EINVAL, REASON_EXTERNAL_PASSWORD);
         return account_is_person (*user) ? 0
                : *user ? fail_reason (err, DFS_EINVAL, REASON_ACCOUNT_NOT_PERSON)
                        : fail_reason (err, DFS_ENOENT, REASON_NO_USER);
@@ -136,6 +139,11 @@ static int authorize (const op_t *op, const Dfs__OpAccount *request,
                    : fail_reason (err, DFS_EPERM, REASON_INVITATION_LINK_INVALID);
     case DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN: /* the leader has checked the link */
         return *user && !(*user)->removed ? 0 : refuse (err, DFS_EPERM);
+    case DFS__ACCOUNT_STEP__ACCOUNT_PAM_LOGIN: /* the leader has checked the gateway */
+    case DFS__ACCOUNT_STEP__ACCOUNT_SSO_LOGIN:
+        return account_is_external (*user)
+                   ? 0
+                   : fail_reason (err, DFS_EPERM, REASON_NOT_EXTERNAL);
     case DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD:
         *user = catalog_user (catalog, op->user);
         break;
@@ -186,7 +194,9 @@ int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err)
         op->ns->view.level >= FEATURE_SPENT_LOGINS)
         rc = spend_link (op, &user, request, err);
     if (rc == 0 && (accepts || step == DFS__ACCOUNT_STEP__ACCOUNT_LOGIN ||
-                    step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN))
+                    step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN ||
+                    step == DFS__ACCOUNT_STEP__ACCOUNT_PAM_LOGIN ||
+                    step == DFS__ACCOUNT_STEP__ACCOUNT_SSO_LOGIN))
         rc = add_session (op, &user, request->session, err);
     return rc < 0 ? rc : users_write (op, &user, err);
 }
@@ -332,12 +342,32 @@ static const Dfs__User *find_invited (const catalog_t *catalog,
     return NULL;
 }
 
+/* People type their name in any case. Two users of an earlier release can differ only
+ * in that, and must then type it exactly. */
+static const Dfs__User *find_typed (const catalog_t *catalog, const char *name)
+{
+    const Dfs__User *found = NULL;
+    size_t n = 0;
+
+    for (size_t i = 0; i < catalog->n_users; i++) {
+        const Dfs__User *user = catalog->users[i];
+
+        if (!account_is_person (user) || !user_name_equal (user->name, name))
+            continue;
+        if (strcmp (user->name, name) == 0)
+            return user;
+        found = user;
+        n++;
+    }
+    return n == 1 ? found : NULL;
+}
+
 int namespace_account (namespace_t *self, const Dfs__Account *request, uint32_t asker,
                        uint64_t now, arena_t *arena, Dfs__AccountReply *out,
                        dfs_error_t *err)
 {
     const catalog_t *catalog = &self->catalog;
-    const bool own = !request->name && !request->has_invitation;
+    const bool own = !request->name && !request->has_invitation && !request->external;
     const int rc = state_begin (self, err);
 
     dfs__account_reply__init (out);
@@ -346,9 +376,10 @@ int namespace_account (namespace_t *self, const Dfs__Account *request, uint32_t 
     if (!own && !may_log_others_in (catalog, asker))
         return fail (err, DFS_EPERM,
                      "only a gateway may look up the account of a user");
-    const Dfs__User *user = own ? catalog_user (catalog, asker)
-                            : request->name
-                                ? principal_find (catalog, request->name)
+    const Dfs__User *user = own             ? catalog_user (catalog, asker)
+                            : request->name ? find_typed (catalog, request->name)
+                            : request->external
+                                ? principal_find_external (catalog, request->external)
                                 : find_invited (catalog, &request->invitation, now);
     if (!user)
         return 0;
@@ -356,6 +387,8 @@ int namespace_account (namespace_t *self, const Dfs__Account *request, uint32_t 
     out->name = copy_text (arena, user->name);
     if (user->web && user->web->password)
         describe_password (user->web->password, arena, out);
+    message_tell (out, external, account_is_external (user));
+    message_tell (out, uid, out->external ? user->uid : 0);
     if (own && user->web)
         describe_sessions (user, now, arena, out);
     return own && request->shared ? describe_shared (self, asker, arena, out, err) : 0;

@@ -46,6 +46,10 @@ static int import_user (op_t *op, const Dfs__User *given, dfs_error_t *err)
     Dfs__User user = *old;
     Dfs__WebAccount web =
         old->web ? *old->web : (Dfs__WebAccount)DFS__WEB_ACCOUNT__INIT;
+    if (given->web && old->external)
+        return fail_reason (err, DFS_EINVAL, REASON_EXTERNAL_PASSWORD);
+    if (given->web && old->has_origin)
+        return fail_reason (err, DFS_EINVAL, REASON_ACCOUNT_NOT_PERSON);
     if (given->web) {
         if (web.has_invitation ||
             (web.password && !account_digests_match (&web.password->verifier,
@@ -65,7 +69,7 @@ static int import_group (op_t *op, const Dfs__OpCredentials *request, Dfs__User 
     const catalog_t *catalog = &op->ns->catalog;
     const Dfs__User *old = key_names_holder (op, group->name);
 
-    if (old && (!old->group || old->origin != group->origin))
+    if (old && (!old->group || !old->has_origin || old->origin != group->origin))
         return fail_reason (err, DFS_EEXIST, REASON_REMOTE_NAME_TAKEN);
     if (!old && catalog->n_users >= USERS_MAX)
         return fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);

@@ -207,6 +207,26 @@ int key_names_separate (op_t *op, uint32_t id, dfs_error_t *err)
     return rc < 0 || !renamed ? rc : catalog_reload (op, err);
 }
 
+int key_names_follow_owner (op_t *op, uint32_t owner, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    size_t renamed = 0;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < catalog->n_users; i++) {
+        Dfs__User key = *catalog->users[i];
+
+        if (key.owner != owner || key.removed || !strchr (key.name, '/'))
+            continue;
+        key.name = full_name (op, &key);
+        rc = catalog_write (op, T_USER, key.id, &key.base, err);
+        renamed++;
+    }
+    if (rc == 0 && renamed)
+        rc = catalog_reload (op, err);
+    return rc < 0 ? rc : key_names_separate (op, owner, err);
+}
+
 int key_names_find (const op_t *op, const char *name, const Dfs__User **out,
                     dfs_error_t *err)
 {

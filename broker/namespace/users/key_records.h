@@ -21,6 +21,8 @@ int key_names_check (const op_t *op, const char *name, const Dfs__User *owner,
 /* Renames keys to OWNER/NAME if the principal ID, which was just stored, shares its
  * name. */
 int key_names_separate (op_t *op, uint32_t id, dfs_error_t *err);
+/* Updates the names of the form OWNER/NAME after the principal OWNER was renamed. */
+int key_names_follow_owner (op_t *op, uint32_t owner, dfs_error_t *err);
 /* Finds the key that the user of OP means by NAME, and may change. */
 int key_names_find (const op_t *op, const char *name, const Dfs__User **out,
                     dfs_error_t *err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Applies the operations on users, groups and invitations, and lists the users. Each
+/* Applies the operations on users and invitations, and lists the users. Each
  * operation writes a modified copy of a catalog entry and then reloads that entry. */
 #include "broker/namespace/users/users.h"
 
@@ -8,7 +8,6 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/users/download_links.h"
@@ -16,7 +15,6 @@
 #include "broker/namespace/users/program_keys.h"
 #include "common/units.h"
 #include "msgs/auth/credentials.h"
-#include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
 #include "msgs/features.h"
 
@@ -102,7 +100,7 @@ int users_write (op_t *op, const Dfs__User *user, dfs_error_t *err)
     return rc < 0 || !named ? rc : key_names_separate (op, user->id, err);
 }
 
-/* --- administration of users and groups --- */
+/* --- administration of users --- */
 
 static bool can_authenticate (const Dfs__User *user)
 {
@@ -159,7 +157,7 @@ static int add_user (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     const catalog_t *catalog = &op->ns->catalog;
     Dfs__User user = DFS__USER__INIT;
     Dfs__UserKey *key = NULL;
-    int rc = keys_check_user (request->name, err);
+    int rc = users_check_name (op, request->name, err);
 
     if (rc == 0 && key_names_holder (op, request->name))
         rc = fail_reason (err, DFS_EEXIST, REASON_USER_NAME_TAKEN);
@@ -227,6 +225,10 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         return users_set_remote (op, request, err);
     if (request->step == DFS__USER_STEP__USER_MAP)
         return users_map (op, request, err);
+    if (request->step == DFS__USER_STEP__USER_RENAME)
+        return users_rename (op, request, err);
+    if (request->step == DFS__USER_STEP__USER_EXTERNAL)
+        return users_set_external (op, request, err);
     const Dfs__User *old = principal_find (catalog, request->name);
     if (!old || old->group)
         return fail_reason (err, DFS_ENOENT, REASON_NO_USER);
@@ -275,64 +277,6 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
                       request->step != DFS__USER_STEP__USER_FORGET)
                ? rc
                : catalog_reload (op, err);
-}
-
-/* Adds the user MEMBER to GROUP, or removes that user. The array must have space for
- * one more member. */
-static void set_member (Dfs__User *group, uint32_t member, bool remove)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < group->n_members; i++)
-        if (group->members[i] != member)
-            group->members[n++] = group->members[i];
-    if (!remove)
-        group->members[n++] = member;
-    group->n_members = n;
-}
-
-int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
-{
-    const catalog_t *catalog = &op->ns->catalog;
-    const Dfs__User *old = key_names_holder (op, request->name);
-    Dfs__User group = DFS__USER__INIT;
-    int rc = old && old->group ? 0 : keys_check_user (request->name, err);
-
-    if (old && !old->group)
-        return fail_reason (err, DFS_EEXIST, REASON_NOT_A_GROUP, request->name);
-    if (rc < 0 || (!old && request->remove))
-        return rc < 0 ? rc : fail_reason (err, DFS_ENOENT, REASON_NO_GROUP);
-    if (!old && catalog->n_users >= USERS_MAX)
-        return fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);
-    if (!old && request->n_members == 0)
-        return fail_reason (err, DFS_EINVAL, REASON_GROUP_EMPTY);
-    if (old)
-        group = *old;
-    else {
-        group.id = catalog->users[catalog->n_users - 1]->id + 1;
-        group.name = request->name;
-        set_field (&group, group, true);
-    }
-    group.members =
-        arena_alloc (op->scratch, (group.n_members + request->n_members + 1) *
-                                      sizeof *group.members);
-    if (!group.members)
-        return fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_MEMBERS);
-    for (size_t i = 0; i < group.n_members; i++)
-        group.members[i] = old->members[i];
-    for (size_t i = 0; i < request->n_members; i++) {
-        const Dfs__User *user = principal_find (catalog, request->members[i]);
-        if (!user || user->group || user->owner || user->gateway)
-            return fail_reason (err, DFS_ENOENT, REASON_NO_USER_NAMED,
-                                request->members[i]);
-        set_member (&group, user->id, request->remove);
-    }
-    if (group.n_members == 0 || (request->remove && request->n_members == 0)) {
-        group.n_members = 0;
-        set_field (&group, removed, true);
-    }
-    rc = request->remove ? acl_note_revoked (op, err) : 0;
-    return rc < 0 ? rc : users_write (op, &group, err);
 }
 
 /* --- joining with an invitation --- */
@@ -449,6 +393,8 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
         user.n_logouts = 0;
         user.web = admin || user.id == asker ? accounts_summary (&user, arena) : NULL;
         user.has_secret = false;
+        if (!admin && user.id != asker)
+            user.external = NULL;
         if (!admin && user.limit && !limit_concerns (catalog, &user, asker))
             user.limit = NULL;
         if (!admin && request->keys && !user.owner && !user.gateway)

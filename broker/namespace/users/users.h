@@ -37,6 +37,11 @@ int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
 int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err);
 /* Applies the step USER_MAP. */
 int users_map (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
+/* Checks the NAME of a new local user or group by the rules of the format level. */
+int users_check_name (const op_t *op, const char *name, dfs_error_t *err);
+/* Apply the steps USER_RENAME and USER_EXTERNAL. */
+int users_rename (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
+int users_set_external (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
 /* Makes ID the valid cluster-hmac, and ends all web sessions. */
 int users_set_hmac (op_t *op, uint64_t id, dfs_error_t *err);
 

@@ -8,6 +8,8 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/users/key_records.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/user_name.h"
+#include "msgs/features.h"
 
 static bool is_key (const Dfs__UserKey *key, const ProtobufCBinaryData *bytes)
 {
@@ -38,7 +40,7 @@ static int make_key (op_t *op, const char *name, const ProtobufCBinaryData *byte
     dfs__user_key__init (key);
     key->key = *bytes;
     key->kind = DFS__KEY_KIND__KEY_MACHINE;
-    key->label = strchr (name, '@') + 1;
+    key->label = strrchr (name, '@') + 1;
     set_field (key, made_ns, op->time);
     *out = key;
     return 0;
@@ -73,9 +75,12 @@ int users_set_remote (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err
     const catalog_t *catalog = &op->ns->catalog;
     const Dfs__User *old = key_names_holder (op, request->name);
     Dfs__User user = DFS__USER__INIT;
-    int rc = keys_check_guest (request->name, err);
+    int rc = namespace_level (op->ns) >= FEATURE_REAL_NAMES
+                 ? user_name_check (request->name, USER_NAME_REMOTE, err)
+                 : keys_check_guest (request->name, err);
 
-    if (rc == 0 && old && (old->group || old->origin != request->origin))
+    if (rc == 0 && old &&
+        (old->group || !old->has_origin || old->origin != request->origin))
         rc = fail_reason (err, DFS_EEXIST, REASON_REMOTE_NAME_TAKEN);
     if (rc == 0 && !old && catalog->n_users >= USERS_MAX)
         rc = fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);

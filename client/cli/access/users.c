@@ -10,6 +10,7 @@
 #include "client/cli/access/share_modes.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/access/user_names.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"
@@ -95,17 +96,18 @@ static int show (const dfs_user_t *user, void *arg)
         for (size_t i = 0; i < user->n_keys; i++)
             json_array_append_new (keys, key_json (&user->keys[i]));
         out_array_add (&lister->json,
-                       json_pack ("{s:o, s:b, s:b, s:s, s:o}", "name",
+                       json_pack ("{s:o, s:b, s:b, s:s, s:o, s:s*}", "name",
                                   out_text (user->name), "admin", user->admin,
                                   "gateway", user->gateway, "state", state_of (user),
-                                  "keys", keys));
+                                  "keys", keys, "external", user->external));
     } else if (!user->removed && !user->group) {
         char *machines = format_machines (user),
              *shown = tool_shown (machines && *machines ? machines : "-");
         table_row (lister->table, user->name,
-                   user->admin     ? "administrator"
-                   : user->gateway ? "gateway"
-                                   : "user",
+                   user->admin      ? "administrator"
+                   : user->gateway  ? "gateway"
+                   : user->external ? "external"
+                                    : "user",
                    state_of (user), shown, NULL);
         free (machines);
         free (shown);
@@ -166,9 +168,11 @@ static int add (dfs_t *dfs, const users_options_t *args, bool invite, const char
                                         .key = args->key,
                                         .for_ns = args->for_ns};
     char *token = NULL;
-    int rc = args->web ? users_invite_to_web (dfs, args, !invite, name, err)
-             : invite  ? dfs_user_invite (dfs, name, &options, &token, err)
-                       : dfs_user_add (dfs, name, &options, &token, err);
+    int rc = args->external
+                 ? users_make_external (dfs, name, args->external, false, err)
+             : args->web ? users_invite_to_web (dfs, args, !invite, name, err)
+             : invite    ? dfs_user_invite (dfs, name, &options, &token, err)
+                         : dfs_user_add (dfs, name, &options, &token, err);
 
     if (rc == 0 && args->read)
         rc = dfs_share (dfs, args->read, name, DFS_RIGHT_READ, err);
@@ -176,15 +180,17 @@ static int add (dfs_t *dfs, const users_options_t *args, bool invite, const char
         rc = dfs_share (dfs, args->write, name, DFS_RIGHT_WRITE, err);
     if (token)
         users_show_invitation (name, token, args->for_ns);
+    char *quoted = tool_quoted (name);
     /* Scripts run the join command, so it must be alone on standard output. */
     if (rc == 0 && !invite && !args->admin && !args->gateway && !args->read &&
         !args->write && !tool_common.quiet)
         fprintf (token || args->web || tool_common.json ? stderr : stdout,
                  "no directory is shared with %s yet; to grant access, run: "
                  "dfs-client share PATH %s\n",
-                 name, name);
+                 name, quoted);
     if (rc == 0 && args->here)
-        tool_say ("created a key on this machine; to use it, pass --user %s\n", name);
+        tool_say ("created a key on this machine; to use it, pass --user %s\n", quoted);
+    free (quoted);
     free (token);
     return rc;
 }
@@ -205,18 +211,12 @@ static int check_directory (dfs_t *dfs, const char *path)
     return rc < 0 ? tool_fail (path, &err) : 0;
 }
 
-static int refuse_remote_user (dfs_error_t *err)
-{
-    return fail (err, DFS_EINVAL,
-                 "another cluster manages this user and its keys; to block the "
-                 "user here, use 'admin user disable'");
-}
-
 static int forget (dfs_t *dfs, const users_options_t *args, const char *user,
                    const char *machine, dfs_error_t *err)
 {
-    if (strchr (user, '@')) /* dfs-link would register the keys again */
-        return refuse_remote_user (err);
+    /* dfs-link would register the keys of a remote user again. */
+    if (user_names_check_local (dfs, user, err) < 0)
+        return err->code;
     return args->dry_run     ? losses_of_user (dfs, user, machine, err)
            : args->keep_keys ? dfs_user_retire (dfs, user, machine, err)
                              : dfs_user_forget (dfs, user, machine, err);
@@ -309,8 +309,9 @@ static int change (dfs_t *dfs, const users_options_t *args, enum action action,
 {
     if (action == DISABLE || action == ENABLE)
         return dfs_user_disable (dfs, name, action == DISABLE, err);
-    if (strchr (name, '@'))
-        return refuse_remote_user (err);
+    if (user_names_check_local (dfs, name, err) < 0 ||
+        (action == ADD && user_names_check_new (dfs, name, err) < 0))
+        return err->code;
     if (action == REMOVE)
         return args->dry_run ? losses_of_user (dfs, name, NULL, err)
                              : dfs_user_remove (dfs, name, err);
@@ -331,6 +332,9 @@ static int change_all (tool_call_t *call, enum action action)
             "--for cannot be used with --key or --here, which create no invitation");
     if (args->web && (args->key || args->here || args->gateway))
         tool_usage ("--web cannot be used with --key, --here or --gateway");
+    if (args->external && (args->admin || args->gateway || args->web || args->key ||
+                           args->here || args->for_ns || call->n != 1))
+        tool_usage ("--external accepts one NAME, and only --read and --write");
     if ((args->key || args->here) && call->n != 1)
         tool_usage ("--key and --here accept only one NAME");
     users_resolve_paths (args);
@@ -378,110 +382,4 @@ int admin_user_disable (tool_call_t *call)
 int admin_user_enable (tool_call_t *call)
 {
     return change_all (call, ENABLE);
-}
-
-/* --- groups --- */
-
-/* A copy of a user or group record. */
-typedef struct account {
-    uint32_t id;
-    char name[64];
-    uint32_t *members;
-    size_t n_members;
-    bool group;
-} account_t;
-
-typedef struct accounts {
-    account_t *all;
-    size_t n;
-} accounts_t;
-
-static int add_account (const dfs_user_t *user, void *arg)
-{
-    accounts_t *accounts = arg;
-
-    if (user->removed)
-        return 0;
-    accounts->all =
-        memory_realloc (accounts->all, (accounts->n + 1) * sizeof *accounts->all);
-    account_t *to = &accounts->all[accounts->n++];
-    *to =
-        (account_t){.id = user->id, .group = user->group, .n_members = user->n_members};
-    snprintf (to->name, sizeof to->name, "%s", user->name);
-    to->members = memory_calloc (user->n_members + 1, sizeof *to->members);
-    for (size_t i = 0; i < user->n_members; i++)
-        to->members[i] = user->members[i];
-    return 0;
-}
-
-static const char *name_of (const accounts_t *accounts, uint32_t id)
-{
-    for (size_t i = 0; i < accounts->n; i++)
-        if (accounts->all[i].id == id)
-            return accounts->all[i].name;
-    return NULL;
-}
-
-int admin_group_list (tool_call_t *call)
-{
-    dfs_t *dfs = tool_cluster (call);
-    dfs_error_t err = {0};
-    accounts_t accounts = {0};
-    json_t *array = json_array ();
-    int rc = dfs_users (dfs, add_account, &accounts, &err);
-
-    for (size_t i = 0; i < accounts.n; i++) {
-        const account_t *group = &accounts.all[i];
-        json_t *members = json_array ();
-        for (size_t k = 0; k < group->n_members; k++) {
-            const char *name = name_of (&accounts, group->members[k]);
-            if (name)
-                json_array_append_new (members, out_text (name));
-        }
-        if (group->group && !tool_common.json) {
-            printf ("%s:", group->name);
-            for (size_t k = 0; k < json_array_size (members); k++)
-                printf (" %s", json_string_value (json_array_get (members, k)));
-            printf ("\n");
-        } else if (group->group)
-            json_array_append_new (array, json_pack ("{s:o, s:O}", "name",
-                                                     out_text (group->name), "members",
-                                                     members));
-        json_decref (members);
-    }
-    if (rc == 0 && tool_common.json)
-        out_json (array);
-    else
-        json_decref (array);
-    for (size_t i = 0; i < accounts.n; i++)
-        free (accounts.all[i].members);
-    free (accounts.all);
-    return rc < 0 ? tool_fail (NULL, &err) : 0;
-}
-
-static int edit_group (tool_call_t *call, bool removes)
-{
-    const users_options_t *args = TOOL_ARGS (call, users_options_t);
-    char *group = call->operands[0], **users = call->operands + 1;
-    const size_t n = (size_t)call->n - 1;
-    dfs_t *dfs = tool_cluster (call);
-    dfs_error_t err = {0};
-    int rc = args->dry_run ? losses_of_group (dfs, group, users, n, &err)
-                           : dfs_group_edit (dfs, group, (const char *const *)users, n,
-                                             removes, &err);
-    int status = rc < 0 ? tool_fail (group, &err) : 0;
-
-    if (args->dry_run)
-        losses_end ();
-    return status;
-}
-
-int admin_group_add (tool_call_t *call)
-{
-    return edit_group (call, false);
-}
-
-int admin_group_remove (tool_call_t *call)
-{
-    return edit_group (call, true);
 }

@@ -11,9 +11,9 @@
 
 /* The parsed options. NULL or 0 means that the option was not given. */
 typedef struct users_options {
-    const char *write, *read, *key;
+    const char *write, *read, *key, *external;
     uint64_t for_ns;
-    bool admin, gateway, here, web, key_files, keep_keys, dry_run;
+    bool admin, gateway, here, web, key_files, keep_keys, dry_run, local;
 } users_options_t;
 
 /* Converts the values of --read and --write to paths. Call it after the last option. */
@@ -23,5 +23,9 @@ void users_show_invitation (const char *name, const char *token, uint64_t for_ns
 /* Prints the link with which NAME sets a password. With ADD, it first creates NAME. */
 int users_invite_to_web (dfs_t *dfs, const users_options_t *args, bool add,
                          const char *name, dfs_error_t *err);
+/* Gives NAME the external ID, which must be unused. NAME must be an existing local user
+ * with ADOPT, and must be new otherwise. */
+int users_make_external (dfs_t *dfs, const char *name, const char *id, bool adopt,
+                         dfs_error_t *err);
 
 #endif

@@ -13,7 +13,7 @@
 typedef struct identity {
     const char *name, *role;
     uint32_t user; /* for a program key: its owner */
-    char owner[64];
+    char owner[64], current_name[64];
     json_t *groups;
 } identity_t;
 
@@ -24,6 +24,10 @@ static int find_self (const dfs_user_t *user, void *arg)
     if (!dfs_user_is_self (user))
         return 0;
     self->user = user->owner ? user->owner : user->id;
+    if (!user->owner) { /* the configuration may have the name before a rename */
+        snprintf (self->current_name, sizeof self->current_name, "%s", user->name);
+        self->name = self->current_name;
+    }
     if (user->owner || user->gateway)
         self->role = user->owner ? "key" : "gateway";
     else if (user->admin)
@@ -55,8 +59,13 @@ static void print (const identity_t *self, const cluster_t *cluster)
     }
     printf ("%s\n  role     %s%s%s\n  groups  ", self->name, self->role,
             *self->owner ? " of " : "", self->owner);
-    for (size_t i = 0; i < json_array_size (self->groups); i++)
-        printf (" %s", json_string_value (json_array_get (self->groups, i)));
+    for (size_t i = 0; i < json_array_size (self->groups); i++) {
+        char *quoted =
+            tool_quoted (json_string_value (json_array_get (self->groups, i)));
+
+        printf (" %s", quoted);
+        free (quoted);
+    }
     printf ("%s\n  cluster  %s (%s)\n", json_array_size (self->groups) ? "" : " -",
             cluster->name, cluster->path);
 }

@@ -17,6 +17,10 @@ static const tool_option_t add_options[] = {
      "print a link with which the user sets a password in a browser, instead of a "
      "token",
      TOOL_FLAG (users_options_t, web)},
+    {0, "external", "ID",
+     "create a user who logs in through single sign-on with the subject ID, instead of "
+     "printing a token",
+     TOOL_TEXT (users_options_t, external)},
     {0, "gateway", NULL,
      "create the user of a gateway, which acts for its clients and has no permissions "
      "of its own",
@@ -45,6 +49,14 @@ static const tool_option_t invite_options[] = {
      "reset the password: print a link with which the user sets a new one in a "
      "browser",
      TOOL_FLAG (users_options_t, web)},
+    {0},
+};
+
+static const tool_option_t set_options[] = {
+    {0, "external", "ID", "make a local user external, with this permanent ID",
+     TOOL_TEXT (users_options_t, external)},
+    {0, "local", NULL, "make an external user or group local",
+     TOOL_FLAG (users_options_t, local)},
     {0},
 };
 
@@ -145,6 +157,28 @@ const tool_verb_t admin_access_commands[] = {
      .run = admin_user_enable,
      .description = "Restore the access of each disabled user NAME.",
      .examples = "dfs-client admin user enable anna\n"},
+    {.name = "user rename",
+     .args = "NAME NEW-NAME",
+     .help = "rename a user or a group",
+     .run = admin_user_rename,
+     .description = "Rename the user or group NAME. Its files, permissions, keys and "
+                    "sessions stay, and its machines need no change.",
+     .details = "Rename a user from a directory there instead, because the next "
+                "synchronization restores the name. Another cluster treats a renamed "
+                "user as a new remote user, who has no permissions yet.",
+     .examples = "dfs-client admin user rename anna anna.berg\n"},
+    {.name = "user set",
+     .args = "NAME",
+     .help = "make a user external or local",
+     .options = set_options,
+     .run = admin_user_set,
+     .description =
+         "Change how the user NAME logs in. An external user logs in through "
+         "the organization's directory or single sign-on, and loses the "
+         "password and the web sessions in dfs. Files, permissions and keys "
+         "stay.",
+     .details = "An administrator cannot be external.",
+     .examples = "dfs-client admin user set --external 248289761001 anna\n"},
     {.name = "user transfer",
      .args = "FROM TO",
      .help = "give a user's files, keys and permissions to another user",

@@ -13,6 +13,7 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/auth/names.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/features.h"
 
 #include <stdio.h>
@@ -170,7 +171,7 @@ static int is_wanted_user (const dfs_user_t *user, void *arg)
     const user_search_t *search = arg;
     char former[64];
 
-    snprintf (former, sizeof former, NAMES_FORMER_USER, user->name, user->id);
+    user_name_former (user->name, user->id, former);
     return (strcmp (user->name, search->name) == 0 ||
             (user->removed && strcmp (former, search->name) == 0)) &&
            !user->group && !user->owner && !user->gateway &&

@@ -37,20 +37,37 @@ bool adoption_check (adoption_t *self, int rc, const char *path, const char *wha
     return rc >= 0;
 }
 
+/* Returns the '@' before the cluster if NAME is remote among PRINCIPALS, or NULL. */
+static const char *find_cluster (json_t *principals, const char *name)
+{
+    const char *at = strrchr (name, '@'), *id;
+    const json_t *entry;
+
+    if (!at || !strchr (at, '.')) /* only an email address can be a local name */
+        return at;
+    json_object_foreach (principals, id, entry)
+    {
+        if (strcmp (credentials_text (entry, "name"), name) == 0 &&
+            !json_object_get (entry, "origin"))
+            return NULL;
+    }
+    return at;
+}
+
 int adoption_share (adoption_t *self, const char *path, const char *who, int right,
                     dfs_error_t *err)
 {
     dfs_rights_t here = {0};
 
     /* An inherited permission must not return from a failover as a separate one. */
-    if (!strchr (who, '@') &&
+    if (!find_cluster (self->ours, who) &&
         dfs_rights (self->dfs, path, who, &here, NULL, NULL, err) < 0)
         return err->code;
     if ((int)here.right >= right)
         return 0;
     const int rc = dfs_share (self->dfs, path, who, (enum dfs_right)right, err);
 
-    if (strchr (who, '@') && !json_object_get (self->adopted, who))
+    if (find_cluster (self->ours, who) && !json_object_get (self->adopted, who))
         json_object_set_new (self->adopted, who, json_array ());
     json_array_append_new (json_object_get (self->adopted, who), out_text (path));
     self->shares += rc == 0;
@@ -83,7 +100,7 @@ int adoption_withdraw (adoption_t *self, dfs_error_t *err)
 
 char *adoption_name (const adoption_t *self, const char *who)
 {
-    const char *at = strchr (who, '@');
+    const char *at = find_cluster (self->theirs, who);
 
     if (at && strcmp (at + 1, self->own_name) == 0)
         return memory_strndup (who, (size_t)(at - who));
@@ -102,8 +119,9 @@ static const json_t *find_counterpart (const adoption_t *self, const json_t *ent
     json_object_foreach (self->ours, id, local)
     {
         if (strcmp (credentials_text (local, "name"), name) == 0 &&
-            credentials_number (local, strchr (name, '@') ? "origin" : "number") ==
-                home_id)
+            credentials_number (local, find_cluster (self->ours, name)
+                                           ? "origin"
+                                           : "number") == home_id)
             found = local;
     }
     free (name);
@@ -198,6 +216,23 @@ static bool is_in_tree (const adoption_t *self, const json_t *grant)
     return inside;
 }
 
+static int copy_own_name (const dfs_user_t *user, void *arg)
+{
+    if (dfs_user_is_self (user))
+        *(char **)arg = memory_strdup (user->name);
+    return 0;
+}
+
+/* The name in the configuration may belong to another user after a rename. An empty
+ * result, after a failure, names no user. */
+static char *own_name (dfs_t *dfs)
+{
+    char *name = NULL;
+
+    dfs_users (dfs, copy_own_name, &name, &(dfs_error_t){0});
+    return name ? name : memory_strdup ("");
+}
+
 /* Sets *NAME to the local owner of KEY. A remote user is never an
  * administrator, so the keys of an administrator go to the one who takes over. Any
  * other owner gets an account, with which nobody can authenticate yet. */
@@ -210,7 +245,7 @@ static int provide_owner (adoption_t *self, const json_t *key, char **name,
     const bool admin = json_object_get (user, "admin");
     user_keys_t account = {.origin = (uint32_t)credentials_number (user, "number")};
 
-    *name = admin ? memory_strdup (client_user (self->dfs))
+    *name = admin ? own_name (self->dfs)
                   : adoption_name (self, credentials_text (user, "name"));
     if (!user || json_object_get (user, "disabled") ||
         json_object_get (local, "disabled"))
@@ -282,7 +317,7 @@ static int adopt_grant (adoption_t *self, const json_t *grant, json_t *key,
         adoption_warn (self, path,
                        "key %s is limited to its owner's former permission here",
                        credentials_text (key, "name"));
-    if (rc == 0 && here.modes_apply && strchr (owner, '@'))
+    if (rc == 0 && here.modes_apply && find_cluster (self->ours, owner))
         adoption_warn (self, path, "modes are enforced, so key %s needs a UID for %s",
                        credentials_text (key, "name"), owner);
     if (rc == 0 && actions)

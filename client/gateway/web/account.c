@@ -18,6 +18,7 @@ static int copy_account (const dfs_user_t *user, void *arg)
         snprintf (account->name, sizeof account->name, "%s", user->name);
         account->admin = user->admin;
         account->password = user->password;
+        account->external = user->external;
     }
     return 0;
 }
@@ -39,8 +40,12 @@ void account_ask_to_confirm (const gateway_t *gateway, request_t *request)
         api_reply_error (request, &err);
         return;
     }
+    const cluster_gateway_t *settings = &gateway->node->gateway;
     reply_field (request, "X-Dfs-Confirm-With", "%s",
-                 account.password ? "password" : "link");
+                 account.external && settings->sso_secret_sha256 ? "sso"
+                 : account.password || (account.external && settings->pam_service)
+                     ? "password"
+                     : "link");
     fail (&err, DFS_EPERM,
           "this action needs a recent login: log in again, and send the "
           "header X-Dfs-Confirmation of that reply");
@@ -63,10 +68,11 @@ int account_describe (api_call_t *call)
     int rc = account_find (call->gateway, &account, &call->err);
 
     if (rc == 0)
-        json_object_update_new (call->reply, json_pack ("{s:o, s:b, s:b}", "name",
-                                                        out_text (account.name),
-                                                        "admin", account.admin,
-                                                        "password", account.password));
+        json_object_update_new (call->reply,
+                                json_pack ("{s:o, s:b, s:b, s:b}", "name",
+                                           out_text (account.name), "admin",
+                                           account.admin, "password", account.password,
+                                           "external", account.external));
     json_object_update_new (call->reply,
                             json_pack ("{s:s*, s:s*}", "web_url",
                                        call->gateway->cluster->web_url, "s3_url",

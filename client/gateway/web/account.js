@@ -11,6 +11,8 @@ import {moment} from "./words.js";
 
 /** @param {() => Promise<void>} changed */
 function passwordForm(changed) {
+    if (me.external)
+        return make("p", {class: "note"}, "You log in with your organization's account. Change its password there.");
     if (!me.password)
         return make("p", {class: "note"}, `You have no password. ${me.admin ? "To set one, create an invitation link for yourself on the Users page." : "Ask an administrator for an invitation link."}`);
     if (!isSecureContext)

@@ -76,6 +76,12 @@ const POLL_WAIT_MS = 5000;
 /** The tabs of a browser share the session, so they also share its confirmation. */
 const confirmation = () => localStorage.getItem(CONFIRMATION) ?? "";
 
+/** Single sign-on returns with the confirmation in the address, and the page restores its view. */
+if (location.hash.startsWith("#confirmation=")) {
+    localStorage.setItem(CONFIRMATION, location.hash.replace(/^.*?=|[^\w.-]/g, ""));
+    history.replaceState(null, "", location.pathname + (sessionStorage.getItem("view") ?? ""));
+}
+
 /** @param {string} method @param {string} path @param {string} [body] */
 async function exchange(method, path, body) {
     try {
@@ -108,8 +114,11 @@ function exchangeInTurn(method, path, body) {
     return reply;
 }
 
-/** Resolves to null if the user cancels. @param {string} means "password" or "link" */
+/** Resolves to null if the user cancels. @param {string} means "password", "sso" or "link" */
 function askToConfirm(means) {
+    if (means === "sso")
+        return ask("Log in again", "This action changes who has access, so it needs a recent login. It opens in another tab. Then come back here.", "Log in again")
+            .then((agreed) => agreed && window.open("sso") && ask("Log in again", "Continue when you have logged in.", "Continue"));
     if (means !== "password" || !isSecureContext)
         return ask("Log in again", "This action changes who has access, so it needs a recent login. Run “dfs-client login”, open its link in another tab, and then continue here.", "Continue");
     return askAndRun("Confirm your password", "This action changes who has access. You will not be asked again for 15 minutes.", "Confirm", {fields: {"Password": ""}, password: true},

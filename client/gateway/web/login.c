@@ -289,6 +289,14 @@ bool login_knows_browser (const gateway_t *gateway, const head_t *head,
                         &(uint64_t){0});
 }
 
+bool login_is_confidential (request_t *request)
+{
+    const head_t *head = request_head (request);
+
+    return scheme_of_client (head) != SCHEME_HTTP &&
+           (head->tls || request_peer (request)->loopback);
+}
+
 dfs_session_options_t login_session_options (const gateway_t *gateway,
                                              request_t *request)
 {

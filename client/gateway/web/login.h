@@ -23,6 +23,8 @@ bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_US
 /* Returns true if the request may read /metrics. Sets AS if it uses a session. */
 bool login_check_metrics (const gateway_t *gateway, const head_t *head,
                           char as[TOKEN_USER]);
+/* Returns true if no credential of REQUEST has crossed a network without TLS. */
+bool login_is_confidential (request_t *request);
 /* Describes a session of SESSION_SECONDS for the client of REQUEST. */
 dfs_session_options_t login_session_options (const gateway_t *gateway,
                                              request_t *request);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // The forms for logging in, and for choosing a password with an invitation link.
 
-import {call, hasCode} from "./api.js";
+import {call} from "./api.js";
 import {form, make} from "./dom.js";
 
 /** Keyboards can produce the same accented letter in two ways. @param {HTMLInputElement} input */
@@ -37,14 +37,21 @@ export function loginPanel(done) {
     const name = make("input", {autocomplete: "username", autocapitalize: "none", spellcheck: "false", required: true});
     const password = passwordInput("current-password"), remember = make("input", {type: "checkbox"});
     const submit = async () => {
-        await call("POST", "login/password", JSON.stringify({name: name.value.trim(), password: passwordOf(password), remember: remember.checked})).catch((error) => {
-            throw hasCode(error, "DFS_EPERM") ? new Error(`${error.message} Uppercase and lowercase letters must match, also in the user name.`) : error;
-        });
+        await call("POST", "login/password", JSON.stringify({name: name.value.trim().normalize("NFC"), password: passwordOf(password), remember: remember.checked}));
         done();
     };
-    return panel("Log in", form("Log in", submit, make("label", {}, "User name", name), make("label", {}, "Password", password), rememberField(remember)),
-        make("p", {class: "note"}, "If you have no password or have forgotten it, ask an administrator for an invitation link. A link from ",
-            make("code", {}, "dfs-client login"), " also logs you in."));
+    const login = form("Log in", submit, make("label", {}, "User name", name), make("label", {}, "Password", password), rememberField(remember));
+    const note = make("p", {class: "note"}, "If you have no password or have forgotten it, ask an administrator for an invitation link. A link from ",
+        make("code", {}, "dfs-client login"), " also logs you in.");
+    /* The form reports an unreachable gateway when it is submitted. */
+    call("GET", "login-methods").then(({directory, sso, web_url: url}) => {
+        if (directory)
+            note.replaceChildren("Use the name and password of your organization's account, or those of a dfs account.");
+        if (sso)
+            login.before(make("p", {}, make("a", {class: "button", href: new URL("sso", url ? `${url}/` : location.href).href,
+                onclick: () => sessionStorage.setItem("view", location.hash)}, "Log in with single sign-on")));
+    }, () => null);
+    return panel("Log in", login, note);
 }
 
 /** @param {string} secret @param {() => unknown} done runs after the login */

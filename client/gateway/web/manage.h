@@ -11,7 +11,7 @@
 typedef struct account {
     uint32_t id;
     char name[DFS_ACCOUNT_TEXT];
-    bool admin, password;
+    bool admin, password, external;
 } account_t;
 
 /* Describes the user of the request's session. */

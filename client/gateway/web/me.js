@@ -4,7 +4,7 @@
 import {call} from "./api.js";
 
 /** @typedef {{ref: string, right: string}} Shared */
-/** Without a name, the user is not known yet. @type {{name: string, admin: boolean, password: boolean, shared?: Shared[], web_url?: string, s3_url?: string}} */
+/** Without a name, the user is not known yet. @type {{name: string, admin: boolean, password: boolean, external?: boolean, shared?: Shared[], web_url?: string, s3_url?: string}} */
 export const me = {name: "", admin: false, password: false};
 
 /** In ascending order. @type {Record<string, string>} */

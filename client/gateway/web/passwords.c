@@ -8,7 +8,7 @@
 #include <string.h>
 #include <zxcvbn.h>
 
-#include "client/gateway/http/scheme.h"
+#include "client/gateway/pam.h"
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/attempts.h"
 #include "client/gateway/web/login.h"
@@ -17,6 +17,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "msgs/auth/account.h"
+#include "msgs/auth/user_name.h"
 
 #define HASHERS           2
 #define STRENGTH_BITS_MIN 26.6 /* 100 million guesses */
@@ -25,8 +26,9 @@
 typedef struct form {
     json_t *body; /* owns the texts */
     const char *name, *password, *current, *secret;
-    account_t account; /* of the session or the invitation */
-    dfs_t *own, *dfs;  /* of the gateway, and of the session's user */
+    account_t account;       /* of the session or the invitation */
+    dfs_t *own, *dfs;        /* of the gateway, and of the session's user */
+    const char *pam_service; /* also checks the password; or NULL */
     dfs_session_options_t options;
     dfs_login_t login;
     bool changed; /* the new password is in force */
@@ -38,14 +40,6 @@ static sem_t turns;
 static void __attribute__ ((constructor)) init_turns (void)
 {
     sem_init (&turns, 0, HASHERS);
-}
-
-static bool is_confidential (request_t *request)
-{
-    const head_t *head = request_head (request);
-
-    return scheme_of_client (head) != SCHEME_HTTP &&
-           (head->tls || request_peer (request)->loopback);
 }
 
 static int parse_form (request_t *request, form_t *form)
@@ -80,7 +74,7 @@ static bool open_form (const gateway_t *gateway, request_t *request, form_t *for
                      .options = login_session_options (gateway, request)};
     if (!head_field (head, "x-dfs"))
         fail (&form->err, DFS_EPERM, "the header X-Dfs is missing");
-    else if (!is_confidential (request))
+    else if (!login_is_confidential (request))
         fail (
             &form->err, DFS_EPERM,
             "passwords are accepted only over HTTPS: ask an administrator to set up a "
@@ -111,6 +105,26 @@ static void close_form (const gateway_t *gateway, request_t *request, form_t *fo
     json_decref (form->body);
 }
 
+/* Tries the directory after dfs has refused the password. A wrong password keeps that
+ * error, so that it does not reveal the kind of the user. */
+static int check_external (form_t *form)
+{
+    dfs_external_account_t account;
+    dfs_error_t err = {0};
+    int rc = dfs_account_find_external (form->own, form->name, NULL, &account, &err);
+
+    if (rc == 0)
+        rc = pam_check (form->pam_service, &account, form->password,
+                        form->options.address, &err);
+    if (rc == 0)
+        rc = dfs_account_login_external (form->own, &account, false, &form->options,
+                                         &form->login, &err);
+    if (rc == DFS_ENOENT || rc == DFS_EPERM)
+        return DFS_EPERM;
+    form->err = err;
+    return rc;
+}
+
 /* Runs CHECK within the limits, and returns true if it succeeds. */
 static bool run_attempt (request_t *request, form_t *form, const attempt_t *attempt,
                          int (*check) (form_t *form))
@@ -126,8 +140,11 @@ static bool run_attempt (request_t *request, form_t *form, const attempt_t *atte
     }
     while (sem_wait (&turns) < 0)
         continue;
-    const int rc = form->err.code = check (form);
+    int rc = check (form);
     sem_post (&turns);
+    if (rc == DFS_EPERM && form->pam_service)
+        rc = check_external (form);
+    form->err.code = rc;
     attempts_end (attempt,
                   rc == 0           ? ATTEMPT_RIGHT
                   : rc == DFS_EPERM ? ATTEMPT_WRONG
@@ -148,9 +165,12 @@ static int check_login (form_t *form)
 static void start_session (const gateway_t *gateway, request_t *request, form_t *form,
                            const char *name)
 {
+    char folded[USER_NAME_SIZE];
+
+    user_name_fold (name, folded);
     form->err.code = login_set_session (gateway, request, form->login.token,
                                         form->options.seconds, &form->err);
-    login_remember_browser (gateway, request, name);
+    login_remember_browser (gateway, request, folded);
 }
 
 void passwords_login (const gateway_t *gateway, request_t *request)
@@ -161,9 +181,12 @@ void passwords_login (const gateway_t *gateway, request_t *request)
     if (open_form (gateway, request, &form)) {
         const http_peer_t *client =
             request_client (request, gateway->node->gateway.trusted_proxies);
-        const attempt_t attempt = {form.name, client->network,
-                                   login_knows_browser (gateway, head, form.name)};
+        char name[USER_NAME_SIZE]; /* another case must not give further attempts */
 
+        user_name_fold (form.name, name);
+        const attempt_t attempt = {name, client->network,
+                                   login_knows_browser (gateway, head, name)};
+        form.pam_service = gateway->node->gateway.pam_service;
         if (run_attempt (request, &form, &attempt, check_login))
             start_session (gateway, request, &form, form.name);
     }
@@ -233,8 +256,10 @@ static int check_confirmation (form_t *form)
 void passwords_confirm (const gateway_t *gateway, request_t *request)
 {
     form_t form;
+    const bool opened = open_form (gateway, request, &form);
 
-    if (open_form (gateway, request, &form) &&
+    form.pam_service = gateway->node->gateway.pam_service;
+    if (opened &&
         run_attempt (request, &form, &(attempt_t){form.name, gateway->as, true},
                      check_confirmation))
         login_confirm (gateway, request, gateway->as);

@@ -16,6 +16,7 @@
 #include "client/gateway/web/manage.h"
 #include "client/gateway/web/passwords.h"
 #include "client/gateway/web/resumable.h"
+#include "client/gateway/web/sso.h"
 
 enum auth {
     OPEN,    /* needs no authentication */
@@ -48,6 +49,8 @@ static const route_t routes[] = {
     {"POST", "/api/1/login/password", "login", OPEN, .handler = passwords_login},
     {"POST", "/api/1/login/invited", "invited", OPEN, .handler = passwords_invited},
     {"POST", "/api/1/login/accept", "login", OPEN, .handler = passwords_accept},
+    {"GET", "/api/1/login-methods", "login-methods", OPEN, .handler = sso_describe},
+    {"GET", "/sso", "login", OPEN, .handler = sso_login},
     {"POST", "/api/1/password", "password", PASSIVE, .handler = passwords_change},
     {"POST", "/api/1/confirm", "confirm", LOGIN, .handler = passwords_confirm},
     {"GET", "/api/1/me", "me", LOGIN, .action = account_describe},

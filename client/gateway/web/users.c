@@ -6,6 +6,7 @@
 #include "client/gateway/web/manage.h"
 #include "client/lib/dfs_account.h"
 #include "client/tool/output.h"
+#include "client/lib/access/user_names.h"
 #include "msgs/config/cluster.h"
 
 static int add_user (const dfs_user_t *user, void *arg)
@@ -65,9 +66,10 @@ int users_change (api_call_t *call)
 
     if (strcmp (action, "disable") == 0 || strcmp (action, "enable") == 0)
         rc = dfs_user_disable (call->dfs, name, *action == 'd', err);
-    else if (strchr (name, '@'))
-        rc = fail (err, DFS_EINVAL,
-                   "a name with '@' belongs to a user of another cluster");
+    else if (user_names_check_local (call->dfs, name, err) < 0 ||
+             (strncmp (action, "add", 3) == 0 &&
+              user_names_check_new (call->dfs, name, err) < 0))
+        rc = err->code;
     else if (strcmp (action, "add") == 0)
         rc = dfs_user_add (call->dfs, name, &options, &token, err);
     else if (strcmp (action, "invite") == 0)

@@ -14,6 +14,7 @@
 #include "common/rng.h"
 #include "msgs/auth/account.h"
 #include "msgs/auth/token.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/reason.h"
 #include "msgs/transport/envelope.h"
 
@@ -155,7 +156,7 @@ int dfs_account_add (dfs_t *dfs, const char *name, bool admin, dfs_error_t *err)
 {
     Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
     Dfs__Op op = DFS__OP__INIT;
-    int rc = keys_validate_user (name, err);
+    int rc = user_name_check (name, USER_NAME_LOCAL, err);
 
     /* No session has the ID 0. The attempt shows whether the user could be invited. */
     if (rc == 0)
@@ -290,6 +291,40 @@ int dfs_account_login_link (dfs_t *dfs, const char *token,
     message_set (&body, secret, BYTES (token));
     return start_session (dfs, DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN, body, options,
                           login, err);
+}
+
+int dfs_account_find_external (dfs_t *dfs, const char *name, const char *id,
+                               dfs_external_account_t *account, dfs_error_t *err)
+{
+    Dfs__Account query = DFS__ACCOUNT__INIT;
+    Dfs__Envelope *reply;
+
+    query.name = TEXT (name);
+    query.external = name ? NULL : TEXT (id);
+    int rc = look_up (dfs, &query, &reply, err);
+    if (rc < 0)
+        return rc;
+    const Dfs__AccountReply *found = reply->account_reply;
+    if (found->external && found->name) {
+        *account = (dfs_external_account_t){.user = found->user, .uid = found->uid};
+        snprintf (account->name, sizeof account->name, "%s", found->name);
+    } else
+        rc = fail (err, DFS_ENOENT, "no active external user has this name or ID");
+    dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_account_login_external (dfs_t *dfs, const dfs_external_account_t *account,
+                                bool sso, const dfs_session_options_t *options,
+                                dfs_login_t *login, dfs_error_t *err)
+{
+    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
+
+    message_set (&body, user, account->user);
+    return start_session (dfs,
+                          sso ? DFS__ACCOUNT_STEP__ACCOUNT_SSO_LOGIN
+                              : DFS__ACCOUNT_STEP__ACCOUNT_PAM_LOGIN,
+                          body, options, login, err);
 }
 
 int dfs_account_sessions (dfs_t *dfs,

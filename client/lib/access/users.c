@@ -18,6 +18,7 @@
 #include "msgs/auth/key_grant.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
+#include "msgs/auth/user_name.h"
 
 /* --- listing users --- */
 
@@ -92,6 +93,9 @@ static int report_user (const Dfs__User *from, const char *dir, bool self,
         .password = from->web && from->web->password,
         .invited = from->web && from->web->invited_until_ns > clock_wall (),
         .gateway = from->gateway,
+        .remote = from->has_origin,
+        .external = from->external,
+        .disabled_outside = from->external && from->expired,
         .keys = keys,
         .n_keys = n};
     const listed_user_t listed = {user, self};
@@ -232,9 +236,7 @@ void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
     }
 }
 
-/* Sets *UNSURE, if UNSURE is not NULL, when the change failed but may still have been
- * applied. */
-static int edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *err)
+int users_edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     call_t call;
@@ -336,7 +338,7 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
     if (!options)
         options = &none;
     if (rc == 0)
-        rc = keys_validate_user (name, err);
+        rc = user_name_check (name, USER_NAME_EXTERNAL, err);
     if (rc == 0 && !dfs->cluster->secure)
         rc = fail (err, DFS_EINVAL,
                    "the cluster has 'security = none', so it does not authenticate "
@@ -357,7 +359,7 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
     body.has_gateway = body.gateway = options->gateway;
     body.has_for_ns = *token != NULL;
     body.for_ns = options->for_ns ? options->for_ns : INVITATION_LIFETIME;
-    rc = edit (dfs, &body, &unsure, err);
+    rc = users_edit (dfs, &body, &unsure, err);
     explicit_bzero (&pair, sizeof pair);
     if (rc < 0) {
         free (*token);
@@ -386,7 +388,7 @@ static int change (dfs_t *dfs, const char *name, Dfs__UserStep step, dfs_error_t
 
     body.name = (char *)(uintptr_t)name;
     body.step = step;
-    return edit (dfs, &body, NULL, err);
+    return users_edit (dfs, &body, NULL, err);
 }
 
 int dfs_user_disable (dfs_t *dfs, const char *name, bool disable, dfs_error_t *err)
@@ -410,7 +412,7 @@ static int forget (dfs_t *dfs, const char *name, const char *machine, bool keep_
     body.step = DFS__USER_STEP__USER_FORGET;
     body.has_keep_keys = body.keep_keys = keep_keys;
     body.label = *machine ? (char *)(uintptr_t)machine : NULL;
-    return edit (dfs, &body, NULL, err);
+    return users_edit (dfs, &body, NULL, err);
 }
 
 int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
@@ -433,7 +435,7 @@ int users_commit_hmac (dfs_t *dfs, uint64_t id, dfs_error_t *err)
     body.step = DFS__USER_STEP__USER_FORGET;
     body.has_hmac_id = true;
     body.hmac_id = id;
-    return edit (dfs, &body, NULL, err);
+    return users_edit (dfs, &body, NULL, err);
 }
 
 int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,

@@ -24,5 +24,8 @@ void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
 /* Makes the invitation *TOKEN with which USER connects by PAIR. The caller frees it. */
 int users_make_token (const cluster_t *cluster, const char *user, const keypair_t *pair,
                       char **token, dfs_error_t *err);
+/* Sets *UNSURE, if UNSURE is not NULL, when the change failed but may still have been
+ * applied. */
+int users_edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *err);
 
 #endif

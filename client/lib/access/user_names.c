@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Compares a name with the list of users. Any thread may call these functions. */
+#include "client/lib/access/user_names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "client/lib/dfs_people.h"
+#include "common/error.h"
+#include "msgs/auth/user_name.h"
+
+typedef struct search {
+    const char *name;
+    bool found, remote;
+    char twin[USER_NAME_SIZE];
+} search_t;
+
+static int compare (const dfs_user_t *user, void *arg)
+{
+    search_t *self = arg;
+
+    if (user->removed || user->owner || !user_name_equal (user->name, self->name))
+        return 0;
+    if (strcmp (user->name, self->name) == 0) {
+        self->found = true;
+        self->remote = user->remote;
+    } else
+        snprintf (self->twin, sizeof self->twin, "%s", user->name);
+    return 0;
+}
+
+int user_names_check_local (dfs_t *dfs, const char *name, dfs_error_t *err)
+{
+    const char *at = strrchr (name, '@');
+    /* A local name has an '@' only if it is an email address. */
+    search_t search = {.name = name, .remote = at && !strchr (at, '.')};
+    const int rc = at && !search.remote ? dfs_users (dfs, compare, &search, err) : 0;
+
+    if (rc < 0 || !search.remote)
+        return rc;
+    return fail (err, DFS_EINVAL,
+                 "another cluster manages this user and its keys; to block the user "
+                 "here, disable it");
+}
+
+int user_names_check_new (dfs_t *dfs, const char *name, dfs_error_t *err)
+{
+    search_t search = {.name = name};
+    const int rc = dfs_users (dfs, compare, &search, err);
+
+    if (rc < 0 || search.found || !*search.twin)
+        return rc;
+    return fail (err, DFS_EEXIST,
+                 "'%s' already exists, and names must differ in more than letter case",
+                 search.twin);
+}
