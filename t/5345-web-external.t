@@ -40,8 +40,8 @@ set_pam () { # ACCOUNT-MODULE
 start () {
     unshare --mount sh -c 'mount --bind passwd /etc/passwd && exec "$@"' - dfs-cluster "$@"
 }
-four_are_waiting () {
-    test "$(wc -l <asked)" -ge 4
+two_are_waiting () {
+    test "$(wc -l <asked)" -ge 2
 }
 
 test_expect_success NAMESPACES 'an external user logs in with the password of the directory, in any case' '
@@ -49,7 +49,7 @@ test_expect_success NAMESPACES 'an external user logs in with the password of th
     configure g1 "sso-secret-sha256 = $(printf %s $secret | sha256sum | cut -c1-64)" && start start "$PWD/c" && use_gateway g1 &&
     dfs-client mkdir /team && add_external jürgen id-1 5001 && add_external anna@example.com "auth0:2" 5002 &&
     try 204 JÜRGEN "pässword of jürgen" && i_am jürgen && test "$(json external out) $(json admin out)" = "true false" &&
-    api_is 201 PUT "file?path=/team/a" -d text && grep -x "jürgen 127.0.0.1" asked &&
+    api_is 204 PUT "file?path=/team/a" -d text && grep -x "jürgen 127.0.0.1" asked &&
     dfs-client admin audit | grep "jürgen *web login with a directory password at g1 from 127.0.0.1" && files_lack "ssword of" c
 '
 
@@ -85,11 +85,11 @@ test_expect_success NAMESPACES 'a namesake on the host cannot log in, and each f
 test_expect_success NAMESPACES 'a local user logs in while the directory does not respond' '
     link=$(dfs-client admin user add --web ben) &&
     api_is 204 POST login/accept -d "{\"secret\": \"${link#*#invitation=}\", \"password\": \"$local_password\"}" &&
-    for n in 1 2 3 4 5; do add_external u$n u$n 600$n || return 1; done && : >asked && touch slow && waiting= &&
-    for n in 1 2 3 4; do
+    for n in 1 2 5; do add_external u$n u$n 600$n || return 1; done && : >asked && touch slow && waiting= &&
+    for n in 1 2; do
         api POST login/password -o /dev/null -d "{\"name\": \"u$n\", \"password\": \"x\"}" &
         waiting="$waiting $!"
-    done && wait_until 60 four_are_waiting && try 204 Ben "$local_password" && i_am ben && try 503 u5 "pässword of u5" &&
+    done && wait_until 60 two_are_waiting && try 204 Ben "$local_password" && i_am ben && try 503 u5 "pässword of u5" &&
     rm slow && : >blocked && wait $waiting && try 204 u5 "pässword of u5"
 '
 

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A check can block for as long as the directory does not respond. Only CHECKS_MAX
- * requests wait for it, so that local users can still log in. */
+ * requests wait for it, which is fewer than attempts.h allows for one address, so that
+ * local users can still log in. */
 #include "client/gateway/pam.h"
 
 #include <errno.h>
 #include <pwd.h>
 #include <security/pam_appl.h>
 #include <semaphore.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -16,9 +18,10 @@
 #include "common/log.h"
 #include "common/memory.h"
 
-enum { CHECKS_MAX = 4, WAIT_SECONDS = 2, PASSWD_BYTES = 16384 };
+enum { CHECKS_MAX = 2, WAIT_SECONDS = 2, PASSWD_BYTES = 16384 };
 
 static sem_t turns;
+static atomic_bool stalled; /* no check has ended since a request waited in vain */
 
 static void __attribute__ ((constructor)) init_turns (void)
 {
@@ -130,12 +133,15 @@ int pam_check (const char *service, const dfs_external_account_t *account,
     if (!*password || !account->uid)
         return DFS_EPERM;
     clock_gettime (CLOCK_MONOTONIC, &deadline);
-    deadline.tv_sec += WAIT_SECONDS;
+    deadline.tv_sec += stalled ? 0 : WAIT_SECONDS;
     while (sem_clockwait (&turns, CLOCK_MONOTONIC, &deadline) < 0)
-        if (errno != EINTR)
+        if (errno != EINTR) {
+            stalled = true;
             return fail_unchecked (account->name, "earlier checks have not ended", err);
+        }
     char *file = memory_printf ("%s%s", *service == '/' ? "" : "/etc/pam.d/", service);
     rc = check (file, account, password, address, err);
+    stalled = false;
     sem_post (&turns);
     free (file);
     return rc;
