@@ -26,6 +26,7 @@
 #define BROKERS_DEFAULT (BROKERS_MAX + 1)
 #define WORKERS_MAX     1000
 #define WORKERS_DEFAULT (WORKERS_MAX + 1)
+#define DAILY_SNAPSHOTS 30 /* with --hosts */
 
 typedef struct plan {
     const char *from, *name, *host, *workers_on, *brokers_on, *chunk_size, *security,
@@ -209,9 +210,11 @@ static char *compose (const plan_t *plan, const char *dir)
     }
     fprintf (file,
              "\npolicy\n    replicas = %u\n    chunk-size = %s\n    history = %s\n"
-             "    inline-max = %s\n\n",
+             "    inline-max = %s\n",
              plan->replicas, plan->chunk_size, plan->history, plan->inline_max);
-    fprintf (file, "heartbeat\n    interval = 500ms\n    timeout = 2500ms\n\n");
+    if (plan->hosts)
+        fprintf (file, "    daily-snapshots = %d\n", DAILY_SNAPSHOTS);
+    fprintf (file, "\nheartbeat\n    interval = 500ms\n    timeout = 2500ms\n\n");
     layout_print (&layout, file);
     fclose (file);
     return text;
@@ -353,6 +356,12 @@ static void say_made (const cluster_t *cluster, const char *dir)
     tool_say ("created cluster '%s' with %zu broker%s and %zu worker%s: %s\n",
               cluster->name, cluster->n_brokers, cluster->n_brokers == 1 ? "" : "s",
               cluster->n_workers, cluster->n_workers == 1 ? "" : "s", cluster->path);
+    if (cluster->daily_snapshots)
+        tool_say ("the cluster will keep %u daily snapshots, so deleted data frees its "
+                  "space only after %u days\n"
+                  "    to change this after the start: dfs-client admin policy set "
+                  "default --keep daily=N (or --keep none)\n",
+                  cluster->daily_snapshots, cluster->daily_snapshots);
     if (cluster->service_dir)
         tool_say ("hosts with systemd will run their nodes from %s\n",
                   cluster->service_dir);

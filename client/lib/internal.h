@@ -101,10 +101,37 @@ const char *client_user (const dfs_t *dfs);
 /* Limits the uploads and downloads of DFS to an average of RATE bytes per second. Call
  * this function before the first request. A RATE of 0 means no limit. */
 void client_limit_bandwidth (dfs_t *dfs, uint64_t rate);
+/* Reads the numbers of hourly to yearly snapshots of POLICY. Any user may call it. */
+int client_policy_schedule (dfs_t *dfs, uint32_t policy, uint32_t counts[5],
+                            dfs_error_t *err);
 /* Works like dfs_policy_assign for the INODE that was found at PATH, even if the path
  * now leads elsewhere. Format level 1 can only use the path. */
 int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t policy,
                           dfs_error_t *err);
+
+/* --- searching --- */
+
+typedef struct search_result {
+    dfs_entry_t entry;          /* its path is relative */
+    dfs_removed_t removed;      /* only of a deleted entry */
+    const Dfs__ListEntry *wire; /* has the remaining facts */
+} search_result_t;
+
+typedef struct search_step {
+    const char *path;
+    const char *text;  /* as in common/name_search.h; "" matches all names */
+    const char *after; /* the NEXT of the previous step, or "" */
+    bool deleted;      /* finds the restorable entries instead of the current ones */
+    int (*each) (void *arg, const search_result_t *result);
+    bool (*has_ended) (void *arg); /* called after each page, which may be empty */
+    void *arg;
+    bool shallow; /* set by search_run: the broker has omitted the subdirectories */
+} search_step_t;
+
+/* Runs a part of a search below a directory. An older broker does not filter, so EACH
+ * must match the names again. *NEXT stays unchanged at the end of the search. Otherwise
+ * the caller frees it. */
+int search_run (dfs_t *dfs, search_step_t *step, char **next, dfs_error_t *err);
 
 /* --- copies with owners and extended attributes --- */
 

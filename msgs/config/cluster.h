@@ -92,6 +92,7 @@ typedef struct cluster {
     uint64_t chunk_size;
     bool compress;
     uint64_t history_ns;
+    uint32_t daily_snapshots;
     uint64_t inline_max;
     uint64_t inline_budget;
     uint64_t carry_budget;

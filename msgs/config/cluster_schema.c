@@ -100,6 +100,9 @@ static const schema_key_t policy_keys[] = {
              "less metadata, and smaller chunks make small updates cheaper."},
     {"history", SCHEMA_DURATION, FIELD (history_ns), "24h",
      .help = "How long overwritten and deleted versions are retained."},
+    {"daily-snapshots", SCHEMA_COUNT, FIELD (daily_snapshots), "0", .max = 9999,
+     .help = "The number of daily snapshots to keep. Deleted data frees its space only "
+             "when no snapshot has it. 'dfs-cluster init --hosts' writes 30."},
     {"compress", SCHEMA_BOOL, FIELD (compress), "on", .choices = "off|on",
      .help = "Whether clients compress chunks with zstd. A chunk that shrinks by less "
              "than an eighth is stored uncompressed."},

@@ -23,6 +23,7 @@ static const settings_rule_t rules[] = {
     {"cluster/@(web-url|s3-url|public-address) *", "b", "g", false},
     {"policy/@(replicas|min-replicas|chunk-size|history|compress|inline-budget) *", "",
      "", true},
+    {"policy/daily-snapshots *", "", "", true},
     {"policy/@(inline-max|carry-budget|carry-delay) *", "", "b", false},
     {"@(policy|heartbeat)/*", "", "bw", false},
     {"repair/*", "", "b", false},

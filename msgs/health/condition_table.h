@@ -123,8 +123,8 @@ X (NO_SPACE_FOR_REPAIR, WARNING, NONE, 0,
    "If one host or another failure domain failed, repair could not replace its "
    "replicas "
    "below the fill limit of the other workers.",
-   "Delete data, or add disks or workers. The space of the largest failure domain does "
-   "not count, so spread new space over several of them.")
+   "Delete data and the snapshots that keep it, or add disks or workers. The largest "
+   "failure domain does not count, so spread new space over several of them.")
 
 /* --- maintenance --- */
 
@@ -155,7 +155,8 @@ X (HISTORY_LOCK_SHORTENING, WARNING, NONE, 0,
 /* --- disks, buckets and keys --- */
 
 X (DISK_FULL, WARNING, BLOCKS, 0, "A disk of a worker is full.",
-   "Delete data, add workers, or raise the capacity of worker NAME.")
+   "Delete data and the snapshots that keep it, add workers, or raise the capacity of "
+   "worker NAME.")
 X (DISK_READ_ONLY, WARNING, BLOCKS, 0, "A disk of a worker refuses writes.",
    "Check the kernel log, and repair or replace the file system. Then run 'dfs-cluster "
    "restart DIR NAME'.")

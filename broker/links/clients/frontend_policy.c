@@ -31,6 +31,7 @@ static Dfs__Policy **summarize (links_t *self, Dfs__Policy *const *all, size_t n
         copies[i] = links_new_message (self, policy);
         copies[i]->id = all[i]->id;
         copies[i]->history_ns = (base ? base : all[i])->history_ns;
+        copies[i]->keep = all[i]->keep;
         copies[i]->replicas = all[i]->replicas;
         message_tell (copies[i], variant_of, all[i]->variant_of);
         message_tell (copies[i], removing, all[i]->removing);

@@ -112,6 +112,10 @@ static Dfs__Policy *default_policy (const cluster_t *cluster, uint32_t level,
     p->min_replicas = cluster->min_replicas;
     p->chunk_size = cluster->chunk_size;
     p->history_ns = cluster->history_ns;
+    if (cluster->daily_snapshots && level >= FEATURE_HISTORY_QUEUES) {
+        p->keep = message_new (arena, policy_keep);
+        message_set (p->keep, daily, cluster->daily_snapshots);
+    }
     if (level >= FEATURE_STORAGE_SETTINGS) {
         p->storage = message_new (arena, policy_storage);
         message_set (p->storage, compress, cluster->compress);

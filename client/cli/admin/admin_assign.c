@@ -5,6 +5,7 @@
  * replaced by a symlink meanwhile cannot lead out of the tree. */
 #include <stdlib.h>
 
+#include "client/cli/history/retention.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_encryption.h"
@@ -18,6 +19,7 @@ typedef struct tree {
     struct {
         char *path;
         uint64_t inode;
+        uint32_t policy;
         bool directory;
     } * entries;
     size_t n, cap;
@@ -25,7 +27,8 @@ typedef struct tree {
 } tree_t;
 
 /* Takes ownership of PATH. */
-static void add_entry (tree_t *tree, char *path, uint64_t inode, bool directory)
+static void add_entry (tree_t *tree, char *path, uint64_t inode, uint32_t policy,
+                       bool directory)
 {
     if (tree->n == tree->cap) {
         tree->cap = tree->cap ? 2 * tree->cap : 256;
@@ -33,6 +36,7 @@ static void add_entry (tree_t *tree, char *path, uint64_t inode, bool directory)
             memory_realloc (tree->entries, tree->cap * sizeof *tree->entries);
     }
     tree->entries[tree->n].inode = inode;
+    tree->entries[tree->n].policy = policy;
     tree->entries[tree->n].directory = directory;
     tree->entries[tree->n++].path = path;
 }
@@ -42,7 +46,7 @@ static int add_path (const char *rel, const dfs_stat_t *st, void *arg)
     tree_t *tree = arg;
 
     if (st->type == DFS_FILE || st->type == DFS_DIRECTORY)
-        add_entry (tree, path_join (tree->top, rel), st->inode,
+        add_entry (tree, path_join (tree->top, rel), st->inode, st->policy,
                    st->type == DFS_DIRECTORY);
     return 0;
 }
@@ -50,7 +54,8 @@ static int add_path (const char *rel, const dfs_stat_t *st, void *arg)
 static int add_version (const bucket_version_t *version, void *arg)
 {
     if (!version->info.latest || version->info.marker)
-        add_entry (arg, memory_strdup (version->path), version->attr->inode, false);
+        add_entry (arg, memory_strdup (version->path), version->attr->inode,
+                   version->attr->policy, false);
     return 0;
 }
 
@@ -148,6 +153,7 @@ int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
         return tool_fail (path, &err);
     warn_of_bucket (dfs, path, policy);
     warn_of_retention (dfs, path, st.policy, policy);
+    retention_warn_of_schedule (dfs, path, st.policy, policy);
     if (recursive && st.type == DFS_DIRECTORY &&
         dfs_list (dfs, path, &options, add_path, &tree, &err) < 0)
         status = tool_fail (path, &err);
@@ -157,7 +163,10 @@ int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
         /* An entry that was deleted since the listing needs no policy. */
         int rc = client_policy_assign (dfs, tree.entries[i].path, tree.entries[i].inode,
                                        policy, &err);
-        if (rc < 0 && rc != DFS_ENOENT && rc != DFS_ESTALE)
+        if (rc == 0)
+            retention_warn_of_schedule (dfs, tree.entries[i].path,
+                                        tree.entries[i].policy, policy);
+        else if (rc != DFS_ENOENT && rc != DFS_ESTALE)
             tool_worst (&status, tool_fail (tree.entries[i].path, &err));
         free (tree.entries[i].path);
     }

@@ -41,7 +41,7 @@ const tool_verb_t admin_policy_commands[] = {
          "Create the policy NAME. It applies to no files until you assign "
          "it with 'dfs-client admin policy assign'.\n\n"
          "Unless you give them, --chunk-size, --compress, --code, --code-after, "
-         "--bucket-after and --history are copied from the default policy.",
+         "--bucket-after, --history and --keep are copied from the default policy.",
      .details = "'admin policy set' explains the settings.",
      .examples = "dfs-client admin policy create gold --replicas 3 --history 30d\n"},
     {.name = "policy set",
@@ -109,7 +109,8 @@ const tool_verb_t admin_policy_commands[] = {
                     "of their directory. Existing files in a directory keep their "
                     "policy unless you use --recursive. That option also reaches the "
                     "noncurrent versions and delete markers of buckets, which "
-                    "--dry-run does not count.",
+                    "--dry-run does not count. The command warns if the paths get "
+                    "fewer scheduled snapshots.",
      .details =
          "The replicas and the code of the new policy also apply to the old versions "
          "of a file that have the same content. --dry-run counts the paths that would "

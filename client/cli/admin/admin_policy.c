@@ -187,6 +187,7 @@ int admin_policy_create (tool_call_t *call)
     const policy_args_t *args = TOOL_ARGS (call, policy_args_t);
     dfs_t *dfs = tool_cluster (call);
     dfs_policy_t policy = {0};
+    dfs_policy_past_t past = args->past;
     dfs_error_t err = {0};
 
     if (!args->replicas)
@@ -202,13 +203,13 @@ int admin_policy_create (tool_call_t *call)
     policy.min_replicas = args->replicas < 2 ? args->replicas : 2;
     apply_args (&policy, args);
     retention_init_policy (&policy, &args->past);
-    if (storage_set_policy (dfs, &policy, 0, &args->storage, false, &err) < 0)
+    if (retention_inherit_schedule (dfs, &past, &err) < 0 ||
+        storage_set_policy (dfs, &policy, 0, &args->storage, false, &err) < 0)
         return tool_fail (call->operands[0], &err);
     status_warn_few_workers (dfs, &policy);
-    if (retention_is_given (&args->past) &&
-        !find_policy (dfs, call->operands[0], &policy))
+    if (retention_is_given (&past) && !find_policy (dfs, call->operands[0], &policy))
         return no_policy (call->operands[0]);
-    return retention_set (dfs, &policy, &args->past);
+    return retention_set (dfs, &policy, &past);
 }
 
 const tool_option_t policy_set_options[] = {

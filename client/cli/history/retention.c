@@ -11,10 +11,12 @@
 #include "client/cli/history/history_lock.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
+#include "client/lib/internal.h"
 #include "client/tool/node_versions.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
+#include "common/map.h"
 #include "common/units.h"
 #include "msgs/features.h"
 
@@ -48,6 +50,66 @@ void retention_parse_keep (const char *text, dfs_policy_past_t *retention)
         text += n + (text[n] == ',');
     }
     retention->yearly = yearly;
+}
+
+/* Writes a schedule in the syntax of --keep. */
+static const char *format_keep (const uint32_t counts[PERIODS], char text[128])
+{
+    size_t len = 0;
+
+    strcpy (text, "none");
+    for (int i = 0; i < PERIODS; i++)
+        if (counts[i])
+            len += (size_t)snprintf (text + len, 128 - len, "%s%s=%u", len ? "," : "",
+                                     keep_names[i], counts[i]);
+    return text;
+}
+
+int retention_inherit_schedule (dfs_t *dfs, dfs_policy_past_t *args, dfs_error_t *err)
+{
+    uint32_t counts[PERIODS] = {0};
+    char text[128];
+    const int rc = args->keep ? 0 : client_policy_schedule (dfs, 1, counts, err);
+
+    if (strcmp (format_keep (counts, text), "none") == 0)
+        return rc;
+    retention_parse_keep (text, args);
+    tool_say ("without --keep, a new policy gets the snapshot schedule of the default "
+              "policy: %s\n",
+              text);
+    return 0;
+}
+
+void retention_warn_of_schedule (dfs_t *dfs, const char *path, uint32_t from,
+                                 uint32_t to)
+{
+    static map_t *seen;
+    const uint64_t pair = (uint64_t)from << 32 | to;
+    uint32_t before[PERIODS], after[PERIODS];
+    char old[128], new[128];
+    dfs_error_t err;
+    bool fewer = false;
+
+    if (!seen)
+        seen = map_new (0);
+    if (from == to || map_get (seen, pair))
+        return;
+    map_put (seen, pair, seen);
+    if (client_policy_schedule (dfs, from, before, &err) < 0 ||
+        client_policy_schedule (dfs, to, after, &err) < 0) {
+        tool_error (path, "warning: cannot compare the snapshot schedules: %s",
+                    err.text);
+        return;
+    }
+    for (int i = 0; i < PERIODS; i++)
+        fewer |= after[i] < before[i];
+    if (fewer)
+        tool_error (path,
+                    "warning: this and other paths of policy %u leave its snapshot "
+                    "schedule (%s) for that of policy %u (%s); to continue it, an "
+                    "administrator can run 'dfs-client admin policy set %u --keep %s'",
+                    from, format_keep (before, old), to, format_keep (after, new), to,
+                    old);
 }
 
 void retention_init_policy (dfs_policy_t *policy, const dfs_policy_past_t *args)
@@ -123,12 +185,8 @@ void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *tab
     const dfs_policy_past_t retention = load_retention (dfs, policy);
     const uint32_t counts[] = {retention.hourly, retention.daily, retention.weekly,
                                retention.monthly, (uint32_t)retention.yearly};
-    char keep[128] = "";
-    size_t len = 0;
-    for (int i = 0; i < PERIODS; i++)
-        if (counts[i])
-            len += (size_t)snprintf (keep + len, sizeof keep - len, "%s%s=%u",
-                                     len ? "," : "", keep_names[i], counts[i]);
+    char keep[128];
+    format_keep (counts, keep);
     add_duration (table, retention.history_ns);
     add_duration (table, retention.history_max_ns > retention.history_ns
                              ? retention.history_max_ns
@@ -141,7 +199,7 @@ void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *tab
     if (retention.variant_of)
         table_add (table, "same as policy %" PRIu64, retention.variant_of);
     else
-        table_row (table, len ? keep : "-", NULL);
+        table_row (table, strcmp (keep, "none") != 0 ? keep : "-", NULL);
 }
 
 void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)

@@ -29,6 +29,13 @@ void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *tab
 void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object);
 /* Warns in a preview if the cluster cannot spare the files that have left PATH. */
 void retention_warn_of_moved (dfs_t *dfs, const char *path);
+/* Gives the settings ARGS of a new policy the schedule of the default policy, unless
+ * they have their own. */
+int retention_inherit_schedule (dfs_t *dfs, dfs_policy_past_t *args, dfs_error_t *err);
+/* Warns if the policy TO, which PATH has got, keeps fewer snapshots than FROM. Each
+ * pair of policies is checked once. */
+void retention_warn_of_schedule (dfs_t *dfs, const char *path, uint32_t from,
+                                 uint32_t to);
 /* Sets the retention period of a new POLICY. Exits with a usage error if the history
  * lock is longer than that period. */
 void retention_init_policy (dfs_policy_t *policy, const dfs_policy_past_t *args);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/history/retention.h"
 #include "client/cli/util/omitted.h"
 #include "client/lib/dfs_admin.h"
 #include "client/tool/paths.h"
@@ -38,11 +39,14 @@ static void report (inherit_policy_t *self, const char *path, const dfs_error_t 
 }
 
 /* Returns an error only if further assignments would fail too. */
-static int assign (inherit_policy_t *self, const char *path, uint32_t policy)
+static int assign (inherit_policy_t *self, const char *path, uint32_t from,
+                   uint32_t policy)
 {
     dfs_error_t err = {0};
     const int rc = dfs_policy_assign (self->dfs, path, policy, &err);
 
+    if (rc == 0)
+        retention_warn_of_schedule (self->dfs, path, from, policy);
     if (rc == 0 || rc == DFS_ENOENT) /* a deleted entry needs no policy */
         return 0;
     report (self, path, &err);
@@ -61,7 +65,7 @@ static int assign_listed (const char *rel, const dfs_stat_t *st,
     if (st->policy == tree->policy)
         return 0;
     char *path = path_join (tree->top, rel);
-    const int rc = assign (tree->owner, path, tree->policy);
+    const int rc = assign (tree->owner, path, st->policy, tree->policy);
     free (path);
     tree->stopped = rc < 0;
     return rc;
@@ -74,7 +78,7 @@ static void assign_tree (inherit_policy_t *self, const char *path, const dfs_sta
     tree_t tree = {self, path, policy, false};
     dfs_error_t err = {0};
 
-    if ((st->policy == policy || assign (self, path, policy) == 0) &&
+    if ((st->policy == policy || assign (self, path, st->policy, policy) == 0) &&
         st->type == DFS_DIRECTORY &&
         omitted_list (self->dfs, path, assign_listed, &tree, self->status, &err) < 0 &&
         !tree.stopped)
@@ -164,7 +168,7 @@ void inherit_policy_finish (inherit_policy_t *self)
         tool_error (
             self->example,
             "note: this entry%s kept the old policy, so the directory's replicas, "
-            "retention and history lock may not apply; see --inherit-policy",
+            "retention, snapshots and history lock may not apply; see --inherit-policy",
             self->kept > 1 ? others : "");
         free (others);
     }

@@ -116,6 +116,8 @@ void settings_import_retention (settings_job_t *self)
         const Dfs__Doc__Retention *wanted = self->wanted->policies[i]->retention;
         const Dfs__Doc__Policy *now = SETTINGS_FIND (self->now, policies, name);
         settings_enter (self, "policy ", name);
+        if (wanted && !wanted->keep && now && now->retention)
+            now->retention->keep = NULL; /* the cluster keeps its schedule */
         if (settings_differs (wanted, now ? now->retention : NULL))
             settings_change (self, "set the retention",
                              MESSAGE (OpPolicyPast, op_policy_past,

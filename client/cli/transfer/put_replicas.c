@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/history/retention.h"
 #include "client/cli/util/code_tolerance.h"
 #include "client/cli/util/status_query.h"
 #include "client/tool/tool.h"
@@ -75,6 +76,7 @@ uint32_t put_replicas_policy (put_replicas_t *self, dfs_t *dfs, const char *path
         rc = use_independent (self, dfs, &err);
     if (rc < 0)
         exit (tool_fail (path, &err));
+    retention_warn_of_schedule (dfs, path, base, self->variant);
     if (first && find_policy (dfs, self->variant, NULL, &policy, &err) > 0) {
         status_warn_few_workers (dfs, &policy);
         code_tolerance_warn (dfs, &policy);

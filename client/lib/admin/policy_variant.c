@@ -102,6 +102,30 @@ int dfs_policy_variant (dfs_t *dfs, uint32_t policy, uint32_t replicas,
     return rc < 0 ? rc : 0;
 }
 
+int client_policy_schedule (dfs_t *dfs, uint32_t id, uint32_t counts[5],
+                            dfs_error_t *err)
+{
+    static const Dfs__PolicyKeep none = DFS__POLICY_KEEP__INIT;
+    Dfs__Admin body = DFS__ADMIN__INIT;
+    Dfs__Policy wanted = DFS__POLICY__INIT;
+    Dfs__Envelope *reply = NULL;
+
+    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
+    body.policy = &wanted; /* as in find */
+    const int rc = admin_request (dfs, &body, &reply, err);
+    const Dfs__Policy *policy =
+        rc == 0 ? policy_list_find (reply->admin_reply, id) : NULL;
+    if (policy && policy->variant_of)
+        policy = policy_list_find (reply->admin_reply, policy->variant_of);
+    const Dfs__PolicyKeep *keep = policy && policy->keep ? policy->keep : &none;
+    const uint32_t all[] = {keep->hourly, keep->daily, keep->weekly, keep->monthly,
+                            keep->yearly};
+    memcpy (counts, all, sizeof all);
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
 static dfs_policy_storage_t storage_of (const Dfs__Policy *policy)
 {
     static const Dfs__PolicyStorage defaults = DFS__POLICY_STORAGE__INIT;
