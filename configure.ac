@@ -52,6 +52,9 @@ DFS_LIBRARY([PAM], [pam >= 1.5.2], [libpam0g-dev])
 # zxcvbn-c has no pkg-config file.
 AC_CHECK_LIB([zxcvbn], [ZxcvbnMatch], [AC_SUBST([ZXCVBN_LIBS], [-lzxcvbn])],
   [DFS_MISSING([libzxcvbn], [libzxcvbn-dev])], [-lm])
+# Neither has libunistring.
+AC_CHECK_LIB([unistring], [uc_decomposition], [AC_SUBST([UNISTRING_LIBS], [-lunistring])],
+  [DFS_MISSING([libunistring], [libunistring-dev])])
 
 # The plotting library of the web interface is compiled into dfs-gateway.
 AC_ARG_WITH([dygraphs], [AS_HELP_STRING([--with-dygraphs=DIR], [the absolute directory of dygraph.min.js])],

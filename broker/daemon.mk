@@ -101,7 +101,7 @@ broker_libbroker_a_SOURCES = \
 	broker/state/storage_cache.c broker/state/storage_commit.c \
 	broker/state/storage_jobs.c \
 	broker/state/storage_space.c broker/state/storage_state.c
-broker_libs = broker/libbroker.a broker/libcore.a broker/libnamespace.a $(journal_libs) $(CZMQ_LIBS) $(JANSSON_LIBS)
+broker_libs = broker/libbroker.a broker/libcore.a broker/libnamespace.a $(journal_libs) $(CZMQ_LIBS) $(JANSSON_LIBS) $(UNISTRING_LIBS)
 
 dist_man_MANS += doc/man/dfs-broker.8
 bin_PROGRAMS += broker/dfs-broker
@@ -173,7 +173,7 @@ t_bench_broker_bench_LDADD = $(msgs_libs) $(ZMQ_LIBS)
 check_PROGRAMS += t/bench/fill
 t_bench_fill_SOURCES = t/bench/fill.c
 t_bench_fill_LDADD = $(broker_libs) $(store_libs)
-EXTRA_DIST += t/bench/scale.py t/bench/scale_cluster.py t/bench/page_cache.py
+EXTRA_DIST += t/bench/scale.py t/bench/scale_cluster.py t/bench/page_cache.py t/bench/search.py
 EXTRA_DIST += t/bench/compare.py t/bench/put t/bench/report.py t/bench/report_chart.py t/bench/report_tables.py
 EXTRA_PROGRAMS += t/bench/time
 t_bench_time_SOURCES = t/bench/time.c t/bench/time_lmdb.c t/bench/time_lmdb.h broker/restore.c \

@@ -22,6 +22,7 @@ common_libcommon_a_SOURCES = \
 	common/log_queue.c common/log_queue.h \
 	common/map.c common/map.h \
 	common/memory.c common/memory.h \
+	common/name_search.c common/name_search.h \
 	common/process_id.c common/process_id.h \
 	common/rng.c common/rng.h \
 	common/shell.c common/shell.h \
@@ -78,6 +79,9 @@ t_unit_common_map_LDADD = $(common_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/thread_pool
 t_unit_common_thread_pool_SOURCES = t/unit/common/thread_pool.c
 t_unit_common_thread_pool_LDADD = $(common_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/common/name_search
+t_unit_common_name_search_SOURCES = t/unit/common/name_search.c
+t_unit_common_name_search_LDADD = $(common_libs) $(UNISTRING_LIBS) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/tcp_burst
 t_unit_common_tcp_burst_SOURCES = t/unit/common/tcp_burst.c
 t_unit_common_tcp_burst_LDADD = $(common_libs) $(CMOCKA_LIBS)

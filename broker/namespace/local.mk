@@ -216,7 +216,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/namespace.c broker/namespace/namespace.h \
 	broker/namespace/reclaim_rows.h \
 	broker/namespace/recovery.c
-namespace_libs = broker/libnamespace.a $(msgs_libs)
+namespace_libs = broker/libnamespace.a $(msgs_libs) $(UNISTRING_LIBS)
 
 ns_fixture = t/unit/broker/namespace/ns_fixture.c t/unit/broker/namespace/ns_fixture.h
 # The files that contain the bugs of history/planted.h.

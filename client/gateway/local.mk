@@ -130,7 +130,7 @@ web_assets = \
 	client/gateway/web/index.html client/gateway/web/style.css client/gateway/web/icon.svg \
 	client/gateway/web/access.js client/gateway/web/api.js client/gateway/web/dom.js \
 	client/gateway/web/files.js client/gateway/web/icons.js \
-	client/gateway/web/buckets.js client/gateway/web/main.js client/gateway/web/past.js \
+	client/gateway/web/buckets.js client/gateway/web/main.js client/gateway/web/past.js client/gateway/web/deleted.js \
 	client/gateway/web/safety.js client/gateway/web/servers.js \
 	client/gateway/web/storage.js client/gateway/web/sharing.js \
 	client/gateway/web/snapshots.js client/gateway/web/users.js \
@@ -154,7 +154,7 @@ client_dfs_gateway_LDADD = $(gateway_libs)
 
 gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a msgs/s3/libs3.a client/link/liblink.a client/tool/libdfstool.a \
 	$(libdfs_libs) \
-	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) $(ZXCVBN_LIBS) $(PAM_LIBS) -lm
+	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) $(UNISTRING_LIBS) $(ZXCVBN_LIBS) $(PAM_LIBS) -lm
 UNIT_TESTS += t/unit/client/gateway/gateway_http
 t_unit_client_gateway_gateway_http_SOURCES = t/unit/client/gateway/gateway_http.c
 t_unit_client_gateway_gateway_http_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
@@ -202,4 +202,4 @@ endif
 
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
 	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/web/uploader.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json \
-	t/web/browser.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs t/web/links.mjs
+	t/web/browser.mjs t/web/deleted.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs t/web/links.mjs

@@ -93,6 +93,7 @@ libdfs_sources = \
 	client/lib/namespace/names.c client/lib/namespace/names.h \
 	client/lib/namespace/object.c \
 	client/lib/namespace/quota.c client/lib/namespace/quota.h \
+	client/lib/namespace/search.c \
 	client/lib/namespace/stat.c client/lib/namespace/stat.h \
 	client/lib/namespace/watch.c \
 	client/lib/namespace/xattr.c client/lib/namespace/xattr.h \

@@ -76,9 +76,9 @@ class Cluster:
     def control(self, command: str, *arguments: str) -> None:
         run("dfs-cluster", "-q", command, self.directory, *arguments)
 
-    def create(self, fill: Path, workers: int) -> None:
+    def create(self, fill: Path, workers: int, *options: str) -> None:
         """Leaves the cluster stopped."""
-        run("dfs-cluster", "-q", "init", self.directory, "--base-port", 0, "--workers", workers, "--inline-max", 0)
+        run("dfs-cluster", "-q", "init", self.directory, "--base-port", 0, "--workers", workers, "--inline-max", 0, *options)
         os.environ["DFS_CONFIG"] = str(self.directory / "cluster.cfg")
         self.control("start")
         self.wait_until_healthy()

@@ -73,6 +73,8 @@ export async function colleague({page, width, dialog, button, link, activate, pr
         await press("More");
     await press("Show deleted");
     await press(`Restore ${ODD}`);
+    await see("1 deleted item in");
+    await press("Show deleted");
     await link(ODD).waitFor();
     assert.equal(stored(`${FOLDER}/${ODD}`), ODD);
     await check("restored");

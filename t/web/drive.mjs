@@ -205,6 +205,8 @@ await step("a deleted file is in the list on request, and comes back", async () 
     assert.equal(old.bytes.toString(), "one");
     await page.keyboard.press("Escape");
     await page.getByRole("button", {name: `Restore ${name}`}).click();
+    await page.getByRole("button", {name: `Restore ${name}`}).waitFor({state: "detached"});
+    await page.getByRole("button", {name: "Show deleted"}).click();
     await row(name).waitFor();
     assert.equal(run("dfs-client", "cat", `/Letters & more/${name}`), "two");
     await page.getByRole("link", {name: "All files"}).click();

@@ -25,6 +25,8 @@
 static bool matches (const lister_t *l, const char *name, size_t len)
 {
     char text[NAME_MAX_LEN + 1];
+    if (!name_search_matches (&l->search, name, len))
+        return false;
     if (!l->asked->pattern || !l->asked->pattern[0])
         return true;
     memcpy (text, name, len);
@@ -181,11 +183,18 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
         return 0;
     bool directory = type == DFS__FILE_TYPE__FILE_DIRECTORY;
     bool open = directory && list_may_enter (l, inode);
+    /* The cursor of a search also advances over the names that do not match. */
+    const bool advanced =
+        l->n_listed > 0 || (l->asked->has_search && !l->view->at && l->visited > 0);
     if (level->hidden && !open)
-        return ++l->hidden >= LIST_VISITED && l->n_listed > 0
+        return ++l->hidden >= LIST_VISITED && advanced
                    ? 1
                    : list_check_hidden (l->hidden, l->err);
-    bool wanted = matches (l, name, n);
+    const bool enters = l->asked->recursive && open && l->depth < LIST_DEPTH &&
+                        l->len + 1 <= PATH_MAX_LEN;
+    /* A search also returns the directories that it cannot enter. */
+    bool wanted =
+        matches (l, name, n) || (l->asked->has_search && directory && !enters);
     if (wanted && (l->asked->lost || l->asked->contents)) {
         bool ended = false;
         /* The first level of versions has those of the directory's own key. */
@@ -202,16 +211,15 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
                                                     : add_entry (l, inode, type, lost);
         if (rc != 0)
             return rc;
+        if (l->asked->has_search && enters && l->out->n_entries)
+            set_field (l->out->entries[l->out->n_entries - 1], entered, true);
         l->n_listed++;
     }
     memcpy (l->last, l->path, l->len);
     l->last_len = l->len;
-    l->visited++;
-    if (!l->asked->recursive || !open || l->depth >= LIST_DEPTH ||
-        l->len + 1 > PATH_MAX_LEN)
-        return 0;
+    l->visited += l->asked->has_search ? LIST_SEARCH_COST : 1;
     *below = inode;
-    return 2;
+    return enters ? 2 : 0;
 }
 
 static int fill (lister_t *l)
@@ -377,6 +385,8 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
     snapshot_t snapshot;
     int rc = check_request (asked, err);
 
+    if (rc == 0 && asked->has_search)
+        rc = name_search_init (&l.search, asked->search.data, asked->search.len, err);
     if (rc < 0 ||
         (rc = reader_take (self, goes_on ? asked->index : 0, &snapshot, err)) < 0)
         return rc;
@@ -396,7 +406,7 @@ int namespace_list_small (namespace_t *self, const Dfs__List *asked, uint32_t us
     const tentative_t *tentative = self->view.observer;
 
     if (asked->index || asked->at || asked->recursive || asked->objects ||
-        asked->removed || asked->lost || asked->contents ||
+        asked->removed || asked->lost || asked->contents || asked->has_search ||
         (asked->pattern && *asked->pattern) || !self->seeded || self->view.broken ||
         check_request (asked, err) < 0 || state_begin (self, err) < 0)
         return 0;

@@ -8,6 +8,7 @@
 #include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/state.h"
 #include "broker/namespace/records/history_names.h"
+#include "common/name_search.h"
 #include "msgs/path.h"
 
 enum {
@@ -17,6 +18,9 @@ enum {
     LIST_BYTES = 900 * 1024,
     LIST_VISITED = 50000,
     LIST_HIDDEN = 10 * LIST_VISITED, /* the limit while no name can be the cursor */
+    /* A name in a search counts as this many visited records. Its pages are then short,
+     * because other requests wait for the reader thread. */
+    LIST_SEARCH_COST = 10,
     LIST_EXTENTS = 512,
     LIST_ENTRY = 16 * 1024, /* exceeds the size of any entry */
     CONTENT_BYTES = 13,     /* the largest packed size of one reported content */
@@ -42,6 +46,7 @@ typedef struct lister {
     arena_t *scratch; /* holds one record at a time */
     arena_t *arena;   /* holds the reply */
     const Dfs__List *asked;
+    name_search_t search; /* zeroed without List.search */
     kv_cursor_t *cursor;
     history_names_t then; /* at a point in time: the name found last */
     level_t *levels;

@@ -184,8 +184,8 @@ export function readableNames(entries) {
 }
 
 /**
- * Lists the current or the removed entries of the directory REF.
- * @param {"list" | "removed"} what @param {string} ref @param {string} [parameters] of the query
+ * Lists the entries of the directory REF.
+ * @param {"list"} what @param {string} ref @param {string} [parameters] of the query
  * @returns {Promise<import("./types.js").Listing>}
  */
 export async function names(what, ref, parameters = "") {

@@ -39,24 +39,6 @@ export function update(parent, children) {
 /** @param {string} label @param {number} fraction */
 export const meter = (label, fraction) => make("meter", {value: (fraction || 0).toFixed(3), high: "0.85", optimum: "0", "aria-label": label});
 
-const PORTION = 200; /* what is below the edge of the screen comes when one gets there */
-
-/** Fills the body of a table with what MAKERS make. @param {(() => HTMLElement)[]} makers */
-export function rows(makers) {
-    const body = make("tbody");
-    const watch = new IntersectionObserver((seen) => seen.some((e) => e.isIntersecting) && grow(), {rootMargin: "1000px"});
-    let next = 0;
-    const grow = () => {
-        watch.disconnect();
-        body.append(...makers.slice(next, next + PORTION).map((maker) => maker()));
-        next += PORTION;
-        if (next < makers.length && body.lastElementChild)
-            watch.observe(body.lastElementChild);
-    };
-    grow();
-    return body;
-}
-
 /** The element called ID, which the page has. @param {string} id */
 export function need(id) {
     const element = document.getElementById(id);

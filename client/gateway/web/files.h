@@ -38,6 +38,13 @@ void files_archive (const gateway_t *gateway, request_t *request, const char *pa
  * removed from a directory. */
 void files_history (const gateway_t *gateway, request_t *request, const char *path);
 void files_removed (const gateway_t *gateway, request_t *request, const char *path);
+/* Works like files_search for the deleted entries, where "text" is optional. */
+api_action_f files_deleted;
+/* These take the "at" and the "inode" of such an entry. A restore replaces nothing. */
+void files_download_deleted (const gateway_t *gateway, request_t *request,
+                             const char *path);
+void files_restore_deleted (const gateway_t *gateway, request_t *request,
+                            const char *path);
 /* Describes the entry "path". The key "written" has the event that has produced its
  * content, if the history has that event. */
 api_action_f files_current;

@@ -2,13 +2,14 @@
 // The view of a folder. It offers only the controls that the user's permission allows.
 
 import {copyAll, downloadZip, moveAll, outermost, removeAll, rename, showProblems} from "./actions.js";
-import {isWithin, lastName, names, parent, query, shownPath} from "./api.js";
+import {isWithin, lastName, parent, query, shownPath} from "./api.js";
 import {bucketNote, showBucketVersions} from "./buckets.js";
-import {actionButton, complain, make, rows} from "./dom.js";
+import {deletedView} from "./deleted.js";
+import {actionButton, complain, make} from "./dom.js";
 import {icon} from "./icons.js";
 import {openFolder, openSearch} from "./listing.js";
 import {allows} from "./me.js";
-import {remove, removedRow, showVersions} from "./past.js";
+import {remove, showVersions} from "./past.js";
 import {makeFolder} from "./picker.js";
 import {hasPreview, showPreview} from "./preview.js";
 import {tightestQuotas} from "./quotas.js";
@@ -140,14 +141,6 @@ const encryptionNote = (folder) => make("p", {class: "note encrypted"}, icon("ke
     ? "This folder is end-to-end encrypted. Its files can be read and written only on a machine that has the key, and not in a browser."
     : "The files in this folder are stored encrypted.");
 
-/** @param {string} ref @param {Listing} folder */
-async function deletedItems(ref, folder) {
-    const {entries, more} = await names("removed", ref);
-    return [make("h2", {}, "Deleted items"), ...entries.length ? [make("table", {class: "files"}, rows(entries.map((entry) => () => removedRow(entry, allows(folder.right, "add")))))] : [],
-        make("p", {class: "note"}, more ? `Only the first ${count(entries.length, "item")} are shown.` : entries.length ? "" : "This folder has no deleted items that can be restored."),
-        make("h2", {}, "Current items")];
-}
-
 /** @param {HTMLElement} main @param {string} ref @param {boolean} uploads @param {AbortSignal} signal */
 function acceptDrops(main, ref, uploads, signal) {
     for (const type of /** @type {const} */ (["dragover", "dragleave", "drop"]))
@@ -166,7 +159,7 @@ function acceptDrops(main, ref, uploads, signal) {
 /** @param {HTMLElement} main @param {string} ref @returns {Promise<import("./main.js").View>} */
 export async function showFiles(main, ref) {
     const folder = await openFolder(ref), adds = allows(folder.right, "add"), uploads = adds && !isVault(folder);
-    const note = make("p", {class: "note", role: "status"}), quotas = make("div", {}, ...tightestQuotas(folder.quotas)), removed = make("section", {class: "deleted"});
+    const note = make("p", {class: "note", role: "status"}), quotas = make("div", {}, ...tightestQuotas(folder.quotas)), removed = deletedView(ref, folder.right);
     const left = new AbortController();
     /** @type {ReturnType<typeof openSearch> | null} */
     let results = null;
@@ -187,19 +180,23 @@ export async function showFiles(main, ref) {
 
     const reload = async (stay = true) => {
         const mine = ++turn;
-        const [fresh, gone] = await Promise.all([openFolder(ref), deleted.ariaPressed === "true" ? deletedItems(ref, folder) : []]);
+        const fresh = await openFolder(ref), showsDeleted = deleted.ariaPressed === "true";
         if (mine !== turn || left.signal.aborted)
             return;
         quotas.replaceChildren(...tightestQuotas(fresh.quotas));
-        removed.replaceChildren(...gone);
+        if (showsDeleted) {
+            table.stop();
+            return removed.show(text, stay);
+        }
+        removed.close();
         results = text ? openSearch(ref, text) : null;
         await table.show(results ?? fresh, stay);
         chosen.prune();
     };
     /** @type {HTMLButtonElement} */
-    const deleted = actionButton("Show deleted", () => {
+    const deleted = actionButton("Show deleted", async () => {
         deleted.ariaPressed = String(deleted.ariaPressed !== "true");
-        return reload();
+        reload(false).catch(complain);
     }, "secondary");
     deleted.ariaPressed = "false";
 
@@ -221,7 +218,7 @@ export async function showFiles(main, ref) {
             ...uploads ? chooser("Upload folder", true, ref) : [],
             adds ? actionButton("New folder", async () => await makeFolder(ref) && reload(), "secondary") : null, allows(folder.right, "read") ? deleted : null,
             isVersioned(folder) ? actionButton("All versions", () => showBucketVersions({name: lastName(ref) || "/", ref}, allows(folder.right, "write")), "secondary") : null),
-        chosen.bar, removed, note, table.element);
+        removed.element, chosen.bar, note, table.element);
     await table.show(folder);
 
     /* A burst of changes causes one reload at a time. */
@@ -239,5 +236,6 @@ export async function showFiles(main, ref) {
     return {leave() {
         left.abort();
         table.stop();
+        removed.close();
     }};
 }

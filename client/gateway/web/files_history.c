@@ -371,3 +371,78 @@ void files_restore (const gateway_t *gateway, request_t *request, const char *pa
     free (number);
     api_reply_result (request, rc, &err);
 }
+
+/* --- a deleted entry --- */
+
+static int query_number (request_t *request, const char *name, uint64_t *value,
+                         dfs_error_t *err)
+{
+    char *text = api_query (request, name);
+    const int rc = api_number (text, name, value, err);
+
+    free (text);
+    return rc;
+}
+
+static int check_inode (const version_t *self, uint64_t inode, dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (self->dfs, self->path, false, &st, err);
+
+    if (rc == 0 && st.inode != inode)
+        rc = fail (err, DFS_ENOENT, "cannot determine the path that the item had");
+    dfs_stat_clear (&st);
+    return rc;
+}
+
+/* Finds the deleted entry of the query. PATH has the current names of its folders. The
+ * caller calls version_clear, also after an error. */
+static int deleted_find (const gateway_t *gateway, request_t *request, const char *path,
+                         version_t *self, dfs_error_t *err)
+{
+    dfs_t *now = backend_dfs (gateway->backend, err);
+    uint64_t inode;
+
+    if (!now || query_number (request, "at", &self->at, err) < 0 ||
+        query_number (request, "inode", &inode, err) < 0 ||
+        !(self->dfs = backend_dfs_at (gateway->backend, self->at, err)))
+        return err->code;
+    self->path = path_join (path, "");
+    if (check_inode (self, inode, err) == 0)
+        return 0;
+    free (self->path);
+    self->path = parent_path_at (now, path, self->at, MOVES_MAX);
+    return check_inode (self, inode, err);
+}
+
+void files_download_deleted (const gateway_t *gateway, request_t *request,
+                             const char *path)
+{
+    dfs_error_t err = {0};
+    version_t version = {0};
+    dfs_file_t *file = NULL;
+
+    if (deleted_find (gateway, request, path, &version, &err) == 0)
+        file = dfs_file_open (version.dfs, version.path, &err);
+    files_send (request, path, file, &err);
+    version_clear (&version);
+}
+
+void files_restore_deleted (const gateway_t *gateway, request_t *request,
+                            const char *path)
+{
+    dfs_error_t err = {0};
+    version_t version = {0};
+    int rc = deleted_find (gateway, request, path, &version, &err);
+    const dfs_restore_options_t options = {
+        .at = version.at, .to = path, .no_replace = true};
+
+    if (rc == 0)
+        rc = dfs_restore (backend_dfs (gateway->backend, &err), version.path, &options,
+                          NULL, &err);
+    /* As in files_restore, a copy needs no permission on a path that has changed. */
+    if (rc == DFS_EPERM && version.path && strcmp (version.path, path) != 0)
+        rc = dfs_clone (version.dfs, version.path, path, true, &err);
+    version_clear (&version);
+    api_reply_result (request, rc, &err);
+}

@@ -1,48 +1,28 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Finds the entries below a folder whose names contain a text, in any case. */
+/* Finds the current or the deleted entries below a folder, in steps. The broker filters
+ * the names. This file filters them again, because an older broker sends them all. */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <wchar.h>
-#include <wctype.h>
 
 #include "client/gateway/web/files.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "common/clock.h"
+#include "common/name_search.h"
 #include "msgs/path.h"
 
-enum { NAME_SIZE = 256, MATCHES_MAX = 1000, PROBLEMS_MAX = 500 /* in one reply */ };
+/* A step ends after the page with which it reaches this number of results. */
+enum { RESULTS_MAX = 1000 };
+#define RESULT_DELAY_NS (100 * MS) /* a step with results ends after this time */
 
 typedef struct search {
-    /* The page also sends the decomposed form of the text, as macOS stores names. */
-    wchar_t text[NAME_SIZE], alternative[NAME_SIZE];
+    api_call_t *call;
+    char top[PATH_MAX_LEN + 1];
+    name_search_t words;
+    uint64_t start;
     json_t *entries;
+    char *folder; /* the last entry, if it may be an unreadable folder */
 } search_t;
-
-/* Converts TEXT to lower case. A byte that is not valid UTF-8 counts as Latin-1. */
-static void fold (const char *text, wchar_t out[NAME_SIZE])
-{
-    size_t n = 0;
-
-    while (*text && n < NAME_SIZE - 1) {
-        wchar_t c = (unsigned char)*text;
-        const size_t len =
-            c < 0x80 ? 1 : mbrtowc (&c, text, strlen (text), &(mbstate_t){0});
-
-        out[n++] = (wchar_t)towlower ((wint_t)c);
-        text += (ssize_t)len > 0 ? len : 1;
-    }
-    out[n] = 0;
-}
-
-static bool matches (const search_t *self, const char *path)
-{
-    wchar_t name[NAME_SIZE];
-
-    fold (strrchr (path, '/') + 1, name);
-    return wcsstr (name, self->text) ||
-           (*self->alternative && wcsstr (name, self->alternative));
-}
 
 void files_add_problem (api_call_t *call, const char *path, const char *text)
 {
@@ -73,65 +53,104 @@ static int check_readable (api_call_t *call, const char *path)
     return 0;
 }
 
-static int search_step (const search_t *self, api_call_t *call, const char *top)
+/* Reports self->folder if it is unreadable. NEXT is the following path, or NULL. */
+static int check_folder (search_t *self, const char *next)
 {
-    const char *after = api_param (call, "after");
-    const dfs_dir_options_t options = {.recursive = true,
-                                       .after = *after ? after : NULL};
-    const uint64_t deadline = clock_mono () + FILES_STEP_NS;
-    char *path = NULL;     /* of the last entry */
-    const char *last = ""; /* its part below TOP */
-    bool is_folder = false;
+    const int rc = self->folder && !(next && path_is_within (next, self->folder))
+                       ? check_readable (self->call, self->folder)
+                       : 0;
 
-    if (strlen (after) > PATH_MAX_LEN)
-        return fail (&call->err, DFS_EINVAL, "the query parameter 'after' is too long");
-    dfs_dir_t *dir = dfs_dir_open (call->dfs, (dfs_at_t){0, top}, &options, &call->err);
-    int rc = dir ? 0 : call->err.code;
-    while (rc >= 0) {
-        const dfs_entry_t *entry;
-        const int more = rc = dfs_dir_read (dir, &entry, &call->err);
+    free (self->folder);
+    self->folder = NULL;
+    return rc;
+}
 
-        if (more > 0 && !top[1] && path_is_within (entry->path, FILES_SYSTEM_DIR))
-            continue;
-        if (rc >= 0 && is_folder && !(more && path_is_within (entry->path, last)))
-            rc = check_readable (call, path);
-        if (rc < 0 || more == 0)
-            break;
-        if (path && (clock_mono () > deadline ||
-                     json_array_size (self->entries) == MATCHES_MAX ||
-                     json_array_size (json_object_get (call->reply, "problems")) >=
-                         PROBLEMS_MAX)) {
-            json_object_set_new (call->reply, "next", api_ref (last));
-            break;
-        }
+static json_t *deleted_json (const char *path, const search_result_t *result)
+{
+    const Dfs__ListEntry *entry = result->wire;
+    json_t *o = out_removed_json (path, &result->removed);
+
+    json_object_update_new (
+        o, json_pack ("{s:o, s:o, s:o, s:o, s:b}", "ref", api_ref (path), "inode",
+                      out_number (entry->attr->inode), "at",
+                      out_number (entry->has_at ? entry->at : entry->removed - 1),
+                      "snapshot", out_optional_time (entry->snapshot_ns),
+                      "removed_later", entry->removed_later));
+    return o;
+}
+
+static int take_entry (void *arg, const search_result_t *result)
+{
+    search_t *self = arg;
+    const Dfs__ListEntry *entry = result->wire;
+    const char *below = result->entry.path;
+
+    if (!self->top[1] && path_is_within (below, FILES_SYSTEM_DIR))
+        return 0;
+    char *path = files_path_in (self->top, below);
+    const char *name = strrchr (path, '/') + 1;
+    const int rc = check_folder (self, path);
+    if (name_search_matches (&self->words, name, strlen (name)))
+        json_array_append_new (self->entries,
+                               entry->has_removed
+                                   ? deleted_json (path, result)
+                                   : files_entry_json (path, &result->entry));
+    if (entry->attr->type == DFS__FILE_TYPE__FILE_DIRECTORY && !entry->has_removed &&
+        !entry->entered)
+        self->folder = path;
+    else
         free (path);
-        path = files_path_in (top, entry->path);
-        last = path + strlen (path) - strlen (entry->path);
-        is_folder = S_ISDIR (entry->attr.mode);
-        if (matches (self, path))
-            json_array_append_new (self->entries, files_entry_json (path, entry));
-    }
-    free (path);
-    dfs_dir_close (&dir);
-    return rc < 0 ? rc : 0;
+    return rc;
+}
+
+static bool has_ended (void *arg)
+{
+    const search_t *self = arg;
+    const size_t n = json_array_size (self->entries) +
+                     json_array_size (json_object_get (self->call->reply, "problems"));
+
+    return n >= RESULTS_MAX ||
+           clock_mono () - self->start > (n ? RESULT_DELAY_NS : FILES_STEP_NS);
+}
+
+static int search_step (api_call_t *call, bool deleted)
+{
+    search_t self = {.call = call, .start = clock_mono ()};
+    const char *text = api_param (call, "text");
+    search_step_t step = {.path = self.top,
+                          .text = text,
+                          .after = api_param (call, "after"),
+                          .deleted = deleted,
+                          .each = take_entry,
+                          .has_ended = has_ended,
+                          .arg = &self};
+    char *next = NULL;
+
+    if (api_param_path (call, "path", self.top) < 0 ||
+        ((*text || !deleted) &&
+         name_search_init (&self.words, text, strlen (text), &call->err) < 0))
+        return call->err.code;
+    if (strlen (step.after) > PATH_MAX_LEN)
+        return fail (&call->err, DFS_EINVAL, "the query parameter 'after' is too long");
+    json_object_set_new (call->reply, "entries", self.entries = json_array ());
+    int rc = search_run (call->dfs, &step, &next, &call->err);
+    if (rc == 0)
+        rc = check_folder (&self, NULL);
+    if (step.shallow)
+        json_object_set_new (call->reply, "shallow", json_true ());
+    if (next)
+        json_object_set_new (call->reply, "next", api_ref (next));
+    free (next);
+    free (self.folder);
+    return rc;
 }
 
 int files_search (api_call_t *call)
 {
-    const char *text = api_param (call, "text");
-    char top[PATH_MAX_LEN + 1];
+    return search_step (call, false);
+}
 
-    if (api_param_path (call, "path", top) < 0)
-        return call->err.code;
-    if (!*text || strlen (text) >= NAME_SIZE)
-        return fail (&call->err, DFS_EINVAL,
-                     "the search text must have 1 to 255 bytes");
-    search_t self = {.entries = json_array ()};
-    json_object_set_new (call->reply, "entries", self.entries);
-    const locale_t previous = files_use_utf8 ();
-    fold (text, self.text);
-    fold (api_param (call, "or"), self.alternative);
-    const int rc = search_step (&self, call, top);
-    uselocale (previous);
-    return rc;
+int files_deleted (api_call_t *call)
+{
+    return search_step (call, true);
 }

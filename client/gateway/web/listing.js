@@ -22,17 +22,18 @@ export async function openFolder(ref, at) {
     return folder;
 }
 
-/** @param {string} ref @param {string} text */
-export function openSearch(ref, text) {
+/** @param {string} ref @param {string} text @param {"search" | "deleted"} [route] */
+export function openSearch(ref, text, route = "search") {
     let after = "";
-    /** @type {Source & {problems: import("./types.js").Problem[]}} */
-    const search = {entries: [], problems: [], more: true, async load() {
+    /** @type {Source & {problems: import("./types.js").Problem[], shallow: boolean}} */
+    const search = {entries: [], problems: [], shallow: false, more: true, async load() {
         const from = after;
-        const reply = await call("GET", `search?path=${query(ref)}&text=${encode(text.normalize("NFC"))}&or=${encode(text.normalize("NFD"))}&after=${from}`);
+        const reply = await call("GET", `${route}?path=${query(ref)}&text=${encode(text)}&after=${query(from)}`);
         if (from !== after)
             return;
         search.entries.push(...readableNames(reply.entries));
         search.problems.push(...reply.problems ?? []);
+        search.shallow = Boolean(reply.shallow);
         after = reply.next;
         search.more = Boolean(after);
     }};

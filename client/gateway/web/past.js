@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-// What was: deleting with a way back, versions of a file, deleted names.
+// Deletes and restores items, and shows the versions of a file.
 
 import {alreadyExists, call, parent, query} from "./api.js";
 import {ask, complain, make, showDialog, tell} from "./dom.js";
-import {icon} from "./icons.js";
-import {duration, moment, size} from "./words.js";
+import {duration, size} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
-/** @typedef {import("./types.js").Removed} Removed */
 /** @typedef {import("./types.js").Change} Change */
 
 export const UNDO_SECONDS = 60; /* seconds in which a person can take it back */
@@ -15,10 +13,10 @@ export const UNDO_SECONDS = 60; /* seconds in which a person can take it back */
 /** The folder of REF, if it is shown, shows what is there now. @param {string} ref */
 export const renew = (ref) => document.dispatchEvent(new CustomEvent("stored", {detail: parent(ref)}));
 
-/** Brings back what was deleted. @param {Entry} entry */
-async function bringBack({name, ref}) {
+/** Brings back what was deleted. @param {Entry} entry @param {string} [request] */
+export async function bringBack({name, ref}, request = `restore?path=${query(ref)}`) {
     try {
-        await call("POST", `restore?path=${query(ref)}`);
+        await call("POST", request);
     } catch (error) {
         if (alreadyExists(error))
             throw new Error(`Cannot restore “${name}”: another item has that name. Rename that item, then select “Show deleted” and restore this one.`);
@@ -50,24 +48,6 @@ export async function remove(entry) {
         tell(`Deleted ${what}. You can restore it within ${duration(seconds)}.`, () => bringBack(entry));
     else
         tell(`Deleted ${what}.`);
-}
-
-/** A name that was deleted, in the list of its folder. @param {Removed} entry @param {boolean} restores */
-export function removedRow(entry, restores) {
-    const when = entry.removed ? moment(new Date(entry.removed)) : "";
-    const facts = ["Deleted", when, entry.removed_by && `by ${entry.removed_by}`].filter(Boolean).join(" ");
-    return make("tr", {class: "removed"},
-        make("td", {class: "name"}, make("div", {}, icon(entry.type),
-            make("span", {}, make("span", {}, entry.name), make("small", {}, facts)))),
-        make("td", {class: "size"}, entry.type === "directory" ? "" : size(entry.size)),
-        make("td", {class: "time"}, moment(new Date(entry.mtime))),
-        make("td", {class: "do"}, make("div", {},
-            entry.type === "file" ? make("button", {type: "button", "aria-label": `Versions of ${entry.name}`, onclick: () => {
-                showVersions(entry, restores).catch(complain);
-            }}, "Versions") : null,
-            !restores ? null : make("button", {type: "button", "aria-label": `Restore ${entry.name}`, onclick: () => {
-                bringBack(entry).catch(complain);
-            }}, "Restore"))));
 }
 
 /** @param {Change} change */

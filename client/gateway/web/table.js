@@ -20,7 +20,7 @@ function compare(a, b) {
     if ((a.type === "directory") !== (b.type === "directory"))
         return a.type === "directory" ? -1 : 1;
     const by = order.column === "size" ? (a.below ?? a.size) - (b.below ?? b.size)
-        : order.column === "mtime" ? a.mtime.localeCompare(b.mtime) : 0;
+        : order.column === "mtime" ? (a.removed ?? a.mtime).localeCompare(b.removed ?? b.mtime) : 0;
     return (by || collator.compare(a.name, b.name)) * (order.down ? -1 : 1);
 }
 

@@ -5,7 +5,8 @@
  * A name in a directory. `ref` is its path, percent-encoded byte for byte; `below` the bytes in a folder, where
  * the brokers know them. `encrypted` marks a folder that has its own key.
  * @typedef {{name: string, path: string, ref: string, type: string, size: number,
- *   mtime: string, version: number, target?: string, below?: number, encrypted?: boolean, media_type?: string}} Entry
+ *   mtime: string, version: number, target?: string, below?: number, encrypted?: boolean, media_type?: string,
+ *   removed?: string | null}} Entry
  *
  * The first batch of a folder. `right` is the user's permission.
  * @typedef {{entries: any[], more: boolean, right: string, may_manage?: boolean, quotas: import("./quotas.js").Quota[], encryption?: string,
@@ -14,8 +15,8 @@
  * An entry that an action has left out.
  * @typedef {{ref: string, text: string}} Problem
  *
- * A name that was deleted.
- * @typedef {Entry & {removed: string | null, removed_by: string, removed_version: number}} Removed
+ * A name that was deleted. The point in time `at` has it, and `snapshot` is the time of that snapshot.
+ * @typedef {Entry & {removed_by: string, removed_later: boolean, inode: number, at: number, snapshot: string | null}} Removed
  *
  * What happened to a file; `now`: it has this content.
  * @typedef {{version: number, time: string | null, user: string, what: string, size?: number,

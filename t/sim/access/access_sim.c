@@ -77,6 +77,7 @@ static void assert_coverage (const tally_t *tally)
     assert_true (tally->carried[false] && tally->carried[true] && tally->tentative &&
                  tally->lock_queries[false] && tally->lock_queries[true]);
     assert_true (tally->events[false] && tally->events[true]);
+    assert_true (tally->searches[false] && tally->searches[true] && tally->deleted);
     print_message ("# %" PRIu64 " allowed and %" PRIu64 " denied probes of tokens\n",
                    tally->tokens[true], tally->tokens[false]);
     assert_true (tally->tokens[false] && tally->tokens[true]);

@@ -490,5 +490,6 @@ void probe (world_t *w, const state_t *before)
         check_name (w, chosen,
                     sample (w, is_sampled (w, 2) ? affected : s->subjects, 1));
     check_history (w);
+    searches_probe (w);
     check_policies (w, sample (w, s->active & ~(BIT (MOUNT) - 1), 1));
 }

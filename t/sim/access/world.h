@@ -28,6 +28,8 @@ typedef struct tally {
     uint64_t carried[2], lock_queries[2];            /* likewise */
     uint64_t events[2];                              /* likewise */
     uint64_t tokens[2];                              /* likewise */
+    uint64_t searches[2];                            /* likewise */
+    uint64_t deleted;   /* entries that were listed in deleted directories */
     uint64_t tentative; /* lookups that had to wait for a commit */
 } tally_t;
 
@@ -99,6 +101,8 @@ void principles_check (world_t *w, const state_t *before, const step_t *step);
 void probe (world_t *w, const state_t *before);
 /* Checks one S3 request for each of the KEYS (policies.c). */
 void check_policies (world_t *w, set_t keys);
+/* searches.c: Compares searches and lists of deleted entries with listings. */
+void searches_probe (world_t *w);
 /* watches.c: Starts a watch, and checks who gets its events behind AFTER. */
 uint64_t watch_begin (world_t *w);
 void watch_check (world_t *w, uint64_t after);
