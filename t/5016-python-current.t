@@ -14,7 +14,7 @@ test_expect_success 'it passes the tests of a current fsspec, and works with Duc
     cp -r "$srcdir/client/python" source && cp -r source/tests . &&
     "$current/bin/python" -m pip install --quiet --no-build-isolation --no-deps --no-index --target site ./source &&
     { PYTHONPATH=$PWD/site ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD="$asan${asan:+ libstdc++.so.6}" \
-        "$current/bin/python" -B -m pytest -v -p no:cacheprovider tests/test_abstract.py tests/test_safety.py tests/test_spec.py tests/test_trees.py >log 2>&1 ||
+        "$current/bin/python" -B -m pytest -v -p no:cacheprovider tests/test_abstract.py tests/test_readers.py tests/test_safety.py tests/test_spec.py tests/test_trees.py >log 2>&1 ||
         ! cat log; } &&
     globs=$(grep -c "test_abstract.*glob_edge_cases.*PASSED" log) && others=$(($(grep -c "test_abstract.*PASSED" log) - globs)) &&
     { test_have_prereq LONG || globs=$((3 * globs)); } && test $((globs + others)) -ge 136 && grep "test_duckdb PASSED" log

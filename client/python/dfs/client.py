@@ -3,7 +3,6 @@
 
 import errno
 import functools
-import io
 import os
 import warnings
 from collections.abc import Callable
@@ -14,10 +13,11 @@ from typing import IO, Any, Literal, Optional, Union
 
 from dfs import library
 from dfs.connection import Connections, PointInTime
-from dfs.file import BUFFER, Reader, Writer, buffered, text_of
+from dfs.file import BufferedReader, Reader, Writer, buffered, text_of
 
 Path = Union[str, bytes, "os.PathLike[str]"]
 _TYPES = ["none", "file", "directory", "symlink", "special"]
+_VERSIONING: list[Optional[Literal["enabled", "suspended"]]] = [None, "enabled", "suspended"]
 _FAILURES_SHOWN = 20
 _LINKS_MAX = 40  # symlinks behind each other
 
@@ -157,6 +157,7 @@ class Client:
         Writes go to a local temporary file, which `close` stores in the cluster atomically.
         Nothing is stored if a `with` block ends with an exception or the file is never closed.
         `at` reads an earlier state, as it does for a whole client. `version_id` reads one of the `versions`.
+        A reader can be pickled. Unpickling raises OSError if the file has changed since it was opened.
         """
         letters = set(mode)
         action = letters & set("rwax")
@@ -176,7 +177,7 @@ class Client:
         shown = _decode(_encode(path))
         if action == "r" and not update:
             reader = Reader(connection, shown, _encode(path), None if version_id is None else _encode(version_id))
-            return io.BufferedReader(reader, BUFFER)
+            return BufferedReader(reader)
         connection.check_writable(shown)
         target, there = self._behind(shown)
         if action == "x" and (there or target != shown):
@@ -499,6 +500,21 @@ class Client:
         return {**counts, "missing_versions": missing.value}
 
     # --- object versions ---
+
+    def versioning(self, path: Path) -> Optional[Literal["enabled", "suspended"]]:
+        """Return the versioning state of the bucket that is or contains `path`, or None if it was never enabled."""
+        bucket = library.Bucket()
+        self._connections.get().call("dfs_bucket_get", library.At(path=_encode(path)), byref(bucket), path=path)
+        state: int = bucket.versioning
+        library.load().dfs_bucket_clear(byref(bucket))
+        return _VERSIONING[state]
+
+    def set_versioning(self, path: Path, state: Literal["enabled", "suspended"]) -> None:
+        """Enable or suspend versioning for the directory `path`. This needs the manage permission."""
+        if state not in _VERSIONING[1:]:
+            raise ValueError(f"the state must be 'enabled' or 'suspended', not {state!r}")
+        bucket = library.Bucket(versioning=_VERSIONING.index(state))
+        self._call("dfs_bucket_set", path, byref(bucket), library.BUCKET_VERSIONING)
 
     def versions(self, path: Path, at: Optional[PointInTime] = None) -> list[ObjectVersion]:
         """Return the versions and delete markers at and below `path`, the newest of each file first.

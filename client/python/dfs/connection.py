@@ -25,6 +25,7 @@ class Connection:
 
     def __init__(self, options: library.Options, at: Optional[PointInTime] = None) -> None:
         self._library = library.load()
+        self._options = options
         self.process = os.getpid()
         error = library.Error()
         self._handle = ctypes.c_void_p(self._library.dfs_open(byref(options), byref(error)))
@@ -39,6 +40,11 @@ class Connection:
             self.call("dfs_moment", when.encode(), byref(moment))
             self._library.dfs_read_at(self._handle, moment.version)
             self.version = moment.version
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """The copy connects with the key files of its own machine."""
+        options = self._options
+        return _connect, (options.config, options.user, options.timeout_ms, self.version)
 
     def check_writable(self, path: object) -> None:
         """Raise OSError if this connection reads an earlier state."""
@@ -106,6 +112,10 @@ class Connection:
         """Close a file that dfs_file_open returned."""
         if self.process == os.getpid():
             self._library.dfs_file_close(byref(ctypes.c_void_p(file)))
+
+
+def _connect(config: Optional[bytes], user: Optional[bytes], timeout_ms: int, version: Optional[int]) -> Connection:
+    return Connection(library.Options(config=config, user=user, timeout_ms=timeout_ms), version)
 
 
 class Connections:

@@ -8,6 +8,7 @@ is stored when it is garbage-collected, because users of fsspec expect that.
 """
 
 import ctypes
+import errno
 import fcntl
 import io
 import os
@@ -20,6 +21,8 @@ from dfs import library
 from dfs.connection import Connection, Connections
 
 BUFFER = 4 * 2**20  # the default size of a chunk
+_READ_MIN = 16 * 2**10  # the buffer of a reader, and so the least that it fetches
+_GROWTH = 8  # a sequential reader fetches this many times as much as it has read so far
 
 
 def _umask() -> int:
@@ -35,13 +38,20 @@ def _umask() -> int:
 
 
 class Reader(io.RawIOBase):
-    """Reads one version of a file, even if other clients replace or remove the file."""
+    """Reads one version of a file, even if other clients replace or remove the file.
+
+    The first read after a seek fetches only its range. Further reads fetch ahead, up to BUFFER bytes.
+    """
 
     def __init__(self, connection: Connection, path: str, name: bytes, version_id: Optional[bytes] = None) -> None:
         self.name = path
         self._file: Optional[int] = None
         self._connection = connection
+        self._address = name, version_id
         self._position = 0
+        self._sought = 0  # the position at which the sequential reads began
+        self._memory = bytearray()  # reused for each read-ahead
+        self._ahead = memoryview(self._memory)  # the fetched bytes from the position on
         if version_id is None:
             self._file = connection.call("dfs_file_open", name, path=path)
         else:
@@ -61,8 +71,22 @@ class Reader(io.RawIOBase):
         start = {os.SEEK_SET: 0, os.SEEK_CUR: self._position, os.SEEK_END: self._size}[whence]
         if start + offset < 0:
             raise ValueError(f"negative seek position {start + offset}")
-        self._position = start + offset
+        distance = start + offset - self._position
+        if distance:
+            self._ahead = self._ahead[distance:] if distance > 0 else self._ahead[:0]
+            self._position = self._sought = start + offset
         return self._position
+
+    def _fetch(self, view: memoryview) -> int:
+        target = (ctypes.c_char * len(view)).from_buffer(view)
+        return self._connection.call("dfs_file_read", target, len(view), self._position, path=self.name, file=self._file)
+
+    def _fetch_size(self, wanted: int) -> int:
+        """Return how many bytes to fetch. A read-ahead ends where a chunk usually ends."""
+        size = _GROWTH * (self._position - self._sought)
+        if not size and wanted > _READ_MIN:  # BufferedReader asks separately for the end of a long range
+            size = wanted + _READ_MIN
+        return min(size, BUFFER - self._position % BUFFER, self._size - self._position)
 
     def readinto(self, buffer: Any) -> int:
         if self._file is None:
@@ -70,10 +94,16 @@ class Reader(io.RawIOBase):
         view = memoryview(buffer).cast("B")
         if not view:
             return 0
-        target = (ctypes.c_char * len(view)).from_buffer(view)
-        got = self._connection.call(
-            "dfs_file_read", target, len(view), self._position, path=self.name, file=self._file
-        )
+        if not self._ahead and (size := self._fetch_size(len(view))) > len(view):
+            if len(self._memory) < size:
+                self._memory = bytearray(size)
+            memory = memoryview(self._memory)
+            self._ahead = memory[:self._fetch(memory[:size])]
+        if self._ahead:
+            got = min(len(view), len(self._ahead))
+            view[:got], self._ahead = self._ahead[:got], self._ahead[got:]
+        else:
+            got = self._fetch(view)
         self._position += got
         return got
 
@@ -91,7 +121,48 @@ class Reader(io.RawIOBase):
         if self._file is not None:
             self._connection.close_file(self._file)
             self._file = None
+            self._memory = bytearray()
+            self._ahead = memoryview(self._memory)
         super().close()
+
+    def identity(self) -> tuple[int, ...]:
+        """Return numbers that differ for other content. An object version can move to another inode."""
+        attr = library.Attr()
+        self._connection.call("dfs_file_stat", byref(attr), path=self.name, file=self._file)
+        return attr.inode if self._address[1] is None else 0, attr.version, attr.size, attr.mtime_ns
+
+    def __reduce_ex__(self, protocol: Any) -> tuple[Any, ...]:
+        if self._file is None:
+            raise ValueError("cannot pickle a closed file")
+        return _reopen, (self._connection, self.name, self._address, self.identity(), self._position)
+
+
+def _reopen(
+    connection: Connection, path: str, address: tuple[bytes, Optional[bytes]], identity: tuple[int, ...], position: int
+) -> Reader:
+    reader = Reader(connection, path, *address)
+    if reader.identity() != identity:
+        reader.close()
+        raise OSError(errno.ESTALE, "the file has changed since the pickled reader opened it", path)
+    reader.seek(position)
+    return reader
+
+
+def reopen_at(position: int, wrap: Any, *arguments: Any) -> Any:
+    """Unpickle a file that wraps another one."""
+    file = wrap(*arguments)
+    file.seek(position)
+    return file
+
+
+class BufferedReader(io.BufferedReader):
+    """A binary reader that can be pickled."""
+
+    def __init__(self, raw: Reader) -> None:
+        super().__init__(raw, _READ_MIN)
+
+    def __reduce_ex__(self, protocol: Any) -> tuple[Any, ...]:
+        return reopen_at, (self.tell(), BufferedReader, self.raw), vars(self)
 
 
 class Writer(io.FileIO):
@@ -229,6 +300,13 @@ class _Random(io.BufferedRandom):
 
 
 class _Text(io.TextIOWrapper):
+    def __init__(self, binary: Any, encoding: str, errors: Optional[str], newline: Optional[str]) -> None:
+        super().__init__(binary, encoding, errors, newline)
+        self._arguments = encoding, errors, newline
+
+    def __reduce_ex__(self, protocol: Any) -> tuple[Any, ...]:
+        return reopen_at, (self.tell(), _Text, self.buffer, *self._arguments)
+
     def __exit__(self, kind: Any, value: Any, trace: Any) -> None:
         _leave(self, kind)
         super().__exit__(kind, value, trace)
@@ -246,6 +324,9 @@ class Compressed(io.BufferedIOBase):
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._codec, name)
+
+    def __reduce_ex__(self, protocol: Any) -> tuple[Any, ...]:
+        raise TypeError("cannot pickle a file that was opened with compression")
 
     def readable(self) -> bool:
         return bool(self._codec.readable())

@@ -206,7 +206,17 @@ class EncryptOptions(ctypes.Structure):
 
 
 class Attr(ctypes.Structure):
-    _fields_ = [("inode", c_uint64), ("size", c_uint64), ("unused", c_uint64 * 16), ("written_ns", c_uint64)]
+    _fields_ = [
+        *((name, c_uint64) for name in ("inode", "size", "version")),
+        ("mode_to_rdev", c_uint64 * 3),
+        ("mtime_ns", c_uint64),
+        ("unused", c_uint64 * 11),
+        ("written_ns", c_uint64),
+    ]
+
+
+class Bucket(ctypes.Structure):
+    _fields_ = [("versioning", c_int), ("unused", c_uint32 * 5), ("unused_too", c_uint64 * 13)]
 
 
 class ObjectLock(ctypes.Structure):
@@ -256,6 +266,7 @@ TREE_FOUND, TREE_COPIED, TREE_FAILED, TREE_WARNING = range(4)
 TREE_NO_REPLACE, TREE_PLAINTEXT, TREE_UPLOAD, TREE_DOWNLOAD, TREE_FOLLOW, TREE_PRIVATE = 1, 2, 4, 8, 16, 32
 KEY_NONE, KEY_MANAGED, KEY_END_TO_END = 0, 1, 2
 RIGHT_ADD = 2
+BUCKET_VERSIONING = 1
 CHANGE_UNLINK = 3
 MODE_IF_NEW = 0x40000000
 MODE_MASKED_SHIFT = 20  # see DFS_MODE_UMASK
@@ -283,6 +294,9 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_get": (c_int, [POINTER(GetItem), c_size_t, POINTER(GetOptions)]),
     "dfs_file_open": (c_void_p, [c_char_p]),
     "dfs_file_read": (c_ssize_t, [c_void_p, c_size_t, c_uint64]),
+    "dfs_file_stat": (c_int, [POINTER(Attr)]),
+    "dfs_bucket_get": (c_int, [At, POINTER(Bucket)]),
+    "dfs_bucket_set": (c_int, [c_char_p, POINTER(Bucket), c_int]),
     "dfs_versions_list": (c_int, [c_char_p, EACH_VERSION, c_void_p]),
     "dfs_versions_missing": (c_int, [c_char_p, c_uint64, POINTER(c_uint64)]),
     "dfs_versions_remove": (c_int, [POINTER(Removal), c_size_t]),
@@ -301,7 +315,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
 # These change the cluster, which a client that reads history must not do.
 CHANGES = frozenset(
     "dfs_mkdir dfs_rmdir dfs_unlink dfs_rename dfs_symlink dfs_setattr dfs_put "
-    "dfs_mkdir_encrypted dfs_change_many dfs_restore dfs_versions_remove".split()
+    "dfs_mkdir_encrypted dfs_change_many dfs_restore dfs_versions_remove dfs_bucket_set".split()
 )
 
 # errno of a DFS_E… code; the others are EIO.

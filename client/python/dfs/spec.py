@@ -31,7 +31,7 @@ from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
 from dfs import library
 from dfs.client import Client, Entry, _encode
 from dfs.connection import PointInTime
-from dfs.file import BUFFER, Compressed, text_of
+from dfs.file import BUFFER, Compressed, reopen_at, text_of
 from dfs.operands import report_file, select_trees
 
 # fsspec and the libraries that use it pass these options to any file system.
@@ -112,10 +112,15 @@ class _Mapper(FSMap):  # type: ignore[misc]
 class _CachedFile(AbstractBufferedFile):  # type: ignore[misc]
     """One version of a file, read through one of fsspec's caches."""
 
-    def __init__(self, fs: Any, path: str, file: IO[bytes], **options: Any) -> None:
+    def __init__(self, fs: Any, path: str, file: IO[bytes], options: dict[str, Any]) -> None:
         self._file = file
+        self._options = options
         self._details = {"name": path, "size": file.seek(0, os.SEEK_END), "type": "file"}
         super().__init__(fs, path, "rb", **options)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """fsspec would open the current version of the file."""
+        return reopen_at, (self.tell(), _CachedFile, self.fs, self.path, self._file, self._options)
 
     def _fetch_range(self, start: int, end: int) -> bytes:
         self._file.seek(start)
@@ -140,8 +145,8 @@ class _InstanceCache(type(AbstractFileSystem)):  # type: ignore[misc]
 class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: ignore[misc]
     """An fsspec file system for one dfs cluster.
 
-    `config`, `user`, `timeout` and `at` have the same meaning as in dfs.Client. With `auto_mkdir`,
-    writing a file creates its missing parent directories.
+    `config`, `user`, `timeout` and `at` have the same meaning as in dfs.Client. Writing or moving
+    a file creates its missing parent directories, unless `auto_mkdir` is False.
     """
 
     protocol = "dfs"
@@ -152,7 +157,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
         config: Optional[str] = None,
         user: Optional[str] = None,
         timeout: float = 30,
-        auto_mkdir: bool = False,
+        auto_mkdir: bool = True,
         *,
         at: Optional[PointInTime] = None,
         **options: Any,
@@ -313,14 +318,18 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
         name = self._strip_protocol(path)
         if mode != "rb" and not autocommit:
             raise NotImplementedError("dfs does not support fsspec transactions (autocommit=False)")
-        if self.auto_mkdir and "r" not in mode:
+        try:
+            file: Any = self.client.open(name, mode, at=options.get("at"))
+        except FileNotFoundError:
+            if "r" in mode or not self.auto_mkdir:
+                raise
             self.makedirs(self._parent(name), exist_ok=True)
-        file: Any = self.client.open(name, mode, at=options.get("at"))
+            file = self.client.open(name, mode)
         if mode != "rb":
             file.raw.store_when_dropped = True  # DuckDB never closes a compressed file
         elif options.get("cache_type"):
             cache = {key: options.get(key) for key in ("block_size", "cache_type", "cache_options")}
-            file = _CachedFile(self, name, file, **cache)
+            file = _CachedFile(self, name, file, cache)
         else:  # fsspec asks its files for their size
             file.size = file.seek(0, os.SEEK_END)
             file.seek(0)

@@ -23,7 +23,7 @@ class TestDfs(
 ):
     @pytest.fixture
     def fs(self, config: str) -> Any:
-        return fsspec.filesystem("dfs", config=config, auto_mkdir=True)
+        return fsspec.filesystem("dfs", config=config)
 
     @pytest.fixture
     def fs_path(self, client: dfs.Client) -> str:

@@ -15,7 +15,7 @@ from dfs.spec import DfsFileSystem
 
 @pytest.fixture
 def fs(client: dfs.Client, config: str) -> DfsFileSystem:
-    return DfsFileSystem(config, auto_mkdir=True)
+    return DfsFileSystem(config)
 
 
 def test_the_key_is_restricted(client: dfs.Client) -> None:

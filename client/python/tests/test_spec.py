@@ -98,7 +98,7 @@ def test_dropped_files_are_stored(client: dfs.Client, config: str) -> None:
 def test_duckdb(client: dfs.Client, config: str) -> None:
     duckdb = pytest.importorskip("duckdb")
     database = duckdb.connect(config={"autoinstall_known_extensions": False})
-    database.register_filesystem(fsspec.filesystem("dfs", config=config))
+    database.register_filesystem(fsspec.filesystem("dfs", config=config, auto_mkdir=False))
     for name in "x.csv.gz", "x.csv", "x.parquet", "x.csv.gz":
         database.execute(f"COPY (SELECT * FROM range(1000)) TO 'dfs:///t/{name}'")
         assert database.execute(f"SELECT count(*) FROM 'dfs:///t/{name}'").fetchall() == [(1000,)]
@@ -107,7 +107,7 @@ def test_duckdb(client: dfs.Client, config: str) -> None:
 
 
 def test_move(client: dfs.Client, config: str) -> None:
-    fs = fsspec.filesystem("dfs", config=config, auto_mkdir=True)
+    fs = fsspec.filesystem("dfs", config=config)
     fs.pipe({"/t/a": b"a", "/t/b": b"b", "/t/c[1]": b"c", "/t/d/e/f": b"f", "/t/d/g": b"g"})
     fs.mkdir("/t/empty")
     fs.mv("/t/a", "/t/new/")
@@ -123,7 +123,7 @@ def test_move(client: dfs.Client, config: str) -> None:
 
 
 def test_remove(client: dfs.Client, config: str) -> None:
-    fs = fsspec.filesystem("dfs", config=config, auto_mkdir=True)
+    fs = fsspec.filesystem("dfs", config=config)
     fs.pipe({"/t/d/a": b"", "/t/d/e/b": b"", "/t/d/z": b""})
     fs.rm("/t/d", recursive=True, maxdepth=1)
     assert fs.find("/t") == ["/t/d/e/b"]
@@ -133,8 +133,43 @@ def test_remove(client: dfs.Client, config: str) -> None:
         fs.rm("/t/missing", recursive=True)
 
 
+def test_missing_directories_are_created(client: dfs.Client, config: str) -> None:
+    mapper = fsspec.get_mapper("dfs:///t/store", config=config)
+    mapper.setitems({"group/array/0.0": b"chunk"})
+    assert dict(mapper) == {"group/array/0.0": b"chunk"}
+    with pytest.raises(FileNotFoundError):
+        mapper.fs.open("/t/missing/a", "r+b")
+    with pytest.raises(NotADirectoryError):
+        mapper.setitems({"group/array/0.0/below": b""})
+    with pytest.raises(PermissionError):
+        mapper.fs.pipe("/outside/a", b"")
+    with pytest.raises(FileNotFoundError):
+        fsspec.get_mapper("dfs:///t/strict", config=config, auto_mkdir=False).setitems({"a/b": b""})
+    assert client.listdir("/t") == ["store"]
+
+
+def test_parquet(client: dfs.Client, config: str) -> None:
+    pandas, _ = pytest.importorskip("pandas"), pytest.importorskip("pyarrow")
+    frame, where = pandas.DataFrame({"a": [1, 2], "b": ["x", "y"]}), {"config": config}
+    frame.to_parquet("dfs:///t/new/a.parquet", storage_options=where)
+    frame.to_parquet("dfs:///t/other/parts", partition_cols=["b"], storage_options=where)
+    assert pandas.read_parquet("dfs:///t/new/a.parquet", storage_options=where).equals(frame)
+    assert pandas.read_parquet("dfs:///t/other/parts", storage_options=where)["a"].sum() == 3
+
+
+def test_zarr(client: dfs.Client, config: str) -> None:
+    zarr, xarray = pytest.importorskip("zarr", "3"), pytest.importorskip("xarray")
+    where = {"config": config}
+    zarr.create_array("dfs:///t/new/a.zarr", shape=(4, 4), chunks=(2, 2), dtype="i4", storage_options=where)[:] = 7
+    assert zarr.open_array("dfs:///t/new/a.zarr", storage_options=where)[:].sum() == 112
+    data = xarray.Dataset({"v": ("x", [1.0, 2.0])})
+    for mode in "w-", "w":
+        data.to_zarr("dfs:///t/d/x.zarr", mode=mode, storage_options=where)
+        assert xarray.open_zarr("dfs:///t/d/x.zarr", storage_options=where).equals(data)
+
+
 def test_errors_come_at_open(client: dfs.Client, config: str) -> None:
-    fs = fsspec.filesystem("dfs", config=config)
+    fs = fsspec.filesystem("dfs", config=config, auto_mkdir=False)
     fs.pipe("/t/a", b"a")
     with pytest.raises(FileExistsError):
         fs.open("/t/a", "xb")

@@ -23,7 +23,7 @@ OPERANDS = [*WITH_DIRECTORY, ("/t/a/hr/*", None), ("/t/a/h*/pay", None), (["/t/a
 
 @pytest.fixture
 def fs(client: dfs.Client, config: str) -> DfsFileSystem:
-    fs = DfsFileSystem(config, auto_mkdir=True)
+    fs = DfsFileSystem(config)
     fs.pipe("/t/a/open/pay", b"public")
     return fs
 

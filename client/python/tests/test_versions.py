@@ -2,6 +2,7 @@
 """The versions of the files in the bucket /t/b."""
 
 import errno
+import pickle
 import subprocess
 import time
 from collections.abc import Iterator
@@ -73,6 +74,28 @@ def test_locks(client: dfs.Client, administrator: dfs.Client, config: str) -> No
             user.remove_version("/t/b/f", locked, bypass)
     administrator.remove_version("/t/b/f", locked, bypass_governance=True)
     assert client.versions("/t/b/f") == []
+
+
+def test_versioning_state(client: dfs.Client, administrator: dfs.Client, config: str) -> None:
+    client.mkdir("/t/other")
+    assert client.versioning("/t/other") is None and client.versioning("/t/b") == "enabled"
+    with pytest.raises(PermissionError):
+        client.set_versioning("/t/other", "enabled")
+    with pytest.raises(ValueError, match="suspended"):
+        administrator.set_versioning("/t/other", "Enabled")  # type: ignore[arg-type]
+    with pytest.raises(FileNotFoundError):
+        client.versioning("/t/missing")
+    administrator.set_versioning("/t/other", "enabled")
+    assert write(client, "/t/other/f", "one") != "null" and client.versioning("/t/other/f") == "enabled"
+    administrator.set_versioning("/t/other", "suspended")
+    assert write(client, "/t/other/f", "two") == "null" and client.versioning("/t/other") == "suspended"
+    administer(config, "version remove --all /t/other")
+
+
+def test_a_pickled_version_outlasts_its_replacement(client: dfs.Client) -> None:
+    pickled = pickle.dumps(client.open("/t/b/f", version_id=write(client, "/t/b/f", "one")))
+    write(client, "/t/b/f", "two")
+    assert pickle.loads(pickled).read() == "one"
 
 
 def test_mistakes_change_nothing(client: dfs.Client) -> None:
