@@ -20,6 +20,7 @@ common_libcommon_a_SOURCES = \
 	common/list.h \
 	common/log.c common/log.h \
 	common/log_queue.c common/log_queue.h \
+	common/utf8.h \
 	common/map.c common/map.h \
 	common/memory.c common/memory.h \
 	common/name_search.c common/name_search.h \

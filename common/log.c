@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/log_queue.h"
 #include "common/units.h"
+#include "common/utf8.h"
 
 #define ERROR_WAIT      (100 * MS)
 #define REPEAT_INTERVAL (60 * SEC)
@@ -92,11 +93,11 @@ const char *log_priority (enum log_level level)
     return stderr_is_journal ? prefixes[level] : "";
 }
 
-void log_event (enum log_level level, const char *event, const char *fmt, ...)
+/* Cuts the line to SIZE bytes. */
+static void write_event (enum log_level level, const char *event, const char *fields,
+                         size_t size)
 {
-    if ((int)level > log_state.level)
-        return;
-    char line[2048];
+    static char line[LOG_RECORD_MAX]; /* guarded by the lock */
     struct timespec ts;
     struct tm tm;
     /* Before the time is taken: lines stand in the order of their times. */
@@ -104,19 +105,16 @@ void log_event (enum log_level level, const char *event, const char *fmt, ...)
     clock_gettime (CLOCK_REALTIME, &ts);
     gmtime_r (&ts.tv_sec, &tm);
     size_t n = (size_t)sprintf (line, "%s", log_state.sink ? "" : log_priority (level));
-    n += strftime (line + n, sizeof line - n, "%Y-%m-%dT%H:%M:%S", &tm);
-    n += (size_t)snprintf (line + n, sizeof line - n, ".%03ldZ %s %s",
-                           ts.tv_nsec / 1000000, level_names[level], event);
+    n += strftime (line + n, size - n, "%Y-%m-%dT%H:%M:%S", &tm);
+    n += (size_t)snprintf (line + n, size - n, ".%03ldZ %s %s", ts.tv_nsec / 1000000,
+                           level_names[level], event);
     if (log_state.node[0])
-        n += (size_t)snprintf (line + n, sizeof line - n, " node=%s", log_state.node);
-    if (fmt && fmt[0] && n < sizeof line - 2) {
+        n += (size_t)snprintf (line + n, size - n, " node=%s", log_state.node);
+    if (fields[0] && n < size - 2) {
         line[n++] = ' ';
-        va_list ap;
-        va_start (ap, fmt);
-        int m = vsnprintf (line + n, sizeof line - n - 1, fmt, ap);
-        va_end (ap);
+        int m = snprintf (line + n, size - n - 1, "%s", fields);
         if (m > 0)
-            n += (size_t)m < sizeof line - n - 1 ? (size_t)m : sizeof line - n - 2;
+            n += (size_t)m < size - n - 1 ? (size_t)m : size - n - 2;
     }
     for (size_t i = 0; i < n; i++)
         if (line[i] == '\n' || line[i] == '\r')
@@ -132,6 +130,25 @@ void log_event (enum log_level level, const char *event, const char *fmt, ...)
     pthread_mutex_unlock (&log_state.lock);
     if (level == LOG_ERROR) /* the next thing may be the end of the process */
         log_queue_flush (ERROR_WAIT);
+}
+
+void log_event (enum log_level level, const char *event, const char *fmt, ...)
+{
+    if ((int)level > log_state.level)
+        return;
+    char fields[2048] = "";
+    va_list ap;
+
+    va_start (ap, fmt);
+    if (fmt)
+        vsnprintf (fields, sizeof fields, fmt, ap);
+    va_end (ap);
+    write_event (level, event, fields, sizeof fields);
+}
+
+void log_record (const char *event, const char *fields)
+{
+    write_event (LOG_INFO, event, fields, LOG_RECORD_MAX);
 }
 
 void log_warn_limited (const char *event, const char *fmt, ...)
@@ -164,21 +181,12 @@ void log_warn_limited (const char *event, const char *fmt, ...)
     log_event (repeated ? LOG_DEBUG : LOG_WARN, event, "%s", fields);
 }
 
-/* Length of the valid UTF-8 sequence at P, 0 when there is none. */
-static size_t utf8_length (const unsigned char *p)
+/* Some programs end a line at U+2028 and U+2029, so these count as unprintable. */
+static size_t printable_length (const unsigned char *p)
 {
-    if (p[0] < 0x80)
-        return 1;
-    size_t n = p[0] >= 0xf0 && p[0] < 0xf5 ? 4
-               : p[0] >= 0xe0              ? 3
-               : p[0] >= 0xc2              ? 2
-                                           : 0;
-    if (p[0] >= 0xf5)
-        return 0;
-    for (size_t i = 1; i < n; i++)
-        if ((p[i] & 0xc0) != 0x80)
-            return 0;
-    return n;
+    const size_t n = utf8_printable (p, strnlen ((const char *)p, 4));
+
+    return n == 3 && p[0] == 0xe2 && p[1] == 0x80 && (p[2] | 1) == 0xa9 ? 0 : n;
 }
 
 const char *log_quote (char *buf, unsigned long cap, const char *text)
@@ -197,11 +205,11 @@ const char *log_quote (char *buf, unsigned long cap, const char *text)
     size_t n = 0;
     buf[n++] = '"';
     while (*p && n + 8 < cap) {
-        size_t len = utf8_length (p);
+        size_t len = printable_length (p);
         if (*p == '"' || *p == '\\') {
             buf[n++] = '\\';
             buf[n++] = (char)*p++;
-        } else if (*p < ' ' || *p == 0x7f || len == 0) {
+        } else if (len == 0) {
             n += (size_t)snprintf (buf + n, cap - n, "\\x%02x", *p++);
         } else {
             memcpy (buf + n, p, len);

@@ -36,6 +36,10 @@ void log_event (enum log_level level, const char *event, const char *fmt, ...)
 #define log_error(...) log_event (LOG_ERROR, __VA_ARGS__)
 #define log_warn(...)  log_event (LOG_WARN, __VA_ARGS__)
 #define log_info(...)  log_event (LOG_INFO, __VA_ARGS__)
+/* Logs a line of the level "info" even if that level is off. FIELDS may be longer than
+ * those of other events. */
+#define LOG_RECORD_MAX (40 * 1024)
+void log_record (const char *event, const char *fields);
 /* Logs a warning from a retry loop. The same line appears at most once a minute. */
 void log_warn_limited (const char *event, const char *fmt, ...)
     __attribute__ ((format (printf, 2, 3)));

@@ -4,6 +4,7 @@
 
 #include "msgs/path.h"
 
+#include "common/utf8.h"
 #include "msgs/reason.h"
 
 int path_check_name (const void *name, size_t len, dfs_error_t *err)
@@ -87,29 +88,6 @@ void path_split (const char *path, size_t len, size_t *parent_len, const char **
     *parent_len = i > 1 ? i - 1 : i;
 }
 
-/* Length of the valid UTF-8 sequence of printable text at P, 0 when there is none. */
-static size_t utf8 (const unsigned char *p, size_t left)
-{
-    if (p[0] < 0x80)
-        return p[0] >= ' ' && p[0] != 0x7f ? 1 : 0;
-    size_t n = p[0] >= 0xf5   ? 0
-               : p[0] >= 0xf0 ? 4
-               : p[0] >= 0xe0 ? 3
-               : p[0] >= 0xc2 ? 2
-                              : 0;
-    if (n == 0 || n > left)
-        return 0;
-    for (size_t i = 1; i < n; i++)
-        if ((p[i] & 0xc0) != 0x80)
-            return 0;
-    if ((p[0] == 0xe0 && p[1] < 0xa0) || (p[0] == 0xf0 && p[1] < 0x90) ||
-        (p[0] == 0xed && p[1] > 0x9f) || (p[0] == 0xf4 && p[1] > 0x8f))
-        return 0; /* overlong, surrogate, past U+10FFFF */
-    if (p[0] == 0xc2 && p[1] < 0xa0)
-        return 0; /* C1 controls move terminals too */
-    return n;
-}
-
 bool path_is_within (const char *path, const char *dir)
 {
     size_t len = strlen (dir);
@@ -132,7 +110,7 @@ char *path_escape (const void *path, size_t len, char *out, size_t cap)
     const unsigned char *p = path;
     size_t n = 0;
     for (size_t i = 0; i < len;) {
-        size_t part = utf8 (p + i, len - i);
+        size_t part = utf8_printable (p + i, len - i);
         size_t need = part == 0 ? 4 : p[i] == '\\' ? 2 : part;
         if (n + need + 1 > cap)
             break;

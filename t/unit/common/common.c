@@ -393,6 +393,9 @@ static void test_quote (void **state)
     assert_string_equal (log_quote (out, sizeof out, "plain/path"), "plain/path");
     assert_string_equal (log_quote (out, sizeof out, "two words"), "\"two words\"");
     assert_string_equal (log_quote (out, sizeof out, "a\nb\xff"), "\"a\\x0ab\\xff\"");
+    assert_string_equal (
+        log_quote (out, sizeof out, "ü\xc2\x9b\xe0\x80\x8a\xe2\x80\xa8"),
+        "\"ü\\xc2\\x9b\\xe0\\x80\\x8a\\xe2\\x80\\xa8\"");
     char small[16];
     assert_true (strlen (log_quote (small, sizeof small,
                                     "xxxxxxxxxxxxxxxxxxxxxxxxxx")) < sizeof small);
