@@ -28,6 +28,8 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/cluster/backend_pool.c client/gateway/cluster/backend_pool.h \
 	client/gateway/cluster/keyring.c client/gateway/cluster/keyring.h \
 	client/gateway/cluster/status_cache.c client/gateway/cluster/status_cache.h \
+	client/gateway/cluster/name_cache.c client/gateway/cluster/name_cache.h \
+	client/gateway/http/access_log.c client/gateway/http/access_log.h \
 	client/gateway/http/errors.c client/gateway/http/errors.h \
 	client/gateway/http/exchange.h \
 	client/gateway/http/peer.c client/gateway/http/peer.h \

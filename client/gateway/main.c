@@ -65,6 +65,7 @@ static const struct argp argp = {
 typedef struct daemon {
     gateway_t gateway;
     server_t *web, *s3;
+    name_cache_t *names;
     cluster_t *reloaded; /* has the current webhooks, unless it is NULL */
     bool stuck;          /* a thread could not be stopped */
 } daemon_t;
@@ -98,6 +99,8 @@ static int start_cluster (void *ctx, dfs_error_t *err)
     g->backend = backend_new (g->cluster->path, g->node->gateway.user, NULL);
     g->backend_pool = backend_pool_new (g->cluster->path, g->node->gateway.user);
     g->status_cache = status_cache_new (g->cluster->name);
+    ((daemon_t *)ctx)->names =
+        name_cache_new (g->cluster->path, g->node->gateway.user, g->status_cache);
     g->stats = request_stats_new ();
     g->keyring = keyring_new (g->backend, g->key);
     return 0;
@@ -109,6 +112,7 @@ static void stop_cluster (void *ctx)
     /* a handler may still use the objects, and the process will exit */
     if (self->stuck)
         return;
+    name_cache_destroy (&self->names);
     self->stuck = !status_cache_destroy (&self->gateway.status_cache);
     keyring_destroy (&self->gateway.keyring);
     backend_pool_destroy (&self->gateway.backend_pool);
@@ -116,14 +120,18 @@ static void stop_cluster (void *ctx)
     request_stats_destroy (&self->gateway.stats);
 }
 
-static server_options_t options_for (gateway_t *g, unsigned offset)
+static server_options_t options_for (daemon_t *self, const char *interface,
+                                     unsigned offset)
 {
+    gateway_t *g = &self->gateway;
     const cluster_node_t *node = g->node;
     return (server_options_t){
         .bind = node->bind,
         .port = node->port ? (uint16_t)(node->port + offset) : 0,
         .tls = node->gateway.certificate != NULL,
         .arg = g,
+        .log = {node->gateway.access_log ? interface : NULL,
+                node->gateway.trusted_proxies, self->names},
     };
 }
 
@@ -142,7 +150,7 @@ static void stop_uploads (void *ctx)
 static int start_web (void *ctx, dfs_error_t *err)
 {
     daemon_t *self = ctx;
-    server_options_t options = options_for (&self->gateway, 1);
+    server_options_t options = options_for (self, "web", 1);
     options.serve = web_serve;
     options.prefetch = web_prefetch;
     options.count = count_web;
@@ -163,7 +171,7 @@ static void stop_web (void *ctx)
 static int start_s3 (void *ctx, dfs_error_t *err)
 {
     daemon_t *self = ctx;
-    server_options_t options = options_for (&self->gateway, 0);
+    server_options_t options = options_for (self, "s3", 0);
     options.serve = s3_serve;
     options.prefetch = s3_prefetch;
     options.count = count_s3;

@@ -22,6 +22,7 @@ typedef struct cluster_gateway {
     bool s3_public_acls;                 /* with ACLs too, and not only with policies */
     bool s3_trim_slashes;                /* the object key "/x" means "x" */
     bool metrics_open;                   /* /metrics needs no token */
+    bool access_log;                     /* each request is logged */
     char *user;                          /* as whom it speaks to the cluster */
     char *s3_root;                       /* directory of the buckets */
     char *s3_domain;                     /* BUCKET.s3_domain is a host; or NULL */

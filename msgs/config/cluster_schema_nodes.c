@@ -204,7 +204,7 @@ static const schema_key_t gateway_keys[] = {
      .help =
          "The IP addresses or networks of the reverse proxies, separated by commas. "
          "Each proxy must append the address of its client to the header "
-         "'X-Forwarded-For'. The audit log, the list of sessions and the delay after "
+         "'X-Forwarded-For'. The logs, the list of sessions and the delay after "
          "wrong passwords then use that address. By default, the header is ignored."},
     {"pam-service", SCHEMA_TEXT, FIELD (gateway.pam_service), .syntax = "name",
      .example = "dfs",
@@ -219,6 +219,10 @@ static const schema_key_t gateway_keys[] = {
          "The SHA-256 of the secret with which a single sign-on proxy authenticates "
          "at the route '/sso'. The brokers then trust this gateway to log in any "
          "external user. By default, single sign-on is off."},
+    {"access-log", SCHEMA_BOOL, FIELD (gateway.access_log), "no", .choices = "no|yes",
+     .help = "Whether to log each S3 and web request as the event 'access', with the "
+             "user or link, the client's address, the path and the result. The level "
+             "of the log does not affect these lines."},
     {"session-idle", SCHEMA_DURATION, FIELD (gateway.session_idle_ns), .min = SEC,
      .max = 12 * 3600 * SEC, .example = "1h",
      .help =

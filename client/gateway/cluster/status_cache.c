@@ -200,10 +200,23 @@ bool status_cache_destroy (status_cache_t **self_p)
     return stopped;
 }
 
+static bool is_fresh (const status_cache_t *self)
+{
+    return self->news.at && clock_mono () - self->news.at < MAX_AGE;
+}
+
+bool status_cache_is_fresh (status_cache_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    const bool fresh = is_fresh (self);
+    pthread_mutex_unlock (&self->lock);
+    return fresh;
+}
+
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg)
 {
     pthread_mutex_lock (&self->lock);
-    if (self->news.at && clock_mono () - self->news.at < MAX_AGE)
+    if (is_fresh (self))
         use (&self->status, true, arg);
     else {
         dfs_status_t unreachable;

@@ -36,6 +36,8 @@ bool status_cache_destroy (status_cache_t **self_p);
  * quickly. */
 typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void *arg);
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
+/* Returns the same as FRESH there. */
+bool status_cache_is_fresh (status_cache_t *self);
 /* Returns the time of the cluster in ns since 1970, or that of this host until a broker
  * has replied. */
 uint64_t status_cache_now (void);

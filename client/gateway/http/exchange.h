@@ -10,7 +10,7 @@
 #include <microhttpd.h>
 #include <pthread.h>
 
-#include "client/gateway/http/request.h"
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/http/ring.h"
 #include "client/gateway/http/slots.h"
 
@@ -29,6 +29,12 @@ struct request {
     char id[17];
     struct sockaddr_in6 address; /* of the client; it may hold a sockaddr_in */
     http_peer_t peer, client;    /* filled on demand */
+    const access_log_t *log;     /* of the server */
+    char *logged[ACCESS_FIELDS]; /* only the handler's thread sets them */
+    /* Only the library's thread sets these four. */
+    uint64_t n_received, n_sent; /* bytes of the two bodies */
+    bool complete;               /* the whole reply was sent */
+    bool from_buffer;            /* the library got the reply body in one piece */
     slots_t *slots;              /* of the server */
     uint32_t user; /* valid with HAS_SLOT; only the handler's thread uses both */
     bool has_slot;

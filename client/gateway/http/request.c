@@ -53,6 +53,7 @@ request_t *exchange_new (const char *target)
 
 static void free_request (request_t *self)
 {
+    access_log_write (self);
     free (self->head.method);
     free (self->head.path);
     free (self->head.query);

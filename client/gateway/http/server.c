@@ -123,6 +123,7 @@ static ssize_t read_reply (void *arg, uint64_t position, char *buf, size_t cap)
     (void)position;
     pthread_mutex_lock (&request->lock);
     ssize_t n = (ssize_t)exchange_read_reply (request, buf, cap);
+    request->n_sent += (uint64_t)n;
     if (n == 0 && request->aborted)
         n = MHD_CONTENT_READER_END_WITH_ERROR;
     else if (n == 0 && !request->finished)
@@ -141,6 +142,7 @@ static enum MHD_Result queue_reply (const server_t *self, request_t *request)
         response = MHD_create_response_from_buffer (request->length, request->buffer,
                                                     MHD_RESPMEM_MUST_FREE);
         request->buffer = NULL;
+        request->from_buffer = true;
     } else
         response = MHD_create_response_from_callback (
             request->length == REPLY_UNKNOWN ? MHD_SIZE_UNKNOWN : request->length,
@@ -160,15 +162,17 @@ static enum MHD_Result queue_reply (const server_t *self, request_t *request)
     return rc;
 }
 
-static enum MHD_Result refuse (struct MHD_Connection *connection, unsigned status,
-                               const char *text)
+static enum MHD_Result refuse (request_t *request, unsigned status, const char *text)
 {
+    request->status = status;
+    request->length = strlen (text);
+    request->from_buffer = true;
     struct MHD_Response *response = MHD_create_response_from_buffer (
         strlen (text), (void *)(uintptr_t)text, MHD_RESPMEM_PERSISTENT);
     assert (response);
     MHD_add_response_header (response, "Content-Type", "text/plain");
     MHD_add_response_header (response, "Retry-After", "1");
-    enum MHD_Result rc = MHD_queue_response (connection, status, response);
+    enum MHD_Result rc = MHD_queue_response (request->connection, status, response);
     MHD_destroy_response (response);
     return rc;
 }
@@ -184,24 +188,18 @@ static bool admit (server_t *self, request_t *request,
     request->connection = connection;
     request->phase = EXCHANGE_HEAD;
     head->tls = self->options.tls;
-    const struct sockaddr *client =
-        MHD_get_connection_info (connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
-            ->client_addr;
-    memcpy (&request->address, client,
-            client->sa_family == AF_INET6 ? sizeof (struct sockaddr_in6)
-                                          : sizeof (struct sockaddr_in));
     head->method = memory_strdup (method);
     head->fields = memory_calloc (FIELDS_MAX, sizeof *head->fields);
     int n = MHD_get_connection_values (connection, MHD_HEADER_KIND, add_field, head);
     if (n > FIELDS_MAX || head->n_fields < (size_t)n) {
-        *rc = refuse (connection, 431, "too many request headers\n");
+        *rc = refuse (request, 431, "too many request headers\n");
         return false;
     }
     request->prefetch = self->options.prefetch ? self->options.prefetch (head) : 0;
     request->wants_body = request->prefetch > 0;
     if (request->prefetch > 0 || start_request (self, request))
         return true;
-    *rc = refuse (connection, 503, EXCHANGE_BUSY);
+    *rc = refuse (request, 503, EXCHANGE_BUSY);
     return false;
 }
 
@@ -262,6 +260,7 @@ static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
     if (request->phase == EXCHANGE_NEW &&
         !admit (arg, request, connection, method, &rc))
         return rc;
+    const size_t offered = *len;
     pthread_mutex_lock (&request->lock);
     if (*len == 0)
         rc = on_body_boundary (arg, request);
@@ -278,6 +277,7 @@ static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
         if (*len)
             exchange_suspend (request);
     }
+    request->n_received += offered - *len;
     pthread_mutex_unlock (&request->lock);
     return rc;
 }
@@ -303,13 +303,22 @@ static void on_connection (void *arg, struct MHD_Connection *connection, void **
 static void *on_target (void *arg, const char *target,
                         struct MHD_Connection *connection)
 {
+    server_t *self = arg;
+    request_t *request = exchange_new (target);
     bool *awaited =
         MHD_get_connection_info (connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
             ->socket_context;
 
-    ((server_t *)arg)->active += !*awaited;
+    self->active += !*awaited;
     *awaited = false;
-    return exchange_new (target);
+    request->log = &self->options.log;
+    const struct sockaddr *client =
+        MHD_get_connection_info (connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
+            ->client_addr;
+    memcpy (&request->address, client,
+            client->sa_family == AF_INET6 ? sizeof (struct sockaddr_in6)
+                                          : sizeof (struct sockaddr_in));
+    return request;
 }
 
 static void on_completed (void *arg, struct MHD_Connection *connection, void **context,
@@ -317,12 +326,16 @@ static void on_completed (void *arg, struct MHD_Connection *connection, void **c
 {
     request_t *request = *context;
     (void)connection;
-    (void)why;
     if (!request)
         return;
     *context = NULL;
     ((server_t *)arg)->active--;
     pthread_mutex_lock (&request->lock);
+    request->complete = why == MHD_REQUEST_TERMINATED_COMPLETED_OK && !request->aborted;
+    /* A reply from one buffer does not pass through read_reply. */
+    if (request->complete && request->from_buffer &&
+        strcmp (request->head.method, "HEAD") != 0)
+        request->n_sent = request->length;
     request->closed = true;
     request->suspended = false;
     pthread_cond_signal (&request->changed);

@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#include "client/gateway/http/request.h"
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/http/slots.h"
 #include "common/error.h"
 
@@ -34,6 +34,7 @@ typedef struct server_options {
     void (*count) (void *arg, const char *operation, unsigned status, uint64_t ns,
                    uint64_t latency_ns);
     void *arg;
+    access_log_t log;
 } server_options_t;
 
 /* Starts the server. Returns NULL on error. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "common/clock.h"
@@ -90,8 +91,19 @@ bool auth_is_current (s3_t *s3)
     return same;
 }
 
+/* The brokers know no name for a legacy key, so its ID stands for it. */
+static const failure_t *log_key (const s3_t *s3)
+{
+    access_log_set (s3->request, ACCESS_KEY, s3->key_id);
+    access_log_name (s3->request, ACCESS_KEY, auth_key_number (s3));
+    access_log_name (s3->request, ACCESS_USER, s3->access.owner);
+    return NULL;
+}
+
 static const failure_t *use_key (s3_t *s3)
 {
+    if (!s3->anonymous)
+        log_key (s3);
     if (*s3->access.identity)
         s3->gateway->backend = backend_pool_acquire (
             s3->gateway->backend_pool, s3->token ? s3->token : s3->access.identity);
@@ -128,7 +140,7 @@ const failure_t *auth_sts (s3_t *s3, const char *body)
     digest_hex (digest, sizeof digest, claim.payload);
     return signature_check (request_head (s3->request), &claim, s3->access.secret,
                             &s3->chain)
-               ? NULL
+               ? log_key (s3)
                : &FAILURE_SIGNATURE;
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/s3/auth.h"
 #include "client/gateway/s3/minio.h"
 #include "client/gateway/s3/objects/operations.h"
@@ -174,6 +175,23 @@ static const failure_t *serve (s3_t *s3)
     return failure;
 }
 
+/* A refused request may have no route yet. If its sender has encoded the "?" of a
+ * presigned URL, the key contains the signature. */
+static void log_target (s3_t *s3, bool refused)
+{
+    if (refused && !s3->route)
+        route_find (s3);
+    if (s3->route)
+        access_log_set (s3->request, ACCESS_OPERATION, s3->route->operation);
+    if (!s3->bucket)
+        return;
+    char *path = s3_path_join (s3, s3->bucket, s3->key), *query = strchr (path, '?');
+    if (query && strcasestr (query, "Signature"))
+        query[1] = 0;
+    access_log_set (s3->request, ACCESS_PATH, path);
+    free (path);
+}
+
 size_t s3_prefetch (const head_t *head)
 {
     if (sts_is_request (head))
@@ -199,6 +217,8 @@ void s3_serve (void *arg, request_t *request)
     const failure_t *failure = serve (&s3);
     if (failure)
         failure_reply (request, minio_explain (&s3, failure));
+    if (access_log_is_on (request))
+        log_target (&s3, failure != NULL);
     if (scoped.backend != gateway->backend)
         backend_pool_release (scoped.backend_pool, &scoped.backend);
     for (size_t i = sent->n_fields; i < head.n_fields; i++) {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/http/errors.h"
 #include "client/gateway/web/files.h"
 #include "client/lib/dfs_past.h"
@@ -191,6 +192,19 @@ static void reply_failure (request_t *request, int code)
                                 : "The file of this download link no longer exists.\n");
 }
 
+/* Below FEATURE_PUBLIC_RECORDS, the key of a link is for the directory above PATH. */
+static void log_link (request_t *request, const dfs_access_t *link,
+                      const char *identity, const char *path)
+{
+    const char *number = strchr (identity, ':');
+    char *above = path_above (path);
+
+    access_log_name (request, ACCESS_LINK,
+                     number ? (uint32_t)strtoul (number + 1, NULL, 10) : 0);
+    access_log_set (request, ACCESS_PATH, strcmp (link->dir, above) ? link->dir : path);
+    free (above);
+}
+
 void download_links_serve (const gateway_t *gateway, request_t *request,
                            const char *path)
 {
@@ -202,6 +216,8 @@ void download_links_serve (const gateway_t *gateway, request_t *request,
     dfs_credential_t credential;
     int rc = check_link (gateway, id, token, path, inode, &link, &credential, &err);
 
+    if (rc == 0)
+        log_link (request, &link, credential.identity, path);
     if (rc < 0)
         reply_failure (request, rc == DFS_ENOENT ? DFS_EPERM : rc);
     else if (!request_take_slot (request, (uint32_t)link.owner))

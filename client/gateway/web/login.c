@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/http/scheme.h"
 #include "client/gateway/web/api.h"
 #include "client/lib/dfs_people.h"
@@ -264,6 +265,7 @@ int login_set_session (const gateway_t *gateway, request_t *request, const char 
                         persistent ? seconds : idle_seconds (gateway, token),
                         persistent);
     login_confirm (gateway, request, token);
+    access_log_name (request, ACCESS_USER, token_user (token));
     return 0;
 }
 
@@ -357,18 +359,10 @@ void login_begin (const gateway_t *gateway, request_t *request)
     api_reply_result (request, rc, &err);
 }
 
-static void copy_fresh (const dfs_status_t *status, bool fresh, void *arg)
-{
-    (void)status;
-    *(bool *)arg = fresh;
-}
-
 bool login_is_refused (const gateway_t *gateway)
 {
-    bool fresh = false;
-
-    status_cache_read (gateway->status_cache, copy_fresh, &fresh);
-    return fresh && backend_is_refused (gateway->backend);
+    return status_cache_is_fresh (gateway->status_cache) &&
+           backend_is_refused (gateway->backend);
 }
 
 void login_end (const gateway_t *gateway, request_t *request)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/access_log.h"
 #include "client/tool/output.h"
 #include "common/clock.h"
 #include "common/memory.h"
@@ -23,6 +24,7 @@ enum { UPLOADS_MAX = 32, UPLOADS_PER_USER = 6, PIECE = 256 * 1024, SWEEP_SECONDS
 
 typedef struct resumable {
     char id[17], as[TOKEN_USER];
+    char *path;
     backend_pool_t *pool;
     backend_t *backend; /* keeps the handle of the session open */
     uint64_t size;
@@ -54,6 +56,7 @@ static void release (resumable_t *self)
     backend_pool_release (self->pool, &self->backend);
     pthread_mutex_destroy (&self->lock);
     explicit_bzero (self->as, sizeof self->as);
+    free (self->path);
     free (self);
 }
 
@@ -172,6 +175,7 @@ int resumable_create (api_call_t *call)
                           .size = size,
                           .refs = 1,
                           .used_at = clock_mono ()};
+    self->path = memory_strdup (path);
     pthread_mutex_init (&self->lock, NULL);
     snprintf (self->id, sizeof self->id, "%s", request_id (call->request));
     snprintf (self->as, sizeof self->as, "%s", call->gateway->as);
@@ -216,6 +220,7 @@ int resumable_write (api_call_t *call)
 
     if (!self)
         return call->err.code;
+    access_log_set (call->request, ACCESS_PATH, self->path);
     for (ssize_t n = 1; rc == 0 && n > 0; position += (uint64_t)n) {
         uint8_t *piece = NULL;
 

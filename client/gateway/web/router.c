@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/assets.h"
 #include "client/gateway/web/dashboard.h"
@@ -167,6 +168,15 @@ static void run_handler (const gateway_t *gateway, request_t *request,
     free (path);
 }
 
+static void log_parameter (request_t *request, enum access_field field,
+                           const char *name)
+{
+    char *value = api_query (request, name);
+
+    access_log_set (request, field, value);
+    free (value);
+}
+
 static void run_route (const gateway_t *gateway, request_t *request,
                        const route_t *route)
 {
@@ -175,10 +185,16 @@ static void run_route (const gateway_t *gateway, request_t *request,
     reply_field (request, "Cache-Control", "no-store");
     if (route->auth >= PASSIVE) /* other ports of this host also get the cookie */
         reply_field (request, "Cross-Origin-Resource-Policy", "same-origin");
+    /* The query of an open route can hold a secret, so its handler names the path. */
+    if (route->auth != OPEN && access_log_is_on (request)) {
+        log_parameter (request, ACCESS_PATH, "path");
+        log_parameter (request, ACCESS_TO, "to");
+    }
     if (!is_authorized (gateway, request_head (request), route->auth, as)) {
         ask_for_login (request, route->auth);
         return;
     }
+    access_log_name (request, ACCESS_USER, token_user (as));
     if (route->auth != OPEN && !request_take_slot (request, token_user (as))) {
         reply_busy (request);
         return;

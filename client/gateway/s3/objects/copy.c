@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/gateway/s3/objects/copy.h"
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
@@ -74,6 +75,9 @@ const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from)
     char *bucket = NULL, *key = NULL;
     if (!read_source_id (s3) || !read_source (s3, &bucket, &key))
         return &FAILURE_INVALID_ARGUMENT;
+    char *path = s3_path_join (s3, bucket, key);
+    access_log_set (s3->request, ACCESS_FROM, path);
+    free (path);
     const failure_t *failure =
         !s3_is_bucket_name (bucket) ? &FAILURE_NO_BUCKET
         : !s3_key_in_scope (s3, bucket, key)
