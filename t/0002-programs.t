@@ -152,6 +152,44 @@ test_expect_success 'names that somebody gave his files are offered so that the 
     test "$(grep -cxF "/*" out)" = 2 && test "$(grep -cxF "/\$(echo ran | tee ran)" out)" = 2
 '
 
+# Each line has a typed command and its completions. The stub prints the layouts of the real commands.
+cat >name-completions <<'EOF'
+admin user disable |anna@example.com jürgen \$\(touch\ ran\)
+admin group add D|Domain\ Users
+admin group add team j|jürgen
+share /a Domain\ U|Domain\ Users
+share /a 'Domain U|Domain Users
+share --why anna@ex|@example.com
+chown j|jürgen
+snapshot remove d|daily-10:00
+ls --at daily-10:0|00
+key add --expires d|
+EOF
+
+test_expect_success 'bash completes users, groups and snapshots, and quotes their names' '
+    cat >names.sh <<-\EOF &&
+	. "$srcdir/etc/completion/dfs-client"
+	dfs-client () {
+	    case $2 in
+	    user) printf "  {\"name\": \"%s\", \"state\": \"%s\"},\n" anna@example.com active jürgen disabled \
+	        "Domain Users" active jan removed "\$(touch ran)" active ;;
+	    group) echo "    \"name\": \"Domain Users\"," ;;
+	    list) echo "  {\"name\": \"daily-10:00\"}" ;;
+	    esac
+	}
+	while IFS="|" read -r line _; do
+	    COMP_LINE="dfs-client $line" && COMP_POINT=${#COMP_LINE}
+	    mapfile -t COMP_WORDS < <(grep -oP "\x27.*|[:@]|(\\\\.|[^ :@])+" <<<"$COMP_LINE")
+	    [[ $line != *" " ]] || COMP_WORDS+=("")
+	    COMP_CWORD=$((${#COMP_WORDS[@]} - 1)) word=${COMP_WORDS[-1]#$(printf "\47")}
+	    [[ ${COMP_WORDS[-2]} != @ ]] || word=@$word
+	    _dfs_complete dfs-client "$word"
+	    echo "$line|${COMPREPLY[*]}"
+	done
+	EOF
+    LC_ALL=C.UTF-8 bash names.sh <name-completions >out && test_cmp name-completions out && test ! -e ran
+'
+
 test_expect_success systemd-analyze 'the daemons import no system call that their services forbid' '
     "$srcdir/t/lint/system-calls" /usr/sbin/chroot | grep -x chroot &&
     for daemon in broker worker gateway link; do

@@ -26,6 +26,15 @@ test_expect_success 'a name with a colon keeps its meaning' '
     test_expect_code 3 dfs-client stat /:/docs && dfs-client rmdir /:
 '
 
+test_expect_success 'commands accept the URLs of the Python module, and refuse other URLs' '
+    dfs-client mkdir -p dfs:///u/v && dfs-client put f dfs:///u/v/ && dfs-client cp dfs:///u/v/f dfs://u/g &&
+    dfs-client mv dfs:///u/g dfs:///u/h && dfs-client sync dfs:///u/ synced && cmp f synced/h &&
+    dfs-client sync synced/ dfs:///u/w && dfs-client find dfs:///u/w >out && grep -x /u/w/v/f out &&
+    test_expect_code 2 dfs-client mkdir -p s3://bucket/a 2>err && grep "this is a URL" err &&
+    dfs-client ls / >out && ! grep : out | grep -vx :x &&
+    dfs-client mkdir -p /dfs:/u && dfs-client rm -r dfs:///u && dfs-client stat /u/h && dfs-client rmdir /dfs:
+'
+
 test_expect_success 'durations and sizes accept units' '
     dfs-client get --timeout 1m --fsync --range 1K-2K /docs/f part && tail -c +1025 f | head -c 1025 | cmp - part &&
     dfs-client monitor --interval 100ms --count 2 >out && dfs-cluster restart --wait 5m c w2 &&

@@ -1,6 +1,7 @@
 # The commands of dfs-client, in the order of t/lint/layers.
 noinst_LIBRARIES += client/cli/libverbs.a
 client_cli_libverbs_a_SOURCES = \
+	client/cli/util/cluster_path.c client/cli/util/cluster_path.h \
 	client/cli/util/change_batch.c client/cli/util/change_batch.h \
 	client/cli/util/claims.c client/cli/util/claims.h \
 	client/cli/util/error_path.c client/cli/util/error_path.h \

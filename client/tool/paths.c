@@ -20,17 +20,22 @@
 
 #define LINKS_MAX 40 /* as the kernel follows */
 
-static bool has_colon_directory (void)
+/* Returns true if the cluster has a directory at the top whose name is the first
+ * component of OPERAND. */
+static bool has_top_directory (const char *operand)
 {
-    static bool asked, exists;
+    static char asked[NAME_MAX_LEN + 2];
+    static bool exists;
+    char path[sizeof asked];
     dfs_error_t err = {0};
     dfs_stat_t st = {0};
 
-    if (asked)
+    snprintf (path, sizeof path, "/%.*s", (int)strcspn (operand, "/"), operand);
+    if (strcmp (asked, path) == 0)
         return exists;
-    asked = true; /* the fallback to a mirror resolves the operands again */
+    strcpy (asked, path); /* the fallback to a mirror resolves the operands again */
     dfs_t *dfs = tool_open_now ();
-    int rc = dfs_stat (dfs, "/:", true, &st, &err);
+    int rc = dfs_stat (dfs, path, true, &st, &err);
     if (rc == DFS_EUNAVAIL || rc == DFS_ETIMEOUT)
         exit (tool_fail (NULL, &err));
     exists = rc == 0 && st.type == DFS_DIRECTORY;
@@ -39,9 +44,25 @@ static bool has_colon_directory (void)
     return exists;
 }
 
+size_t path_prefix_length (const char *operand)
+{
+    return strncmp (operand, "dfs:///", 7) == 0  ? 6
+           : strncmp (operand, "dfs://", 6) == 0 ? 5
+                                                 : strncmp (operand, ":/", 2) == 0;
+}
+
 const char *path_without_colon (const char *operand)
 {
-    return operand + (strncmp (operand, ":/", 2) == 0 && !has_colon_directory ());
+    const size_t len = path_prefix_length (operand);
+
+    return len && !has_top_directory (operand) ? operand + len : operand;
+}
+
+static bool is_url (const char *operand)
+{
+    const size_t len = strcspn (operand, ":/");
+
+    return len > 0 && strncmp (operand + len, "://", 3) == 0;
 }
 
 char *path_remote (const char *operand)
@@ -54,6 +75,9 @@ char *path_remote (const char *operand)
     const char *from = *operand == '/' ? operand : given;
     if (*operand == 0)
         fail (&err, DFS_EINVAL, "empty path");
+    else if (is_url (operand) && !has_top_directory (operand))
+        fail (&err, DFS_EINVAL,
+              "this is a URL: name a path in the cluster, such as /a");
     if (err.code < 0 || path_normalise (from, strlen (from), out, &err) < 0)
         exit (tool_fail (operand, &err));
     free (given);

@@ -10,7 +10,9 @@
 #include "client/lib/dfs.h"
 #include "msgs/path.h"
 
-/* Returns OPERAND without the colon of ":/PATH". If the cluster has a directory "/:",
+/* Returns the length of the text before /PATH in ":/PATH" and "dfs:///PATH", or 0. */
+size_t path_prefix_length (const char *operand);
+/* Returns OPERAND without that prefix. If the cluster has a directory "/:" or "/dfs:",
  * the operand is a relative path below it, and is returned unchanged. Connects to the
  * cluster to find that out, and exits if it cannot. Call it on the main thread. */
 const char *path_without_colon (const char *operand);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client/tool/output.h"
+#include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
 #include "client/tool/trace_print.h"
@@ -64,7 +65,7 @@ static uint64_t resolve_at (dfs_t *dfs)
 
     if (moment.version)
         return moment.version;
-    const char *path = tool_common.at + (strncmp (tool_common.at, ":/", 2) == 0);
+    const char *path = tool_common.at + path_prefix_length (tool_common.at);
     int rc = *path == '/' && info && info->moment
                  ? info->moment (dfs, path, &moment, &err)
                  : dfs_moment (dfs, tool_common.at, &moment, &err);

@@ -207,6 +207,16 @@ def aliases(programs: list[Program], _: str) -> Lines:
 # The usage of these commands does not tell local operands from paths in the cluster.
 TRANSFERS = {"put": "put", "update": "put", "append": "put", "get": "get", "sync": "sync"}
 
+# The kind of name that each operand takes, or "-" for none. The last kind repeats.
+NAMES = {
+    **{f"admin user {verb}": "user" for verb in ("invite", "uninvite", "disable", "enable", "transfer", "remove")},
+    **{f"admin limit {verb}": "who" for verb in ("set", "remove")},
+    "admin user revoke": "user -", "admin user rename": "who -", "admin id set": "who -", "admin id remove": "who",
+    "admin group add": "group user", "admin group remove": "group user",
+    "share": "- who", "unshare": "- who", "chown": "user -",
+    "snapshot show": "snapshot", "snapshot remove": "snapshot", "diff": "snapshot -",
+}
+
 
 def operand_kind(program: Program, command: Command) -> str:
     names = set(re.findall("[A-Z]+", command.args))
@@ -221,7 +231,7 @@ def option_words(options: list[Option]) -> str:
     return " ".join(f"{name}={option.value}" if option.value else name for option in options for name in option.spellings())
 
 
-def shell_cases(programs: list[Program], subcommand: Callable[[Command], str]) -> Lines:
+def shell_cases(programs: list[Program], subcommand: Callable[[Command], str], kinds: dict[str, str]) -> Lines:
     """Yields the branches of a `case` on a command's name, which describe that command."""
     for program in programs:
         def subcommands(parent: str) -> str:
@@ -233,17 +243,18 @@ def shell_cases(programs: list[Program], subcommand: Callable[[Command], str]) -
             options = option_words(command.options + [program.json_option] * command.json)
             kind = "" if command.is_group else operand_kind(program, command)
             settings = (options and f"flags={shlex.quote(options)}", kind and f"operands={kind}",
+                        command.name in kinds and f"names=({kinds[command.name]})",
                         program.children(command.name) and subcommands(command.name))
             patterns = " | ".join(shlex.quote(f"{program.name} {name}") for name in names)
             yield f"    {patterns}) {' '.join(str(setting) for setting in settings if setting)} ;;"
 
 
 def bash(programs: list[Program], _: str) -> Lines:
-    return shell_cases(programs, lambda command: command.name.split()[-1])
+    return shell_cases(programs, lambda command: command.name.split()[-1], NAMES)
 
 
 def zsh(programs: list[Program], _: str) -> Lines:
-    return shell_cases(programs, lambda command: f"{command.name.split()[-1]}:{command.help}")
+    return shell_cases(programs, lambda command: f"{command.name.split()[-1]}:{command.help}", {})
 
 
 REGIONS = {"commands": man_commands, "overview": man_overview, "options": man_options, "index": index,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/util/cluster_path.h"
 #include "client/tool/token_input.h"
 #include "client/cli/verbs.h"
 #include "client/lib/internal.h"
@@ -336,7 +337,7 @@ static dfs_t *open_cluster (const char *name)
 static dfs_t *open_home (const char *operand, char **path)
 {
     char *cluster, *there;
-    const char *rest = remote_clusters_split_path (operand, &cluster);
+    const char *rest = cluster_path_split (operand, &cluster);
     dfs_t *dfs = rest ? open_cluster (cluster) : tool_open ();
 
     *path = path_remote (rest ? rest : operand);

@@ -4,10 +4,10 @@
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/util/losses.h"
 #include "client/cli/util/preview.h"
+#include "client/cli/util/cluster_path.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
 #include "client/link/buckets/bucket_steps.h"
-#include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
@@ -180,7 +180,7 @@ static char *cluster_of (const char *operand, const char **path)
     char *name, *above;
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
-    const char *remote_path = remote_clusters_split_path (operand, &name);
+    const char *remote_path = cluster_path_split (operand, &name);
 
     *path = operand;
     if (!remote_path)

@@ -5,8 +5,8 @@
 
 #include "client/cli/remote/clusters.h"
 #include "client/cli/sync/sync.h"
+#include "client/cli/util/cluster_path.h"
 #include "client/lib/internal.h"
-#include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -18,8 +18,10 @@ static const char *split_operand (const char *operand, bool *in_cluster, char **
 {
     char *name = NULL;
     const char *path =
-        *operand == ':' ? operand + 1 : remote_clusters_split_path (operand, &name);
+        *operand == ':' ? operand + 1 : cluster_path_split (operand, &name);
 
+    if (!path && path_prefix_length (operand))
+        path = operand + path_prefix_length (operand);
     if (name) {
         free (*cluster);
         *cluster = name;

@@ -109,6 +109,8 @@ const char *tool_suggest_command (const tool_choice_t *choice, const char *word)
             add (&self, 0, "", name);
             break;
         }
+        if (!*parent && strcmp (word, "tree") == 0 && strcmp (name, "ls") == 0)
+            add (&self, 0, name, " -R");
         if (rest && !last)
             compare (&self, rest, "", name);
         else if (last ? strcmp (last + 1, word) == 0

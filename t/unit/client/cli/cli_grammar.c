@@ -200,6 +200,7 @@ static void a_mistyped_word_gets_a_suggestion (void **state)
         {"mirrors list", "did you mean 'mirror'?\n"},
         {"snap list", "did you mean 'snapshot'?\n"},
         {"tress", "did you mean 'mirror list'?\n"},
+        {"tree /a", "did you mean 'ls -R'?\n"},
         {"drain w1", "did you mean 'admin worker drain'?\n"},
         {"user add anna", "did you mean 'admin user'?\n"},
         {"admin mirror list", "did you mean 'mirror'?\n"},
