@@ -112,6 +112,7 @@ SHELL_TESTS += t/5100-mount.t t/5140-promises.t t/5152-mount-reads.t t/5174-enfo
 	t/5180-mount-permanent.t t/5185-file-server-lock.t t/5193-nfs.t
 SHELL_TESTS += t/5125-mount-restart.t t/5162-mount-listings.t
 SHELL_TESTS += t/5197-mount-upgrade.t
+EXTENDED_TESTS += t/5177-sftp.t
 EXTENDED_TESTS += t/5110-programs.t t/5120-mount-faults.t t/5150-sharing.t t/5160-mount-model.t \
 	t/5170-mount-security.t t/5172-acls.t t/5190-mount-shutdown.t t/5191-file-handles.t t/5192-exchange.t t/5194-mount-requests.t \
 	t/5760-mount-callers.t
@@ -126,6 +127,8 @@ EXTENDED_TESTS += t/5291-import-faults.t t/5292-import-servers.t t/5293-import-t
 
 # The web interface
 SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5345-web-external.t t/5320-web-admin.t
+SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5320-web-admin.t
+SHELL_TESTS += t/5345-access-log.t
 EXTENDED_TESTS += t/5300-web.t t/5350-web-files.t t/5360-web-journeys.t
 EXTENDED_TESTS += t/5355-web-search.t t/6525-schedules.t
 
