@@ -127,8 +127,7 @@ EXTENDED_TESTS += t/5291-import-faults.t t/5292-import-servers.t t/5293-import-t
 
 # The web interface
 SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5345-web-external.t t/5320-web-admin.t
-SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5320-web-admin.t
-SHELL_TESTS += t/5345-access-log.t
+SHELL_TESTS += t/5346-access-log.t
 EXTENDED_TESTS += t/5300-web.t t/5350-web-files.t t/5360-web-journeys.t
 EXTENDED_TESTS += t/5355-web-search.t t/6525-schedules.t
 
