@@ -9,6 +9,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/events/event_watch.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/versions/version_key.h"
@@ -107,6 +108,10 @@ static int may_list (event_page_t *self, const watched_event_t *row, const place
     int rc = at->parent ? decide (self, now, at, ACCESS_READ_IN) : 1;
 
     if (rc <= 0 || at->parent == row->dir)
+        return rc;
+    /* An upload has created the directories below that of the row. */
+    if (at->parent &&
+        (rc = acl_is_below (now, self->ns->scratch, at->parent, row->dir, self->err)))
         return rc;
     if ((rc = inode_read (now, self->ns->scratch, row->dir, &rec, self->err)) != 0)
         return rc < 0 ? rc : decide (self, now, INSIDE (row->dir), ACCESS_READ_IN);
