@@ -204,12 +204,16 @@ int restore_drops_shares (restore_t *r, const pair_t *pair, dfs_error_t *err)
 }
 
 /* Finds the directory whose permissions a returning directory inherits. An old parent
- * that lives elsewhere is only copied. */
+ * that lives elsewhere is only copied, and one whose name another directory keeps does
+ * not return. */
 static int find_new_parent (restore_t *r, const pair_t *pair, uint64_t *to,
                             dfs_error_t *err)
 {
     const pair_t parent = {.want.id = *to = new_parent (pair)};
-    const int rc = *to == pair->dir ? 1 : restore_returns (r, &parent, err);
+    const int rc = *to == pair->dir ? 1
+                   : pair->dir && pair->dir == restore_destination (r)
+                       ? 0
+                       : restore_returns (r, &parent, err);
 
     if (rc == 0)
         *to = restore_destination (r);
