@@ -7,6 +7,7 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/history/planted.h"
 #include "broker/namespace/users/key_records.h"
 #include "broker/namespace/users/users.h"
 #include "msgs/auth/keys.h"
@@ -105,7 +106,8 @@ static void set_state (op_t *op, Dfs__User *user, bool disabled)
     if (disabled && !user->disabled) {
         set_field (user, disabled, true);
         set_field (user, expired, true);
-    } else if (!disabled && user->expired) {
+    } else if (!disabled &&
+               (user->expired || PLANTED_HISTORY (ACCESS_BUG_DIRECTORY_ENABLES))) {
         accounts_end_sessions (op, user);
         user->has_disabled = user->has_expired = false;
     }
@@ -118,6 +120,8 @@ static int find_target (const catalog_t *catalog, const Dfs__OpUserEdit *request
     *old = principal_find_external (catalog, request->external);
     const Dfs__User *twin = find_twin (catalog, request->name, *old);
 
+    if (twin && twin->external && PLANTED_HISTORY (ACCESS_BUG_MATCHES_NAME))
+        *old = twin;
     if (!*old && twin && !twin->external && request->adopt) {
         if (twin->admin || has_fixed_name (twin))
             return fail_reason (err, DFS_EEXIST, REASON_NOT_ADOPTABLE, twin->name);

@@ -186,6 +186,8 @@ int main (int argc, char **argv)
         [SEQUENCES] = cmocka_unit_test_teardown (each_gain_is_entitled, report_failure),
         PLANTED (ACCESS_BUG_RESTORES_UNREADABLE, "the actor can now read"),
         PLANTED (ACCESS_BUG_RESTORES_MODES, "may now read"),
+        PLANTED (ACCESS_BUG_MATCHES_NAME, "identity of another"),
+        PLANTED (ACCESS_BUG_DIRECTORY_ENABLES, "wrongly enabled"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "displaced the private"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "given other managers"),
         PLANTED (ACCESS_BUG_TOKEN_OWNS_FILES, "with the verbs"),

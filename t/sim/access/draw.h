@@ -74,6 +74,6 @@ Dfs__OpSetattr *new_mode (world_t *w, const char *path, bool directory);
 Dfs__OpKeyEdit *new_key (world_t *w, const char *const dirs[GRANTS_MAX]);
 draw_f draw_setattr, draw_share, draw_publish, draw_key_edit, draw_user_edit,
     draw_group_edit, draw_limit_set, draw_quota_set, draw_join, draw_credentials,
-    draw_account;
+    draw_account, draw_directory_edit, draw_directory_login;
 
 #endif

@@ -281,6 +281,8 @@ void *draw_limit_set (world_t *w)
 
 void *draw_user_edit (world_t *w)
 {
+    if (!w->script && chance (w, 50))
+        return draw_directory_edit (w);
     const set_t disabled = PEOPLE & ~w->now->active;
     const unsigned user = pick_member (w, disabled ? disabled : PEOPLE & ~BIT (ADMIN));
     Dfs__OpUserEdit *body = NEW (op_user_edit);
@@ -324,6 +326,8 @@ void *draw_account (world_t *w)
 {
     Dfs__OpAccount *body = NEW (op_account);
 
+    if (!w->script && chance (w, 50))
+        return draw_directory_login (w);
     body->step = DFS__ACCOUNT_STEP__ACCOUNT_INVITE;
     body->name = pick_user (w);
     message_set (body, secret, pick_bytes (w, 32));

@@ -119,6 +119,35 @@ static void restore_below_a_moved_parent (world_t *w)
     world_apply (w, BEN, restore);
 }
 
+static void restore_below_a_replaced_parent (world_t *w)
+{
+    make_dir (w, "/p/a");
+    must (w, ADMIN, new_share (w, "/p/a", DAN, CAN_MANAGE));
+    make_private (w, "/p/a/c", BEN);
+    Dfs__OpRestore *restore = restore_point (w, "/p/a");
+    remove_tree (w, "/p/a");
+    make_dir (w, "/p/a");
+    message_set (restore, partial, true);
+    message_set (restore, permissions, true);
+    world_apply (w, BEN, restore);
+}
+
+static void watch_the_first_object_of_a_prefix (world_t *w)
+{
+    Dfs__OpKeyEdit *key = NEW (op_key_edit);
+    Dfs__KeyGrant *grant = message_add (w->arena, key, grants, NEW (key_grant));
+    Dfs__OpCommit *put = new_file (w, "/p/c/f");
+
+    key->name = world_text (w, "watcher");
+    message_set (key, key, pick_bytes (w, 32));
+    grant->path = world_text (w, "/p");
+    grant->prefix = world_text (w, "c/");
+    grant->actions = BIT (GETS) | BIT (LISTS);
+    must (w, ANNA, key);
+    message_set (put, make_parents, true);
+    must (w, ANNA, put);
+}
+
 static void restore_through_another_link (world_t *w)
 {
     must (w, ANNA, new_file (w, "/p/f"));
@@ -290,6 +319,8 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (restore_relative_to_an_inode),
     SEQUENCE (restore_into_a_newer_directory),
     SEQUENCE (restore_below_a_moved_parent),
+    SEQUENCE (restore_below_a_replaced_parent),
+    SEQUENCE (watch_the_first_object_of_a_prefix),
     SEQUENCE (restore_through_another_link),
     SEQUENCE (restore_an_old_file_into_a_new_one),
     SEQUENCE (clone_onto_itself),

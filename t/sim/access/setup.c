@@ -144,6 +144,7 @@ void setup (world_t *w)
     add_user (w, BEN, "ben");
     add_user (w, CLEO, "cleo");
     add_user (w, DAN, "dan");
+    directory_setup (w);
     add_group (w, "staff", 2000);
     add_group (w, "team", 2001);
     must (w, ADMIN, new_share (w, "/", 0, CAN_MANAGE));

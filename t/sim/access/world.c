@@ -224,8 +224,10 @@ int world_apply (world_t *w, unsigned actor, void *body)
     if (by_token && step->code == DFS_EPERM)
         world_fail (w, "a token has exceeded its parent");
     run_leader (w);
-    if (w->now && step->code == 0)
+    if (w->now && step->code == 0) {
         check (w, step, watched);
+        directory_check (w, step);
+    }
     if (members)
         script_print (w, step, members);
     return step->code;

@@ -58,6 +58,9 @@ typedef struct world {
     const state_t *states[STEPS_MAX];
     unsigned n_states;
     step_t steps[STEPS_MAX]; /* by log index */
+    /* An administrator has disabled the BLOCKED people, and the directory the DEPARTED.
+     */
+    set_t external, blocked, departed, removed;
     tenancy_t *tenancies;
     const old_name_t *history;
     set_t
@@ -103,6 +106,10 @@ void probe (world_t *w, const state_t *before);
 void check_policies (world_t *w, set_t keys);
 /* searches.c: Compares searches and lists of deleted entries with listings. */
 void searches_probe (world_t *w);
+/* directory.c: Makes some people external, and checks all identities and states after
+ * STEP. */
+void directory_setup (world_t *w);
+void directory_check (world_t *w, const step_t *step);
 /* watches.c: Starts a watch, and checks who gets its events behind AFTER. */
 uint64_t watch_begin (world_t *w);
 void watch_check (world_t *w, uint64_t after);
@@ -122,7 +129,7 @@ typedef struct sequence {
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 17 };
+enum { SEQUENCES = 19 };
 extern const sequence_t sequences[SEQUENCES];
 
 /* --- script.c --- */
