@@ -128,6 +128,8 @@ EXTENDED_TESTS += t/5291-import-faults.t t/5292-import-servers.t t/5293-import-t
 # The web interface
 SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5345-web-external.t t/5320-web-admin.t
 SHELL_TESTS += t/5346-access-log.t
+EXTENDED_TESTS += t/5347-web-sso.t
+EXTRA_DIST += t/web/provider.mjs t/web/sso.mjs
 EXTENDED_TESTS += t/5300-web.t t/5350-web-files.t t/5360-web-journeys.t
 EXTENDED_TESTS += t/5355-web-search.t t/6525-schedules.t
 
@@ -158,7 +160,7 @@ EXTENDED_TESTS += t/6110-login.t
 EXTENDED_TESTS += t/6000-hosts.t t/6010-addresses.t t/6070-racks.t t/6101-sudo-path.t
 
 # Several clusters and mirrors
-SHELL_TESTS += t/6200-clusters.t t/6220-take.t t/6230-many.t t/6290-users.t t/6295-user-names.t
+SHELL_TESTS += t/6200-clusters.t t/6220-take.t t/6230-many.t t/6290-users.t t/6292-user-names.t
 EXTENDED_TESTS += t/6210-follow.t t/6225-attributes.t t/6240-line.t t/6250-mid-round.t t/6260-break.t \
 	t/6270-link-host.t t/6280-three-sites.t t/6295-private.t t/6296-mirror-admin.t t/6297-mirror-safety.t \
 	t/6298-mirror-old-leader.t t/6300-mirror-versions.t

@@ -675,6 +675,10 @@ const user_keys_t *user_list_find (const user_list_t *self, const char *name);
 /* Creates or updates the remote user USER, who can then authenticate with exactly these
  * keys. The member ID is ignored. The user of DFS must be an administrator. */
 int remote_user_set (dfs_t *dfs, const user_keys_t *user, dfs_error_t *err);
+/* Returns DFS_EINVAL if another cluster manages the user NAME. */
+int user_names_check_local (dfs_t *dfs, const char *name, dfs_error_t *err);
+/* Returns DFS_EEXIST if no user or group has NAME, but one has it in another case. */
+int user_names_check_new (dfs_t *dfs, const char *name, dfs_error_t *err);
 
 /* Returns a cluster invitation, with which all users of CLUSTER can configure the
  * cluster of DFS on their machines (see join_as_remote_user). CLUSTER is the name that

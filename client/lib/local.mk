@@ -16,7 +16,7 @@ libdfs_sources = \
 	client/lib/access/program_keys.c \
 	client/lib/access/rate_limits.c \
 	client/lib/access/identity.c \
-	client/lib/access/user_names.c client/lib/access/user_names.h \
+	client/lib/access/user_names.c \
 	client/lib/access/users.c client/lib/access/users.h \
 	client/lib/access/who.c \
 	client/lib/admin/admin.c \

@@ -117,10 +117,10 @@ export async function colleague({page, width, dialog, button, link, activate, pr
     await see("Your password was changed");
     await check("account");
     await press("Log out");
-    await type("User name", name);
+    await type("User name", name.toUpperCase());
     await type("Password", PASSWORD);
     await press("Log in");
-    await see("The user name or the password is wrong. Uppercase and lowercase letters must match");
+    await see("The user name or the password is wrong.");
     await check("login");
     await type("Password", `new ${PASSWORD}`.normalize("NFD"));
     await press("Log in");

@@ -7,9 +7,9 @@
 #include "client/cli/access/users.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
-#include "client/lib/access/user_names.h"
 #include "common/memory.h"
 
 /* A copy of a user or group record. */

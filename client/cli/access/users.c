@@ -10,7 +10,7 @@
 #include "client/cli/access/share_modes.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
-#include "client/lib/access/user_names.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"

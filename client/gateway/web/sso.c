@@ -83,6 +83,7 @@ void sso_login (const gateway_t *gateway, request_t *request)
     const char *secret_sha256 = gateway->node->gateway.sso_secret_sha256;
     char subject[CREDENTIALS_SIZE];
     dfs_error_t err = {0};
+    int rc = 0;
 
     if (!secret_sha256)
         reply_text (request, 404, "Single sign-on is not set up on this gateway.\n");
@@ -98,15 +99,15 @@ void sso_login (const gateway_t *gateway, request_t *request)
             SECRET_MIN);
     } else if (!request_take_slot (request, 0))
         reply_busy (request);
-    else if (start_session (gateway, request, subject, &err) == DFS_ENOENT) {
+    else if ((rc = start_session (gateway, request, subject, &err)) == DFS_ENOENT) {
         log_failure (gateway, request, subject);
         reply_text (request, 403,
                     "You have no account in dfs, or it is disabled. Give an "
                     "administrator your ID: %s\n",
                     subject);
-    } else if (err.code < 0)
-        reply_text (request, errors_http_status (err.code),
-                    "The login has failed: %s\n", err.text);
+    } else if (rc < 0)
+        reply_text (request, errors_http_status (rc), "The login has failed: %s\n",
+                    err.text);
     else { /* a page cannot read the headers of a redirect */
         reply_field (request, "Location", "./#confirmation=%s",
                      reply_find (request, "X-Dfs-Confirmation"));

@@ -5,8 +5,8 @@
 
 #include "client/gateway/web/manage.h"
 #include "client/lib/dfs_account.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
-#include "client/lib/access/user_names.h"
 #include "msgs/config/cluster.h"
 
 static int add_user (const dfs_user_t *user, void *arg)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Compares a name with the list of users. Any thread may call these functions. */
-#include "client/lib/access/user_names.h"
-
+/* Checks the user names that a person has typed. The brokers accept more, because
+ * imports and dfs-link need that. Any thread may call these functions. */
 #include <stdio.h>
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "common/error.h"
 #include "msgs/auth/user_name.h"
 

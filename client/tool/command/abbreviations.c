@@ -16,6 +16,7 @@ static const struct {
     {"dfs-client", "admin", "force", "f"},
     {"dfs-client", "admin", "help", "h"},
     {"dfs-client", "admin", "keep", "kee"},
+    {"dfs-client", "admin", "lock", "l"},
     {"dfs-client", "admin", "min-replicas", "m"},
     {"dfs-client", "admin", "older", "o"},
     {"dfs-client", "admin", "recursive", "rec"},
