@@ -68,11 +68,11 @@ int account_describe (api_call_t *call)
     int rc = account_find (call->gateway, &account, &call->err);
 
     if (rc == 0)
-        json_object_update_new (call->reply,
-                                json_pack ("{s:o, s:b, s:b, s:b}", "name",
-                                           out_text (account.name), "admin",
-                                           account.admin, "password", account.password,
-                                           "external", account.external));
+        json_object_update_new (
+            call->reply,
+            json_pack ("{s:o, s:o, s:b, s:b, s:b}", "id", out_number (account.id),
+                       "name", out_text (account.name), "admin", account.admin,
+                       "password", account.password, "external", account.external));
     json_object_update_new (call->reply,
                             json_pack ("{s:s*, s:s*}", "web_url",
                                        call->gateway->cluster->web_url, "s3_url",

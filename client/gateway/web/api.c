@@ -9,6 +9,7 @@
 #include "client/gateway/http/errors.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
+#include "common/filetime.h"
 #include "common/memory.h"
 #include "msgs/path.h"
 
@@ -107,6 +108,21 @@ int api_version (request_t *request, uint64_t *version, dfs_error_t *err)
     return valid ? 0
                  : fail (err, DFS_EINVAL,
                          "the query parameter 'version' must be a positive integer");
+}
+
+int api_time (request_t *request, const char *name, uint64_t *ns, dfs_error_t *err)
+{
+    char *text = api_query (request, name);
+    const int64_t sign = *text == '-' ? -1 : 1;
+    uint64_t ms;
+    const int rc = *text ? api_number (text + (sign < 0), name, &ms, err) : 0;
+
+    if (*text && rc == 0)
+        *ns = filetime_pack (
+            (struct timespec){.tv_sec = sign * (int64_t)(ms / 1000),
+                              .tv_nsec = sign * (int64_t)(ms % 1000) * 1000000});
+    free (text);
+    return rc;
 }
 
 json_t *api_ref (const char *path)

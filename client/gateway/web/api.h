@@ -22,6 +22,9 @@ int api_number (const char *text, const char *name, uint64_t *value, dfs_error_t
 /* Reads the query parameter "version", which limits a change to the item that the user
  * has seen. *VERSION is 0 without it. */
 int api_version (request_t *request, uint64_t *version, dfs_error_t *err);
+/* Reads the query parameter NAME, in milliseconds since 1970, as a time of
+ * common/filetime.h. *NS is unchanged without the parameter. */
+int api_time (request_t *request, const char *name, uint64_t *ns, dfs_error_t *err);
 /* Returns PATH percent-encoded, because JSON cannot hold arbitrary bytes. */
 json_t *api_ref (const char *path);
 /* Replies with VALUE, and takes over the reference to it. */

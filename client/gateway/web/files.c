@@ -12,9 +12,12 @@
 #include "client/gateway/web/api.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
+#include "common/hash/digest.h"
 #include "common/memory.h"
+#include "msgs/path.h"
 
 #define PIECE  (256 * 1024)
+#define SLICE  (8 << 20)                  /* as in send.js */
 #define OPAQUE "application/octet-stream" /* browsers neither execute nor render it */
 
 static void describe_content (request_t *request, const char *path, const char *suffix,
@@ -131,6 +134,40 @@ void files_download (const gateway_t *gateway, request_t *request, const char *p
     free (version);
 }
 
+static int add_to_digest (const void *data, size_t len, void *digest)
+{
+    digest_update (digest, data, len);
+    return 0;
+}
+
+int files_digest (api_call_t *call)
+{
+    char path[PATH_MAX_LEN + 1], hex[2 * DIGEST_LEN + 1];
+    uint8_t sum[DIGEST_LEN];
+    uint64_t offset;
+    dfs_attr_t attr = {0};
+
+    if (api_param_path (call, "path", path) < 0 ||
+        api_number (api_param (call, "offset"), "offset", &offset, &call->err) < 0)
+        return call->err.code;
+    dfs_file_t *file = dfs_file_open (call->dfs, path, &call->err);
+    digest_t *digest = digest_new ();
+    int64_t rc = file ? dfs_file_stat (file, &attr, &call->err) : call->err.code;
+
+    digest_start (digest);
+    if (rc == 0 && offset < attr.size)
+        rc = dfs_file_pass (file, SLICE, offset, add_to_digest, digest, &call->err);
+    digest_finish (digest, sum);
+    digest_hex (sum, sizeof sum, hex);
+    json_object_update_new (call->reply,
+                            json_pack ("{s:s, s:o, s:o}", "sha256", hex, "size",
+                                       out_number (attr.size), "version",
+                                       out_number (attr.version)));
+    digest_destroy (&digest);
+    dfs_file_close (&file);
+    return rc < 0 ? (int)rc : 0;
+}
+
 /* --- changing --- */
 
 /* An upload replaces the whole file. Its only conditions are "If-None-Match: *" and the
@@ -162,6 +199,8 @@ void files_upload (const gateway_t *gateway, request_t *request, const char *pat
     int rc = dfs ? check_upload (request_head (request), &err) : err.code;
     if (rc == 0)
         rc = api_version (request, &options.if_version, &err);
+    if (rc == 0)
+        rc = api_time (request, "mtime", &options.mtime_ns, &err);
     if (rc == 0 && length != UINT64_MAX)
         rc = dfs_quota_fits (dfs, path, length, false, &err);
     dfs_upload_t *upload =

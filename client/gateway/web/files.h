@@ -23,7 +23,12 @@ void files_preview (const gateway_t *gateway, request_t *request, const char *pa
 void files_list (const gateway_t *gateway, request_t *request, const char *path);
 /* Sends the current content, or the version that the query names. */
 void files_download (const gateway_t *gateway, request_t *request, const char *path);
-/* Stores the body as the file PATH, atomically. */
+/* Returns the SHA-256 of up to 8 MiB at "offset" in the file "path". */
+api_action_f files_digest;
+/* Returns the "stamp" of the folder "path", as in the first page of its listing. The
+ * stamp changes when an entry is added or removed, and with the size of the tree. */
+api_action_f files_stamp;
+/* Stores the body as the file PATH, atomically. "mtime" sets its time (api_time). */
 void files_upload (const gateway_t *gateway, request_t *request, const char *path);
 void files_make_directory (const gateway_t *gateway, request_t *request,
                            const char *path);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Lists a folder page by page. The first page also describes the folder itself. */
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,13 +11,33 @@
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
+#include "msgs/path.h"
 
 typedef struct listing {
     const char *path, *after;
     uint64_t limit;
     json_t *entries;
     bool more;
+    dfs_attr_t folder;
 } listing_t;
+
+static json_t *stamp_json (const dfs_attr_t *folder)
+{
+    return json_sprintf ("%" PRIx64 "-%" PRIx64 "-%" PRIx64, folder->inode,
+                         (uint64_t)folder->ctime_ns, folder->below_bytes);
+}
+
+int files_stamp (api_call_t *call)
+{
+    char path[PATH_MAX_LEN + 1];
+    dfs_attr_t folder;
+
+    if (api_param_path (call, "path", path) < 0 ||
+        dfs_at_stat (call->dfs, (dfs_at_t){0, path}, true, &folder, &call->err) < 0)
+        return call->err.code;
+    json_object_set_new (call->reply, "stamp", stamp_json (&folder));
+    return 0;
+}
 
 static json_t *stat_json (const char *path, const dfs_stat_t *st)
 {
@@ -44,6 +65,7 @@ json_t *files_entry_json (const char *path, const dfs_entry_t *entry)
 
     if (st.type == DFS_DIRECTORY && attr->below_bytes > 0)
         json_object_set_new (o, "below", out_number (attr->below_bytes));
+    json_object_set_new (o, "written_at", out_optional_time (attr->written_ns));
     return o;
 }
 
@@ -74,15 +96,14 @@ static int read_page (dfs_t *dfs, listing_t *self, dfs_error_t *err)
                                        .page = self->limit + 1};
     dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){0, self->path}, &options, err);
     const dfs_entry_t *entry;
-    dfs_attr_t folder = {0};
-    int rc = dir ? dfs_dir_stat (dir, &folder, err) : err->code;
+    int rc = dir ? dfs_dir_stat (dir, &self->folder, err) : err->code;
 
     while (rc >= 0 && !self->more && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
         char *path = admit (self, entry->path);
         if (!path)
             continue;
         json_t *o = files_entry_json (path, entry);
-        if (S_ISDIR (entry->attr.mode) && entry->attr.key_id != folder.key_id)
+        if (S_ISDIR (entry->attr.mode) && entry->attr.key_id != self->folder.key_id)
             json_object_set_new (o, "encrypted", json_true ());
         json_array_append_new (self->entries, o);
         free (path);
@@ -144,7 +165,7 @@ static void describe_folder (dfs_t *dfs, const char *path, json_t *o)
 static void send_listing (dfs_t *dfs, request_t *request, const char *path)
 {
     char *after = api_query (request, "after"), *limit = api_query (request, "limit");
-    listing_t self = {path, after, FILES_MAX_LISTED, json_array (), false};
+    listing_t self = {path, after, FILES_MAX_LISTED, json_array (), false, {0}};
     json_t *o = json_pack ("{s:o}", "entries", self.entries);
     dfs_error_t err = {0};
     int rc = *limit ? api_number (limit, "limit", &self.limit, &err) : 0;
@@ -158,6 +179,7 @@ static void send_listing (dfs_t *dfs, request_t *request, const char *path)
         rc = read_page (dfs, &self, &err);
     if (rc >= 0 && !*after)
         describe_folder (dfs, path, o);
+    json_object_set_new (o, "stamp", stamp_json (&self.folder));
     json_object_set_new (o, "more", json_boolean (self.more));
     if (rc < 0) {
         json_decref (o);

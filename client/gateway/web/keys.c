@@ -38,6 +38,7 @@ void keys_list (const gateway_t *gateway, request_t *request)
             continue;
         json_t *o = key_json (key->name, key->id, key->dir, key->most, key->expires_ns);
         json_object_set (o, "grants", key->grants);
+        json_object_set_new (o, "owner", out_text (key->owner));
         json_array_append_new (array, o);
     }
     access_keys_clear (&keys);

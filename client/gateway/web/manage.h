@@ -26,7 +26,8 @@ api_action_f overview_get;
 /* snapshots.c */
 api_action_f snapshots_list, snapshots_create, snapshots_remove, snapshots_restore;
 /* users.c */
-api_action_f users_list, users_change;
+api_action_f users_list, users_change, users_names;
+api_action_f users_groups, users_change_group, users_audit;
 /* folder_settings.c */
 api_action_f folder_settings_who;
 api_action_f folder_settings_get, folder_settings_share, folder_settings_quota;

@@ -164,7 +164,8 @@ int resumable_create (api_call_t *call)
 
     if (api_param_path (call, "path", path) < 0 ||
         api_number (api_param (call, "size"), "size", &size, &call->err) < 0 ||
-        api_version (call->request, &options.if_version, &call->err) < 0)
+        api_version (call->request, &options.if_version, &call->err) < 0 ||
+        api_time (call->request, "mtime", &options.mtime_ns, &call->err) < 0)
         return call->err.code;
     if (options.if_version || strcmp (api_param (call, "replace"), "yes") == 0)
         options.flags |= DFS_PUT_REPLACE;

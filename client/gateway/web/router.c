@@ -68,6 +68,8 @@ static const route_t routes[] = {
     {"GET", "/api/1/list", "list", LOGIN, .with_path = files_list},
     {"GET", "/api/1/file", "download", LOGIN, .with_path = files_download},
     {"PUT", "/api/1/file", "upload", LOGIN, .with_path = files_upload},
+    {"GET", "/api/1/digest", "digest", LOGIN, .action = files_digest},
+    {"GET", "/api/1/stamp", "stamp", PASSIVE, .action = files_stamp},
     {"GET", "/api/1/archive", "archive", LOGIN, .with_path = files_archive},
     {"GET", "/api/1/preview", "preview", LOGIN, .with_path = files_preview},
     {"GET", "/api/1/search", "search", LOGIN, .action = files_search},
@@ -98,6 +100,10 @@ static const route_t routes[] = {
     {"POST", "/api/1/rollback", "rollback", LOGIN, .action = snapshots_restore},
     {"GET", "/api/1/users", "users", LOGIN, .action = users_list},
     {"POST", "/api/1/users", "user-change", CONFIRMED, .action = users_change},
+    {"GET", "/api/1/names", "names", LOGIN, .action = users_names},
+    {"GET", "/api/1/groups", "groups", LOGIN, .action = users_groups},
+    {"POST", "/api/1/groups", "group-change", CONFIRMED, .action = users_change_group},
+    {"GET", "/api/1/audit", "audit", LOGIN, .action = users_audit},
     {"GET", "/api/1/who", "who", LOGIN, .action = folder_settings_who},
     {"GET", "/api/1/folder", "folder", LOGIN, .action = folder_settings_get},
     {"POST", "/api/1/share", "share", LOGIN, .action = folder_settings_share},
@@ -143,6 +149,19 @@ static bool is_authorized (const gateway_t *gateway, const head_t *head, enum au
                                             : login_check (gateway, head, as));
 }
 
+/* A login in another tab replaces the cookie at any time. The query parameter
+ * "only-user" restricts a request to the sessions of the user with that ID. */
+static bool is_other_user (request_t *request, const char *as)
+{
+    char *text = api_query (request, "only-user");
+    uint64_t id;
+    const bool other = *text && (api_number (text, "only-user", &id, NULL) < 0 ||
+                                 id != token_user (as));
+
+    free (text);
+    return other;
+}
+
 static void ask_for_login (request_t *request, enum auth auth)
 {
     reply_field (request, "WWW-Authenticate", "Bearer");
@@ -156,8 +175,11 @@ static void ask_for_login (request_t *request, enum auth auth)
 static void run_handler (const gateway_t *gateway, request_t *request,
                          const route_t *route)
 {
-    if (route->auth >= LOGIN)
+    /* The page marks the requests that no action of its user has caused. */
+    char *passive = api_query (request, "passive");
+    if (route->auth >= LOGIN && strcmp (passive, "yes") != 0)
         login_note_activity (gateway, request);
+    free (passive);
     char *path = route->with_path ? api_path (request, "path") : NULL;
     if (route->handler)
         route->handler (gateway, request);
@@ -190,7 +212,8 @@ static void run_route (const gateway_t *gateway, request_t *request,
         log_parameter (request, ACCESS_PATH, "path");
         log_parameter (request, ACCESS_TO, "to");
     }
-    if (!is_authorized (gateway, request_head (request), route->auth, as)) {
+    if (!is_authorized (gateway, request_head (request), route->auth, as) ||
+        (*as && is_other_user (request, as))) {
         ask_for_login (request, route->auth);
         return;
     }
