@@ -157,6 +157,8 @@ test_expect_success 'a cookie alone creates no credential' '
 test_expect_success 'a session cookie is renewed by actions but not by polls, and ends when idle' '
     use_gateway g2 && try 204 anna "$first" -D head && grep "^Set-Cookie: dfs_[^_]*=" head >cookie && ! grep Max-Age cookie &&
     use_gateway g1 && api_is 200 GET status -D head && ! grep Set-Cookie head &&
+    api_is 200 GET "stamp?path=/team" -D head && ! grep Set-Cookie head &&
+    api_is 200 GET "list?path=/team&passive=yes" -D head && ! grep Set-Cookie head &&
     api_is 200 GET me -c cookies -D head && grep Set-Cookie head && ! grep Max-Age head && api_is 200 GET me && use_gateway g3 &&
     api_is 204 POST login/password -c staying -d "{\"name\": \"anna\", \"password\": \"$first\", \"remember\": true}" &&
     try 204 anna "$first" && wait_until 60 api_is 401 GET status -c cookies && has_ended cookies &&

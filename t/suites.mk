@@ -132,6 +132,7 @@ EXTENDED_TESTS += t/5347-web-sso.t
 EXTRA_DIST += t/web/provider.mjs t/web/sso.mjs
 EXTENDED_TESTS += t/5300-web.t t/5350-web-files.t t/5360-web-journeys.t
 EXTENDED_TESTS += t/5355-web-search.t t/6525-schedules.t
+EXTENDED_TESTS += t/5365-web-everyday.t
 
 # S3 headers across interfaces, and the habits of MinIO
 EXTENDED_TESTS += t/5235-headers.t t/5275-minio-habits.t

@@ -136,6 +136,7 @@ web_assets = \
 	client/gateway/web/safety.js client/gateway/web/servers.js \
 	client/gateway/web/storage.js client/gateway/web/sharing.js \
 	client/gateway/web/snapshots.js client/gateway/web/users.js \
+	client/gateway/web/audit.js client/gateway/web/groups.js client/gateway/web/twins.js \
 	client/gateway/web/speed.js client/gateway/web/types.js client/gateway/web/uploads.js \
 	client/gateway/web/account.js client/gateway/web/login.js client/gateway/web/me.js \
 	client/gateway/web/home.js client/gateway/web/listing.js client/gateway/web/table.js \
@@ -204,4 +205,5 @@ endif
 
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
 	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/web/uploader.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json \
+	t/web/everyday.mjs t/web/uploads.mjs \
 	t/web/browser.mjs t/web/deleted.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs t/web/links.mjs

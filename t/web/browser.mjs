@@ -23,7 +23,7 @@ export const launch = (address = "127.0.0.1") => require("playwright-core").chro
 /** @param {import("playwright-core").Browser} browser @param {string} role @param {number} width */
 export async function openTab(browser, role, width) {
     const height = width < 600 ? 667 : 800;
-    const page = await browser.newPage({viewport: {width, height}, locale: "en-US"}), errors = [];
+    const page = await (await browser.newContext({viewport: {width, height}, locale: "en-US"})).newPage(), errors = [];
     page.setDefaultTimeout(180000);
     page.on("pageerror", (error) => errors.push(error.stack));
     page.on("console", (message) => message.type() === "error" && !message.text().startsWith("Failed to load") && errors.push(message.text()));

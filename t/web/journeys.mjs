@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
-// Runs the journeys of t/5360-web-journeys.t in one browser. JOURNEYS selects some by a regular expression.
+// Runs the journeys of t/5360-web-journeys.t in one browser, or with the argument "everyday" those of
+// t/5365-web-everyday.t. JOURNEYS selects some by a regular expression.
 import {launch, openTab} from "./browser.mjs";
 import {colleague} from "./colleague.mjs";
 import {content} from "./content.mjs";
+import {folder, people} from "./everyday.mjs";
 import {failure} from "./failure.mjs";
+import {again, relogin} from "./uploads.mjs";
 
 const browser = await launch();
 const long = process.env.DFS_LONG ? [[colleague, 1200], [failure, 375]] : [];
-for (const [journey, width] of [[colleague, 375], [content, 1200], [failure, 1200], ...long]) {
+const everyday = [[people, 1200], [again, 1200], [relogin, 375], [folder, 375]];
+for (const [journey, width] of process.argv[2] === "everyday" ? everyday : [[colleague, 375], [content, 1200], [failure, 1200], ...long]) {
     const title = `${journey.name} ${width}`;
     if (!title.match(process.env.JOURNEYS))
         continue;
@@ -20,6 +24,6 @@ for (const [journey, width] of [[colleague, 375], [content, 1200], [failure, 120
         process.exitCode = 1;
         break;
     }
-    await tab.page.close();
+    await tab.page.context().close();
 }
 await browser.close();

@@ -29,8 +29,8 @@ for (let n = 1; !existsSync("stop"); n++) {
     const name = `file-${n}`, bytes = randomBytes(existsSync("hold") ? 9 << 20 : 200000);
     writeFileSync(name, bytes);
     await page.locator("input[type=file]:not([webkitdirectory])").setInputFiles(name);
-    await box.getByText(new RegExp(`^${n} items? uploaded|uploads? failed`)).waitFor();
-    assert.doesNotMatch(await box.innerText(), /failed/);
+    await box.getByText(new RegExp(`^${n} items? uploaded|uploads? failed|a decision`)).waitFor();
+    assert.doesNotMatch(await box.innerText(), /failed|a decision/);
     console.log(`${createHash("sha256").update(bytes).digest("hex")}  ${name}`);
     rmSync(name);
     await setTimeout(2000);

@@ -2,7 +2,7 @@
 // The view of keys: which programs may come in by S3, and the lines that let them.
 
 import {call, encode, names, shownPath} from "./api.js";
-import {actionButton, ask, askAndRun, complain, copyable, make} from "./dom.js";
+import {actionButton, ask, askAndRun, complain, copyable, filteredList, make} from "./dom.js";
 import {icon} from "./icons.js";
 import {allows, loadMe, me} from "./me.js";
 
@@ -57,7 +57,7 @@ async function createKey(values) {
 
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showAccess(main) {
-    const fresh = make("div", {"aria-live": "polite"}), list = make("ul", {class: "keys"});
+    const fresh = make("div", {"aria-live": "polite"}), list = filteredList("access keys");
     let endpoint = "", suggestion = "";
     await loadMe();
     const shared = me.admin || !me.shared ? [{ref: "/", right: "write"}] : me.shared;
@@ -74,13 +74,12 @@ export async function showAccess(main) {
     const reload = async () => {
         const {keys, port} = await call("GET", "keys");
         endpoint = me.s3_url ?? `${location.protocol}//${location.hostname}:${port}`;
-        list.replaceChildren(...keys.map((/** @type {Key} */ key) => make("li", {class: "card"}, icon("key"),
+        list.show(keys.map((/** @type {Key} */ key) => ({name: key.name, text: `${key.owner} ${key.id} ${describeGrants(key)}`, row: () => make("li", {class: "card"}, icon("key"),
             make("div", {}, make("strong", {}, key.name),
-                make("p", {class: "note"}, `${describeGrants(key)} · ${key.id}${expiry(key.expires)}`)),
+                make("p", {class: "note"}, `${me.admin && key.owner ? `Owner: ${key.owner} · ` : ""}${describeGrants(key)} · ${key.id}${expiry(key.expires)}`)),
             make("button", {type: "button", class: "danger", onclick: () => {
                 remove(key).catch(complain);
-            }}, "Delete"))));
-        list.hidden = keys.length === 0;
+            }}, "Delete"))})));
         for (let n = keys.length + 1; !suggestion || keys.some((/** @type {Key} */ key) => key.name === suggestion); n++)
             suggestion = `${me.name.replace("@", "-")}-key-${n}`;
     };
@@ -98,6 +97,6 @@ export async function showAccess(main) {
     await reload();
     main.replaceChildren(make("h1", {}, "Access keys"),
         make("p", {class: "note"}, "S3 clients, such as rclone and backup tools, authenticate with an access key. They see the subfolders of the key's folder as buckets."),
-        make("p", {}, !home ? "You can create a key as soon as a folder is shared with you." : actionButton("Create access key", add, "main")), fresh, list);
+        make("p", {}, !home ? "You can create a key as soon as a folder is shared with you." : actionButton("Create access key", add, "main")), fresh, list.element);
     return {};
 }

@@ -6,6 +6,7 @@ import {alreadyExists, below, call, isWithin, numbered, parent, query, sentence,
 import {ask, askAndRun, item, make, messageOf, showDialog, tell} from "./dom.js";
 import {UNDO_SECONDS, remove, renew} from "./past.js";
 import {pickFolder} from "./picker.js";
+import {confirmName} from "./twins.js";
 import {count, duration} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
@@ -70,8 +71,14 @@ async function move(from, to) {
 /** @param {Entry} entry */
 export async function rename(entry) {
     const name = await askAndRun(`Rename “${entry.name}”`, "", "Rename", {
+        selected: entry.type === "directory" ? 0 : entry.name.replace(/(\.tar)?\.[^. ]+$/i, "").length,
         fields: {"Name": entry.name}, check: ([text = ""]) => text !== "" && text !== entry.name && !text.includes("/"),
-    }, ([text = ""]) => move(entry.ref, below(parent(entry.ref), text)).then(() => text));
+    }, async ([text = ""]) => {
+        const to = below(parent(entry.ref), text);
+        await confirmName(parent(entry.ref), to, entry.ref);
+        await move(entry.ref, to);
+        return text;
+    });
     if (name)
         tell(`Renamed “${entry.name}” to “${name}”.${takeWarnings()}`, () => move(below(parent(entry.ref), name), entry.ref));
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // Elements made from text: whatever a name holds, it stays text.
 
+import {count, fold} from "./words.js";
+
 /** @typedef {Node | string | null | undefined} Child */
 
 /**
@@ -39,6 +41,47 @@ export function update(parent, children) {
 /** @param {string} label @param {number} fraction */
 export const meter = (label, fraction) => make("meter", {value: (fraction || 0).toFixed(3), high: "0.85", optimum: "0", "aria-label": label});
 
+const LISTED = 50, FILTERED_FROM = 10;
+
+/** Returns a list in the order of names, with a filter if it is long. @param {string} plural names its items */
+export function filteredList(plural) {
+    /** The filter searches `name` and `text`. @type {{name: string, text?: string, row: () => HTMLElement}[]} */
+    let items = [];
+    let limit = LISTED;
+    const draw = () => {
+        const wanted = fold(filter.value.trim()), found = items.filter(({name, text = ""}) => fold(`${name} ${text}`).includes(wanted));
+        list.replaceChildren(...found.slice(0, limit).map(({row}) => row()));
+        filter.hidden = items.length < FILTERED_FROM && !filter.value;
+        more.hidden = found.length <= limit;
+        total.textContent = found.length === 0 ? `There are no ${wanted ? "matching " : ""}${plural}.`
+            : more.hidden ? "" : `${limit.toLocaleString("en")} of ${count(found.length, plural, plural)}`;
+    };
+    /** @type {HTMLInputElement} */
+    const filter = make("input", {type: "search", placeholder: "Filter", "aria-label": `Filter the ${plural}`, oninput: draw});
+    const list = make("ul", {class: "keys items"}), total = make("span", {role: "status"});
+    /** @type {HTMLButtonElement} */
+    const more = make("button", {type: "button", onclick: () => {
+        limit *= 2;
+        draw();
+    }}, "Show more");
+    return {element: make("div", {class: "filtered"}, filter, list, make("div", {class: "pager"}, total, more)),
+        /** @param {typeof items} all */
+        show(all) {
+            items = all.sort((a, b) => a.name.localeCompare(b.name, undefined, {numeric: true}));
+            draw();
+        }};
+}
+
+let suggestionLists = 0;
+
+/** Makes INPUT suggest NAMES. The caller adds the result to the page. @param {HTMLInputElement} input @param {string[]} names */
+export function suggest(input, names) {
+    const id = `suggestions-${++suggestionLists}`;
+    input.setAttribute("list", id);
+    input.autocomplete = "off";
+    return make("datalist", {id}, ...[...names].sort((a, b) => a.localeCompare(b)).map((value) => make("option", {value})));
+}
+
 /** The element called ID, which the page has. @param {string} id */
 export function need(id) {
     const element = document.getElementById(id);
@@ -49,7 +92,8 @@ export function need(id) {
 
 /**
  * `fields` maps labels to initial values. A Boolean becomes a check box, whose value is "yes" or "".
- * @typedef {{fields?: Record<string, string | boolean>, danger?: boolean, password?: boolean, check?: (values: string[]) => boolean}} Question
+ * An array becomes an empty field with these suggestions. `selected` is the length of the selection in the first field.
+ * @typedef {{fields?: Record<string, string | boolean | string[]>, selected?: number, danger?: boolean, password?: boolean, check?: (values: string[]) => boolean}} Question
  */
 
 /** Asks for a confirmation. @param {string} title @param {string} text @param {string} action @param {Question} [options] */
@@ -65,7 +109,7 @@ export const ask = (title, text, action, options = {}) => askAndRun(title, text,
 export function askAndRun(title, text, action, options, run) {
     const inputs = Object.values(options.fields ?? {}).map((value) => typeof value === "boolean"
         ? make("input", {type: "checkbox", checked: value})
-        : make("input", options.password ? {type: "password", autocomplete: "current-password", required: true} : {value, autocomplete: "off", spellcheck: "false"}));
+        : make("input", options.password ? {type: "password", autocomplete: "current-password", required: true} : {value: Array.isArray(value) ? "" : value, autocomplete: "off", spellcheck: "false"}));
     const labels = Object.keys(options.fields ?? {}).map((label, i) =>
         make("label", {class: inputs[i]?.type ?? ""}, label, inputs[i]));
     const submit = make("button", {class: options.danger ? "danger" : "main"}, action);
@@ -94,10 +138,13 @@ export function askAndRun(title, text, action, options, run) {
             complain(error);
         });
     });
+    Object.values(options.fields ?? {}).forEach((value, i) => Array.isArray(value) && inputs[i] && form.append(suggest(inputs[i], value)));
     dialog.append(form);
     document.body.append(dialog);
     dialog.showModal();
     inputs[0]?.select();
+    if (options.selected)
+        inputs[0]?.setSelectionRange(0, options.selected);
     return new Promise((resolve) => {
         dialog.addEventListener("close", () => {
             dialog.remove();

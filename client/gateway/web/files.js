@@ -2,7 +2,7 @@
 // The view of a folder. It offers only the controls that the user's permission allows.
 
 import {copyAll, downloadZip, moveAll, outermost, removeAll, rename, showProblems} from "./actions.js";
-import {isWithin, lastName, parent, query, shownPath} from "./api.js";
+import {call, isWithin, lastName, parent, query, shownPath} from "./api.js";
 import {bucketNote, showBucketVersions} from "./buckets.js";
 import {deletedView} from "./deleted.js";
 import {actionButton, complain, make} from "./dom.js";
@@ -22,13 +22,15 @@ import {count} from "./words.js";
 /** @typedef {import("./types.js").Listing} Listing */
 
 const DAY_MS = 86400000;
+const POLL_MS = 4000, POLL_MS_PER_ENTRY = 10; /* a long listing is renewed less often */
 
 /** @param {Listing} folder */
 const isVersioned = ({bucket}) => bucket !== undefined && bucket.versioning !== "off";
 /** @param {Listing} folder */
 const isVault = ({encryption}) => encryption === "end-to-end";
-/** The add permission covers a user's own items for a day. @param {Listing} folder @param {Entry} entry */
-const mayChange = ({right}, {mtime}) => allows(right, Date.now() - Date.parse(mtime) < DAY_MS ? "add" : "write");
+/** The add permission covers a user's own items for a day, so it never covers one whose last write is older.
+ * @param {Listing} folder @param {Entry} entry */
+const mayChange = ({right}, {written_at: written}) => allows(right, written && Date.now() - Date.parse(written) >= DAY_MS ? "write" : "add");
 
 /** @param {Entry} entry @param {Listing} folder */
 function menu(entry, folder) {
@@ -64,8 +66,8 @@ function menu(entry, folder) {
     return details;
 }
 
-/** @param {Entry} entry */
-function nameLink(entry) {
+/** @param {Entry} entry @param {FileTable} table */
+function nameLink(entry, table) {
     if (entry.type === "directory")
         return make("a", {href: `#/files${entry.ref}`}, entry.name);
     if (entry.type !== "file")
@@ -74,7 +76,7 @@ function nameLink(entry) {
     if (hasPreview(entry))
         link.addEventListener("click", (event) => {
             event.preventDefault();
-            showPreview(entry).catch(complain);
+            showPreview(entry, table);
         });
     return link;
 }
@@ -163,7 +165,7 @@ export async function showFiles(main, ref) {
     const left = new AbortController();
     /** @type {ReturnType<typeof openSearch> | null} */
     let results = null;
-    let text = "", turn = 0;
+    let text = "", turn = 0, {stamp} = folder, pollAt = Date.now() + POLL_MS;
 
     const describe = () => {
         const {entries, more} = table.source, problems = results?.problems ?? [];
@@ -175,7 +177,7 @@ export async function showFiles(main, ref) {
     };
     const chosen = selection(ref, folder, () => table);
     /** @type {FileTable} */
-    const table = new FileTable((entry) => entryRow(entry, nameLink(entry), {box: chosen.box(entry), controls: menu(entry, folder),
+    const table = new FileTable((entry) => entryRow(entry, nameLink(entry, table), {box: chosen.box(entry), controls: menu(entry, folder),
         place: results && make("a", {class: "place", href: `#/files${parent(entry.ref)}`}, `in ${shownPath(parent(entry.ref))}`)}), chosen.all, describe);
 
     const reload = async (stay = true) => {
@@ -184,6 +186,7 @@ export async function showFiles(main, ref) {
         if (mine !== turn || left.signal.aborted)
             return;
         quotas.replaceChildren(...tightestQuotas(fresh.quotas));
+        stamp = fresh.stamp;
         if (showsDeleted) {
             table.stop();
             return removed.show(text, stay);
@@ -233,7 +236,30 @@ export async function showFiles(main, ref) {
         }).catch(complain);
     }, {signal: left.signal});
     acceptDrops(main, ref, uploads, left.signal);
-    return {leave() {
+
+    /** Shows the changes of other users, unless that would move something that the user is working with. */
+    const poll = async () => {
+        const mine = turn, {page} = table;
+        const isIdle = () => mine === turn && page === table.page && !left.signal.aborted && !document.hidden && !results && chosen.bar.hidden &&
+            deleted.ariaPressed !== "true" && !document.querySelector("dialog[open], .menu[open]");
+        if (!isIdle() || (await call("GET", `stamp?path=${query(ref)}`)).stamp === stamp)
+            return;
+        const fresh = await openFolder(ref, undefined, "&passive=yes");
+        while (fresh.more && fresh.entries.length < table.source.entries.length && isIdle())
+            await fresh.load();
+        if (!isIdle())
+            return;
+        stamp = fresh.stamp;
+        quotas.replaceChildren(...tightestQuotas(fresh.quotas));
+        await table.show(fresh, true);
+    };
+    return {async update() {
+        if (Date.now() < pollAt)
+            return;
+        pollAt = Infinity;
+        await poll().catch(() => {}); /* the health line reports an outage, and the next poll tries again */
+        pollAt = Date.now() + POLL_MS + POLL_MS_PER_ENTRY * table.source.entries.length;
+    }, leave() {
         left.abort();
         table.stop();
         removed.close();

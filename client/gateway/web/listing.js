@@ -8,10 +8,10 @@ import {call, encode, names, query, readableNames} from "./api.js";
 
 const FIRST_BATCH = 500, BATCH = 10000;
 
-/** @param {string} ref @param {string} [at] a snapshot @returns {Promise<Source & import("./types.js").Listing>} */
-export async function openFolder(ref, at) {
+/** @param {string} ref @param {string} [at] a snapshot @param {string} [parameters] of each query @returns {Promise<Source & import("./types.js").Listing>} */
+export async function openFolder(ref, at, parameters = "") {
     /** @param {number} limit @param {Entry} [last] */
-    const batch = (limit, last) => names("list", ref, `&limit=${limit}${at ? `&at=${encode(at)}` : ""}${last ? `&after=${last.ref.split("/").at(-1)}` : ""}`);
+    const batch = (limit, last) => names("list", ref, `${parameters}&limit=${limit}${at ? `&at=${encode(at)}` : ""}${last ? `&after=${last.ref.split("/").at(-1)}` : ""}`);
     const folder = {...await batch(FIRST_BATCH), async load() {
         const last = folder.entries.at(-1), {entries, more} = await batch(BATCH, last);
         if (last !== folder.entries.at(-1)) /* another call has added this batch */

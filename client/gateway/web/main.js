@@ -3,9 +3,11 @@
 
 import {showAccess} from "./access.js";
 import {showAccount} from "./account.js";
-import {NotLoggedIn, call, encode} from "./api.js";
+import {NotLoggedIn, call, encode, isTemporary} from "./api.js";
+import {showAudit} from "./audit.js";
 import {clearComplaints, complain, make, messageOf, need} from "./dom.js";
 import {showFiles} from "./files.js";
+import {showGroups} from "./groups.js";
 import {showHome} from "./home.js";
 import {invitationPanel, loginPanel} from "./login.js";
 import {loadMe, me} from "./me.js";
@@ -13,7 +15,7 @@ import {showOverview} from "./overview.js";
 import {expandHealth, showHealth, showUnknown} from "./safety.js";
 import {showServers} from "./servers.js";
 import {showSnapshots} from "./snapshots.js";
-import {cancelUploads} from "./uploads.js";
+import {cancelOwnUploads, setUploader} from "./uploads.js";
 import {showUsers} from "./users.js";
 
 /** @typedef {import("./types.js").Status} Status */
@@ -30,7 +32,6 @@ let waiting = 0, expiry = 0;
 let receivedAt = 0;
 let logins = 0; /* counts the login forms, so that a late reply of an ended session is ignored */
 let inviting = false; /* the form of an invitation link is open */
-let lastUser = "";
 
 /** @param {HTMLElement} [panel] replaces a login form, which otherwise keeps the user's input */
 function showLogin(panel) {
@@ -40,6 +41,7 @@ function showLogin(panel) {
     view.leave?.();
     view = {};
     me.name = "";
+    setUploader(null);
     top.hidden = true;
     if (!panel && main.querySelector(".login"))
         return;
@@ -90,9 +92,8 @@ async function refresh() {
 
 async function identify() {
     await loadMe();
-    if (me.name !== lastUser) /* uploads must not continue under another name */
-        cancelUploads();
-    lastUser = need("user").textContent = me.name;
+    setUploader(me.id);
+    need("user").textContent = me.name;
     top.querySelectorAll("[data-admin]").forEach((link) => link.toggleAttribute("hidden", !me.admin));
 }
 
@@ -101,7 +102,7 @@ const canonical = (path) => `/${path.split("/").filter(Boolean).map((name) => na
 
 /** @param {HTMLElement} next @param {string} page @param {string} rest of the address @returns {View | Promise<View>} */
 function openView(next, page, rest) {
-    const restricted = new Map(Object.entries({overview: showOverview, speed: showOverview, servers: showServers, users: showUsers})).get(page);
+    const restricted = new Map(Object.entries({overview: showOverview, speed: showOverview, servers: showServers, users: showUsers, groups: showGroups, audit: showAudit})).get(page);
     if (restricted && !me.admin)
         throw new Error("Only administrators can open this page.");
     return restricted ? restricted(next) : page === "access" ? showAccess(next) : page === "account" ? showAccount(next)
@@ -119,7 +120,7 @@ async function showView() {
     need("told").replaceChildren();
     expandHealth(page === "overview");
     for (const link of top.querySelectorAll("a"))
-        link.ariaCurrent = link.hash === `#/${page === "files" ? "" : page}` ? "page" : "false";
+        link.ariaCurrent = link.hash === `#/${page === "files" ? "" : page.replace(/^(groups|audit)$/, "users")}` ? "page" : "false";
     try {
         if (!me.name)
             await identify();
@@ -142,21 +143,29 @@ async function showView() {
     await refresh();
 }
 
+/** Forgets the invitation link after a login. */
+function restart() {
+    history.replaceState(null, "");
+    return start();
+}
+
 /** The secret of a link follows the '#', where no log sees it. */
 async function start() {
-    const [, kind, secret = ""] = /^#(login|invitation)=(.*)/.exec(location.hash) ?? [];
+    const [link, kind, secret = ""] = /^#(login|invitation)=(.*)/.exec(location.hash || history.state?.invitation) ?? [];
     inviting = kind === "invitation";
     logins++;
     me.name = "";
     try {
-        if (kind)
-            history.replaceState(null, "", location.pathname);
+        if (kind) /* the state survives a reload */
+            history.replaceState(inviting ? {invitation: link} : null, "", location.pathname);
         if (inviting)
-            return showLogin(await invitationPanel(secret, start));
+            return showLogin(await invitationPanel(secret, restart));
         if (kind)
             await call("POST", "login", secret);
     } catch (error) {
-        showLogin(loginPanel(start));
+        if (!isTemporary(error))
+            history.replaceState(null, "");
+        showLogin(loginPanel(restart));
         return complain(error);
     }
     /* The health must also appear if the view cannot load, as during an outage. */
@@ -164,7 +173,7 @@ async function start() {
 }
 
 need("logout").addEventListener("click", async () => {
-    cancelUploads();
+    cancelOwnUploads();
     try {
         await call("POST", "logout");
     } catch (error) {
@@ -175,6 +184,7 @@ need("logout").addEventListener("click", async () => {
     showLogin();
 });
 window.addEventListener("hashchange", () => {
+    document.querySelectorAll("dialog").forEach((dialog) => dialog.close()); /* they belong to the previous view */
     if (/^#(login|invitation)=/.test(location.hash))
         start();
     else
@@ -192,5 +202,12 @@ document.addEventListener("visibilitychange", () => {
         showView();
     else
         refresh();
+});
+/* The uploads have noticed that a session has ended or begun, possibly in another tab. */
+document.addEventListener("session", async () => {
+    if (inviting || (!top.hidden && await call("GET", "me?passive=yes").then(({id}) => id === me.id, () => true)))
+        return;
+    me.name = "";
+    await showView();
 });
 start();

@@ -4,8 +4,8 @@
 import {call} from "./api.js";
 
 /** @typedef {{ref: string, right: string}} Shared */
-/** Without a name, the user is not known yet. @type {{name: string, admin: boolean, password: boolean, external?: boolean, shared?: Shared[], web_url?: string, s3_url?: string}} */
-export const me = {name: "", admin: false, password: false};
+/** Without a name, the user is not known yet. @type {{id: number, name: string, admin: boolean, password: boolean, external?: boolean, shared?: Shared[], web_url?: string, s3_url?: string}} */
+export const me = {id: 0, name: "", admin: false, password: false};
 
 /** In ascending order. @type {Record<string, string>} */
 export const PERMISSIONS = {read: "Read", add: "Read and add", write: "Read and write", manage: "Write and share"};
@@ -16,6 +16,7 @@ export const allows = (right, needed) => Object.keys(PERMISSIONS).indexOf(right)
 /** Returns the link that other people use for a relative URL. @param {string} relative */
 export const publicLink = (relative) => new URL(relative, me.web_url ?? location.href).href;
 
+/** Fails like an ended session if another user has logged in with another tab. */
 export async function loadMe() {
-    Object.assign(me, await call("GET", "me"));
+    Object.assign(me, await call("GET", me.name ? `me?only-user=${me.id}` : "me"));
 }

@@ -6,11 +6,12 @@ import {actionButton, askAndRun, make, openDialog} from "./dom.js";
 import {icon} from "./icons.js";
 import {openFolder} from "./listing.js";
 import {allows} from "./me.js";
+import {confirmName} from "./twins.js";
 
 /** Asks for a name, and returns the new folder in REF, or null. @param {string} ref */
 export function makeFolder(ref) {
     return askAndRun("New folder", "", "Create", {fields: {"Name": ""}, check: ([name = ""]) => name !== "" && !name.includes("/")},
-        ([name = ""]) => call("POST", `directory?path=${query(below(ref, name))}`).then(() => below(ref, name)));
+        ([name = ""]) => confirmName(ref, below(ref, name)).then(() => call("POST", `directory?path=${query(below(ref, name))}`)).then(() => below(ref, name)));
 }
 
 /**

@@ -2,7 +2,7 @@
 // Shows a file in one of the browser's own viewers. Text, including HTML, is only ever inserted as text.
 
 import {query, refusal} from "./api.js";
-import {make, showDialog} from "./dom.js";
+import {actionButton, complain, make, messageOf, showDialog} from "./dom.js";
 import {size} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
@@ -42,15 +42,70 @@ function mediaViewer({name, ref}, type) {
     return viewer;
 }
 
+/** @param {Entry} entry */
+const downloadLink = ({ref}) => `api/1/file?path=${query(ref)}`;
+
 /** The viewers do not report why a request has failed, so the first byte is always read here. @param {Entry} entry */
-export async function showPreview(entry) {
-    const href = `api/1/file?path=${query(entry.ref)}`, type = entry.media_type;
-    const response = entry.size > 0 ? await fetch(href, {headers: {Range: `bytes=0-${type ? 0 : TEXT_MAX - 1}`}}) : null;
-    if (response && !response.ok)
+async function openViewer(entry) {
+    const type = entry.media_type;
+    if (entry.size === 0)
+        return make("p", {}, "This file is empty.");
+    const response = await fetch(downloadLink(entry), {headers: {Range: `bytes=0-${type ? 0 : TEXT_MAX - 1}`}});
+    if (!response.ok)
         throw refusal(response.status, await response.text());
-    const bytes = response && new Uint8Array(await response.arrayBuffer());
-    const dialog = showDialog(entry.name, !bytes ? make("p", {}, "This file is empty.") : type ? mediaViewer(entry, type) : textViewer(entry, bytes));
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    return type ? mediaViewer(entry, type) : textViewer(entry, bytes);
+}
+
+/** Gives DIALOG its own entry in the browser's history, so that Back closes it. @param {HTMLDialogElement} dialog */
+function closeOnBack(dialog) {
+    const close = () => dialog.close();
+    history.pushState({preview: true}, "");
+    addEventListener("popstate", close);
+    dialog.addEventListener("close", () => {
+        removeEventListener("popstate", close);
+        if (history.state?.preview)
+            history.back();
+    });
+}
+
+/** Previous and Next follow the order of TABLE. @param {Entry} first @param {import("./table.js").FileTable} table */
+export function showPreview(first, table) {
+    let current = first;
+    const content = make("div"), download = make("a", {download: true, class: "button"}, "Download");
+    /** @param {number} step */
+    const neighbor = (step) => {
+        const files = (table.sorted ?? table.source.entries).filter(hasPreview), at = files.findIndex(({ref}) => ref === current.ref);
+        return at < 0 ? undefined : files[at + step];
+    };
+    /** @param {Entry} [entry] @returns {Promise<void>} */
+    const show = async (entry) => {
+        if (!entry)
+            return;
+        current = entry;
+        dialog.ariaLabel = entry.name;
+        dialog.querySelector("h2")?.replaceChildren(entry.name);
+        download.href = downloadLink(entry);
+        content.replaceChildren(make("p", {class: "note"}, "Loading…"));
+        const viewer = await openViewer(entry).catch((error) => make("p", {class: "problem", role: "alert"}, messageOf(error)));
+        if (entry !== current)
+            return;
+        content.replaceChildren(viewer);
+        if (!neighbor(1) && table.source.more)
+            await table.source.load();
+        /* A disabled button would lose the focus. */
+        previous.ariaDisabled = String(!neighbor(-1));
+        next.ariaDisabled = String(!neighbor(1));
+    };
+    const previous = actionButton("Previous", () => show(neighbor(-1))), next = actionButton("Next", () => show(neighbor(1)));
+    const dialog = showDialog(first.name, content), close = dialog.querySelector("button");
     dialog.className = "preview";
-    dialog.querySelector(".actions")?.prepend(make("a", {href, download: true, class: "button"}, "Download"));
-    dialog.querySelector("button")?.focus();
+    close?.before(previous, next, download);
+    close?.focus();
+    dialog.addEventListener("keydown", ({key, target, altKey}) => {
+        if (!altKey && !(target instanceof HTMLMediaElement) && (key === "ArrowLeft" || key === "ArrowRight"))
+            (key === "ArrowLeft" ? previous : next).click();
+    });
+    closeOnBack(dialog);
+    show(first).catch(complain);
 }

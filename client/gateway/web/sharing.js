@@ -2,7 +2,7 @@
 // The dialogs for the access to a file or folder, for quotas, and for download links.
 
 import {call, encode, query, takeWarnings} from "./api.js";
-import {actionButton, askAndRun, copyable, item, make, showDialog} from "./dom.js";
+import {actionButton, askAndRun, copyable, item, make, showDialog, suggest} from "./dom.js";
 import {PERMISSIONS, publicLink} from "./me.js";
 import {quotaLine} from "./quotas.js";
 import {size} from "./words.js";
@@ -24,11 +24,11 @@ function inlineForm(submit, ...controls) {
     return form;
 }
 
-/** @param {Settings} settings @param {Change} change */
-function permissions(settings, change) {
+/** @param {Settings} settings @param {Change} change @param {string[]} names of the users and groups */
+function permissions(settings, change, names) {
     const list = settings.shares.length === 0 && !settings.public ? make("p", {class: "note"}, "This folder is not shared.")
         : make("ul", {class: "keys"}, settings.public ? item("Anonymous S3 clients", ["As the bucket policy allows"],
-            settings.may_manage ? actionButton("End public access", () => change("public", "", "DELETE")) : null) : null, ...settings.shares.map(({who, right, inherited_from: from}) =>
+            settings.may_manage ? actionButton("End public access", () => change("public", "", "DELETE")) : null) : null, ...settings.shares.sort((a, b) => a.who.localeCompare(b.who, undefined, {numeric: true})).map(({who, right, inherited_from: from}) =>
             item(who, [PERMISSIONS[right] ?? right, from && `Inherited from ${from}`],
                 settings.may_manage && !from ? actionButton("Revoke", () => change("share", `who=${encode(who)}&right=nothing`)) : null)));
     if (!settings.may_manage)
@@ -36,7 +36,7 @@ function permissions(settings, change) {
     const who = make("input", {"aria-label": "User or group", placeholder: "User, group or everyone", required: true});
     const right = make("select", {"aria-label": "Permission"}, ...Object.entries(PERMISSIONS).map(([value, text]) => make("option", {value}, text)));
     return [list,
-        inlineForm(() => change("share", `who=${encode(who.value.trim())}&right=${right.value}`), who, right, make("button", {}, "Share")),
+        inlineForm(() => change("share", `who=${encode(who.value.trim())}&right=${right.value}`), who, suggest(who, ["everyone", ...names]), right, make("button", {}, "Share")),
         make("label", {class: "checkbox"}, "Private: inherit no permissions",
             make("input", {type: "checkbox", checked: settings.private, onchange: () => change("share", `private=${!settings.private}`)}))];
 }
@@ -86,7 +86,8 @@ export async function showSharing({name, ref, type}, managesParent) {
     };
     const reload = async () => {
         const settings = await call("GET", `folder?path=${query(ref)}`);
-        content.replaceChildren(...isFolder ? [...permissions(settings, change), quota(settings, change, managesParent)] : [],
+        const {names} = isFolder && settings.may_manage ? await call("GET", `names?path=${query(ref)}`).catch(() => ({names: []})) : {names: []};
+        content.replaceChildren(...isFolder ? [...permissions(settings, change, names), quota(settings, change, managesParent)] : [],
             ...publicGrants(settings, change), await holders(ref));
     };
     await reload();

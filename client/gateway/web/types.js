@@ -3,14 +3,15 @@
 
 /**
  * A name in a directory. `ref` is its path, percent-encoded byte for byte; `below` the bytes in a folder, where
- * the brokers know them. `encrypted` marks a folder that has its own key.
+ * the brokers know them. `encrypted` marks a folder that has its own key. `written_at` is the cluster's time
+ * of the last write, whereas a client can set `mtime`.
  * @typedef {{name: string, path: string, ref: string, type: string, size: number,
  *   mtime: string, version: number, target?: string, below?: number, encrypted?: boolean, media_type?: string,
- *   removed?: string | null}} Entry
+ *   removed?: string | null, written_at?: string | null}} Entry
  *
  * The first batch of a folder. `right` is the user's permission.
  * @typedef {{entries: any[], more: boolean, right: string, may_manage?: boolean, quotas: import("./quotas.js").Quota[], encryption?: string,
- *   bucket?: import("./buckets.js").Bucket}} Listing
+ *   bucket?: import("./buckets.js").Bucket, stamp?: string}} Listing
  *
  * An entry that an action has left out.
  * @typedef {{ref: string, text: string}} Problem
@@ -54,7 +55,7 @@
  *   single_copy_policies: string[]}} Loss
  *
  * A key of access; its secret is there only when it was made just now.
- * @typedef {{name: string, id: string, dir: string, read_only: boolean, adds: boolean, manages: boolean,
+ * @typedef {{name: string, id: string, owner?: string, dir: string, read_only: boolean, adds: boolean, manages: boolean,
  *   grants: {permission: string, dir: string, prefix: string, s3?: string}[], expires: string | null, secret?: string}} Key
  *
  * @typedef {{at: number, written: number, read: number, broker_ms: number | null, request_ms: number | null}} Speed

@@ -2,11 +2,15 @@
 // The view in which administrators manage users and invitations.
 
 import {call, encode, hasCode} from "./api.js";
-import {actionButton, ask, askAndRun, copyable, item, make, showDialog} from "./dom.js";
+import {actionButton, ask, askAndRun, copyable, filteredList, item, make, showDialog} from "./dom.js";
 import {me, publicLink} from "./me.js";
 import {count, size} from "./words.js";
 
 /** @typedef {{name: string, admin: boolean, disabled: boolean, machines: number, invitations: number, bytes: number, password: boolean, invited: boolean}} User */
+
+/** Returns the heading and the links of the views that belong to Users. @param {string} title */
+export const userTabs = (title) => [make("h1", {class: "unseen"}, title), make("nav", {class: "tabs", "aria-label": "Users, groups and audit log"},
+    ...Object.entries({users: "All users", groups: "Groups", audit: "Audit log"}).map(([page, label]) => make("a", {href: `#/${page}`, "aria-current": label === title && "page"}, label)))];
 
 /** @param {string} name @param {string} token */
 function showInvitation(name, token) {
@@ -34,6 +38,7 @@ const createUser = ([name = "", admin]) => request("add-web", name.trim(), admin
 
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showUsers(main) {
+    const list = filteredList("users");
     /** @param {Change} result */
     const show = async ({name, invitation, secret}) => {
         if (secret)
@@ -79,11 +84,9 @@ export async function showUsers(main) {
     const reload = async () => {
         /** @type {{users: User[]}} */
         const {users} = await call("GET", "users");
-        users.sort((a, b) => a.name.localeCompare(b.name));
-        main.replaceChildren(make("h1", {}, "Users"),
-            make("p", {}, actionButton("Add user", add, "main")),
-            make("ul", {class: "keys items"}, ...users.map(row)));
+        list.show(users.map((user) => ({name: user.name, row: () => row(user)})));
     };
     await reload();
+    main.replaceChildren(...userTabs("All users"), make("p", {}, actionButton("Add user", add, "main")), list.element);
     return {};
 }

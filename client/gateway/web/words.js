@@ -42,3 +42,6 @@ export function list(names) {
     const last = names[names.length - 1] ?? "";
     return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
 }
+
+/** Returns a form of TEXT that is equal for all letter cases and Unicode forms. @param {string} text */
+export const fold = (text) => text.toLowerCase().normalize("NFC");
