@@ -298,7 +298,7 @@ await step("each view fits a telephone, in light and dark", async () => {
     await page.setViewportSize({width: 360, height: 700});
     for (const view of ["Files", "Snapshots", "Nodes", "Overview", "Users", "Access keys"]) {
         await page.getByRole("link", {name: view, exact: true}).click();
-        await page.locator(`nav a[aria-current=page]`, {hasText: view}).waitFor();
+        await page.locator(`header nav a[aria-current=page]`, {hasText: view}).waitFor();
         for (const colorScheme of ["light", "dark"]) {
             await page.emulateMedia({colorScheme});
             await fits(view);

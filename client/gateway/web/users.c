@@ -196,6 +196,9 @@ int users_change_group (api_call_t *call)
 
     if (!add && !all && strcmp (action, "remove") != 0)
         return fail (&call->err, DFS_EINVAL, "'action' must be add, remove or delete");
+    if (add &&
+        user_names_check_new (call->dfs, api_param (call, "name"), &call->err) < 0)
+        return call->err.code;
     return dfs_group_edit (call->dfs, api_param (call, "name"), &member, all ? 0 : 1,
                            !add, &call->err);
 }
