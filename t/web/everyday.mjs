@@ -10,7 +10,7 @@ const suggestions = (input) => input.evaluate(({list}) => [...list.options].map(
 
 /** @param {Tab} tab */
 export async function folder({page, dialog, see, link, button, follow, type, check}) {
-    const choose = (/** @type {string} */ name, /** @type {string} */ action) => page.getByLabel(`Actions for ${name}`).click().then(() => button(action).click());
+    const choose = (/** @type {string} */ name, /** @type {string} */ action) => page.getByLabel(`Actions for ${name}`, {exact: true}).click().then(() => button(action).click());
     const polled = () => page.waitForResponse(/api\/1\/status/);
     run("dfs-client mkdir -p /team/Bücher && dfs-client admin user add -q hana --here && dfs-client share --manage /team hana && dfs-client admin group add readers hana");
     for (const name of ["a.txt", "b.bin", "c.txt", "budget.xlsx"])
