@@ -78,7 +78,13 @@ test_expect_success 'users with real names reach another cluster, where an email
     away dfs-client share --write /there anna@example.com@home &&
     DFS_CONFIG=$PWD/m2/.config/dfs/clusters/away/cluster.cfg dfs-client put big /there/ &&
     test_must_fail away dfs-client admin user remove anna@example.com@home && away dfs-client admin user remove ben@example.com &&
-    cluster_down away && cluster_down home
+    cluster_down away
+'
+
+test_expect_success 'the reset of the key of admin does not promote an external user with that name' '
+    joins m5 dfs-client admin user invite boss && on m5 admin user remove admin && on m5 admin user add --external "sub:9" admin &&
+    dfs-cluster reset-admin-key "$PWD/home" && dfs-client admin user list >out && grep "^admin-[0-9]* *external" out &&
+    grep "^admin *administrator" out && cluster_down home
 '
 
 test_done

@@ -56,7 +56,7 @@ void maintenance_rescue_admin (links_t *links)
         keys_forget (keys_dir, ROLE, NAME);
         return;
     }
-    if (old && (old->group || old->owner || old->gateway)) {
+    if (old && (old->group || old->owner || old->gateway || old->external)) {
         /* the rescue continues with the next directory */
         rename_conflicting (links, old);
         return;
