@@ -24,6 +24,20 @@ try {
     await chooser.setFiles({name: "a b;c.txt", mimeType: "text/plain", buffer: Buffer.from("through the proxy")});
     await see("1 item uploaded");
     assert.equal(run("dfs-client cat '/team/a b;c.txt'"), "through the proxy");
+
+    // The session ends before an upload, which continues after a login in another tab.
+    const [second] = await Promise.all([page.waitForEvent("filechooser"), press("Upload files")]);
+    await page.route(/api\/1\/status/, () => null); /* the page must not notice it first */
+    await page.context().clearCookies({name: /^dfs_/});
+    await second.setFiles({name: "later.txt", mimeType: "text/plain", buffer: Buffer.from("after a pause")});
+    const [helper] = await Promise.all([page.context().waitForEvent("page"), link("Log in with another tab").click()]);
+    await page.unrouteAll();
+    await helper.getByRole("link", {name: "Log in with single sign-on"}).click();
+    await helper.getByRole("link", {name: "anna@example.com"}).waitFor();
+    await helper.close();
+    await link("later.txt").waitFor();
+    assert.equal(run("dfs-client cat /team/later.txt"), "after a pause");
+
     await follow("anna@example.com");
     await see("You log in with your organization's account.");
     await check("account");

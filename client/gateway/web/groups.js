@@ -6,7 +6,7 @@ import {actionButton, ask, askAndRun, filteredList, form, item, make, showDialog
 import {userTabs} from "./users.js";
 import {count, fold} from "./words.js";
 
-/** @typedef {{name: string, size: number}} Group */
+/** @typedef {{name: string, size: number, external: boolean}} Group */
 
 /** `members` are those of the group NAME, if it exists.
  * @param {string} [name] @returns {Promise<{groups: Group[], users: string[], members?: string[]}>} */
@@ -28,8 +28,9 @@ async function createGroup([name = "", member = ""]) {
     return name.trim();
 }
 
-/** @param {string} name @param {(groups: Group[]) => void} loaded */
-async function showMembers(name, loaded) {
+/** The next synchronization would undo a change of an external group.
+ * @param {string} name @param {(groups: Group[]) => void} loaded */
+async function showMembers(name, loaded, external = false) {
     const list = filteredList("members"), input = make("input", {required: true, autocapitalize: "none", spellcheck: "false"}), suggestions = make("div");
     /** @param {string} member */
     const remove = async (member) => {
@@ -46,7 +47,7 @@ async function showMembers(name, loaded) {
         if (!members)
             return dialog.close();
         suggestions.replaceChildren(suggest(input, users.filter((user) => !present.has(user))));
-        list.show(members.map((member) => ({name: member, row: () => item(member, [], actionButton("Remove", () => remove(member), "danger"))})));
+        list.show(members.map((member) => ({name: member, row: () => item(member, [], external ? null : actionButton("Remove", () => remove(member), "danger"))})));
     };
     const add = async () => {
         await change("add", name, input.value.trim());
@@ -55,7 +56,7 @@ async function showMembers(name, loaded) {
     };
     const adder = form("Add", add, make("label", {}, "User name", input));
     adder.className = "filters";
-    const dialog = showDialog(`Members of ${name}`, adder, suggestions, list.element);
+    const dialog = showDialog(`Members of ${name}`, external ? make("p", {class: "note"}, "Change the members in your organization's directory.") : adder, suggestions, list.element);
     await reload();
 }
 
@@ -63,8 +64,8 @@ async function showMembers(name, loaded) {
 export async function showGroups(main) {
     const list = filteredList("groups");
     /** @param {Group[]} groups */
-    const draw = (groups) => list.show(groups.map(({name, size}) => ({name, row: () => item(name, [count(size, "member")],
-        actionButton("Members", () => showMembers(name, draw)), actionButton("Delete", () => remove(name), "danger"))})));
+    const draw = (groups) => list.show(groups.map(({name, size, external}) => ({name, row: () => item(name, [external && "From the directory", count(size, "member")],
+        actionButton("Members", () => showMembers(name, draw, external)), actionButton("Delete", () => remove(name), "danger"))})));
     /** @param {string} name @returns {Promise<void>} */
     const remove = async (name) => {
         if (!await confirmDeletion(name))

@@ -6,7 +6,7 @@ import {actionButton, ask, askAndRun, copyable, filteredList, item, make, showDi
 import {me, publicLink} from "./me.js";
 import {count, size} from "./words.js";
 
-/** @typedef {{name: string, admin: boolean, disabled: boolean, machines: number, invitations: number, bytes: number, password: boolean, invited: boolean}} User */
+/** @typedef {{name: string, admin: boolean, disabled: boolean, machines: number, invitations: number, bytes: number, password: boolean, invited: boolean, external: boolean}} User */
 
 /** Returns the heading and the links of the views that belong to Users. @param {string} title */
 export const userTabs = (title) => [make("h1", {class: "unseen"}, title), make("nav", {class: "tabs", "aria-label": "Users, groups and audit log"},
@@ -73,9 +73,9 @@ export async function showUsers(main) {
     };
     /** @param {User} user */
     const row = (user) => item(user.name,
-        [user.admin && "Administrator", user.disabled && "Disabled", user.password && "Has a password", user.invited && "Invited", user.machines > 0 && count(user.machines, "machine"),
+        [user.admin && "Administrator", user.external && "Organization account", user.disabled && "Disabled", user.password && "Has a password", user.invited && "Invited", user.machines > 0 && count(user.machines, "machine"),
             user.invitations > 0 && count(user.invitations, "open invitation"), size(user.bytes)],
-        actionButton(user.password ? "Reset password" : "Invitation link", () => invite(user)),
+        user.external ? null : actionButton(user.password ? "Reset password" : "Invitation link", () => invite(user)),
         actionButton("Add machine", () => change("invite", user.name)),
         ...user.name === me.name ? [] : [
             user.disabled ? actionButton("Enable", () => change("enable", user.name)) : actionButton("Disable", () => disable(user.name)),
