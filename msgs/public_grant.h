@@ -19,6 +19,10 @@ enum public_action {
 /* An access key ID with this prefix finds only the key of a download link. */
 #define LINK_ID_PREFIX "link/"
 
+/* The values of LinkTerms.kind. */
+enum link_kind { LINK_FILE, LINK_FOLDER, LINK_UPLOAD };
+enum { LINK_FILES_MAX = 100000 }; /* that an upload link can receive */
+
 /* Selects the download links that a reply lists, besides the public ACL of its path. */
 enum outside_scope { OUTSIDE_ACL = 1, OUTSIDE_SELF, OUTSIDE_ENTRIES, OUTSIDE_TREE };
 

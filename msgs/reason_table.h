@@ -746,6 +746,16 @@
        "a download link cannot be extended: create a new one", NOT_FROZEN) \
     X (3254, DOWNLOAD_LINK_LIMIT, (NUMBER), \
        "a file can have at most {1} download links: revoke one first", NOT_FROZEN) \
+    X (3900, LINK_TARGET, (NUMBER), \
+       "{1:a download link needs a regular file|this link needs a folder other than " \
+       "the root}", NOT_FROZEN) \
+    X (3901, UPLOAD_LINK_LIMITS, (NUMBER), \
+       "an upload link needs a size limit, and a limit of 1 to {1} files", NOT_FROZEN) \
+    X (3902, UPLOAD_LINK_FULL, (SIZE), \
+       "this link {1?accepts only {1} more|has received its maximum number of files}", \
+       NOT_FROZEN) \
+    X (3903, UPLOAD_LINK_DENIED, (), \
+       "an upload link needs the permission to add files to the folder", NOT_FROZEN) \
     /* Tracked buckets and object versions. */ \
     X (270, BUCKET_NESTED, (), \
        "a directory with versioning or rules cannot lie inside another", \
@@ -1101,6 +1111,9 @@
        "on} {3}{4? and {4} more, ending with {5}}", NOT_FROZEN) \
     X (13251, AUDIT_DOWNLOAD_LINK, (TEXT, PATH, TIME), \
        "{1} for {2} {3?created, until {3i}|revoked}", NOT_FROZEN) \
+    X (13900, AUDIT_WEB_LINK, (TEXT, PATH, NUMBER, TIME, NUMBER, SIZE, NUMBER), \
+       "{1} for {2} created as {3:a file|a folder|an upload} link, until {4i}" \
+       "{5:|, with a password}{6?, for at most {6} in {7} files}", NOT_FROZEN) \
     X (13252, AUDIT_LINK_LIMITS, (NUMBER, TEXT, DURATION), \
        "admin links{1:| --forbid}{2? --allow {2}}{3? --max-lifetime {3}}", NOT_FROZEN) \
     X (10035, AUDIT_PUBLISH, (PATH, NUMBER), \

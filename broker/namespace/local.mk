@@ -90,6 +90,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/caller.c \
 	broker/namespace/access/check.c \
 	broker/namespace/access/credential.c \
+	broker/namespace/access/links.c \
 	broker/namespace/access/decide.c \
 	broker/namespace/access/decision.h \
 	broker/namespace/access/heirs.c \

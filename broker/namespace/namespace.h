@@ -378,6 +378,10 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                       uint32_t asker, uint32_t level, arena_t *arena,
                       Dfs__UsersReply *out, dfs_error_t *err);
 
+/* Replies to Users.web_link. KEY is as for namespace_access. */
+int namespace_web_link (namespace_t *self, const Dfs__Users *request,
+                        const uint8_t key[32], uint32_t asker, arena_t *arena,
+                        Dfs__UsersReply *out, dfs_error_t *err);
 /* Lists the public ACL and the download links of a path, as far as ASKER sees them. */
 int namespace_outside (namespace_t *self, const Dfs__Rights *request, uint32_t asker,
                        arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);

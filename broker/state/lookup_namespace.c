@@ -65,6 +65,9 @@ int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     if (ask->credentials)
         return namespace_credentials (tables->ns, ask, tables->handle_key, job->user,
                                       job->log_time, job->out, out, err);
+    if (ask->web_link)
+        return namespace_web_link (tables->ns, ask, tables->handle_key, job->user,
+                                   job->out, out, err);
     if (ask->access)
         return namespace_access (tables->ns, ask->access, tables->handle_key, job->user,
                                  job->client_level, job->out, out, err);

@@ -499,6 +499,17 @@ int dfs_public_approve_acl (dfs_t *dfs, const char *bucket,
 /* Returns the highest format level that the program of the connected broker knows. */
 uint32_t dfs_broker_level (dfs_t *dfs);
 
+enum dfs_link_kind { DFS_LINK_FILE, DFS_LINK_FOLDER, DFS_LINK_UPLOAD };
+
+/* The terms of a link that its visitors open in a page of the gateway. */
+typedef struct dfs_link_terms {
+    enum dfs_link_kind kind;
+    bool has_password;             /* ignored in a request */
+    uint64_t max_bytes, max_files; /* the totals that an upload link may receive */
+    uint64_t bytes, files;         /* it has received these; ignored in a request */
+    uint64_t reserved[4];
+} dfs_link_terms_t;
+
 /* A public ACL or a download link. */
 typedef struct dfs_anonymous {
     const char *path;
@@ -508,7 +519,8 @@ typedef struct dfs_anonymous {
     enum dfs_right right;
     bool directory; /* PATH is a bucket, or contains the file of an older link */
     bool suspended; /* it has no effect now, but can have one again */
-    uint64_t reserved[4];
+    const dfs_link_terms_t *terms; /* NULL: an ACL, or a plain download link */
+    uint64_t reserved[3];
 } dfs_anonymous_t;
 
 enum dfs_scope {
@@ -528,6 +540,29 @@ int dfs_anonymous_list (dfs_t *dfs, const char *path, enum dfs_scope scope,
                         dfs_anonymous_f *each, void *arg, dfs_error_t *err);
 /* Revokes a listed GRANT, as its author or as a manager of its directory. */
 int dfs_anonymous_revoke (dfs_t *dfs, const dfs_anonymous_t *grant, dfs_error_t *err);
+
+/* A link with terms, as a gateway needs it. */
+typedef struct dfs_web_link {
+    char id[32], name[64];
+    char *path; /* the current one; the caller frees it */
+    uint64_t owner, expires_ns;
+    bool suspended; /* it reaches nothing now, for example after a deletion */
+    dfs_link_terms_t terms;
+    dfs_credential_t credential; /* no access key has this secret */
+    uint64_t reserved[4];
+} dfs_web_link_t;
+
+/* Creates the link NAME for PATH, and fills *LINK. NAME is "download-link-" and 8
+ * hexadecimal digits. PASSWORD is NULL, or has at least 10 characters. Needs format
+ * level 5. */
+int dfs_web_link_add (dfs_t *dfs, const char *name, const char *path,
+                      const dfs_link_terms_t *terms, const char *password,
+                      uint64_t expires_ns, dfs_web_link_t *link, dfs_error_t *err);
+/* Looks up the link ID, for its owner, a gateway or an administrator. Returns
+ * DFS_ENOENT if it has ended, and DFS_EPERM if PASSWORD is neither NULL nor right. The
+ * caller must demand the password, and limit the rate of attempts. */
+int dfs_web_link_find (dfs_t *dfs, const char *id, const char *password,
+                       dfs_web_link_t *link, dfs_error_t *err);
 
 /* The limits of all download links, including the existing ones. */
 typedef struct dfs_link_limits {

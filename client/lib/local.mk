@@ -10,6 +10,7 @@ libdfs_sources = \
 	client/lib/access/shred.c \
 	client/lib/access/invitation.h \
 	client/lib/access/credentials.c \
+	client/lib/access/password.c client/lib/access/password.h \
 	client/lib/access/account.c client/lib/access/login.c \
 	client/lib/access/anonymous.c \
 	client/lib/access/permissions.c \

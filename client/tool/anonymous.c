@@ -7,16 +7,29 @@
 #include "client/tool/output.h"
 #include "common/error.h"
 
+const char *const link_kind_names[] = {"file", "folder", "upload", NULL};
+
+static json_t *terms_json (const dfs_link_terms_t *terms)
+{
+    return json_pack (
+        "{s:s, s:b, s:o, s:o, s:o, s:o}", "kind",
+        terms->kind <= DFS_LINK_UPLOAD ? link_kind_names[terms->kind] : "unknown",
+        "password", terms->has_password, "max_bytes", out_number (terms->max_bytes),
+        "max_files", out_number (terms->max_files), "bytes", out_number (terms->bytes),
+        "files", out_number (terms->files));
+}
+
 int anonymous_to_json (const dfs_anonymous_t *grant, void *arg, dfs_error_t *err)
 {
     (void)err;
     json_array_append_new (
-        arg, json_pack ("{s:s, s:s?, s:o, s:b, s:o, s:s, s:o, s:b}", "kind",
+        arg, json_pack ("{s:s, s:s?, s:o, s:b, s:o, s:s, s:o, s:b, s:o*}", "kind",
                         grant->link ? "link" : "acl", "name", grant->link, "path",
                         out_text (grant->path), "directory", grant->directory, "by",
                         out_text (grant->by), "right", permission_names[grant->right],
                         "expires", out_optional_time (grant->expires_ns), "suspended",
-                        grant->suspended));
+                        grant->suspended, "terms",
+                        grant->terms ? terms_json (grant->terms) : NULL));
     return 0;
 }
 

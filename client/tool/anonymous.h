@@ -22,4 +22,7 @@ int anonymous_remove_policy (dfs_t *dfs, const char *path, void *arg, dfs_error_
 int anonymous_remove (anonymous_removal_t *self, const char *path, enum dfs_scope scope,
                       dfs_error_t *err);
 
+/* The names of enum dfs_link_kind, followed by NULL. */
+extern const char *const link_kind_names[];
+
 #endif

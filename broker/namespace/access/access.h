@@ -10,6 +10,7 @@
 #include "msgs/access.h"
 #include "msgs/features.h"
 #include "msgs/operation.h"
+#include "msgs/public_grant.h"
 
 typedef struct subject {
     uint32_t user;   /* a user or a key; 0: the broker itself */
@@ -140,6 +141,17 @@ int access_history_filter (const view_t *view, arena_t *arena, uint32_t user,
 int access_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint64_t **out,
                          size_t *n, dfs_error_t *err);
 bool access_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir);
+
+/* --- links --- */
+
+/* Returns the key of USER if it is a link of KIND with LinkTerms, else NULL. */
+const Dfs__User *access_link_of_kind (const catalog_t *catalog, uint32_t user,
+                                      enum link_kind kind);
+/* These two do nothing unless the author of OP is an upload link. The first checks its
+ * limits, and writes no record. If the name is taken, *COMMIT becomes a copy with a
+ * free name. The second adds a file of SIZE bytes to the totals. */
+int access_admit_upload (op_t *op, const Dfs__OpCommit **commit, dfs_error_t *err);
+int access_count_upload (op_t *op, uint64_t size, dfs_error_t *err);
 
 /* --- changes of access --- */
 

@@ -8,7 +8,6 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
-#include "broker/namespace/records/file_link.h"
 #include "msgs/auth/key_grant.h"
 
 int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant)
@@ -138,19 +137,6 @@ bool access_allows_links (const namespace_t *ns, uint32_t owner)
                        principal_includes (&ns->catalog, limits->who, owner));
 }
 
-/* A download link reads only the current content of its file. */
-static int limit_of_link (const decision_t *d, uint64_t dir)
-{
-    Dfs__RecFileLink *link;
-
-    if (!d->at || d->view->at ||
-        (d->action != ACCESS_STAT && d->action != ACCESS_READ &&
-         d->action != ACCESS_KEY))
-        return 0;
-    const int rc = file_link_read (d->view, d->arena, d->key->id, &link, d->err);
-    return rc <= 0 ? rc : link->inode == d->at->inode && link->dir == dir ? READ : 0;
-}
-
 bool credential_allows_s3 (const decision_t *d)
 {
     if (!d->key || !key_grant_has_policy (d->key))
@@ -168,7 +154,7 @@ int credential_limit (const decision_t *d, uint64_t dir)
     if (!key)
         return MANAGE;
     if (key->has_linked_ns)
-        return limit_of_link (d, dir);
+        return link_limit (d, dir);
     /* A policy names keys, so a symbolic link must not lead it to another key. */
     if (key_grant_has_policy (key) && (dir == EVERYWHERE || d->action == ACCESS_FOLLOW))
         return 0;

@@ -86,6 +86,11 @@ bool credential_allows_s3 (const decision_t *d);
  * becomes the missing rest, or NULL. Returns 0 or a negative code. */
 int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant);
 
+/* --- links.c --- */
+
+/* Works like credential_limit if d->key is a link. */
+int link_limit (const decision_t *d, uint64_t dir);
+
 /* --- permissions.c --- */
 
 /* Returns the permission in DIR (0: none) or a negative code, and explains it in *OUT.

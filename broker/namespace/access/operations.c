@@ -380,6 +380,9 @@ int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_
     if (principal_is_gateway (op->view->catalog, op->user) &&
         what->op_case != DFS__OP__OP_JOIN && what->op_case != DFS__OP__OP_ACCOUNT)
         return fail_reason (err, DFS_EPERM, REASON_GATEWAY_ALONE);
+    if (need.use != ACCESS_NOTHING && what->op_case != DFS__OP__OP_COMMIT &&
+        access_link_of_kind (op->view->catalog, op->user, LINK_UPLOAD))
+        return refuse (err, DFS_EPERM); /* only a commit counts against its limits */
     if (public_acl_is_revocation (op, what) &&
         access_check_operand (op, op->view, &need.where, 0, ACCESS_MANAGE, err) == 0)
         return 0;

@@ -85,7 +85,7 @@ int permissions_in (const decision_t *d, uint64_t dir, access_verdict_t *out)
             .cause = most ? CAUSE_KEY_LIMIT : CAUSE_KEY_SCOPE, .right = most};
     }
     const int shared = out->right;
-    if (d->key && d->key->access && shared < WRITE &&
+    if (d->key && d->key->access && !d->key->link && shared < WRITE &&
         key_grant_actions (d->key) & (KEY_CREATE | KEY_CHANGE) &&
         !(d->key->anonymous && d->action == ACCESS_READ_VERSIONS))
         rc = multipart_permission (d->view, d->arena, d->key->id, dir, &out->right,

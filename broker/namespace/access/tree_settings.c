@@ -9,6 +9,7 @@
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/public_grant.h"
 
 enum { SMALL_TREE = 1024 }; /* directories */
 
@@ -141,7 +142,8 @@ int tree_settings_find_keys (view_t *view, arena_t *arena, uint64_t top,
     for (size_t i = 0; rc == 0 && i < view->catalog->n_users; i++) {
         const Dfs__User *key = view->catalog->users[i];
 
-        if (!key->owner || key->owner == person || key->removed || key->linked_ns)
+        if (!key->owner || key->owner == person || key->removed ||
+            (key->linked_ns && (!key->link || key->link->kind == LINK_FILE)))
             continue;
         rc = if_below (view, arena, key->dir, top, SETTING_KEY, err);
         for (size_t j = 0; rc == 0 && j < key->n_grants; j++)

@@ -221,7 +221,8 @@ static int fill_row (roster_t *s, const Dfs__User *user, Dfs__AccessRow *row)
     row->holder = holder_of (user);
     if (user->owner)
         row->owner = copy_text (s, principal_name (&s->ns->catalog, user->owner));
-    if (row->holder == HOLDER_LINK && user->most == DFS__RIGHT__RIGHT_READ &&
+    if (row->holder == HOLDER_LINK &&
+        (user->link || user->most == DFS__RIGHT__RIGHT_READ) &&
         !access_allows_links (s->ns, user->owner))
         return add_cause (s, row, MAY_READ, CAUSE_EXPIRED);
     s->work += s->names;

@@ -412,6 +412,16 @@ static int audit_level (op_t *op, const Dfs__OpLevel *request, dfs_error_t *err)
     return RECORD (REASON_AUDIT_UPGRADE, request->level);
 }
 
+static int audit_web_link (op_t *op, const Dfs__OpKeyEdit *edit, reason_path_t path,
+                           dfs_error_t *err)
+{
+    const Dfs__LinkTerms *terms = edit->link;
+
+    return RECORD (REASON_AUDIT_WEB_LINK, edit->name, path, terms->kind,
+                   edit->expires_ns / SEC * SEC, terms->password != NULL,
+                   reason_if (terms->max_bytes, terms->max_bytes), terms->max_files);
+}
+
 /* The ACLs of objects share records, because applications set millions of them. */
 static int audit_public (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
@@ -427,6 +437,8 @@ static int audit_public (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     const uint64_t run =
         change->of_bucket ? op->index << 2 | 3 : change->bucket << 2 | change->level;
 
+    if (what->op_case == DFS__OP__OP_KEY_EDIT && what->key_edit->link)
+        return audit_web_link (op, what->key_edit, path, err);
     if (what->op_case == DFS__OP__OP_KEY_EDIT)
         return RECORD (REASON_AUDIT_DOWNLOAD_LINK, what->key_edit->name, path,
                        reason_if (!what->key_edit->remove,

@@ -27,6 +27,8 @@ enum planted_history {
     ACCESS_BUG_CHECKS_ONLY_NAME,     /* a move ignores the settings of its tree */
     ACCESS_BUG_TOKEN_OWNS_FILES,     /* the one-day rule widens a session policy */
     ACCESS_BUG_TOKEN_SHOWS_WAYS,     /* a token sees the directories of its parent */
+    ACCESS_BUG_LINK_ENTERS_PRIVATE,  /* a folder link opens private subdirectories */
+    ACCESS_BUG_LINK_UPLOADS_BELOW,   /* an upload link also adds to subdirectories */
 };
 
 #ifdef NS_PLANT

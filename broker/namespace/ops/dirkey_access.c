@@ -9,7 +9,12 @@
 int dirkey_access (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
                    unsigned flags, Dfs__RecInode **out, dfs_error_t *err)
 {
+    /* An upload link gets another name if WHERE is taken, so only its folder counts. */
+    const Dfs__User *link = access_link_of_kind (view->catalog, user, LINK_UPLOAD);
+    const where_t folder = {link ? link->dir : 0, "", 0};
     place_t at;
+
+    where = link ? &folder : where;
     int rc =
         access_check (view, arena, SUBJECT (user), where, flags, ACCESS_KEY, NULL, err);
 

@@ -2,6 +2,7 @@
 /* OpCommit: makes, replaces or appends to a file. */
 #include <string.h>
 
+#include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/holes.h"
@@ -337,6 +338,9 @@ static int set_ownership (op_t *op, plan_t *plan, Dfs__RecInode *rec, dfs_error_
 
 int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
 {
+    const int admitted = access_admit_upload (op, &commit, err);
+    if (admitted < 0)
+        return admitted;
     plan_t plan = {.commit = commit,
                    .version = {.hint = WHERE (commit),
                                .lock = commit->lock,
@@ -370,6 +374,8 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
 
     uint64_t root = 0;
     rc = plan.version.older ? 0 : make_parents (op, &plan.at, err);
+    if (rc == 0)
+        rc = access_count_upload (op, commit->size, err);
     if (rc == 0)
         rc = make_pages (op, &plan, leaves, n_old, &root, err);
     if (rc == 0 && plan.has_upload)

@@ -174,8 +174,10 @@ static int read_watch (event_page_t *self, const Dfs__Events *request, uint64_t 
     uint64_t since;
     place_t at;
 
-    /* Only the gateways enforce the prefixes of public grants. */
-    if (principal_is_anonymous (&ns->catalog, ns->asker))
+    /* Only the gateways enforce the prefixes of public grants. Events name users, whom
+     * a link must not learn. */
+    if (principal_is_anonymous (&ns->catalog, ns->asker) ||
+        access_link_of_kind (&ns->catalog, ns->asker, LINK_FOLDER))
         return refuse (self->err, DFS_EPERM);
     int rc = access_check (&ns->view, ns->scratch, SUBJECT (ns->asker), WHERE (request),
                            WALK_FOLLOW, ACCESS_READ, &at, self->err);

@@ -186,7 +186,7 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     /* The cursor of a search also advances over the names that do not match. */
     const bool advanced =
         l->n_listed > 0 || (l->asked->has_search && !l->view->at && l->visited > 0);
-    if (level->hidden && !open)
+    if (!open && (level->hidden || (l->link && type != DFS__FILE_TYPE__FILE_REGULAR)))
         return ++l->hidden >= LIST_VISITED && advanced
                    ? 1
                    : list_check_hidden (l->hidden, l->err);
@@ -293,6 +293,9 @@ static int list (lister_t *l, const place_t *at)
 static int bound (lister_t *l, view_t *view, arena_t *arena, const Dfs__List *asked,
                   uint64_t dir, dfs_error_t *err)
 {
+    l->link = access_link_of_kind (view->catalog, l->asker, LINK_FOLDER);
+    if (l->link && (asked->removed || asked->objects))
+        return refuse (err, DFS_EPERM);
     l->modes = !access_everywhere (view, arena, SUBJECT (l->asker), ACCESS_OWN);
     l->restricted =
         !access_everywhere (view, arena, SUBJECT (l->asker), ACCESS_READ_IN);

@@ -38,6 +38,7 @@ typedef struct level {
 typedef struct lister {
     bool restricted;        /* the user may not read the whole namespace */
     bool modes;             /* enforced modes restrict the user */
+    bool link;              /* the user is a folder link */
     uint64_t *visible_dirs; /* if restricted: directories that lead to readable ones */
     size_t n_visible_dirs;
     const namespace_reader_t *reader; /* NULL on the storage thread */

@@ -31,10 +31,11 @@ static int set_rows (op_t *op, uint32_t id, const Dfs__RecFileLink *link, bool s
                      dfs_error_t *err)
 {
     const uint64_t rows[] = {0, link->inode, link->dir};
+    const int n_rows = !link->inode ? 1 : link->has_former_name ? 3 : 2;
     uint8_t key[KEY_MAX];
     int rc = 0;
 
-    for (int i = 0; rc == 0 && i < (link->has_former_name ? 3 : 2); i++) {
+    for (int i = 0; rc == 0 && i < n_rows; i++) {
         const size_t n = key_pair (key, rows[i], id);
         rc = !store ? table_del (op, T_FILE_LINK, key, n, err)
              : i    ? table_store (op, T_FILE_LINK, key, n, "", 0, PUT_ANY, err)
@@ -100,6 +101,12 @@ int file_link_add (op_t *op, uint32_t id, const place_t *file, dfs_error_t *err)
     set_place (&link, file->inode, file);
     link.next_inode = op->ns->counters[C_NEXT_INODE];
     return n < 0 ? n : set_rows (op, id, &link, true, err);
+}
+
+int file_link_write (op_t *op, uint32_t id, const Dfs__RecFileLink *link,
+                     dfs_error_t *err)
+{
+    return set_rows (op, id, link, true, err);
 }
 
 int file_link_remove (op_t *op, uint32_t id, dfs_error_t *err)

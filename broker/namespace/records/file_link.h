@@ -10,6 +10,9 @@
 int file_link_read (view_t *view, arena_t *arena, uint32_t id, Dfs__RecFileLink **out,
                     dfs_error_t *err);
 int file_link_add (op_t *op, uint32_t id, const place_t *file, dfs_error_t *err);
+/* Stores the totals of an upload link, whose record has no inode. */
+int file_link_write (op_t *op, uint32_t id, const Dfs__RecFileLink *link,
+                     dfs_error_t *err);
 /* Deletes the record of ID, if there is one. */
 int file_link_remove (op_t *op, uint32_t id, dfs_error_t *err);
 /* Call this function before the name AT is removed or replaced. */

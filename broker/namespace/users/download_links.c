@@ -14,7 +14,9 @@
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/file_link.h"
 #include "broker/namespace/users/program_keys.h"
+#include "common/hash/digest.h"
 #include "common/units.h"
+#include "msgs/auth/account.h"
 #include "msgs/auth/names.h"
 #include "msgs/public_grant.h"
 #include "msgs/transport/envelope.h"
@@ -25,8 +27,14 @@
 
 bool download_link_is_key (const Dfs__User *key)
 {
-    return key && key->access && key->most == DFS__RIGHT__RIGHT_READ &&
-           (key->has_linked_ns || names_is_download_link (key->name));
+    return key && key->access &&
+           (key->has_linked_ns || (key->most == DFS__RIGHT__RIGHT_READ &&
+                                   names_is_download_link (key->name)));
+}
+
+static bool receives (const Dfs__LinkTerms *terms)
+{
+    return terms && terms->kind == LINK_UPLOAD;
 }
 
 /* The result has no inode and no name if KEY is not linked to a file. */
@@ -36,8 +44,11 @@ static int find_file (namespace_t *ns, arena_t *arena, const Dfs__User *key,
     Dfs__RecFileLink *link;
     const int rc = file_link_read (&ns->view, arena, key->id, &link, err);
 
-    *out = rc > 0 ? *link
-                  : (Dfs__RecFileLink){.dir = key->dir, .name.data = (uint8_t *)out};
+    *out = rc > 0 ? *link : (Dfs__RecFileLink){0};
+    if (!out->inode) {
+        out->dir = key->dir;
+        out->name.data = (uint8_t *)out;
+    }
     return rc < 0 ? rc : dir_settings_resolve (&ns->view, &out->dir, err);
 }
 
@@ -92,8 +103,9 @@ bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key)
     return !access_allows_links (self, key->owner) ||
            (!(owner && owner->admin) && /* a disabled administrator can return */
             find_file (self, self->scratch, key, &link, NULL) == 0 &&
-            decide_in (self, SUBJECT (key->owner), link.dir, ACCESS_READ_IN, NULL) ==
-                0);
+            decide_in (self, SUBJECT (key->owner), link.dir,
+                       receives (key->link) ? ACCESS_ADD_IN : ACCESS_READ_IN,
+                       NULL) == 0);
 }
 
 /* The lifetime of an older link, whose age is unknown, counts from now. */
@@ -149,8 +161,33 @@ static void note_for_audit (op_t *op, where_t path)
     *op->acl_change = (acl_change_t){.path = path};
 }
 
-/* Creates a key for the file's directory, and narrows it. An older gateway names only
- * that directory. */
+static int check_terms (op_t *op, const Dfs__OpKeyEdit *request, const place_t *at,
+                        dfs_error_t *err)
+{
+    const Dfs__LinkTerms *terms = request->link;
+    const Dfs__Password *password = terms->password;
+
+    if (terms->kind > LINK_UPLOAD || request->owner || request->mount ||
+        request->has_secret ||
+        (!receives (terms) && (terms->max_bytes || terms->max_files)) ||
+        (password &&
+         (!account_cost_is_valid (password) || password->verifier.len != DIGEST_LEN)))
+        return refuse (err, DFS_EINVAL);
+    if (!at->parent ||
+        at->type != (terms->kind == LINK_FILE ? DFS__FILE_TYPE__FILE_REGULAR
+                                              : DFS__FILE_TYPE__FILE_DIRECTORY))
+        return fail_reason (err, DFS_EINVAL, REASON_LINK_TARGET, terms->kind);
+    if (!receives (terms))
+        return 0;
+    if (!terms->max_bytes || !terms->max_files || terms->max_files > LINK_FILES_MAX)
+        return fail_reason (err, DFS_EINVAL, REASON_UPLOAD_LINK_LIMITS, LINK_FILES_MAX);
+    const int rc = access_decide (op->view, op->scratch, SUBJECT_OF (op),
+                                  INSIDE (at->inode), ACCESS_ADD, NULL, err);
+    return rc == 0 ? fail_reason (err, DFS_EPERM, REASON_UPLOAD_LINK_DENIED) : rc;
+}
+
+/* Creates a key for the folder or for the file's directory, and narrows it. An older
+ * gateway names only the directory of a file. */
 static int add_link (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
@@ -160,7 +197,7 @@ static int add_link (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     int rc = access_check (op->view, op->scratch, SUBJECT_OF (op), WHERE (request),
                            WALK_FOLLOW, ACCESS_READ, &at, err);
 
-    if (rc < 0)
+    if (rc < 0 || (edit.link && (rc = check_terms (op, request, &at, err)) < 0))
         return rc;
     if (!access_allows_links (op->ns, op->user))
         return fail_reason (err, DFS_EPERM, REASON_DOWNLOAD_LINK_DENIED,
@@ -171,17 +208,20 @@ static int add_link (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
                             limits.lifetime_ns);
     if (edit.expires_ns > op->time + limits.lifetime_ns)
         edit.expires_ns = op->time + limits.lifetime_ns;
-    if (at.type != DFS__FILE_TYPE__FILE_REGULAR || !at.parent)
+    const bool is_file = at.type == DFS__FILE_TYPE__FILE_REGULAR && at.parent;
+    if (!is_file && !edit.link)
         return program_keys_edit (op, &edit, err);
-    edit.path_base = at.parent;
+    edit.path_base = is_file ? at.parent : at.inode;
     edit.path.len = 0;
+    edit.most = receives (edit.link) ? DFS__RIGHT__RIGHT_ADD : DFS__RIGHT__RIGHT_READ;
     if ((rc = program_keys_edit (op, &edit, err)) < 0)
         return rc;
     Dfs__User key = *catalog->users[catalog->n_users - 1];
     key.dir = at.inode;
+    key.link = edit.link;
     set_field (&key, linked_ns, op->time);
     note_for_audit (op, *WHERE (request));
-    if ((rc = file_link_add (op, key.id, &at, err)) == 0)
+    if (!is_file || (rc = file_link_add (op, key.id, &at, err)) == 0)
         rc = catalog_write (op, T_USER, key.id, &key.base, err);
     return rc < 0 ? rc : catalog_reload_user (op, key.id, err);
 }
@@ -213,15 +253,20 @@ int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 {
     const char *slash = strrchr (request->name, '/'); /* as in OWNER/NAME */
     const char *name = slash ? slash + 1 : request->name;
+    const bool adds = !request->update && !request->remove;
+    const bool is_link =
+        op->view->level >= FEATURE_PUBLIC_RECORDS && names_is_download_link (name);
+    const bool adds_link = is_link && adds && request->access && !request->n_grants &&
+                           (request->link || request->most == DFS__RIGHT__RIGHT_READ);
 
-    if (op->view->level < FEATURE_PUBLIC_RECORDS || !names_is_download_link (name))
+    if (request->link && !adds_link)
+        return refuse (err, DFS_EINVAL);
+    if (!is_link)
         return program_keys_edit (op, request, err);
     const Dfs__User *old = principal_find (&op->ns->catalog, name);
-    const bool adds = !request->update && !request->remove;
     if (adds && old)
         return fail_reason (err, DFS_EEXIST, REASON_KEY_NAME_TAKEN);
-    if (adds && request->access && request->most == DFS__RIGHT__RIGHT_READ &&
-        !request->n_grants)
+    if (adds_link)
         return add_link (op, request, err);
     if (download_link_is_key (old) && !request->update)
         return revoke_link (op, old, request, err);
@@ -258,25 +303,49 @@ static int is_listed (namespace_t *ns, const Dfs__RecFileLink *link, uint64_t to
     return rc;
 }
 
-static int list_link (namespace_t *ns, const Dfs__User *key, uint64_t inode,
-                      arena_t *arena, Dfs__OutsideGrants *list, dfs_error_t *err)
+/* The catalog may change before the reply is sent. */
+static Dfs__LinkTerms *copy_terms (arena_t *arena, const Dfs__LinkTerms *terms)
+{
+    Dfs__LinkTerms *copy = message_new (arena, link_terms);
+
+    copy->kind = terms->kind;
+    message_tell (copy, max_bytes, terms->max_bytes);
+    message_tell (copy, max_files, terms->max_files);
+    if (!terms->password)
+        return copy;
+    const ProtobufCBinaryData salt = terms->password->salt;
+    copy->password = message_new (arena, password);
+    copy->password->passes = terms->password->passes;
+    copy->password->memory_kib = terms->password->memory_kib;
+    copy->password->salt = (ProtobufCBinaryData){
+        salt.len, memcpy (arena_need (arena, salt.len), salt.data, salt.len)};
+    return copy;
+}
+
+int download_link_describe (namespace_t *ns, const Dfs__User *key, arena_t *arena,
+                            Dfs__OutsideGrant *row, dfs_error_t *err)
 {
     const subject_t subject = {
         .user = key->id, .now = ns->counters[C_TIME], .live = true};
-    Dfs__OutsideGrant *row =
-        message_add (arena, list, grants, message_new (arena, outside_grant));
+    Dfs__RecFileLink link;
+    int rc = find_file (ns, ns->scratch, key, &link, err);
 
     row->link = copy_name (ns, arena, key->id);
     row->by = copy_name (ns, arena, key->owner);
     row->right = key->most;
+    row->terms = key->link ? copy_terms (arena, key->link) : NULL;
     set_field (row, id, key->id);
     set_field (row, expires_ns, key->expires_ns);
-    set_field (row, directory, !inode);
-    const int rc = download_link_path (ns, arena, key, &row->path, err);
+    set_field (row, directory, !link.inode);
+    message_tell (row, received_bytes, link.received_bytes);
+    message_tell (row, received_files, link.received_files);
+    if (rc == 0)
+        rc = download_link_path (ns, arena, key, &row->path, err);
     set_field (row, suspended,
                rc < 0 || access_check (&ns->view, ns->scratch, subject,
                                        &(where_t){0, row->path.data, row->path.len}, 0,
-                                       ACCESS_READ, NULL, err) < 0);
+                                       receives (key->link) ? ACCESS_STAT : ACCESS_READ,
+                                       &(place_t){0}, err) < 0);
     return ns->view.broken ? err->code : rc;
 }
 
@@ -316,7 +385,10 @@ int namespace_outside (namespace_t *self, const Dfs__Rights *request, uint32_t a
         arena_reset (self->scratch);
         if ((rc = find_file (self, self->scratch, key, &link, err)) == 0 &&
             (rc = is_listed (self, &link, at.inode, request->outside, asker, err)) > 0)
-            rc = list_link (self, key, link.inode, arena, list, err);
+            rc = download_link_describe (
+                self, key, arena,
+                message_add (arena, list, grants, message_new (arena, outside_grant)),
+                err);
         message_tell (list, more, list->n_grants == PAGE_LINKS);
     }
     return rc < 0 ? rc : 0;

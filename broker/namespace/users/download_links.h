@@ -10,6 +10,9 @@ bool download_link_is_key (const Dfs__User *key);
 /* Returns the path of the file or directory of any KEY. Resets ns->scratch. */
 int download_link_path (namespace_t *ns, arena_t *arena, const Dfs__User *key,
                         ProtobufCBinaryData *out, dfs_error_t *err);
+/* Fills ROW for the link KEY. */
+int download_link_describe (namespace_t *ns, const Dfs__User *key, arena_t *arena,
+                            Dfs__OutsideGrant *row, dfs_error_t *err);
 int download_links_limit (op_t *op, const Dfs__OpLimitSet *request, dfs_error_t *err);
 
 #endif

@@ -17,7 +17,9 @@
 #include "broker/namespace/users/key_records.h"
 #include "broker/namespace/users/program_keys.h"
 #include "broker/namespace/users/users.h"
+#include "common/hash/digest.h"
 #include "msgs/auth/access_secret.h"
+#include "msgs/auth/account.h"
 #include "msgs/auth/key_grant.h"
 #include "msgs/auth/token.h"
 #include "msgs/features.h"
@@ -162,7 +164,9 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     access_verdict_t tree = {0}, top = {0};
 
     dfs__users_reply__init (out);
-    if (!may_read_secret (catalog, program, asker) || program->anonymous)
+    /* Neither S3 nor an older gateway would ask for the password of a link. */
+    if (!may_read_secret (catalog, program, asker) || program->anonymous ||
+        program->link)
         return fail (err, DFS_ENOENT, "no such access key");
     if (download_link_is_key (program) ? !access_allows_links (self, program->owner)
                                        : as_link)
@@ -208,6 +212,29 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     out->right = (Dfs__Right)tree.right;
     return out->paths ? describe_secret (program, key, arena, out, err)
                       : refuse (err, DFS_ENOMEM);
+}
+
+int namespace_web_link (namespace_t *self, const Dfs__Users *request,
+                        const uint8_t key[32], uint32_t asker, arena_t *arena,
+                        Dfs__UsersReply *out, dfs_error_t *err)
+{
+    const Dfs__User *link = find_access_key (&self->catalog, request->web_link);
+    uint8_t digest[DIGEST_LEN];
+
+    dfs__users_reply__init (out);
+    if (!may_read_secret (&self->catalog, link, asker) || !link->link ||
+        !access_allows_links (self, link->owner))
+        return fail (err, DFS_ENOENT, "no such link");
+    if (request->has_link_password && link->link->password) {
+        digest_sha256 (request->link_password.data, request->link_password.len, digest);
+        if (!account_digests_match (&link->link->password->verifier,
+                                    &(ProtobufCBinaryData){sizeof digest, digest}))
+            return fail (err, DFS_EPERM, "the password is wrong");
+    }
+    out->web_link = message_new (arena, outside_grant);
+    arena_reset (self->scratch);
+    const int rc = describe_link (self, link, key, arena, out, err);
+    return rc < 0 ? rc : download_link_describe (self, link, arena, out->web_link, err);
 }
 
 int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,

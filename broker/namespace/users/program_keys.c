@@ -39,6 +39,7 @@ int program_keys_remove (op_t *op, const Dfs__User *program, dfs_error_t *err)
     set_field (&user, removed, true);
     user.n_keys = user.n_grants = 0;
     user.access = NULL;
+    user.link = NULL;
     user.has_secret = false;
     const int rc = file_link_remove (op, user.id, err);
     return rc < 0 ? rc : catalog_write (op, T_USER, user.id, &user.base, err);

@@ -391,6 +391,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
         if (user.id <= request->from || (!admin && user.removed))
             continue;
         user.n_logouts = 0;
+        user.link = NULL;
         user.web = admin || user.id == asker ? accounts_summary (&user, arena) : NULL;
         user.has_secret = false;
         if (!admin && user.id != asker)

@@ -285,6 +285,7 @@ typedef struct revocation {
     char **names;
     bool inherit;
     bool at_path;      /* the permissions that are being read are those of PATH */
+    enum dfs_right needed; /* by the link */
     bool loses, keeps; /* the owner of a link loses a permission; keeps one */
 } revocation_t;
 
@@ -308,9 +309,10 @@ static int show_revoked (const dfs_grant_t *grant, void *arg)
 static int weigh_grant (const dfs_grant_t *grant, void *arg)
 {
     revocation_t *self = arg;
+    const bool counts = grant->counts && grant->right >= self->needed;
 
-    self->loses |= grant->counts && is_revoked (self, grant);
-    self->keeps |= grant->counts && !is_revoked (self, grant);
+    self->loses |= counts && is_revoked (self, grant);
+    self->keeps |= counts && !is_revoked (self, grant);
     return 0;
 }
 
@@ -324,13 +326,14 @@ static int inode_of (dfs_t *dfs, const char *path, uint64_t *inode, dfs_error_t 
     return rc;
 }
 
-/* Shows LINK if its owner would lose the last permission on its directory. */
+/* Shows LINK if its owner would lose the permission that it needs. */
 static int show_ending_link (dfs_t *dfs, revocation_t self, const access_key_t *link,
                              dfs_error_t *err)
 {
     char *dir = memory_strdup (link->dir);
     int rc = 0;
 
+    self.needed = link->most;
     for (bool last = false; rc == 0 && !last && !self.keeps;) {
         dfs_rights_t rights = {0};
         uint64_t inode;

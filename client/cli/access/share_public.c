@@ -2,6 +2,7 @@
 /* The brokers decide which grants a user may see and revoke. */
 #include "client/cli/access/share_public.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,19 +13,34 @@
 #include "common/units.h"
 #include "msgs/auth/names.h"
 
+static void describe_uploads (const dfs_link_terms_t *terms, char *text, size_t cap)
+{
+    char used[32], most[32];
+
+    units_format_size (used, sizeof used, terms->bytes);
+    units_format_size (most, sizeof most, terms->max_bytes);
+    snprintf (text, cap, "upload (%s of %s, %" PRIu64 " of %" PRIu64 " files)", used,
+              most, terms->files, terms->max_files);
+}
+
 static int add_row (const dfs_anonymous_t *grant, void *table, dfs_error_t *err)
 {
-    char *path = tool_shown (grant->path), text[128], end[64] = "";
+    const dfs_link_terms_t *terms = grant->terms;
+    char *path = tool_shown (grant->path), text[256], end[64] = "", upload[128];
     const char *actions = grant->right == DFS_RIGHT_WRITE ? "list,put,delete"
+                          : grant->right == DFS_RIGHT_ADD ? upload
                           : !grant->directory             ? "get"
+                          : terms                         ? "list,get"
                           : grant->link                   ? "get one file"
                                                           : "list";
 
     (void)err;
     if (grant->expires_ns)
         out_time (grant->expires_ns, end, sizeof end);
-    snprintf (text, sizeof text, "%s%s%s%s", actions, *end ? " until " : "", end,
-              grant->suspended ? " (suspended)" : "");
+    describe_uploads (terms ? terms : &(dfs_link_terms_t){0}, upload, sizeof upload);
+    snprintf (text, sizeof text, "%s%s%s%s%s", actions,
+              terms && terms->has_password ? " with password" : "",
+              *end ? " until " : "", end, grant->suspended ? " (suspended)" : "");
     table_row (table, grant->link ? grant->link : "(public ACL)", text, path, grant->by,
                "-", NULL);
     free (path);

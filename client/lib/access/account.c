@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements dfs_account.h. Argon2id runs here, in the calling thread, so a broker
- * never sees a password or spends time on one. Any thread may call these functions. */
-#include <sodium.h>
+/* Implements dfs_account.h. Any thread may call these functions. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/access/password.h"
 #include "client/lib/access/users.h"
 #include "client/lib/dfs_account.h"
 #include "client/lib/session/client.h"
@@ -64,52 +63,6 @@ static int look_up (dfs_t *dfs, Dfs__Account *body, Dfs__Envelope **reply,
 
 /* --- passwords --- */
 
-typedef struct new_password {
-    Dfs__Password record;
-    uint8_t salt[ACCOUNT_SALT_LEN], verifier[DIGEST_LEN];
-} new_password_t;
-
-static void choose_salt (new_password_t *self)
-{
-    dfs__password__init (&self->record);
-    rng_secret (self->salt, sizeof self->salt);
-    self->record.salt = (ProtobufCBinaryData){sizeof self->salt, self->salt};
-    self->record.passes = ACCOUNT_PASSES;
-    self->record.memory_kib = ACCOUNT_MEMORY_KIB;
-}
-
-static int hash_password (const char *password, const Dfs__Password *cost,
-                          uint8_t hash[DIGEST_LEN], dfs_error_t *err)
-{
-    if (!account_cost_is_valid (cost))
-        return fail (err, DFS_EVERSION,
-                     "the password was set by a later release of dfs");
-    if (sodium_init () < 0 ||
-        crypto_pwhash (hash, DIGEST_LEN, password, strlen (password), cost->salt.data,
-                       cost->passes, (size_t)cost->memory_kib * 1024,
-                       crypto_pwhash_ALG_ARGON2ID13) != 0)
-        return fail (err, DFS_ENOMEM, "out of memory for hashing the password");
-    return 0;
-}
-
-static int make_password (new_password_t *self, const char *password, dfs_error_t *err)
-{
-    uint8_t hash[DIGEST_LEN];
-    int rc = account_check_length (password, err);
-
-    if (rc < 0)
-        return rc;
-    choose_salt (self);
-    rc = hash_password (password, &self->record, hash, err);
-    if (rc < 0)
-        return rc;
-    digest_sha256 (hash, sizeof hash, self->verifier);
-    explicit_bzero (hash, sizeof hash);
-    self->record.has_verifier = true;
-    self->record.verifier = (ProtobufCBinaryData){DIGEST_LEN, self->verifier};
-    return 0;
-}
-
 /* Puts the HASH of PASSWORD for the user NAME (NULL: the caller) into BODY. A name
  * without a password gets a random salt, so that the attempt takes equally long. */
 static int prove (dfs_t *dfs, const char *name, const char *password,
@@ -124,8 +77,8 @@ static int prove (dfs_t *dfs, const char *name, const char *password,
     if (rc < 0)
         return rc;
     const Dfs__AccountReply *found = reply->account_reply;
-    choose_salt (&decoy);
-    rc = hash_password (password, found->password ? found->password : &decoy.record,
+    password_choose_salt (&decoy);
+    rc = password_hash (password, found->password ? found->password : &decoy.record,
                         hash, err);
     message_set (body, user, found->user);
     message_set (body, secret, ((ProtobufCBinaryData){DIGEST_LEN, hash}));
@@ -139,7 +92,7 @@ int dfs_account_change_password (dfs_t *dfs, const char *current, const char *pa
     Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
     uint8_t hash[DIGEST_LEN];
     new_password_t next;
-    int rc = make_password (&next, password, err);
+    int rc = password_make (&next, password, err);
 
     body.password = &next.record;
     if (rc == 0)
@@ -271,7 +224,7 @@ int dfs_account_accept (dfs_t *dfs, const char *secret, const char *password,
     int rc = find_invited (dfs, secret, &body.user, name, err);
 
     if (rc == 0)
-        rc = make_password (&first, password, err);
+        rc = password_make (&first, password, err);
     if (rc < 0)
         return rc;
     body.has_user = true;

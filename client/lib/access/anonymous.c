@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Lists, revokes and limits public ACLs and download links. Any thread may call these
- * functions, and the callbacks run in that thread. */
+/* Creates links, and lists, revokes and limits them and public ACLs. Any thread may
+ * call these functions, and the callbacks run in that thread. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/access/password.h"
+#include "client/lib/access/users.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/memory.h"
 #include "msgs/public_grant.h"
+#include "msgs/transport/envelope.h"
 
 enum { ENTRIES_MAX = 1000 };
 
@@ -26,6 +29,19 @@ typedef struct search {
     int code;
 } search_t;
 
+static dfs_link_terms_t terms_of (const Dfs__OutsideGrant *row)
+{
+    const Dfs__LinkTerms *terms = row->terms;
+
+    return !terms ? (dfs_link_terms_t){0}
+                  : (dfs_link_terms_t){.kind = (enum dfs_link_kind)terms->kind,
+                                       .has_password = terms->password != NULL,
+                                       .max_bytes = terms->max_bytes,
+                                       .max_files = terms->max_files,
+                                       .bytes = row->received_bytes,
+                                       .files = row->received_files};
+}
+
 static int report_page (search_t *self, const Dfs__OutsideGrants *page,
                         Dfs__Rights *next)
 {
@@ -38,13 +54,15 @@ static int report_page (search_t *self, const Dfs__OutsideGrants *page,
     for (size_t i = 0; rc >= 0 && self->each && i < page->n_grants; i++) {
         const Dfs__OutsideGrant *row = page->grants[i];
         char *path = memory_strndup ((const char *)row->path.data, row->path.len);
+        const dfs_link_terms_t terms = terms_of (row);
         const dfs_anonymous_t grant = {.path = path,
                                        .link = row->link,
                                        .by = row->by,
                                        .expires_ns = row->expires_ns,
                                        .right = (enum dfs_right)row->right,
                                        .directory = row->directory,
-                                       .suspended = row->suspended};
+                                       .suspended = row->suspended,
+                                       .terms = row->terms ? &terms : NULL};
 
         rc = self->each (&grant, self->arg, &self->why);
         next->outside_after = row->id;
@@ -152,6 +170,88 @@ int dfs_anonymous_revoke (dfs_t *dfs, const dfs_anonymous_t *grant, dfs_error_t 
                                    "of the directory",
                                    grant->link ? grant->link : "the public ACL",
                                    grant->path, grant->by);
+}
+
+/* Sends BODY. With a PASSWORD, it then repeats the request with the hash of that. */
+static int find_link (dfs_t *dfs, Dfs__Users body, const char *password,
+                      dfs_web_link_t *link, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    uint8_t hash[DIGEST_LEN];
+
+    envelope_put (&env, &body.base);
+    int rc = client_query (dfs, &env, &reply, err);
+    const Dfs__UsersReply *found =
+        rc == 0 && reply->body_case == DFS__ENVELOPE__BODY_USERS_REPLY
+            ? reply->users_reply
+            : NULL;
+    const Dfs__OutsideGrant *row = found ? found->web_link : NULL;
+    if (!row || !row->terms || !row->link || !found->secret || !found->identity ||
+        found->n_users != 1)
+        rc = rc < 0 ? rc : fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    else if (password && row->terms->password) {
+        message_set (&body, link_password, ((ProtobufCBinaryData){sizeof hash, hash}));
+        if ((rc = password_hash (password, row->terms->password, hash, err)) == 0)
+            rc = find_link (dfs, body, NULL, link, err);
+        explicit_bzero (hash, sizeof hash);
+    } else {
+        dfs_credential_t *to = &link->credential;
+
+        snprintf (link->id, sizeof link->id, "%s", body.web_link);
+        snprintf (link->name, sizeof link->name, "%s", row->link);
+        snprintf (to->secret, sizeof to->secret, "%s", found->secret);
+        snprintf (to->identity, sizeof to->identity, "%s", found->identity);
+        link->path = memory_strndup ((const char *)row->path.data, row->path.len);
+        link->owner = found->users[0]->owner;
+        link->expires_ns = row->expires_ns;
+        link->suspended = row->suspended;
+        link->terms = terms_of (row);
+    }
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_web_link_find (dfs_t *dfs, const char *id, const char *password,
+                       dfs_web_link_t *link, dfs_error_t *err)
+{
+    Dfs__Users body = DFS__USERS__INIT;
+
+    *link = (dfs_web_link_t){0};
+    body.web_link = (char *)(uintptr_t)id;
+    return find_link (dfs, body, password, link, err);
+}
+
+int dfs_web_link_add (dfs_t *dfs, const char *name, const char *path,
+                      const dfs_link_terms_t *terms, const char *password,
+                      uint64_t expires_ns, dfs_web_link_t *link, dfs_error_t *err)
+{
+    Dfs__LinkTerms wanted = DFS__LINK_TERMS__INIT;
+    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+    char id[PROGRAM_KEY_ID_LEN + 1];
+    new_password_t hashed;
+    int rc = password ? password_make (&hashed, password, err) : 0;
+
+    *link = (dfs_web_link_t){0};
+    program_keys_make_id (id);
+    wanted.kind = terms->kind;
+    wanted.password = password ? &hashed.record : NULL;
+    message_tell (&wanted, max_bytes, terms->max_bytes);
+    message_tell (&wanted, max_files, terms->max_files);
+    body.name = (char *)(uintptr_t)name;
+    body.access = id;
+    body.link = &wanted;
+    message_set (&body, path, at_path ((dfs_at_t){0, path}));
+    message_set (&body, most, DFS__RIGHT__RIGHT_READ);
+    message_set (&body, expires_ns, expires_ns);
+    op.op_case = DFS__OP__OP_KEY_EDIT;
+    op.key_edit = &body;
+    if (rc < 0 || (rc = change (dfs, &op, err)) < 0)
+        return rc;
+    if ((rc = dfs_web_link_find (dfs, id, NULL, link, err)) < 0)
+        dfs_program_remove (dfs, name, &(dfs_error_t){0});
+    return rc;
 }
 
 int dfs_link_limits (dfs_t *dfs, const dfs_link_limits_t *wanted,

@@ -20,7 +20,7 @@
 #include "msgs/features.h"
 #include "msgs/path.h"
 
-enum { ID_LEN = 20 };
+enum { ID_LEN = PROGRAM_KEY_ID_LEN };
 
 typedef struct outcome {
     bool unsure;    /* the change failed, but may still have been applied */
@@ -61,7 +61,7 @@ static int change (dfs_t *dfs, Dfs__OpKeyEdit body,
     return rc;
 }
 
-static void make_id (char id[ID_LEN + 1])
+void program_keys_make_id (char id[PROGRAM_KEY_ID_LEN + 1])
 {
     static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
     uint8_t raw[ID_LEN];
@@ -128,7 +128,7 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
         return rc;
     Dfs__OpKeyEdit body = describe_key (name, options);
     if (options->access) {
-        make_id (id);
+        program_keys_make_id (id);
         body.access = id;
     } else {
         body.has_key = true;
@@ -229,7 +229,7 @@ int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *
 
     if (!id != !secret)
         return fail (err, DFS_EINVAL, "give both an ID and a secret, or neither");
-    make_id (generated);
+    program_keys_make_id (generated);
     body.name = (char *)(uintptr_t)name;
     body.has_update = body.update = body.has_renew = body.renew = true;
     body.access = id ? (char *)(uintptr_t)id : generated;

@@ -28,4 +28,8 @@ int users_make_token (const cluster_t *cluster, const char *user, const keypair_
  * applied. */
 int users_edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *err);
 
+enum { PROGRAM_KEY_ID_LEN = 20 };
+/* Generates a random access key ID. */
+void program_keys_make_id (char id[PROGRAM_KEY_ID_LEN + 1]);
+
 #endif

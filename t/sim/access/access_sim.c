@@ -192,6 +192,8 @@ int main (int argc, char **argv)
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "given other managers"),
         PLANTED (ACCESS_BUG_TOKEN_OWNS_FILES, "with the verbs"),
         PLANTED (ACCESS_BUG_TOKEN_SHOWS_WAYS, " sees "),
+        PLANTED (ACCESS_BUG_LINK_ENTERS_PRIVATE, "download-link-"),
+        PLANTED (ACCESS_BUG_LINK_UPLOADS_BELOW, "download-link-"),
     };
 
     if (argc == 3 && strcmp (argv[1], "--script") == 0)

@@ -4,6 +4,7 @@
 #ifndef T_SIM_ACCESS_DRAW_H
 #define T_SIM_ACCESS_DRAW_H
 
+#include "msgs/public_grant.h"
 #include "t/sim/access/world.h"
 
 static inline unsigned below (world_t *w, uint64_t n)
@@ -72,6 +73,7 @@ Dfs__OpShare *new_share (world_t *w, const char *path, unsigned who,
 Dfs__OpSetattr *new_mode (world_t *w, const char *path, bool directory);
 /* Returns an access key with random grants on some of the DIRS. */
 Dfs__OpKeyEdit *new_key (world_t *w, const char *const dirs[GRANTS_MAX]);
+Dfs__OpKeyEdit *new_link (world_t *w, const char *path, enum link_kind kind);
 draw_f draw_setattr, draw_share, draw_publish, draw_key_edit, draw_user_edit,
     draw_group_edit, draw_limit_set, draw_quota_set, draw_join, draw_credentials,
     draw_account, draw_directory_edit, draw_directory_login;

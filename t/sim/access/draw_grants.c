@@ -173,6 +173,19 @@ static Dfs__OpKeyEdit *new_access_key (world_t *w, bool link)
     return body;
 }
 
+Dfs__OpKeyEdit *new_link (world_t *w, const char *path, enum link_kind kind)
+{
+    Dfs__OpKeyEdit *body = new_access_key (w, true);
+
+    body->has_path = body->has_most = true;
+    ns_text (&body->path, path);
+    body->link = NEW (link_terms);
+    body->link->kind = kind;
+    message_tell (body->link, max_bytes, kind == LINK_UPLOAD ? UINT32_MAX : 0);
+    message_tell (body->link, max_files, kind == LINK_UPLOAD ? 3 : 0);
+    return body;
+}
+
 /* Gives the grants of BODY the rules that check_policies expects. */
 static Dfs__OpKeyEdit *with_policy (world_t *w, Dfs__OpKeyEdit *body)
 {
@@ -222,6 +235,16 @@ void *draw_key_edit (world_t *w)
         body->owner = body->update && chance (w, 50) ? pick_user (w) : NULL;
         body->has_expires_ns = body->update && !body->owner;
         return body;
+    }
+    if (exotic (w, 30)) {
+        const enum link_kind kinds[] = {LINK_FILE, LINK_FOLDER, LINK_FOLDER,
+                                        LINK_UPLOAD, LINK_UPLOAD},
+                             kind = PICK (w, kinds);
+
+        return new_link (w,
+                         pick_path (w, w->now, kind == LINK_FILE ? FILES : DIRS,
+                                    kind == LINK_UPLOAD ? ADD : READ),
+                         kind);
     }
     const name_t *file = pick_name (w, w->now, FILES, READ);
     if (w->now->nodes[file->inode].kind == REGULAR && chance (w, 50)) {

@@ -138,6 +138,7 @@ static void derive_directory (state_t *s, node_t *dir)
     dir->enforced = own->enforces || parent->enforced;
     dir->enclosed = own->private || parent->enclosed;
     dir->enters = parent->enters & mode_in (s, dir, dir, X);
+    dir->browsers |= own->private ? 0 : parent->browsers;
     for (int can = CAN_READ; can < PERMISSIONS; can++)
         dir->holds[can] = s->family[ADMIN] | (own->private ? 0 : parent->holds[can]);
     for (unsigned who = 0; dir->settings && who < MOUNT; who++)
@@ -289,9 +290,12 @@ static void derive_name (state_t *s, name_t *name)
     };
     set_t *shared = name->shared;
 
-    shared[READ] = model_holders (s, dir, CAN_READ) &
-                   (is_dir ? dir->verbs[LISTS] : dir->verbs[GETS] | links_to (s, name));
-    shared[ADD] = is_dir ? model_holders (s, dir, CAN_ADD) & dir->verbs[CREATES] : 0;
+    shared[READ] =
+        model_holders (s, dir, CAN_READ) &
+        ((is_dir ? dir->verbs[LISTS] : dir->verbs[GETS] | links_to (s, name)) |
+         (node->kind == SYMLINK ? 0 : dir->browsers));
+    shared[ADD] = model_holders (s, dir, CAN_ADD) &
+                  (is_dir ? dir->verbs[CREATES] | dir->senders : 0);
     shared[CHANGE] = writers (s, dir, node, CHANGES);
     node_t checked = *parent;
     checked.enforced |= dir->enforced; /* a mount checks its caller here too */
@@ -343,6 +347,9 @@ void model_derive (state_t *s)
         s->active |= self->active && s->principals[person].active ? BIT (id) : 0;
         for (int i = 0; i < GRANTS_MAX; i++)
             place_grant (s, id, &self->grants[i]);
+        node_t *folder = &s->nodes[self->folder]; /* a link follows no successor */
+        if (self->folder && s->linkers & BIT (person))
+            *(self->uploads ? &folder->senders : &folder->browsers) |= BIT (id);
     }
     s->nodes[0] = (node_t){.derived = true, .enters = ALL};
     for (int verb = 0; verb < VERBS; verb++)

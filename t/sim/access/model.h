@@ -84,6 +84,8 @@ typedef struct principal {
         const char *s3;     /* the requests of a policy, or NULL */
     } grants[GRANTS_MAX];
     unsigned file; /* of a link; it lies in the directory of the first grant */
+    unsigned folder; /* of a folder link or an upload link, which has no grant */
+    bool uploads, has_terms;
 } principal_t;
 
 typedef struct settings {
@@ -119,6 +121,7 @@ typedef struct node {
     set_t holds[PERMISSIONS];         /* by the shares of the subject's person */
     set_t verbs[VERBS];               /* by the subject's credential */
     set_t enters;                     /* by the modes of the whole path */
+    set_t browsers, senders;          /* the folder links and the upload links */
     set_t may[ACTIONS];               /* through any name */
     set_t shared[ACTIONS];            /* the same without modes */
     set_t sets_mode;

@@ -50,9 +50,15 @@ static void read_grants (world_t *w, const Dfs__User *user, principal_t *out)
         out->grants[i] = (struct grant){
             (unsigned)user->grants[i]->dir, user->grants[i]->actions,
             keep (w, user->grants[i]->prefix), keep (w, user->grants[i]->s3)};
-    if (out->link &&
-        table_read (&w->fx.ns->view, T_FILE_LINK, key, key_pair (key, 0, user->id),
-                    &dfs__rec_file_link__descriptor, w->fx.arena, &link, NULL) > 0) {
+    out->has_terms = user->link != NULL;
+    if (user->link && user->link->kind != LINK_FILE) {
+        out->folder = (unsigned)user->dir;
+        out->uploads = user->link->kind == LINK_UPLOAD;
+        out->grants[0] = (struct grant){0};
+    } else if (out->link &&
+               table_read (&w->fx.ns->view, T_FILE_LINK, key,
+                           key_pair (key, 0, user->id), &dfs__rec_file_link__descriptor,
+                           w->fx.arena, &link, NULL) > 0) {
         out->file = (unsigned)link->inode;
         out->grants[0] = (struct grant){.dir = (unsigned)link->dir};
     }

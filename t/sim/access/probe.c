@@ -36,10 +36,18 @@ static bool has_session (world_t *w, unsigned subject)
 
     if (subject < ADMIN || !(w->now->subjects & BIT (subject)))
         return true;
-    return w->now->active & BIT (subject) &&
-           (!self->link ||
-            namespace_access (w->fx.ns, self->access, secret, ADMIN, LEVEL_MAX,
-                              w->fx.arena, &reply, &(dfs_error_t){0}) == 0);
+    if (!(w->now->active & BIT (subject)) || !self->link)
+        return w->now->active & BIT (subject);
+    const bool is_key =
+        namespace_access (w->fx.ns, self->access, secret, ADMIN, LEVEL_MAX, w->fx.arena,
+                          &reply, &(dfs_error_t){0}) == 0;
+    if (!self->has_terms)
+        return is_key;
+    if (is_key)
+        world_fail (w, "%s works as an access key", self->name);
+    return namespace_web_link (
+               w->fx.ns, &(Dfs__Users){.web_link = world_text (w, "%s", self->access)},
+               secret, ADMIN, w->fx.arena, &reply, &(dfs_error_t){0}) == 0;
 }
 
 static int caller_access (world_t *w, unsigned subject, where_t where, uint64_t at)

@@ -310,6 +310,47 @@ static void delete_the_directory_of_a_version (world_t *w)
     remove_tree (w, "/o/a");
 }
 
+/* Returns the subject of the new link. */
+static unsigned add_link (world_t *w, const char *path, enum link_kind kind)
+{
+    must (w, ANNA, new_link (w, path, kind));
+    return 63 - (unsigned)__builtin_clzll (w->now->subjects);
+}
+
+static void fill_an_upload_link (world_t *w)
+{
+    make_dir (w, "/o/a");
+    set_mode (w, "/o/a", 0777);
+    make_private (w, "/o/a/b", ANNA);
+    must (w, ANNA, new_file (w, "/o/a/f"));
+    const unsigned link = add_link (w, "/o/a", LINK_UPLOAD);
+    assert_int_equal (world_apply (w, link, new_file (w, "/o/a/f")), DFS_EPERM);
+    for (int i = 0; i < 4; i++) {
+        Dfs__OpCommit *body = new_file (w, i == 1 ? "/o/a/b" : "/o/a/f");
+
+        body->replace = false;
+        assert_int_equal (world_apply (w, link, body), i < 3 ? 0 : DFS_ETOOBIG);
+    }
+    const unsigned dir = model_deepest (w->now, ROOT, "o/a");
+    assert_true (model_find (w->now, dir, "f (2)") &&
+                 model_find (w->now, dir, "f (3)") &&
+                 model_find (w->now, dir, "b (2)"));
+}
+
+static void restore_the_folder_of_a_link (world_t *w)
+{
+    make_dir (w, "/o/a");
+    make_private (w, "/o/a/b", ANNA);
+    must (w, ADMIN, new_file (w, "/o/a/b/f"));
+    const unsigned link = add_link (w, "/o/a", LINK_FOLDER);
+    Dfs__OpRestore *restore = restore_point (w, "/o/a");
+    remove_tree (w, "/o/a");
+    make_dir (w, "/o/a");
+    must (w, ADMIN, restore);
+    assert_false (w->now->nodes[model_deepest (w->now, ROOT, "o/a")].may[READ] &
+                  BIT (link));
+}
+
 #define SEQUENCE(run)                                                                  \
     {                                                                                  \
 #run, run                                                                      \
@@ -334,4 +375,6 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (cover_a_version_with_a_private_directory),
     SEQUENCE (move_shares_over_a_version),
     SEQUENCE (delete_the_directory_of_a_version),
+    SEQUENCE (fill_an_upload_link),
+    SEQUENCE (restore_the_folder_of_a_link),
 };

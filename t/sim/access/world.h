@@ -129,7 +129,7 @@ typedef struct sequence {
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 19 };
+enum { SEQUENCES = 21 };
 extern const sequence_t sequences[SEQUENCES];
 
 /* --- script.c --- */
