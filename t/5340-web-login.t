@@ -39,7 +39,7 @@ has_ended () { # COOKIE-FILE
 # The list comes from the router, so that it includes future routes.
 all_routes_refuse () {
     tr -d "\n" <"$srcdir/client/gateway/web/router.c" | grep -o '{"[A-Z]*", *"/api/1/[^"]*"' |
-        sed 's/{"//; s/", *".api.1./ /; s/"//' | grep -v ' login\| shared$' >routes && test $(wc -l <routes) -ge 40 &&
+        sed 's/{"//; s/", *".api.1./ /; s/"//' | grep -v ' login\| shared$\| shared/' >routes && test $(wc -l <routes) -ge 40 &&
         while read -r method route; do
             api_is 401 "$method" "$route?path=/team" || return 1
         done <routes

@@ -130,6 +130,7 @@ SHELL_TESTS += t/5310-web-safety.t t/5315-public-url.t t/5340-web-login.t t/5345
 SHELL_TESTS += t/5346-access-log.t
 EXTENDED_TESTS += t/5347-web-sso.t
 EXTRA_DIST += t/web/provider.mjs t/web/sso.mjs
+SHELL_TESTS += t/5755-web-links.t t/5756-web-link-pages.t
 EXTENDED_TESTS += t/5300-web.t t/5350-web-files.t t/5360-web-journeys.t
 EXTENDED_TESTS += t/5355-web-search.t t/6525-schedules.t
 EXTENDED_TESTS += t/5365-web-everyday.t

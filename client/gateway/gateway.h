@@ -19,6 +19,7 @@ typedef struct gateway {
     uint8_t key[32];
     backend_t *backend;     /* of the request's user, or else of the gateway itself */
     const char *as;         /* the token of the request's web session, or NULL */
+    const char *password;   /* of a link, during passwords_run; else NULL */
     backend_t *own_backend; /* of the gateway itself; set in web requests */
     backend_pool_t *backend_pool; /* the backends of all users and access keys */
     status_cache_t *status_cache;

@@ -120,7 +120,8 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/web/resumable.c client/gateway/web/resumable.h \
 	client/gateway/web/keys.c client/gateway/web/keys.h \
 	client/gateway/web/login.c client/gateway/web/login.h \
-	client/gateway/web/download_links.c client/gateway/web/download_links.h \
+	client/gateway/web/links/download_links.c client/gateway/web/links/download_links.h \
+	client/gateway/web/links/visits.c client/gateway/web/links/visits.h \
 	client/gateway/web/folder_settings.c client/gateway/web/manage.h \
 	client/gateway/web/snapshots.c client/gateway/web/users.c client/gateway/web/versions.c \
 	client/gateway/web/router.c client/gateway/web/router.h
@@ -137,6 +138,8 @@ web_assets = \
 	client/gateway/web/storage.js client/gateway/web/sharing.js \
 	client/gateway/web/snapshots.js client/gateway/web/users.js \
 	client/gateway/web/audit.js client/gateway/web/groups.js client/gateway/web/twins.js \
+	client/gateway/web/create_link.js client/gateway/web/link.html \
+	client/gateway/web/link.css client/gateway/web/visit.js \
 	client/gateway/web/speed.js client/gateway/web/types.js client/gateway/web/uploads.js \
 	client/gateway/web/account.js client/gateway/web/login.js client/gateway/web/me.js \
 	client/gateway/web/home.js client/gateway/web/listing.js client/gateway/web/table.js \
@@ -206,4 +209,5 @@ endif
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
 	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/web/uploader.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json \
 	t/web/everyday.mjs t/web/uploads.mjs \
+	t/web/outsider.mjs \
 	t/web/browser.mjs t/web/deleted.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs t/web/links.mjs

@@ -84,25 +84,36 @@ void files_read_at (const gateway_t *gateway, request_t *request, const char *pa
     free (at);
 }
 
-void files_send_as (request_t *request, const char *path, dfs_file_t *file,
-                    const char *type, bool shown, const dfs_error_t *err)
+static int stream_as (request_t *request, const char *path, dfs_file_t *file,
+                      const char *type, bool shown, dfs_error_t *err)
 {
     size_t fields = reply_field_count (request);
-    dfs_error_t why = {0};
     dfs_attr_t attr;
-    if (!file) {
-        api_reply_error (request, err);
-        return;
-    }
+
     describe_content (request, path, "", type, shown);
     if (dfs_file_stat (file, &attr, NULL) ==
         0) /* browsers resume only with a validator */
         reply_field (request, "ETag", "\"%" PRIx64 "-%" PRIx64 "\"", attr.inode,
                      attr.version);
-    if (send_file (request, file, dfs_file_size (file), &why) < 0) {
+    const int rc = send_file (request, file, dfs_file_size (file), err);
+    if (rc < 0)
         reply_truncate_fields (request, fields);
-        api_reply_error (request, &why);
-    }
+    return rc;
+}
+
+int files_stream (request_t *request, const char *path, dfs_file_t *file,
+                  dfs_error_t *err)
+{
+    return stream_as (request, path, file, OPAQUE, false, err);
+}
+
+void files_send_as (request_t *request, const char *path, dfs_file_t *file,
+                    const char *type, bool shown, const dfs_error_t *err)
+{
+    dfs_error_t why = {0};
+
+    if (!file || stream_as (request, path, file, type, shown, &why) < 0)
+        api_reply_error (request, file ? &why : err);
     dfs_file_close (&file);
 }
 

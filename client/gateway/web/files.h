@@ -79,6 +79,14 @@ void files_send (request_t *request, const char *path, dfs_file_t *file,
 /* Works like files_send with a media TYPE. If SHOWN is true, it is no attachment. */
 void files_send_as (request_t *request, const char *path, dfs_file_t *file,
                     const char *type, bool shown, const dfs_error_t *err);
+/* These two work like files_send and files_archive, but leave a failure to the caller,
+ * and then send nothing. The first does not close FILE. ONLY is overwritten. */
+int files_stream (request_t *request, const char *path, dfs_file_t *file,
+                  dfs_error_t *err);
+int files_stream_archive (const gateway_t *gateway, request_t *request,
+                          const char *path, bool zip, char *only, dfs_error_t *err);
+/* Returns DFS_ENOKEY if the gateway cannot decrypt the files in the folder AT. */
+int files_check_key (dfs_t *dfs, dfs_at_t at, dfs_error_t *err);
 /* Calls SEND with a handle that reads the point in time in the query parameter "at", or
  * the present if there is none. */
 void files_read_at (const gateway_t *gateway, request_t *request, const char *path,

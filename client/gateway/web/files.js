@@ -13,7 +13,8 @@ import {remove, showVersions} from "./past.js";
 import {makeFolder} from "./picker.js";
 import {hasPreview, showPreview} from "./preview.js";
 import {tightestQuotas} from "./quotas.js";
-import {createLink, showSharing} from "./sharing.js";
+import {createLink} from "./create_link.js";
+import {showSharing} from "./sharing.js";
 import {FileTable, entryRow, trail} from "./table.js";
 import {takeDrop, takeFiles} from "./uploads.js";
 import {count} from "./words.js";
@@ -54,7 +55,8 @@ function menu(entry, folder) {
         button(isVersioned(folder) && (directory || file), "Bucket versions", () => showBucketVersions(entry, writable)),
         button(changeable, "Rename", () => rename(entry)), button(changeable, "Move", () => moveAll([entry])),
         button(readable, "Copy", () => copyAll([entry])),
-        button(file && readable, "Share a link", () => createLink(entry)),
+        button((file || directory) && readable, "Share a link", () => createLink(entry, file ? "file" : "folder")),
+        button(directory && readable, "Request files", () => createLink(entry, "upload")),
         button(file, "Who has access", () => showSharing(entry, false)),
         button(directory, "Sharing and quota", () => showSharing(entry, Boolean(folder.may_manage))),
         button(changeable, "Delete", () => remove(entry), "danger")));

@@ -134,8 +134,7 @@ static int omit_unreadable (dfs_t *dfs, const char *top, names_t *names,
     return 0;
 }
 
-/* Returns DFS_ENOKEY if the gateway cannot decrypt the files in the folder AT. */
-static int check_key (dfs_t *dfs, dfs_at_t at, dfs_error_t *err)
+int files_check_key (dfs_t *dfs, dfs_at_t at, dfs_error_t *err)
 {
     dfs_key_info_t key;
     int rc = dfs_key_info (dfs, at, &key, err);
@@ -185,7 +184,7 @@ static int omit_encrypted (dfs_t *dfs, const char *top, names_t *names,
             entry->attr.key_id == usable ||
             (omitted && path_is_within (entry->path, omitted)))
             continue;
-        const int code = check_key (dfs, (dfs_at_t){entry->attr.inode, ""}, &why);
+        const int code = files_check_key (dfs, (dfs_at_t){entry->attr.inode, ""}, &why);
         if (code == DFS_ENOKEY) {
             char *name = memory_printf ("%s%s", names->prefix, entry->path);
             omit (names, name, why.text);
@@ -394,7 +393,7 @@ static int add_tree (dfs_t *dfs, const char *path, const char *prefix, names_t *
                      dfs_error_t *err)
 {
     const dfs_list_options_t options = {.recursive = true};
-    int rc = check_key (dfs, (dfs_at_t){0, path}, err);
+    int rc = files_check_key (dfs, (dfs_at_t){0, path}, err);
 
     names->prefix = prefix;
     if (rc == 0)
@@ -416,8 +415,8 @@ static int add_selected (dfs_t *dfs, const char *name, names_t *names, dfs_error
                  ? dfs_stat (dfs, path, false, &st, err)
                  : fail (err, DFS_EINVAL, "'only' must list relative paths");
     if (rc == 0)
-        rc = check_key (dfs, (dfs_at_t){0, st.type == DFS_SYMLINK ? names->top : path},
-                        err);
+        rc = files_check_key (
+            dfs, (dfs_at_t){0, st.type == DFS_SYMLINK ? names->top : path}, err);
     if (rc == 0)
         rc = add_path (names, name, &st);
     if (rc == DFS_EPERM || rc == DFS_ENOENT || rc == DFS_ENOKEY) {
@@ -453,32 +452,39 @@ static int list_members (dfs_t *dfs, char *only, names_t *names, dfs_error_t *er
     return rc == 0 ? omit_unreadable (dfs, names->top, names, err) : rc;
 }
 
-void files_archive (const gateway_t *gateway, request_t *request, const char *path)
+int files_stream_archive (const gateway_t *gateway, request_t *request,
+                          const char *path, bool zip, char *only, dfs_error_t *err)
 {
-    char *format = api_query (request, "format"), *only = api_query (request, "only");
-    dfs_error_t err = {0};
-    names_t names = {.zip = strcmp (format, "zip") == 0, .top = path};
-    dfs_t *dfs = backend_dfs (gateway->backend, &err);
+    names_t names = {.zip = zip, .top = path};
+    dfs_t *dfs = backend_dfs (gateway->backend, err);
     names.omitted = open_memstream (&names.omitted_text, &names.omitted_len);
     assert (names.omitted);
-    int rc = dfs ? 0 : err.code;
-    if (*format && !names.zip && strcmp (format, "tar") != 0)
-        rc = fail (&err, DFS_EINVAL, "'format' must be tar or zip");
-    if (rc == 0)
-        rc = list_members (dfs, only, &names, &err);
+    const int rc = dfs ? list_members (dfs, only, &names, err) : err->code;
     if (rc == DFS_ETOOBIG)
-        fail (&err, rc,
+        fail (err, rc,
               "the folder has too many files for one archive: download its subfolders "
               "separately");
-    if (rc < 0)
-        api_reply_error (request, &err);
-    else {
+    if (rc >= 0) {
         files_attach (request, path, names.zip ? ".zip" : ".tar");
         reply_begin (request, 200, REPLY_UNKNOWN);
         send_archive (gateway, request, &names);
     }
     fclose (names.omitted);
     free_names (&names);
+    return rc;
+}
+
+void files_archive (const gateway_t *gateway, request_t *request, const char *path)
+{
+    char *format = api_query (request, "format"), *only = api_query (request, "only");
+    const bool zip = strcmp (format, "zip") == 0;
+    dfs_error_t err = {0};
+    const int rc = *format && !zip && strcmp (format, "tar") != 0
+                       ? fail (&err, DFS_EINVAL, "'format' must be tar or zip")
+                       : files_stream_archive (gateway, request, path, zip, only, &err);
+
+    if (rc < 0)
+        api_reply_error (request, &err);
     free (format);
     free (only);
 }

@@ -167,6 +167,24 @@ static void set_cookie (const gateway_t *gateway, request_t *request,
                  name, value, age, secure ? "; Secure" : "");
 }
 
+void login_set_proof (const gateway_t *gateway, request_t *request, const char *suffix,
+                      const uint8_t key[32], const char *purpose)
+{
+    char text[TOKEN_TEXT];
+
+    token_make (key, purpose, status_cache_now () / SEC + SESSION_SECONDS, text);
+    set_cookie (gateway, request, suffix, text, 0);
+}
+
+bool login_has_proof (const gateway_t *gateway, const head_t *head, const char *suffix,
+                      const uint8_t key[32], const char *purpose)
+{
+    char text[TOKEN_TEXT];
+
+    return find_cookie (gateway, head, suffix, text, sizeof text) &&
+           token_check (key, purpose, text, status_cache_now () / SEC, &(uint64_t){0});
+}
+
 uint64_t login_seconds_left (const char *token)
 {
     const uint64_t now = status_cache_now () / SEC;

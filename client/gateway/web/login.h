@@ -49,6 +49,13 @@ void login_remember_browser (const gateway_t *gateway, request_t *request,
 /* Returns true if the request has that cookie for NAME. */
 bool login_knows_browser (const gateway_t *gateway, const head_t *head,
                           const char *name);
+/* Sets the cookie with SUFFIX, of at most 11 bytes, to a token for PURPOSE under KEY.
+ * It lasts until the browser closes, and for at most SESSION_SECONDS. */
+void login_set_proof (const gateway_t *gateway, request_t *request, const char *suffix,
+                      const uint8_t key[32], const char *purpose);
+/* Returns true if the request has that cookie. */
+bool login_has_proof (const gateway_t *gateway, const head_t *head, const char *suffix,
+                      const uint8_t key[32], const char *purpose);
 /* Exchanges the login token in the body for a session cookie. */
 void login_begin (const gateway_t *gateway, request_t *request);
 /* Returns true if the brokers refuse the session of GATEWAY's backend, for example

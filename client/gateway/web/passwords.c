@@ -32,6 +32,11 @@ typedef struct form {
     dfs_session_options_t options;
     dfs_login_t login;
     bool changed; /* the new password is in force */
+    struct {
+        gateway_t gateway;
+        request_t *request;
+        passwords_use_f *use;
+    } link;
     dfs_error_t err;
 } form_t;
 
@@ -189,6 +194,30 @@ void passwords_login (const gateway_t *gateway, request_t *request)
         form.pam_service = gateway->node->gateway.pam_service;
         if (run_attempt (request, &form, &attempt, check_login))
             start_session (gateway, request, &form, form.name);
+    }
+    close_form (gateway, request, &form);
+}
+
+static int check_link (form_t *form)
+{
+    form->link.gateway.password = form->password;
+    return form->link.use (&form->link.gateway, form->link.request, &form->err);
+}
+
+void passwords_run (const gateway_t *gateway, request_t *request, const char *name,
+                    passwords_use_f *use)
+{
+    form_t form;
+
+    if (open_form (gateway, request, &form)) {
+        const http_peer_t *client =
+            request_client (request, gateway->node->gateway.trusted_proxies);
+
+        form.link = (__typeof__ (form.link)){*gateway, request, use};
+        run_attempt (request, &form,
+                     &(attempt_t){name, gateway->as ? gateway->as : client->network,
+                                  gateway->as != NULL},
+                     check_link);
     }
     close_form (gateway, request, &form);
 }

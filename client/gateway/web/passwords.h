@@ -22,4 +22,12 @@ void passwords_confirm (const gateway_t *gateway, request_t *request);
  * by a new one. */
 void passwords_change (const gateway_t *gateway, request_t *request);
 
+/* Uses gateway->password. DFS_EPERM counts as a wrong password. */
+typedef int (passwords_use_f) (const gateway_t *gateway, request_t *request,
+                               dfs_error_t *err);
+/* Calls USE with the "password" of the link NAME, within the limits for logins. Replies
+ * with its result, unless USE has replied. */
+void passwords_run (const gateway_t *gateway, request_t *request, const char *name,
+                    passwords_use_f *use);
+
 #endif

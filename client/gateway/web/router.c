@@ -10,9 +10,10 @@
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/assets.h"
 #include "client/gateway/web/dashboard.h"
-#include "client/gateway/web/download_links.h"
 #include "client/gateway/web/files.h"
 #include "client/gateway/web/keys.h"
+#include "client/gateway/web/links/download_links.h"
+#include "client/gateway/web/links/visits.h"
 #include "client/gateway/web/login.h"
 #include "client/gateway/web/manage.h"
 #include "client/gateway/web/passwords.h"
@@ -108,10 +109,16 @@ static const route_t routes[] = {
     {"GET", "/api/1/folder", "folder", LOGIN, .action = folder_settings_get},
     {"POST", "/api/1/share", "share", LOGIN, .action = folder_settings_share},
     {"POST", "/api/1/quota", "quota", LOGIN, .action = folder_settings_quota},
-    {"POST", "/api/1/link", "link", LOGIN, .action = download_links_create},
+    {"POST", "/api/1/link", "link", LOGIN, .handler = download_links_create},
     {"DELETE", "/api/1/public", "unpublish", LOGIN,
      .action = folder_settings_unpublish},
     {"GET", "/api/1/shared", "shared", OPEN, .with_path = download_links_serve},
+    {"POST", "/api/1/login/link", "login", OPEN, .handler = visits_unlock},
+    {"GET", "/api/1/shared/about", "shared", OPEN, .handler = visits_describe},
+    {"GET", "/api/1/shared/list", "shared", OPEN, .with_path = visits_list},
+    {"GET", "/api/1/shared/file", "shared", OPEN, .with_path = visits_download},
+    {"GET", "/api/1/shared/archive", "shared", OPEN, .with_path = visits_archive},
+    {"PUT", "/api/1/shared/file", "shared", OPEN, .handler = visits_upload},
 };
 
 static const char *type_of (const char *name)

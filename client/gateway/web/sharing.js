@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
-// The dialogs for the access to a file or folder, for quotas, and for download links.
+// The dialogs for the access to a file or folder, and for quotas.
 
 import {call, encode, query, takeWarnings} from "./api.js";
-import {actionButton, askAndRun, copyable, item, make, showDialog, suggest} from "./dom.js";
-import {PERMISSIONS, publicLink} from "./me.js";
+import {describeTerms} from "./create_link.js";
+import {actionButton, item, make, showDialog, suggest} from "./dom.js";
+import {PERMISSIONS} from "./me.js";
 import {quotaLine} from "./quotas.js";
 import {size} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {{who: string, right: string, inherited_from: string | null}} Share */
 /** @typedef {{shares: Share[], private: boolean, public: boolean, public_grants: PublicGrant[], may_manage: boolean, bytes: number, quota_bytes: number, quotas: import("./quotas.js").Quota[]}} Settings */
-/** @typedef {{name: string | null, path: string, by: string, expires: string | null, suspended: boolean}} PublicGrant */
+/** @typedef {{name: string | null, path: string, by: string, expires: string | null, suspended: boolean, terms?: import("./create_link.js").Terms}} PublicGrant */
 /** @typedef {{label: string, actions: string[], reasons: {allows: boolean, text: string}[]}} Holder */
 /** @typedef {(route: string, parameters: string, method?: string, path?: string) => Promise<void>} Change */
 
@@ -44,8 +45,8 @@ function permissions(settings, change, names) {
 /** @param {Settings} settings @param {Change} change */
 function publicGrants({public_grants: grants}, change) {
     return grants.length === 0 ? [] : [make("section", {}, make("h3", {}, "Links and public access"),
-        make("ul", {class: "keys"}, ...grants.map(({name, path, by, expires, suspended}) =>
-            item(name ?? "Public through S3", [path, `Created by ${by}`, expires && `Expires on ${new Date(expires).toLocaleString()}`, suspended ? "Suspended" : null],
+        make("ul", {class: "keys items"}, ...grants.map(({name, path, by, expires, suspended, terms}) =>
+            item(name ?? "Public through S3", [path, ...describeTerms(terms), `Created by ${by}`, expires && `Expires on ${new Date(expires).toLocaleString()}`, suspended ? "Suspended" : null],
                 actionButton(name ? "Revoke link" : "End public access", () => change("public", `link=${encode(name ?? "")}`, "DELETE", encode(path)))))))];
 }
 
@@ -92,16 +93,4 @@ export async function showSharing({name, ref, type}, managesParent) {
     };
     await reload();
     showDialog(`${isFolder ? "Sharing and quota" : "Sharing"} of “${name}”`, content, problem);
-}
-
-/** @param {Entry} file */
-export async function createLink({name, ref}) {
-    const link = await askAndRun(`Download link for “${name}”`, "Anyone who has the link and can reach this gateway can download the file, including its later versions.",
-        "Create link", {fields: {"Expires after (such as 12h or 4w)": "7d"}},
-        ([lifetime = ""]) => call("POST", `link?path=${query(ref)}&for=${encode(lifetime.trim())}`));
-    if (!link)
-        return;
-    const {url, expires} = link;
-    showDialog(`Download link for “${name}”`, copyable(publicLink(url)),
-        make("p", {}, `The link expires on ${new Date(expires).toLocaleString()}. To revoke it earlier, choose “Who has access” in the menu of the file.`));
 }

@@ -2,7 +2,7 @@
 /* The token of a link is made with the HMAC of its path under the key's secret. Its
  * purpose names the file's first inode, except in release 0.3.0. The brokers follow the
  * file. If the key is for a directory instead, the URL selects the file. */
-#include "client/gateway/web/download_links.h"
+#include "client/gateway/web/links/download_links.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,7 +11,10 @@
 #include "client/gateway/http/access_log.h"
 #include "client/gateway/http/errors.h"
 #include "client/gateway/web/files.h"
+#include "client/gateway/web/links/visits.h"
+#include "client/gateway/web/passwords.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/anonymous.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/hash/digest.h"
@@ -21,8 +24,9 @@
 #include "msgs/features.h"
 #include "msgs/public_grant.h"
 
-#define PURPOSE_MAX  48
-#define LIFETIME_MAX (365ULL * 24 * 3600 * SEC)
+#define PURPOSE_MAX   48
+#define FILES_DEFAULT 1000 /* of an upload link */
+#define LIFETIME_MAX  (365ULL * 24 * 3600 * SEC)
 
 static void format_purpose (uint64_t inode, char purpose[PURPOSE_MAX])
 {
@@ -81,18 +85,16 @@ static dfs_file_t *open_regular (dfs_t *dfs, const char *path, uint64_t *inode,
     return file;
 }
 
-static int create_link (api_call_t *call, const char *path, uint64_t inode,
-                        uint64_t expires_ns)
+static int create_plain (api_call_t *call, const char *name, const char *path,
+                         uint64_t inode, uint64_t expires_ns)
 {
-    char *dir = path_above (path), *encoded = url_encode (path, true), name[64],
+    char *dir = path_above (path), *encoded = url_encode (path, true),
          token[TOKEN_TEXT], purpose[PURPOSE_MAX];
     dfs_program_options_t options = {
         .dir = path, .most = DFS_RIGHT_READ, .access = true, .expires_ns = expires_ns};
     dfs_access_t access = {0};
     uint8_t key[DIGEST_LEN];
 
-    snprintf (name, sizeof name, NAMES_DOWNLOAD_LINK "%08" PRIx32,
-              (uint32_t)rng_secret_u64 ());
     int rc = dfs_program_add (call->dfs, name, &options, &access, &call->err);
     if (rc == DFS_ENOTDIR) { /* below FEATURE_PUBLIC_RECORDS */
         options.dir = dir;
@@ -116,25 +118,90 @@ static int create_link (api_call_t *call, const char *path, uint64_t inode,
     return rc;
 }
 
-int download_links_create (api_call_t *call)
+static int create_with_terms (api_call_t *call, const char *name, const char *path,
+                              const dfs_link_terms_t *terms, uint64_t expires_ns)
 {
-    const char *given = api_param (call, "path");
-    char path[PATH_MAX_LEN + 1], byte;
+    dfs_web_link_t link;
+    const int rc =
+        dfs_web_link_add (call->dfs, name, path, terms, call->gateway->password,
+                          expires_ns, &link, &call->err);
+
+    if (rc == 0)
+        json_object_update_new (call->reply,
+                                json_pack ("{s:o, s:s, s:o}", "url", visits_url (&link),
+                                           "key", name, "expires",
+                                           out_optional_time (link.expires_ns)));
+    free (link.path);
+    explicit_bzero (&link, sizeof link);
+    return rc;
+}
+
+static int parse_terms (api_call_t *call, dfs_link_terms_t *terms)
+{
+    const char *kind = api_param (call, "kind"), *size = api_param (call, "size"),
+               *files = api_param (call, "files");
+    dfs_error_t *err = &call->err;
+
+    while (*kind && strcmp (kind, link_kind_names[terms->kind]) != 0)
+        if (!link_kind_names[++terms->kind])
+            return fail (err, DFS_EINVAL, "'kind' must be file, folder or upload");
+    if (*api_param (call, "password"))
+        return fail (err, DFS_EINVAL, "send the password in the body, not in the URL");
+    if (terms->kind != DFS_LINK_UPLOAD)
+        return *size || *files ? fail (err, DFS_EINVAL,
+                                       "only an upload link has 'size' and 'files'")
+                               : 0;
+    terms->max_files = FILES_DEFAULT;
+    if (*size && units_parse_size (size, &terms->max_bytes, err) < 0)
+        return err->code;
+    return *files ? api_number (files, "files", &terms->max_files, err) : 0;
+}
+
+static int create (api_call_t *call)
+{
+    char path[PATH_MAX_LEN + 1], name[64], byte;
+    dfs_link_terms_t terms = {0};
     uint64_t lifetime, inode = 0;
 
-    if (path_normalise (given, strlen (given), path, &call->err) < 0 ||
+    if (api_param_path (call, "path", path) < 0 || parse_terms (call, &terms) < 0 ||
         units_parse_duration (api_param (call, "for"), &lifetime, &call->err) < 0)
         return call->err.code;
     if (lifetime > LIFETIME_MAX)
         return fail (&call->err, DFS_EINVAL,
                      "a download link can last for at most one year");
-    dfs_file_t *file = open_regular (call->dfs, path, &inode, &call->err);
-    bool readable = file && dfs_file_read (file, &byte, 1, 0, &call->err) >= 0;
-    dfs_file_close (&file);
-    if (!readable)
+    if (terms.kind == DFS_LINK_FILE) {
+        dfs_file_t *file = open_regular (call->dfs, path, &inode, &call->err);
+        const bool readable =
+            file && dfs_file_read (file, &byte, 1, 0, &call->err) >= 0;
+
+        dfs_file_close (&file);
+        if (!readable)
+            return call->err.code;
+    } else if (files_check_key (call->dfs, (dfs_at_t){0, path}, &call->err) < 0)
         return call->err.code;
     remove_expired_keys (call->dfs);
-    return create_link (call, path, inode, status_cache_now () + lifetime);
+    snprintf (name, sizeof name, NAMES_DOWNLOAD_LINK "%08" PRIx32,
+              (uint32_t)rng_secret_u64 ());
+    const uint64_t expires_ns = status_cache_now () + lifetime;
+    return terms.kind == DFS_LINK_FILE && !call->gateway->password
+               ? create_plain (call, name, path, inode, expires_ns)
+               : create_with_terms (call, name, path, &terms, expires_ns);
+}
+
+static int create_with_password (const gateway_t *gateway, request_t *request,
+                                 dfs_error_t *err)
+{
+    (void)err; /* a refusal is no wrong password, and the reply reports it */
+    api_run (gateway, request, create);
+    return 0;
+}
+
+void download_links_create (const gateway_t *gateway, request_t *request)
+{
+    if (head_length (request_head (request)) > 0)
+        passwords_run (gateway, request, "a new link", create_with_password);
+    else
+        api_run (gateway, request, create);
 }
 
 /* The caller frees link->dir. It is the current path of the file, so no cache is used.
