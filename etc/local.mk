@@ -7,7 +7,7 @@ dist_dfsdoc_DATA = etc/cluster.cfg
 dfsexamplesdir = $(docdir)/examples
 dist_dfsexamples_DATA = etc/examples/oauth2-proxy.cfg etc/examples/smb.conf etc/examples/one-host.cfg etc/examples/three-brokers.cfg etc/examples/three-hosts.cfg \
 	etc/examples/two-racks.cfg
-dist_dfsexamples_DATA += etc/examples/ganesha.conf etc/examples/sftp.conf
+dist_dfsexamples_DATA += etc/examples/ganesha.conf etc/examples/sftp.conf etc/examples/dfs.pam
 # Found by bash-completion under the name of each program.
 bashcompdir = $(datadir)/bash-completion/completions
 dist_bashcomp_DATA = etc/completion/dfs-client etc/completion/dfs-cluster

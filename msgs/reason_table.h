@@ -714,6 +714,8 @@
     X (3601, NO_SCHEDULED_BACKUP, (), "no such backup is scheduled", NOT_FROZEN) \
     X (3602, TOO_MANY_BACKUPS, (NUMBER), \
        "the cluster already has {1} scheduled backups", NOT_FROZEN) \
+    X (3940, NO_DIRECTORY_SYNC, (), "no directory synchronization runs on that host", \
+       NOT_FROZEN) \
     /* File servers. */ \
     X (3650, FILE_SERVER_NOT_MOUNTED, (), \
        "no such mount is connected: give HOST:MOUNTPOINT of exactly one running " \
@@ -1102,6 +1104,8 @@
        "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN) \
     X (13600, AUDIT_BACKUP_SCHEDULE, (NUMBER, TEXT), \
        "backup {1:unschedule|schedule} {2.300}", NOT_FROZEN) \
+    X (13940, AUDIT_DIRECTORY_SYNC, (NUMBER, TEXT), \
+       "admin directory {1:remove|setup} {2.300}", NOT_FROZEN) \
     X (13650, AUDIT_FILE_SERVER, (NUMBER, TEXT), \
        "file-server {1:add|remove} {2.300}", NOT_FROZEN) \
     X (10034, AUDIT_MAINTENANCE, (TEXT, DURATION), \

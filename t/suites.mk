@@ -79,6 +79,10 @@ SHELL_TESTS += t/6600-restic.t
 EXTENDED_TESTS += t/6610-restic-faults.t
 EXTRA_DIST += t/lib/restic.sh t/bench/backup t/data/restic-empty.tar.gz
 
+# Active Directory and LDAP
+SHELL_TESTS += t/5820-directory.t
+EXTRA_DIST += t/lib/slapd.sh t/web/domain.mjs
+
 # Metadata backups and recovery
 SHELL_TESTS += t/3600-resurrect.t t/3605-empty-brokers.t t/5403-file-servers.t t/5404-alarm-mail.t t/5409-backup-health.t t/6530-backup.t
 EXTENDED_TESTS += t/4094-offload.t

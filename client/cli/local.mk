@@ -3,12 +3,14 @@ noinst_LIBRARIES += client/cli/libverbs.a
 client_cli_libverbs_a_SOURCES = \
 	client/cli/util/cluster_path.c client/cli/util/cluster_path.h \
 	client/cli/util/change_batch.c client/cli/util/change_batch.h \
+	client/cli/util/child.c client/cli/util/child.h \
 	client/cli/util/claims.c client/cli/util/claims.h \
 	client/cli/util/error_path.c client/cli/util/error_path.h \
 	client/cli/util/idset.c client/cli/util/idset.h \
 	client/cli/util/losses.c client/cli/util/losses.h \
 	client/cli/util/omitted.c client/cli/util/omitted.h \
 	client/cli/util/preview.c client/cli/util/preview.h \
+	client/cli/util/schedule.c client/cli/util/schedule.h \
 	client/cli/util/settings_scan.c client/cli/util/settings_scan.h \
 	client/cli/util/stat_batch.c client/cli/util/stat_batch.h \
 	client/cli/util/status_query.c client/cli/util/status_query.h \
@@ -126,10 +128,15 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/settings/import_cluster.c \
 	client/cli/settings/import_directories.c \
 	client/cli/settings/import_entries.c \
+	client/cli/settings/import_external.c \
 	client/cli/settings/job.c \
 	client/cli/settings/job.h \
 	client/cli/settings/settings.h \
 	client/cli/admin/admin_assign.c \
+	client/cli/directory/accounts.c \
+	client/cli/directory/commands.c \
+	client/cli/directory/directory.h \
+	client/cli/directory/search.c \
 	client/cli/admin/admin_backup.c \
 	client/cli/admin/admin_brokers.c \
 	client/cli/admin/admin_commands.c client/cli/admin/admin_commands.h \

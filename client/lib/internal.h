@@ -231,9 +231,11 @@ int client_gateways_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err);
 /* Records EVENT for the scheduled backup NAME, which is overdue after MAX_AGE_NS
  * without a success. If that is 0, the backup must be scheduled already, or the result
  * is DFS_ENOENT. ERROR explains a failure. The texts may have any bytes, and are cut to
- * 512. Requires an administrator and format level 5. */
-int client_report_backup (dfs_t *dfs, const char *name, Dfs__BackupEvent event,
-                          uint64_t max_age_ns, const char *error, dfs_error_t *err);
+ * 512. With DIRECTORY, the job is a directory synchronization. Requires an
+ * administrator and format level 5. */
+int client_report_backup (dfs_t *dfs, const char *name, bool directory,
+                          Dfs__BackupEvent event, uint64_t max_age_ns,
+                          const char *error, dfs_error_t *err);
 /* Starts or stops watching the mount NAME, which is HOST:MOUNTPOINT. Requires an
  * administrator and format level 5. */
 int client_watch_file_server (dfs_t *dfs, const char *name, bool watch,

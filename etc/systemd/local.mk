@@ -9,6 +9,8 @@ EXTRA_DIST += etc/systemd/dfs-broker@.service.in etc/systemd/dfs-gateway@.servic
 	etc/systemd/dfs-address@.service.in etc/systemd/dfs-backup@.service.in etc/systemd/dfs-shutdown.service.in etc/systemd/sysusers.conf
 systemdunit_DATA += etc/systemd/dfs-file-server.service etc/systemd/dfs-remount@.service
 EXTRA_DIST += etc/systemd/dfs-file-server.service.in etc/systemd/dfs-remount@.service.in
+systemdunit_DATA += etc/systemd/dfs-directory.service
+EXTRA_DIST += etc/systemd/dfs-directory.service.in
 CLEANFILES += $(systemdunit_DATA)
 
 etc/systemd/%.service: $(srcdir)/etc/systemd/%.service.in Makefile

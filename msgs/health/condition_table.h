@@ -136,6 +136,15 @@ X (BACKUP_FAILED, WARNING, NONE, 0, "The last run of a scheduled backup has fail
 X (BACKUP_OVERDUE, WARNING, NONE, 0, "A scheduled backup has not succeeded in time.",
    "Check the machine that runs the backup, and the log of its service. If the backup "
    "is no longer needed, run 'dfs-client backup unschedule NAME'.")
+X (DIRECTORY_SYNC_FAILED, WARNING, NONE, 0,
+   "The last synchronization with Active Directory or LDAP has failed, or has skipped "
+   "an account.",
+   "Resolve the error, and run 'dfs-client admin directory run' on the host NAME.")
+X (DIRECTORY_SYNC_OVERDUE, WARNING, NONE, 0,
+   "The synchronization with Active Directory or LDAP has not succeeded in time, so "
+   "people who were disabled there may still have access.",
+   "Check the host NAME, and the log of its service dfs-directory. If it should no "
+   "longer synchronize, run 'dfs-client admin directory remove NAME'.")
 X (ALARM_FAILED, WARNING, NONE, 0,
    "The alarm command has failed, so changes of the health are not delivered.",
    "Read the output of the command in the log of broker NAME, and fix the mail server "

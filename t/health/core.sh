@@ -63,3 +63,6 @@ suspend_restore () {
 report_backup () { # EVENT MAX_AGE_SECONDS [ERROR]
     "$builddir/t/lib/report_backup" "BACKUP_$1" nas:secret "${@:2}"
 }
+report_sync () { # EVENT MAX_AGE_SECONDS [ERROR]
+    "$builddir/t/lib/report_backup" "BACKUP_$1" files1 "${@:2}"
+}

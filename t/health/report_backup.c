@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* report_backup EVENT NAME MAX_AGE_SECONDS [ERROR]: reports an event, such as
- * BACKUP_FAILED, as "dfs-client backup" does. */
+ * BACKUP_FAILED, as "dfs-client backup" does. A NAME without a colon is the host of a
+ * directory synchronization. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/lib/internal.h"
 #include "common/units.h"
@@ -16,10 +18,11 @@ int main (int argc, char **argv)
     const ProtobufCEnumValue *event = protobuf_c_enum_descriptor_get_value_by_name (
         &dfs__backup_event__descriptor, argv[1]);
     dfs_t *dfs = dfs_open (&(dfs_options_t){0}, &err);
-    const int rc = dfs ? client_report_backup (
-                             dfs, argv[2], (Dfs__BackupEvent)(event ? event->value : 0),
-                             strtoull (argv[3], NULL, 10) * SEC, argv[4], &err)
-                       : err.code;
+    const int rc =
+        dfs ? client_report_backup (dfs, argv[2], !strchr (argv[2], ':'),
+                                    (Dfs__BackupEvent)(event ? event->value : 0),
+                                    strtoull (argv[3], NULL, 10) * SEC, argv[4], &err)
+            : err.code;
     if (rc < 0)
         fprintf (stderr, "report_backup: %s\n", err.text);
     dfs_close (&dfs);

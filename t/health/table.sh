@@ -84,6 +84,9 @@ row BACKUP_FAILED 'cluster && report_backup SUCCEEDED 9999' 'report_backup FAILE
     'files_lack nas:secret seen/user.json seen/api.json seen/metrics.txt && report_backup SUCCEEDED 0' object=nas:secret manual
 row BACKUP_OVERDUE 'cluster' 'report_backup SUCCEEDED 2' 'report_backup SUCCEEDED 9999' object=nas:secret manual
 row BACKUP_OVERDUE.lost 'cluster' 'report_backup SCHEDULED 2' 'printed unschedule' object=nas:secret
+row DIRECTORY_SYNC_FAILED 'cluster && report_sync SUCCEEDED 9999' 'report_sync FAILED 0 "user secret-name: it has no UID"' \
+    'files_lack secret-name seen/user.json seen/api.json seen/metrics.txt && report_sync SUCCEEDED 0' object=files1 manual
+row DIRECTORY_SYNC_OVERDUE 'cluster' 'report_sync SUCCEEDED 2' 'printed remove' object=files1
 row JOB_STUCK 'changed_tree' 'suspend_restore' 'kill -CONT $restorer && wait $restorer'
 row JOB_STUCK.killed 'changed_tree' 'suspend_restore' 'end_job $restorer KILL'
 

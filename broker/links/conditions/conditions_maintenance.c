@@ -36,19 +36,21 @@ static void check_scheduled_backup (const Dfs__ScheduledBackup *backup, uint64_t
 {
     const uint64_t since =
         backup->succeeded_ns ? backup->succeeded_ns : backup->scheduled_ns;
+    const char *job = backup->directory ? "directory synchronization on" : "backup";
     Dfs__Condition *c;
     char age[32];
 
     if (backup->error) {
-        c = condition_add (list, COND_BACKUP_FAILED, backup->name,
-                           "the backup %s has failed: %s", backup->name, backup->error);
+        c = condition_add (
+            list, backup->directory ? COND_DIRECTORY_SYNC_FAILED : COND_BACKUP_FAILED,
+            backup->name, "the %s %s has failed: %s", job, backup->name, backup->error);
         c->restricted = true;
     }
     if (now <= since || now - since <= backup->max_age_ns)
         return;
     c = condition_add (
-        list, COND_BACKUP_OVERDUE, backup->name, "the backup %s %s %s ago",
-        backup->name,
+        list, backup->directory ? COND_DIRECTORY_SYNC_OVERDUE : COND_BACKUP_OVERDUE,
+        backup->name, "the %s %s %s %s ago", job, backup->name,
         backup->succeeded_ns ? "last succeeded"
                              : "has not succeeded since it was scheduled",
         units_format_duration (age, sizeof age, (now - since) / SEC * SEC));

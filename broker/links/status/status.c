@@ -166,6 +166,15 @@ static uint64_t follower_reads (const links_t *self)
     return journal.role == JOURNAL_LEADER ? journal.follower_reads : 0;
 }
 
+static uint64_t count_backups (const mail_directory_t *directory)
+{
+    uint64_t n = 0;
+
+    for (size_t i = 0; i < directory->n_backups; i++)
+        n += !directory->backups[i].directory;
+    return n;
+}
+
 static uint64_t newest_backup_age (links_t *self)
 {
     const mail_directory_t *directory = self->registry->directory;
@@ -173,7 +182,8 @@ static uint64_t newest_backup_age (links_t *self)
     uint64_t newest = 0;
 
     for (size_t i = 0; i < directory->n_backups; i++)
-        if (directory->backups[i].succeeded_ns > newest)
+        if (!directory->backups[i].directory &&
+            directory->backups[i].succeeded_ns > newest)
             newest = directory->backups[i].succeeded_ns;
     return !newest ? COUNTER_UNSET : now > newest ? now - newest : 0;
 }
@@ -183,7 +193,7 @@ static void fill_counters (links_t *self, const mail_totals_t *mail,
 {
     const core_status_t *core = &mail->core;
     const namespace_totals_t *totals = &mail->totals;
-    const uint64_t backups_scheduled = self->registry->directory->n_backups;
+    const uint64_t backups_scheduled = count_backups (self->registry->directory);
     const uint64_t file_backup_age_ns = newest_backup_age (self);
 
     CORE_COUNTERS (SET_FROM_CORE)

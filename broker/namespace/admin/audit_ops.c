@@ -381,6 +381,8 @@ static int audit_backup_report (op_t *op, const Dfs__OpBackupReport *report,
 
     if (!begins && report->event != DFS__BACKUP_EVENT__BACKUP_UNSCHEDULED)
         return 0;
+    if (report->directory)
+        return RECORD (REASON_AUDIT_DIRECTORY_SYNC, begins, report->name);
     return RECORD (REASON_AUDIT_BACKUP_SCHEDULE, begins, report->name);
 }
 

@@ -30,15 +30,19 @@ int op_backup_report (op_t *op, const Dfs__OpBackupReport *report, dfs_error_t *
         return fail_reason (err, DFS_EINVAL, REASON_BACKUP_REPORT_INVALID, TEXT_MAX);
     backup.name = report->name;
     backup.scheduled_ns = op->time;
+    backup.has_directory = backup.directory = report->directory;
     seed.backups = kept;
     seed.n_backups = 0;
     for (size_t i = 0; i < old->n_backups && i < BACKUPS_MAX; i++)
-        if (strcmp (old->backups[i]->name, report->name) == 0)
+        if (strcmp (old->backups[i]->name, report->name) == 0 &&
+            !old->backups[i]->directory == !report->directory)
             backup = *old->backups[i];
         else
             kept[seed.n_backups++] = old->backups[i];
     if (seed.n_backups == old->n_backups && (removes || !report->max_age_ns))
-        return fail_reason (err, DFS_ENOENT, REASON_NO_SCHEDULED_BACKUP);
+        return report->directory
+                   ? fail_reason (err, DFS_ENOENT, REASON_NO_DIRECTORY_SYNC)
+                   : fail_reason (err, DFS_ENOENT, REASON_NO_SCHEDULED_BACKUP);
     if (seed.n_backups == BACKUPS_MAX)
         return fail_reason (err, DFS_ETOOBIG, REASON_TOO_MANY_BACKUPS, BACKUPS_MAX);
     if (report->max_age_ns)

@@ -3,6 +3,7 @@
  * help text. */
 #include "client/cli/admin/admin_commands.h"
 
+#include "client/cli/directory/directory.h"
 #include "client/cli/settings/settings.h"
 #include "client/cli/verbs.h"
 
@@ -388,5 +389,6 @@ const tool_topic_t admin_topics[] = {
     {"Metadata backups", "dfs-client-admin(1)", backup_commands},
     {"Settings", "dfs-client-admin(1)", settings_commands},
     {"Users and groups", "dfs-client-access(1)", admin_access_commands},
+    {"Active Directory and LDAP", "dfs-client-access(1)", directory_commands},
     {0},
 };

@@ -5,11 +5,12 @@
 #ifndef CLIENT_CLI_BACKUP_BACKUP_H
 #define CLIENT_CLI_BACKUP_BACKUP_H
 
-#include <jansson.h>
-
-#include "client/tool/tool.h"
+#include "client/cli/util/child.h"
+#include "client/cli/util/schedule.h"
 
 #define BACKUP_WORKSPACES "/var/cache/dfs-backup"
+
+#define BACKUP_MAX_AGE (SEC * 3600 * 36)
 
 /* These paths are the same in the workspace and in a backup. */
 #define BACKUP_FILES    "dfs/files"
@@ -23,8 +24,6 @@
 #define TAG_CLUSTER "dfs-cluster="
 #define TAG_STATE   "dfs-state="
 
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
-
 typedef struct backup_args {
     const char *password_file, *env_file, *name, *time, *keep, *id;
     json_t *include;
@@ -35,30 +34,11 @@ extern const tool_topic_t backup_topics[];
 tool_run_f backup_schedule, backup_unschedule, backup_run, backup_list, backup_restore,
     backup_extract;
 
-/* Returns "" for a missing member. */
-static inline const char *member_text (const json_t *object, const char *key)
-{
-    const char *text = json_string_value (json_object_get (object, key));
-
-    return text ? text : "";
-}
-
-static inline int64_t member_number (const json_t *object, const char *key)
-{
-    return json_integer_value (json_object_get (object, key));
-}
-
 /* --- workspace.c --- */
 
 /* Locks the private directory NAME, and makes it the working directory, in a new mount
  * namespace. The process must not have threads yet. */
 int workspace_enter (const char *name, dfs_error_t *err);
-/* Starts WORDS and the optional array MORE as a program that ends with this process.
- * OUT and ERRORS become its output streams. Returns its process ID. */
-pid_t child_start (const char *const *words, const json_t *more, int out, int errors,
-                   dfs_error_t *err);
-/* Returns the exit status as a shell reports it. */
-int child_wait (pid_t pid);
 /* Starts a program that serves a mount on BACKUP_FILES, and waits for the mount. */
 pid_t workspace_mount (const char *const *words, dfs_error_t *err);
 /* Returns true while that program answers. */
@@ -85,12 +65,7 @@ json_t *restic_backups (dfs_error_t *err);
 
 /* Loads the schedule NAME, which may be NULL, and selects its repository and its
  * cluster. Exits if there is none. */
-json_t *schedule_load (const char *name);
-/* Makes the path in tool_common.config absolute, and returns the cluster's ID. */
-int schedule_find_cluster (char id[33], dfs_error_t *err);
-/* Records the result of a run in the cluster. ERROR is NULL after a success. */
-int schedule_report (dfs_t *dfs, const json_t *schedule, const char *error,
-                     dfs_error_t *err);
+json_t *backup_load (const char *name);
 
 /* --- manifest.c --- */
 

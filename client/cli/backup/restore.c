@@ -79,7 +79,7 @@ int backup_list (tool_call_t *call)
         (call->n && strpbrk (call->operands[0], ":/")))
         select_repository (call);
     else
-        json_decref (schedule_load (call->operands[0]));
+        json_decref (backup_load (call->operands[0]));
     json_t *backups = restic_backups (&err);
     if (!backups)
         return tool_fail (NULL, &err);

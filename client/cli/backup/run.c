@@ -195,7 +195,7 @@ static int back_up (backup_t *self, dfs_error_t *err)
 
 int backup_run (tool_call_t *call)
 {
-    json_t *schedule = schedule_load (call->operands[0]);
+    json_t *schedule = backup_load (call->operands[0]);
     backup_t self = {.schedule = schedule, .options = json_array ()};
     dfs_error_t err = {0}, report = {0};
     int rc = schedule_find_cluster (self.cluster, &err);
@@ -208,7 +208,8 @@ int backup_run (tool_call_t *call)
     if (rc == 0)
         rc = back_up (&self, &err);
     int status = rc < 0 ? tool_fail (NULL, &err) : 0;
-    if (schedule_report (self.dfs, schedule, rc < 0 ? err.text : NULL, &report) < 0)
+    if (schedule_report (self.dfs, schedule, BACKUP_MAX_AGE, rc < 0 ? err.text : NULL,
+                         &report) < 0)
         tool_worst (&status, tool_fail ("cannot record the result", &report));
     json_decref (self.options);
     json_decref (self.summary);

@@ -97,12 +97,13 @@ static void describe_account (settings_job_t *self, const Dfs__User *from,
 {
     Dfs__Doc__Account *to = message_new (self->arena, doc__account);
 
-    *to =
-        *MESSAGE (Doc__Account, doc__account, .name = from->name,
-                  .has_uid = from->has_uid, .uid = from->uid, .has_gid = from->has_gid,
-                  .gid = from->gid, .rate_limit = from->limit);
+    *to = *MESSAGE (Doc__Account, doc__account, .name = from->name,
+                    .has_uid = from->has_uid, .uid = from->uid,
+                    .has_gid = from->has_gid, .gid = from->gid,
+                    .rate_limit = from->limit, .external = from->external);
     message_tell (to, admin, from->admin);
     message_tell (to, disabled, from->disabled);
+    message_tell (to, blocked, from->external && from->disabled && !from->expired);
     message_tell (to, origin, from->origin);
     to->quota = usage ? quota_of (self, usage->quota_bytes, usage->quota_files) : NULL;
     for (size_t i = 0; i < from->n_members; i++) {
@@ -113,7 +114,7 @@ static void describe_account (settings_job_t *self, const Dfs__User *from,
     settings_sort (self, to);
     if (!from->group)
         message_add (self->arena, self->now, users, to);
-    else if (to->n_members > 0)
+    else if (to->n_members > 0 || to->external)
         message_add (self->arena, self->now, groups, to);
 }
 

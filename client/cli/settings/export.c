@@ -310,6 +310,9 @@ static void refuse_access_change (settings_job_t *job, const Dfs__AuditRow *row)
     case REASON_AUDIT_USER:
     case REASON_AUDIT_GROUP:
     case REASON_AUDIT_ID_MAP:
+    case REASON_AUDIT_EXTERNAL:
+    case REASON_AUDIT_LOCAL:
+    case REASON_AUDIT_RENAME:
         settings_fail (job, DFS_ECONFLICT,
                        "access has changed since the exported version (%.300s): "
                        "export a newer one",

@@ -133,10 +133,6 @@ void settings_import_retention (settings_job_t *self)
 
 typedef const Dfs__Doc__Account account_t;
 
-#define EDIT_USER(account, kind, ...)                                                  \
-    MESSAGE (OpUserEdit, op_user_edit, .name = (account)->name,                        \
-             .step = DFS__USER_STEP__USER_##kind, __VA_ARGS__)
-
 /* Calls EACH for all users, and then for all groups. NOW has no name if the cluster
  * lacks the account. */
 static void each_account (settings_job_t *self,
@@ -175,6 +171,20 @@ static void check_account (settings_job_t *self, account_t *wanted, account_t *n
     bool taken = group && SETTINGS_FIND (self->wanted, users, wanted->name);
     const Dfs__User *other;
 
+    for (size_t i = 0; i < wanted->n_members; i++)
+        SETTINGS_NEED (self, users, wanted->members[i]);
+    if (wanted->blocked && !(wanted->external && wanted->disabled))
+        settings_fail (self, DFS_EINVAL,
+                       "only a disabled external user can be blocked");
+    if (wanted->external) {
+        if (wanted->admin || wanted->origin ||
+            (group ? wanted->disabled || wanted->has_uid || wanted->quota
+                   : wanted->n_members > 0))
+            settings_fail (self, DFS_EINVAL,
+                           "it has a setting that an external %s cannot have",
+                           group ? "group" : "user");
+        return;
+    }
     SETTINGS_TRY (self, (wanted->origin ? keys_validate_guest
                                         : keys_validate_user) (wanted->name, &why));
     for (size_t cursor = 0;
@@ -189,15 +199,14 @@ static void check_account (settings_job_t *self, account_t *wanted, account_t *n
               : wanted->admin && wanted->origin)
         settings_fail (self, DFS_EINVAL,
                        "it has a setting that only local users can have");
-    if (now->name && (now->admin != wanted->admin || now->origin != wanted->origin))
+    if (now->name &&
+        (now->admin != wanted->admin || now->origin != wanted->origin || now->external))
         settings_fail (self, DFS_ECONFLICT, "it exists with another role or origin");
     if ((wanted->has_uid && now->has_uid && wanted->uid != now->uid) ||
         (wanted->has_gid && now->has_gid && wanted->gid != now->gid))
         settings_fail (self, DFS_ECONFLICT, "it exists with another UID or GID");
     check_unique_id (self, self->wanted, wanted, group);
     check_unique_id (self, self->now, wanted, group);
-    for (size_t i = 0; i < wanted->n_members; i++)
-        SETTINGS_NEED (self, users, wanted->members[i]);
 }
 
 /* Adds or removes the members of GROUP that EXCEPT lacks. Both lists are sorted. */
@@ -222,6 +231,9 @@ static void edit_members (settings_job_t *self, account_t *group, account_t *exc
 static void import_account (settings_job_t *self, account_t *wanted, account_t *now,
                             bool group)
 {
+    /* The name of a skipped account could stand for another person. */
+    if (wanted->external || (group && self->skipped))
+        return;
     if (group && wanted->origin && !now->name)
         settings_change (
             self, "create it",
@@ -249,9 +261,43 @@ static void import_account (settings_job_t *self, account_t *wanted, account_t *
                                     .gid = gid->gid));
 }
 
+static settings_external_t *wrap_account (settings_job_t *self, account_t *account,
+                                          bool group)
+{
+    const settings_external_t external = {.wanted = (void *)(uintptr_t)account,
+                                          .group = group};
+
+    return arena_dup (self->arena, &external, sizeof external);
+}
+
+static void list_external (settings_job_t *self, account_t *wanted, account_t *now,
+                           bool group)
+{
+    (void)now;
+    if (!wanted->external)
+        return;
+    settings_external_t *external =
+        message_add (self->arena, self, externals, wrap_account (self, wanted, group));
+    for (size_t i = 0; i < wanted->n_members; i++) {
+        account_t *member = SETTINGS_FIND (self->wanted, users, wanted->members[i]);
+        if (!member)
+            member = SETTINGS_FIND (self->now, users, wanted->members[i]);
+        message_add (self->arena, external, members,
+                     wrap_account (self, member, false));
+    }
+}
+
+/* Local and external groups can both have members of either kind. */
 void settings_import_accounts (settings_job_t *self)
 {
-    each_account (self, self->pass == PASS_CHECK ? check_account : import_account);
+    if (self->pass == PASS_CHECK) {
+        each_account (self, check_account);
+        each_account (self, list_external);
+        return;
+    }
+    settings_name_externals (self);
+    each_account (self, import_account);
+    settings_admit_externals (self);
 }
 
 /* --- limits --- */

@@ -38,6 +38,10 @@ typedef struct settings_job {
     enum settings_pass pass;
     uint64_t changes, public_acls;
     bool incomplete; /* a setting was named as not imported */
+    /* import_external.c uses these members. */
+    struct settings_external **externals;
+    size_t n_externals, skipped;
+    dfs_error_t first_skipped;
 } settings_job_t;
 
 /* A temporary message, and the initializer of one of its optional fields. */
@@ -45,6 +49,9 @@ typedef struct settings_job {
     (&(Dfs__##Type){.base = {.descriptor = &dfs__##kind##__descriptor}, __VA_ARGS__})
 #define WITH(field, value) .has_##field = true, .field = (value)
 #define BYTES(text)        ((ProtobufCBinaryData){strlen (text), (uint8_t *)(uintptr_t)(text)})
+#define EDIT_USER(account, kind, ...)                                                  \
+    MESSAGE (OpUserEdit, op_user_edit, .name = (account)->name,                        \
+             .step = DFS__USER_STEP__USER_##kind, __VA_ARGS__)
 
 /* --- job.c --- */
 
@@ -108,6 +115,31 @@ bool settings_is_attribute (const char *name);
 char *settings_key_name (settings_job_t *self, const Dfs__User *key);
 /* Returns true for a user or a group of ALL, and for "everyone". */
 bool settings_has_holder (const Dfs__Doc__Settings *all, const char *name);
+
+/* --- import_external.c --- */
+
+/* The wanted state of an external user or group. */
+typedef struct settings_external {
+    /* Without a name, the account is only disabled or emptied, and gives up its name to
+     * any other one. A member of a group can be a local user. */
+    Dfs__Doc__Account *wanted;
+    bool group;
+    bool adopt; /* it may convert the local account of its name */
+    struct settings_external **members;
+    size_t n_members;
+    Dfs__User *now; /* NULL if the cluster lacks it */
+} settings_external_t;
+
+/* Returns the form of NAME in which letter case does not matter. */
+char *settings_fold (settings_job_t *self, const char *name);
+/* Reports the job's error as the fault of one account, and lets the job continue. Any
+ * error other than a refusal remains. */
+void settings_skip (settings_job_t *self);
+/* Disables, creates and renames the job's external accounts, in this order. */
+void settings_name_externals (settings_job_t *self);
+/* Then sets their members and numbers, and enables them. The job fails afterwards if
+ * it has skipped an account. */
+void settings_admit_externals (settings_job_t *self);
 
 /* --- the steps of an import --- */
 

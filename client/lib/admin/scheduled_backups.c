@@ -18,8 +18,9 @@ static char *printable (const char *text, char out[TEXT_SIZE])
     return out;
 }
 
-int client_report_backup (dfs_t *dfs, const char *name, Dfs__BackupEvent event,
-                          uint64_t max_age_ns, const char *error, dfs_error_t *err)
+int client_report_backup (dfs_t *dfs, const char *name, bool directory,
+                          Dfs__BackupEvent event, uint64_t max_age_ns,
+                          const char *error, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpBackupReport report = DFS__OP_BACKUP_REPORT__INIT;
@@ -28,6 +29,7 @@ int client_report_backup (dfs_t *dfs, const char *name, Dfs__BackupEvent event,
 
     report.name = printable (name, name_text);
     report.event = event;
+    report.has_directory = report.directory = directory;
     report.max_age_ns = max_age_ns;
     if (event == DFS__BACKUP_EVENT__BACKUP_FAILED)
         report.error =

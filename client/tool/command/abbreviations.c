@@ -12,13 +12,16 @@ static const struct {
     const char *program, *command; /* the first word of the current command */
     const char *option, *shortest;
 } kept[] = {
+    {"dfs-client", "admin", "bucket-after", "b"},
     {"dfs-client", "admin", "config", "co"},
     {"dfs-client", "admin", "force", "f"},
+    {"dfs-client", "admin", "gateway", "g"},
     {"dfs-client", "admin", "help", "h"},
     {"dfs-client", "admin", "keep", "kee"},
     {"dfs-client", "admin", "lock", "l"},
     {"dfs-client", "admin", "min-replicas", "m"},
     {"dfs-client", "admin", "older", "o"},
+    {"dfs-client", "admin", "priority", "p"},
     {"dfs-client", "admin", "recursive", "rec"},
     {"dfs-client", "admin", "since", "s"},
     {"dfs-client", "admin", "write", "w"},

@@ -32,6 +32,7 @@ static const struct sample {
     {"DAYS", "3d", "soon"},
     {"PATTERN", "*.o", NULL},
     {"on|off", "on", "yes"},
+    {"adopt", "anna", NULL},
     {"bandwidth", "1MiB", "1KiB"},
     {"bucket-after", "1d", "soon"},
     {"code", "4+2", "4"},

@@ -1,0 +1,176 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Users, groups and numbers follow an LDAP directory"
+if test -z "${NETWORK_READY-}" && unshare -n ip link set lo up 2>/dev/null; then
+    exec env NETWORK_READY=1 unshare -n "${TEST_SHELL_PATH:-sh}" "$0" "$@"
+fi
+test -z "${NETWORK_READY-}" || ip link set lo up
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/slapd.sh"
+skip_all_without SLAPD,NAMESPACES
+export DFS_DIRECTORY_DIR="$PWD/setup"
+
+setup () {
+    dfs-client admin directory setup --interval none --bind "cn=reader,$base" --password-file password "$@"
+}
+setup_tls () { setup --ca-file ldap.pem "$@" ldap://127.0.0.1:1 ldap://127.0.0.1; }
+run () { dfs-client admin directory run "$@"; }
+fails_with () { # PATTERN COMMAND…
+    pattern=$1 && shift && test_must_fail "$@" 2>err && cat err && grep -e "$pattern" err
+}
+accounts () { dfs-client admin settings export accounts.json 2>/dev/null; }
+# has USER-OR-GROUP KEY VALUE: checks the last result of accounts.
+has () {
+    { json users accounts.json name "$2" && json groups accounts.json name "$2"; } >values &&
+        grep -xF "$1 $3" values || { cat values && false; }
+}
+lacks () { json users accounts.json name >values && ! grep -xF "$1" values; }
+members () { has "$1" members "$(shift && printf '"%s",' "$@" | sed 's/^/[/; s/,$/]/')"; }
+id_of () { ldapsearch -LLL -x -H ldap://127.0.0.1 -D "cn=root,$base" -w root -b "$1,$base" entryUUID | sed -n 's/^entryUUID: //p'; }
+log_index () { dfs-client status --json >status.json && json brokers.0.applied status.json; }
+raises () { dfs-client status >status; grep "$1" status; }
+# changes_nothing PATTERN COMMAND…: the command fails with this message, and leaves the accounts alone.
+changes_nothing () {
+    accounts && mv accounts.json before.json && fails_with "$@" && accounts && test_cmp before.json accounts.json
+}
+
+test_expect_success 'a directory has real names and nested groups' '
+    cluster_up c --workers 1 --replicas 1 && slapd_up && printf "\357\273\277reader pass\r\n" >password && {
+        printf "%s\n" "dn: $base" "objectClass: dcObject" "objectClass: organization" "dc: office" "o: office" "" \
+            "dn: cn=reader,$base" "objectClass: person" "cn: reader" "sn: reader" "userPassword: reader pass" "" &&
+        ldif_person anna 1001 && ldif_person Ben 1002 && ldif_person jürgen 1003 && ldif_person eva@example.com 1004 &&
+        ldif_person carl 1005 && ldif_person dora 1006 && ldif_person expired 1007 "shadowExpire: 1" &&
+        ldif_posix_group "Domain Users" 2000 && ldif_posix_group sales 2001 "memberUid: anna" "memberUid: nobody" &&
+        ldif_posix_group anna 2002 "memberUid: anna" && ldif_posix_group empty 2003 &&
+        ldif_group inner uid=JÜRGEN cn=outer && ldif_group outer cn=Inner cn=sales uid=ben
+    } | ldap
+'
+
+test_expect_success 'a setup that cannot read the directory safely stores nothing' '
+    changes_nothing "cannot connect to the directory" setup ldap://127.0.0.1 &&
+    fails_with "cannot connect to the directory" env LDAPTLS_REQCERT=never dfs-client admin directory setup ldaps://127.0.0.1 &&
+    fails_with "URLs of one kind" setup ldaps://127.0.0.1 ldap://127.0.0.1 &&
+    echo wrong >wrong && fails_with "Invalid credentials" setup_tls --password-file wrong &&
+    echo >wrong && fails_with "must be the password" setup_tls --password-file wrong &&
+    fails_with "has no users" setup_tls --filter uid=none && fails_with "no group .none" setup_tls --group none &&
+    fails_with "no such schedule" run && health_is ok
+'
+
+test_expect_success 'a dry run shows the changes of the setup' '
+    accounts && mv accounts.json before.json && setup --ca-file ldap.pem --dry-run ldaps://127.0.0.1 >preview && cat preview &&
+    grep "user jürgen: would create it" preview && grep "group sales: would add anna" preview &&
+    accounts && test_cmp before.json accounts.json && test ! -e setup/directory.json &&
+    setup_tls >out && cat out && grep pam-service out && grep "$(sed -n "s/.*would change/changed/p" preview)" out &&
+    test "$(stat -c %a setup/directory.json)" = 600
+'
+
+test_expect_success 'the cluster has the users, the flattened groups and the numbers' '
+    accounts && has anna external "$(id_of uid=anna)" && has jürgen uid 1003 && has Ben gid 2000 && lacks expired &&
+    members "Domain Users" Ben anna carl dora eva@example.com jürgen && members sales anna && has sales gid 2001 &&
+    members inner Ben anna jürgen && members outer Ben anna jürgen && members anna-group anna && has empty gid 2003 &&
+    dfs-client status --json >status.json && test "$(json backups.scheduled status.json)" = 0
+'
+
+test_expect_success 'an unchanged run only records its success, and an unchanged import writes nothing' '
+    dfs-client admin audit >audit && grep "admin directory setup" audit && index=$(log_index) &&
+    run >out && grep "changed 0 settings" out && dfs-client admin settings import accounts.json &&
+    test "$(log_index)" = $((index + 1)) && dfs-client admin audit >out && test_cmp audit out
+'
+
+test_expect_success 'renames and swaps keep the permissions with the person' '
+    dfs-client mkdir /hr && dfs-client share --private --write /hr carl && carl=$(id_of uid=carl) && {
+        ldif_rename uid=carl uid=swap && ldif_rename uid=dora uid=carl && ldif_rename uid=swap uid=dora &&
+        ldif_set uid=anna uidNumber 1002 && ldif_set uid=Ben uidNumber 1001 && ldif_rename uid=Ben uid=ben &&
+        ldif_set cn=sales gidNumber 2003 && ldif_set cn=empty gidNumber 2001 && ldif_rename cn=sales cn=Verkäufer
+    } | ldap && run && accounts && has dora external "$carl" && has dora uid 1005 && has carl uid 1006 &&
+    has anna uid 1002 && has ben uid 1001 && has Verkäufer gid 2003 && has empty gid 2001 && members outer ben jürgen &&
+    dfs-client share /hr >out && grep dora out && ! grep carl out && run >out && grep "changed 0 settings" out
+'
+
+test_expect_success 'locked, expired and deleted people are disabled, but other external users are not' '
+    echo "{\"dfs_settings\": 1, \"users\": [{\"name\": \"guest\", \"external\": \"sso-7\"}]}" | dfs-client admin settings import - && {
+        ldif_set uid=anna pwdAccountLockedTime 000001010000Z && ldif_set uid=ben shadowExpire 20 &&
+        ldif_set uid=jürgen pwdAccountLockedTime 20260101000000Z && ldif_set uid=dora shadowExpire 99999 && ldif_delete uid=carl cn=inner
+    } | ldap && run && accounts && has anna disabled true && has ben disabled true && has carl disabled true &&
+    has jürgen disabled "" && has dora disabled "" && has guest disabled "" && has inner members "" && members outer ben &&
+    { ldif_set uid=anna pwdAccountLockedTime && ldif_set uid=ben shadowExpire; } | ldap &&
+    dfs-client admin user disable eva@example.com && run && accounts &&
+    has anna disabled "" && has ben disabled "" && has eva@example.com blocked true
+'
+
+test_expect_success 'a new person with an old name gets neither the old account nor its UID' '
+    old=$(json users.carl.external accounts.json) && ldif_person carl 1006 | ldap &&
+    fails_with "user carl: its UID 1006 belongs to carl~" run && accounts && has carl external "$(id_of uid=carl)" && has carl uid "" &&
+    json users accounts.json name external disabled | grep "^carl~[0-9]*.$old.true" &&
+    ldif_set uid=carl uidNumber 1008 | ldap && run && accounts && has carl uid 1008
+'
+
+test_expect_success 'bad entries raise a condition, and do not delay the disabling of another person' '
+    dfs-client admin user add -q --here local && dfs-client admin group add team local && long=$(printf "%070d" 7 | tr 0 x) && {
+        ldif_person "$long" 1010 && ldif_person LOCAL 1011 && ldif_person admin 1012 && ldif_person guest 1013 &&
+        ldif_person toor 0 && ldif_person a/b 1014 && ldif_posix_group team 2005 "memberUid: LOCAL" "memberUid: dora" &&
+        ldif_person twin 1015 | sed "s/^dn: uid=twin/dn: cn=twin/; s/^uid: twin/uid: Anna/" &&
+        ldif_set cn=Verkäufer memberUid LOCAL && ldif_set uid=dora shadowExpire 1
+    } | ldap && fails_with "user LOCAL: a local user has this name" run && grep "user $long:" err && grep "user a/b:" err &&
+    grep "a local administrator" err && grep "user guest: .*another source" err && grep "toor.*no valid UID" err &&
+    grep "user Anna: two external accounts" err && grep "group team: a local group" err &&
+    accounts && has dora disabled true && has Verkäufer members "" && members team local && has guest external sso-7 && has toor uid "" &&
+    wait_until 60 raises DIRECTORY_SYNC_FAILED && index=$(log_index) && test_must_fail run && test "$(log_index)" = $((index + 1))
+'
+
+test_expect_success 'only an explicit adoption converts local accounts, and never an administrator' '
+    changes_nothing "no account .nobody" run --adopt nobody && test_must_fail run --adopt-all --dry-run >out &&
+    grep "user LOCAL: would adopt" out && test_must_fail run --adopt local && accounts && has LOCAL uid 1011 && has team external "" &&
+    members Verkäufer LOCAL && dfs-client share --write / team && dfs-client ls --user local / &&
+    fails_with "a local administrator" run --adopt-all && accounts &&
+    has admin external "" && members team LOCAL dora &&
+    ldif_delete "uid=$long" uid=admin uid=guest uid=toor uid=a/b cn=twin | ldap && run && wait_until 60 health_is ok
+'
+
+test_expect_success 'a failed, limited, cut, empty or filtered reply changes nothing' '
+    ldif_set uid=jürgen shadowExpire 1 | ldap && slapd_down && changes_nothing "contact LDAP server" run &&
+    slapd_up "limits dn.exact=cn=reader,$base size=5 size.prtotal=5" && changes_nothing "Size limit exceeded" run &&
+    slapd_up "access to filter=(uid=*) by * none" && changes_nothing "has no users" run &&
+    slapd_up "access to filter=(uidNumber>=1002) by * none" && changes_nothing "lacks 4 of 5 users" run &&
+    slapd_up "access to attrs=entryUUID by * none" && changes_nothing "is partial" run &&
+    slapd_up "access to filter=(!(|(uid=*)(sn=*)(o=*))) by * none" && changes_nothing "lacks . of . groups" run &&
+    slapd_up && mkdir bin && printf "#!/bin/sh\n%s \"\$@\" | head -n 30; kill -KILL \$\$\n" "$(command -v ldapsearch)" >bin/ldapsearch &&
+    chmod +x bin/ldapsearch && changes_nothing "cannot read the users" env PATH="$PWD/bin:$PATH" dfs-client admin directory run &&
+    wait_until 60 raises DIRECTORY_SYNC_FAILED &&
+    slapd_up "access to attrs=uidNumber by * none" && fails_with "no valid UID" run && accounts && has anna uid 1002 &&
+    has jürgen disabled true && slapd_up && run && wait_until 60 health_is ok
+'
+
+test_expect_success 'an export carries the external accounts to a new cluster' '
+    accounts && mv accounts.json old.json && (
+        cluster_up new --workers 1 --replicas 1 && dfs-client admin user add -q anna &&
+        fails_with "user anna: a local user" dfs-client admin settings import old.json &&
+        accounts && has dora disabled true && has anna-group members "" && dfs-client share /hr >out && ! grep dora out &&
+        dfs-client admin user remove anna && dfs-client admin settings import old.json && accounts &&
+        for list in users groups directories; do
+            test "$(json $list old.json)" = "$(json $list accounts.json)" || return 1
+        done
+    )
+'
+
+test_expect_success 'a group limits the synchronization, also after it is renamed' '
+    { ldif_person newcomer 1020 && ldif_set uid=jürgen shadowExpire; } | ldap && run && ldif_person later 1021 | ldap &&
+    changes_nothing "lacks 5 of 6 users" setup_tls --group OUTER &&
+    setup_tls --group OUTER --force && ldif_rename cn=outer cn=staff | ldap && run && accounts &&
+    members staff ben && has ben disabled "" && has anna disabled true && lacks later
+'
+
+test_expect_success 'a reply has several pages, and a group is larger than one request' '
+    many=510 && { test -z "${DFS_LONG-}" || many=10000; } &&
+    for n in $(seq $many); do ldif_person "p$n" $((10000 + n)); done | ldap && setup_tls && accounts &&
+    has p$many uid $((10000 + many)) && test "$(json "groups.Domain Users.members" accounts.json | grep -o "p[0-9][0-9]*" | wc -l)" = $many &&
+    run >out && grep "changed 0 settings" out
+'
+
+test_expect_success 'the end of the synchronization removes the password and the condition, and keeps the users' '
+    slapd_down && test_must_fail run && wait_until 60 raises DIRECTORY_SYNC_FAILED && dfs-client admin directory remove &&
+    files_lack "reader pass" setup && wait_until 60 health_is ok && accounts && has ben disabled "" &&
+    fails_with "no directory synchronization" dfs-client admin directory remove lost-host
+'
+
+test_done
