@@ -3,6 +3,7 @@
  * directory, and downloads or restores them. The handlers run on the request's
  * thread. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/files.h"
