@@ -179,6 +179,9 @@ static int is_kept (restore_t *r, const pair_t *pair, dfs_error_t *err)
                    ? 1
                    : hardlinks_within (r->op->view, r->arena, have->id, have->rec,
                                        r->job->made[0], HARDLINKS_ALL, err);
+    const int foreign = directory ? 0 : restore_needs_own_inode (r, pair, err);
+    if (foreign != 0)
+        return foreign < 0 ? foreign : 0;
     /* The file gets a new version, which needs no delete marker before it. */
     if (pair->flags & DIR_VERSIONED && want->type == DFS__FILE_TYPE__FILE_REGULAR)
         return 1;

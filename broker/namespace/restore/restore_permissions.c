@@ -186,6 +186,31 @@ static int is_enforced (restore_t *r, const pair_t *pair, bool keep, dfs_error_t
                : acl_enforces (r->op->view, r->arena, target, err);
 }
 
+int restore_needs_own_inode (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    const catalog_t *catalog = r->then.catalog;
+    uint64_t id = pair->want.id;
+    Dfs__RecInode *latest;
+
+    /* The remove pass has already deleted each file that does not stay. */
+    if (r->then.level < FEATURE_RESTORE_READERS || !r->state->in_place ||
+        r->state->pass == DFS__RESTORE_PASS__RESTORE_ADD)
+        return 0;
+    int rc = is_enforced (r, pair, true, err);
+    if (rc <= 0 ||
+        (rc = dir_settings_latest (r->op->view, r->arena, &id, &latest, err)) <= 0)
+        return rc;
+    const Dfs__RecInode *have = pair->have.rec,
+                        *numbers = r->state->permissions ? pair->want.rec : latest;
+    if (inode_owner (latest) == inode_owner (have) &&
+        inode_ids (catalog, numbers).uid == inode_ids (catalog, have).uid)
+        return 0;
+    if (r->state->permissions)
+        return 1;
+    rc = restore_same_content (r, pair) ? 1 : owner_may_read (r, pair, err);
+    return rc < 0 ? rc : !rc;
+}
+
 int restore_choose_permissions (restore_t *r, pair_t *pair, bool keep, dfs_error_t *err)
 {
     Dfs__RecInode *want = pair->want.rec, *latest;

@@ -141,6 +141,10 @@ int restore_drops_shares (restore_t *r, const pair_t *pair, dfs_error_t *err);
  */
 int restore_choose_permissions (restore_t *r, pair_t *pair, bool keep,
                                 dfs_error_t *err);
+/* Returns 1 if the file at the target of PAIR, which is not its source, would get
+ * another owner under enforced modes. That owner could then read the history of this
+ * file. */
+int restore_needs_own_inode (restore_t *r, const pair_t *pair, dfs_error_t *err);
 /* Copies the owning user, but not the stored UID and GID. */
 void restore_copy_owner (Dfs__RecInode *to, const Dfs__RecInode *from);
 
