@@ -149,6 +149,10 @@ static int allow_name (decision_t *d, uint64_t inode)
         return rc;
     if (!(rec->mode & S_ISVTX) || modes_grant (d, rec, MODE_OWNER))
         return 1;
+    /* Only the entry may enforce modes, and the sticky bit belongs to its parent. */
+    if (d->view->level >= FEATURE_TRANSFER_RULES &&
+        (rc = acl_enforces (d->view, d->arena, dir, d->err)) <= 0)
+        return rc < 0 ? rc : 1;
     rc = allow (d, dir, inode, MODE_OWNER);
     d->verdict.limit.inode = dir; /* its sticky bit is the cause of a denial */
     return rc;
