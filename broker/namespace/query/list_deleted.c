@@ -191,6 +191,20 @@ static int find_removal (deleted_lister_t *r, removal_t *gone)
                                                  : 0;
 }
 
+/* Returns 1 if the user could list the deleted directory of GONE at that point in time.
+ * The old modes count there too. */
+static int was_listable (deleted_lister_t *r, removal_t *gone)
+{
+    const dir_cursor_t *level = current_level (r);
+
+    if (level->end == UINT64_MAX || !r->lister->modes)
+        return 1;
+    const int rc = access_decide (&gone->then, r->scratch, SUBJECT (r->lister->asker),
+                                  INSIDE (get_be64 (level->names.key)), ACCESS_READ_IN,
+                                  NULL, r->err);
+    return rc == DFS_EPRUNED ? 0 : rc;
+}
+
 /* Adds an entry for the first LEN bytes of r->path. */
 static int add_entry (deleted_lister_t *r, size_t len, removal_t *gone)
 {
@@ -241,7 +255,8 @@ static int visit (deleted_lister_t *r, size_t len, bool lists)
     if (rc > 0 &&
         level->end != UINT64_MAX) /* the removal of the tree is not complete */
         return 0;
-    if (rc == 0 && !level->hidden && (rc = find_removal (r, &gone)) > 0) {
+    if (rc == 0 && !level->hidden && (rc = find_removal (r, &gone)) > 0 &&
+        (rc = was_listable (r, &gone)) > 0) {
         if (lists && name_search_matches (&r->lister->search, name, n))
             rc = add_entry (r, len, &gone);
         rc = rc < 0 ? rc : r->asked->restorable;
