@@ -313,6 +313,20 @@ static void check_new_name (const review_t *r, const name_t *name)
             "given other managers to", name);
 }
 
+/* A restore is in place if its target has the path or the inode of its source. */
+static bool is_in_place (const review_t *r, const Dfs__OpRestore *restore)
+{
+    const char *from = (char *)restore->path.data, *to = (char *)restore->to.data;
+
+    for (unsigned i = 0; i < r->then->n_names; i++)
+        for (unsigned k = 0;
+             strcmp (r->then->names[i].path, from) == 0 && k < r->before->n_names; k++)
+            if (r->before->names[k].inode == r->then->names[i].inode &&
+                strcmp (r->before->names[k].path, to) == 0)
+                return true;
+    return restore->path_base == restore->to_base && strcmp (from, to) == 0;
+}
+
 void principles_check (world_t *w, const state_t *before, const step_t *step)
 {
     const Dfs__Op *op = step->op;
@@ -326,9 +340,7 @@ void principles_check (world_t *w, const state_t *before, const step_t *step)
     for (unsigned i = 0; IS (&r, RESTORE) && i < w->n_states; i++)
         if (w->states[i]->index <= step->at)
             r.then = w->states[i];
-    r.in_place =
-        IS (&r, RESTORE) && op->restore->path_base == op->restore->to_base &&
-        strcmp ((char *)op->restore->path.data, (char *)op->restore->to.data) == 0;
+    r.in_place = IS (&r, RESTORE) && is_in_place (&r, op->restore);
     r.rolls_back = IS (&r, RESTORE)
                        ? r.in_place && !op->restore->permissions
                        : IS (&r, CLONE) && old_node (&r, step->inode)->exists;

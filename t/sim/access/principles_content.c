@@ -99,6 +99,19 @@ static set_t unhidden_owners (const review_t *r, unsigned inode)
     return IS (r, MKDIR) ? owners & old_node (r, dir)->enters : 0;
 }
 
+/* Returns true if the restore has brought back the file of the old SOURCE, and has also
+ * returned a file that had taken its name. */
+static bool returns_with_heir (const review_t *r, const source_t *source)
+{
+    const name_t name = {.dir = source->dir, .inode = source->inode};
+    heirs_t heirs;
+
+    if (!source->heirs || !old_node (r, source->inode)->kind)
+        return false;
+    model_old_readers (r->before, r->tenancies, source->state, &name, &heirs);
+    return heir_has_returned (r, &heirs);
+}
+
 static void check_source (const review_t *r, const source_t *source,
                           set_t readers[CONTENTS_MAX])
 {
@@ -118,7 +131,8 @@ static void check_source (const review_t *r, const source_t *source,
             gain &= ~unhidden_owners (r, source->inode);
         if (gain && r->in_place)
             gain &= r->actor | ~resumed_content (r, source, known);
-        if (gain && heir_has_returned (r, source->heirs))
+        if (gain &&
+            (heir_has_returned (r, source->heirs) || returns_with_heir (r, source)))
             gain &= ~(old_node (r, source->inode)->keeps &
                       old_node (r, source->dir)->shared[READ]);
         if (copies && IS (r, VERSION_DELETE)) /* it undoes the actor's own overwrite */

@@ -351,6 +351,96 @@ static void restore_the_folder_of_a_link (world_t *w)
                   BIT (link));
 }
 
+static void exchange (world_t *w, const char *from, const char *to)
+{
+    Dfs__OpRename *body = NEW (op_rename);
+
+    ns_text (&body->from, from);
+    ns_text (&body->to, to);
+    message_set (body, exchange, true);
+    must (w, ADMIN, body);
+}
+
+static void restore_one_of_two_exchanged_files (world_t *w)
+{
+    must (w, ANNA, new_file (w, "/o/f"));
+    set_mode (w, "/o/f", 0600);
+    Dfs__OpRestore *restore = restore_point (w, "/o/f");
+    Dfs__OpCommit *secret = new_file (w, "/o/g");
+    message_set (secret, mode, 0600);
+    must (w, BEN, secret);
+    exchange (w, "/o/f", "/o/g");
+    set_mode (w, "/o/f", 0640);
+    set_mode (w, "/o/f", 0600);
+    must (w, ADMIN, restore);
+}
+
+static void restore_two_exchanged_files (world_t *w)
+{
+    must (w, ANNA, new_file (w, "/o/f"));
+    set_mode (w, "/o/f", 0600);
+    must (w, BEN, new_file (w, "/o/g"));
+    set_mode (w, "/o/g", 0600);
+    enable_versions (w, "/o");
+    Dfs__OpRestore *restore = restore_point (w, "/o");
+    exchange (w, "/o/f", "/o/g");
+    must (w, ADMIN, restore);
+}
+
+static void roll_back_the_owner_of_another_file (world_t *w)
+{
+    must (w, BEN, new_file (w, "/o/f"));
+    make_dir (w, "/o/a");
+    set_mode (w, "/o/a", 0777);
+    Dfs__OpCommit *secret = new_file (w, "/o/a/f");
+    message_set (secret, mode, 0600);
+    must (w, ANNA, secret);
+    Dfs__OpRestore *first = restore_point (w, "/o/f"),
+                   *second = restore_point (w, "/o/a");
+    FROM_TO (rename, ADMIN, "/o/a/f", "/o/f");
+    message_set (first, permissions, true);
+    must (w, ADMIN, first);
+    must (w, ADMIN, second);
+}
+
+static void revive_a_file_whose_heir_returns (world_t *w)
+{
+    must (w, ANNA, new_file (w, "/o/f"));
+    set_mode (w, "/o/f", 0644);
+    must (w, ADMIN, new_file (w, "/o/e"));
+    set_mode (w, "/o/e", 0600);
+    Dfs__OpRestore *restore = restore_point (w, "/o");
+    must (w, ANNA, new_file (w, "/o/f"));
+    FROM_TO (rename, ADMIN, "/o/e", "/o/f");
+    must (w, ADMIN, restore);
+}
+
+static void enforce_modes_in_a_sticky_directory (world_t *w)
+{
+    Dfs__OpShare *flag = NEW (op_share);
+
+    make_dir (w, "/p/a");
+    ns_text (&flag->path, "/p/a");
+    message_set (flag, enforce_modes, true);
+    must (w, ADMIN, flag);
+    set_mode (w, "/p/a", 0777);
+    must (w, ADMIN, new_share (w, "/p", ANNA, CAN_MANAGE));
+    set_mode (w, "/p", 01777);
+}
+
+static void open_the_parent_of_a_deleted_directory (world_t *w)
+{
+    make_dir (w, "/o/a");
+    set_mode (w, "/o/a", 0700);
+    make_dir (w, "/o/a/b");
+    set_mode (w, "/o/a/b", 0777);
+    must (w, ADMIN, new_file (w, "/o/a/b/f"));
+    remove_tree (w, "/o/a/b");
+    set_mode (w, "/o/a", 0755);
+    for (unsigned i = 0; i < w->now->n_names; i++) /* searches.c takes them in turn */
+        set_mode (w, "/p", i % 2 ? 0775 : 0777);
+}
+
 #define SEQUENCE(run)                                                                  \
     {                                                                                  \
 #run, run                                                                      \
@@ -377,4 +467,10 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (delete_the_directory_of_a_version),
     SEQUENCE (fill_an_upload_link),
     SEQUENCE (restore_the_folder_of_a_link),
+    SEQUENCE (restore_one_of_two_exchanged_files),
+    SEQUENCE (restore_two_exchanged_files),
+    SEQUENCE (roll_back_the_owner_of_another_file),
+    SEQUENCE (revive_a_file_whose_heir_returns),
+    SEQUENCE (enforce_modes_in_a_sticky_directory),
+    SEQUENCE (open_the_parent_of_a_deleted_directory),
 };

@@ -129,7 +129,7 @@ typedef struct sequence {
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 21 };
+enum { SEQUENCES = 27 };
 extern const sequence_t sequences[SEQUENCES];
 
 /* --- script.c --- */
