@@ -55,7 +55,7 @@ s/"write"/"all"/|.permissions[0].permission: expected one of: read, add, write, 
 s/1001/4294967296/|.users[0].uid: expected an integer
 s/{"name": "ben"}/{}/|.users[1].name: this key is missing
 s/"boss"/"ben"/|'ben' appears twice
-s/"boss"/"b s"/|user b s:
+s/"boss"/"b;s"/|user b;s: invalid name
 s/"boss"/"staff"/|another kind of account
 s/"boss", "admin": true/"admin"/|user admin: it exists with another role
 s/"name": "ben"/&, "uid": 1001/|ben has the same UID

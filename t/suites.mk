@@ -167,6 +167,7 @@ EXTENDED_TESTS += t/6000-hosts.t t/6010-addresses.t t/6070-racks.t t/6101-sudo-p
 
 # Several clusters and mirrors
 SHELL_TESTS += t/6200-clusters.t t/6220-take.t t/6230-many.t t/6290-users.t t/6292-user-names.t
+SHELL_TESTS += t/6293-renamed-users.t
 EXTENDED_TESTS += t/6210-follow.t t/6225-attributes.t t/6240-line.t t/6250-mid-round.t t/6260-break.t \
 	t/6270-link-host.t t/6280-three-sites.t t/6295-private.t t/6296-mirror-admin.t t/6297-mirror-safety.t \
 	t/6298-mirror-old-leader.t t/6300-mirror-versions.t

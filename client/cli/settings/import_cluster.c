@@ -4,6 +4,7 @@
 
 #include "client/cli/settings/job.h"
 #include "client/cli/util/status_query.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/check.h"
 #include "msgs/frames/stripe.h"
 #include "msgs/rate_limit.h"
@@ -185,8 +186,10 @@ static void check_account (settings_job_t *self, account_t *wanted, account_t *n
                            group ? "group" : "user");
         return;
     }
-    SETTINGS_TRY (self, (wanted->origin ? keys_validate_guest
-                                        : keys_validate_user) (wanted->name, &why));
+    const enum user_name_kind kind =
+        wanted->origin ? USER_NAME_REMOTE : USER_NAME_LOCAL;
+    if (!now->name)
+        SETTINGS_TRY (self, user_name_check (wanted->name, kind, &why));
     for (size_t cursor = 0;
          !now->name && (other = map_next (self->principals, &cursor));)
         taken |= !other->removed && !other->owner && !(group && other->group) &&

@@ -1,0 +1,26 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Real names and renamed users in imports, owners, mirrors and other clusters"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/two_clusters.sh"
+
+on () { # MACHINE ARGUMENT…: runs dfs-client with the configuration that "join" wrote there.
+    machine=$1 && shift && mkdir -p "$machine" && env -u DFS_CONFIG -u DFS_USER HOME="$PWD/$machine" dfs-client "$@"
+}
+joins () { # MACHINE COMMAND…: the command prints an invitation.
+    joining=$1 && shift && "$@" >invitation && on "$joining" join "$(cut -d" " -f3 invitation)"
+}
+
+test_expect_success 'two clusters start' '
+    cluster_up away --workers 1 --replicas 1 --base-port $away_port && cluster_up home --workers 1 --replicas 1 && echo text >file
+'
+
+test_expect_success 'an export with real names can be imported' '
+    away dfs-client admin user add jürgen && away dfs-client admin user add anna@example.com &&
+    away dfs-client admin group add "Domain Users" jürgen anna@example.com && away dfs-client admin settings export names.json &&
+    dfs-client admin settings import names.json && dfs-client admin group list | grep "^Domain Users: .*jürgen"
+'
+
+test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'
+
+test_done
