@@ -21,6 +21,13 @@ test_expect_success 'an export with real names can be imported' '
     dfs-client admin settings import names.json && dfs-client admin group list | grep "^Domain Users: .*jürgen"
 '
 
+test_expect_success 'the files of a removed user do not pass to an older user who takes the name' '
+    dfs-client admin user add older && dfs-client admin user add gone && dfs-client admin user add heir &&
+    dfs-client put file /left && dfs-client chown gone /left && dfs-client admin user remove gone &&
+    dfs-client admin user rename older gone && dfs-client admin user transfer gone heir &&
+    dfs-client stat --json /left >out && grep "\"gone~[0-9]*\"" out
+'
+
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'
 
 test_done

@@ -97,7 +97,7 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
 }
 
 /* Clients select files by this name, so a removed user must not share it with a later
- * one. */
+ * one, or with one who was renamed to it. */
 static char *owner_name (const catalog_t *catalog, uint32_t id, arena_t *arena)
 {
     const Dfs__User *user = catalog_user (catalog, id);
@@ -105,13 +105,15 @@ static char *owner_name (const catalog_t *catalog, uint32_t id, arena_t *arena)
 
     if (!user)
         return NULL;
-    for (size_t i = catalog->n_users - 1; user->removed && catalog->users[i] != user;
-         i--)
-        if (!catalog->users[i]->owner &&
-            strcmp (catalog->users[i]->name, user->name) == 0) {
+    for (size_t i = catalog->n_users; user->removed && i-- > 0;) {
+        const Dfs__User *other = catalog->users[i];
+
+        if (!other->owner && (other->id > id || !other->removed) &&
+            strcmp (other->name, user->name) == 0) {
             user_name_former (user->name, id, former);
             return arena_dup (arena, former, strlen (former));
         }
+    }
     return arena_dup (arena, user->name, strlen (user->name));
 }
 
