@@ -28,6 +28,14 @@ test_expect_success 'the files of a removed user do not pass to an older user wh
     dfs-client stat --json /left >out && grep "\"gone~[0-9]*\"" out
 '
 
+test_expect_success 'an import does not bring back a machine that was revoked under another name' '
+    joins lost dfs-client admin user add --read / ida && (umask 077 && dfs-client admin settings export --secrets secrets.json) &&
+    dfs-client admin user rename ida ida.berg && dfs-client admin user list --json >users &&
+    label=$(python3 -c "import json; print(*[u[\"keys\"][0][\"label\"] for u in json.load(open(\"users\")) if u[\"name\"] == \"ida.berg\"])") &&
+    dfs-client admin user revoke ida.berg "$label" && test_expect_code 5 on lost ls / &&
+    test_might_fail dfs-client admin settings import secrets.json 2>err && test_expect_code 5 on lost ls / && grep "a machine of ida" err
+'
+
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'
 
 test_done

@@ -9,6 +9,7 @@
 #include "client/tool/credentials.h"
 #include "common/config/text.h"
 #include "common/hash/digest.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/features.h"
 #include "msgs/reason.h"
 
@@ -36,22 +37,42 @@ static bool has_machine (const settings_job_t *self, const json_t *machine)
     return false;
 }
 
-/* Only the audit log records a revocation, and it does not identify the public key. */
+static bool has_renamed_user (const settings_job_t *self)
+{
+    const Dfs__User *user;
+
+    for (size_t cursor = 0; (user = map_next (self->principals, &cursor));)
+        if (user->renamed && !user->group && !user->has_origin)
+            return true;
+    return false;
+}
+
+/* Returns true if a prefix of TEXT, up to a space or its end, is NAME in any case. */
+static bool begins_with_name (const char *text, const char *name)
+{
+    char start[USER_NAME_SIZE];
+
+    snprintf (start, sizeof start, "%.*s", (int)strlen (name), text);
+    return user_name_equal (start, name) && strchr (" ", text[strlen (start)]);
+}
+
+/* Only the audit log records a revocation, and it does not identify the public key. It
+ * has the name as it was typed, which after a rename can stand for any user. */
 static void drop_revoked_machines (settings_job_t *self, const Dfs__AuditRow *row)
 {
+    static const char command[] = "admin user revoke ";
     const json_t *users = json_object_get (self->credentials, "users"), *user;
 
-    if (row->reason != REASON_AUDIT_USER_FORGET &&
-        row->reason != REASON_AUDIT_MACHINE_KEYS)
+    if ((row->reason != REASON_AUDIT_USER_FORGET &&
+         row->reason != REASON_AUDIT_MACHINE_KEYS) ||
+        strncmp (row->what, command, strlen (command)) != 0)
         return;
+    const bool renamed = has_renamed_user (self);
     for (size_t i = 0; (user = json_array_get (users, i)); i++) {
         const char *name = credentials_text (user, "name");
         json_t *machines = json_object_get (user, "machines");
-        char command[KEY_USER + 32];
-        const int len =
-            snprintf (command, sizeof command, "admin user revoke %s", name);
 
-        if (strncmp (row->what, command, len) != 0 || !strchr (" ", row->what[len]))
+        if (!renamed && !begins_with_name (row->what + strlen (command), name))
             continue;
         for (size_t k = json_array_size (machines); k-- > 0;)
             if (!has_machine (self, json_array_get (machines, k))) {
