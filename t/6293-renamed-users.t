@@ -36,6 +36,13 @@ test_expect_success 'an import does not bring back a machine that was revoked un
     test_might_fail dfs-client admin settings import secrets.json 2>err && test_expect_code 5 on lost ls / && grep "a machine of ida" err
 '
 
+test_expect_success 'a key cannot stand in for an external user whose name has another case' '
+    dfs-client admin user add --external sub:1 --read / Lena && joins lena dfs-client admin user invite Lena &&
+    on lena key add --s3 --read lena && dfs-client admin user disable lena && test_expect_code 5 on lena ls / &&
+    joins max dfs-client admin user add --read / Max && on max key add --s3 --read max &&
+    dfs-client admin user set --external sub:2 Max && dfs-client admin user disable max && test_expect_code 5 on max ls /
+'
+
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'
 
 test_done

@@ -13,6 +13,7 @@
 #include "broker/namespace/users/program_keys.h"
 #include "msgs/auth/key_grant.h"
 #include "msgs/auth/names.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/transport/envelope.h"
 
 enum { GRANTS_PER_OWNER = 4096 }; /* one user must not fill the catalog */
@@ -154,6 +155,15 @@ static bool is_named (const Dfs__User *user, const char *name)
     return !user->removed && strcmp (names_short (user->name), names_short (name)) == 0;
 }
 
+/* Returns true if a lookup of the name of A or B could also mean the other. */
+static bool shares_name (const Dfs__User *a, const Dfs__User *b)
+{
+    if (a->external || b->external)
+        return !a->removed &&
+               user_name_equal (names_short (a->name), names_short (b->name));
+    return is_named (a, b->name);
+}
+
 static char *full_name (const op_t *op, const Dfs__User *key)
 {
     const char *owner = principal_name (&op->ns->catalog, key->owner);
@@ -188,16 +198,16 @@ int key_names_check (const op_t *op, const char *name, const Dfs__User *owner,
 int key_names_separate (op_t *op, uint32_t id, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
-    const char *name = catalog_user (catalog, id)->name;
-    size_t holders = name != names_short (name), renamed = 0;
+    const Dfs__User *stored = catalog_user (catalog, id);
+    size_t holders = stored->name != names_short (stored->name), renamed = 0;
     int rc = 0;
 
     for (size_t i = 0; i < catalog->n_users; i++)
-        holders += is_named (catalog->users[i], name);
+        holders += shares_name (catalog->users[i], stored);
     for (size_t i = 0; rc == 0 && holders > 1 && i < catalog->n_users; i++) {
         Dfs__User key = *catalog->users[i];
 
-        if (!key.owner || !is_named (&key, name) ||
+        if (!key.owner || !shares_name (&key, stored) ||
             (key.id != id && strchr (key.name, '/')))
             continue;
         key.name = full_name (op, &key);

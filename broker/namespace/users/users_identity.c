@@ -162,12 +162,15 @@ int users_set_external (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *e
     old = catalog_user (catalog, id); /* the catalog may have been reloaded */
     Dfs__User user = old ? *old : (Dfs__User)DFS__USER__INIT;
     user.id = id;
-    if (!user.external) /* the password, invitation and sessions of a local user end */
+    const bool was_local = !user.external;
+    if (was_local) /* the password, invitation and sessions of a local user end */
         user.web = NULL;
     user.external = request->external;
     if (request->group)
         set_field (&user, group, true);
     else
         set_state (op, &user, request->disabled);
-    return write_as (op, &user, request->name, err);
+    rc = write_as (op, &user, request->name, err);
+    /* The name now matches in any case, so further keys can share it. */
+    return rc < 0 || !was_local || !old ? rc : key_names_separate (op, id, err);
 }
