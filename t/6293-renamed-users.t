@@ -10,6 +10,12 @@ on () { # MACHINE ARGUMENT…: runs dfs-client with the configuration that "join
 joins () { # MACHINE COMMAND…: the command prints an invitation.
     joining=$1 && shift && "$@" >invitation && on "$joining" join "$(cut -d" " -f3 invitation)"
 }
+# Once the second file has arrived, the round of the first one has ended.
+settle () {
+    for _ in 1 2; do
+        marks=$((marks + 1)) && away dfs-client put -q file /docs/mark$marks && wait_until 60 dfs-client stat /docs/mark$marks >/dev/null || return
+    done
+}
 
 test_expect_success 'two clusters start' '
     cluster_up away --workers 1 --replicas 1 --base-port $away_port && cluster_up home --workers 1 --replicas 1 && echo text >file
@@ -41,6 +47,14 @@ test_expect_success 'a key cannot stand in for an external user whose name has a
     on lena key add --s3 --read lena && dfs-client admin user disable lena && test_expect_code 5 on lena ls / &&
     joins max dfs-client admin user add --read / Max && on max key add --s3 --read max &&
     dfs-client admin user set --external sub:2 Max && dfs-client admin user disable max && test_expect_code 5 on max ls /
+'
+
+test_expect_success 'a takeover gives a permission to the renamed user, and not to the new holder of the name' '
+    away dfs-client put -p file /docs/hr/f && away dfs-client share --private /docs/hr && away dfs-client admin user add eva --here --write /docs/hr &&
+    away dfs-client remote invite --admin home >card && dfs-client remote add card && dfs-client mirror create away:/docs && link_up &&
+    settle && away dfs-client admin user rename eva eva.lind && joins eva away dfs-client admin user add eva && settle &&
+    end_job $link && dfs-client remote add --users away >admitted && dfs-client mirror promote --lost /docs &&
+    dfs-client share /docs/hr >out && grep "^eva.lind@away *write" out && ! grep "^eva@away" out
 '
 
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'

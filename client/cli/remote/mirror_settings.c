@@ -29,6 +29,10 @@ static int find_share (const dfs_grant_t *grant, void *arg)
  * administrator can decide to share with it. */
 static void adopt_share (adoption_t *self, const char *path, link_share_t share)
 {
+    const json_t *holder = credentials_find (self->theirs, share.id);
+
+    if (holder) /* the record of a directory keeps the name from before a rename */
+        share.who = credentials_text (holder, "name");
     char *name = adoption_name (self, share.who);
     dfs_rights_t rights;
     dfs_error_t err;
