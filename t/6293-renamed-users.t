@@ -16,6 +16,9 @@ settle () {
         marks=$((marks + 1)) && away dfs-client put -q file /docs/mark$marks && wait_until 60 dfs-client stat /docs/mark$marks >/dev/null || return
     done
 }
+visits () { # MACHINE ARGUMENT…: uses the cluster "home" as a remote user.
+    visitor=$1 && shift && DFS_CONFIG=$PWD/$visitor/.config/dfs/clusters/home/cluster.cfg dfs-client "$@"
+}
 
 test_expect_success 'two clusters start' '
     cluster_up away --workers 1 --replicas 1 --base-port $away_port && cluster_up home --workers 1 --replicas 1 && echo text >file
@@ -55,6 +58,17 @@ test_expect_success 'a takeover gives a permission to the renamed user, and not 
     settle && away dfs-client admin user rename eva eva.lind && joins eva away dfs-client admin user add eva && settle &&
     end_job $link && dfs-client remote add --users away >admitted && dfs-client mirror promote --lost /docs &&
     dfs-client share /docs/hr >out && grep "^eva.lind@away *write" out && ! grep "^eva@away" out
+'
+
+test_expect_success 'a renamed remote user keeps permissions and machines, and stays blocked' '
+    for user in pia rolf sam; do joins $user away dfs-client admin user add $user || return 1; done &&
+    dfs-client remote add --users away >admitted && on pia $(tail -n 1 admitted | cut -d" " -f2-) &&
+    dfs-client mkdir /guests && dfs-client share --write /guests pia@away && dfs-client admin user disable rolf@away &&
+    away dfs-client admin user rename pia swap && away dfs-client admin user rename sam pia && away dfs-client admin user rename swap sam &&
+    away dfs-client admin user rename rolf rolf.ek && dfs-client remote add --users away &&
+    dfs-client share /guests >out && grep "^sam@away *write" out && ! grep pia out && visits pia put file /guests/ &&
+    dfs-client admin user list >out && grep "^rolf.ek@away .*disabled" out && grep "^pia@away" out && ! grep "^rolf@away" out &&
+    test_must_fail dfs-client admin user rename sam@away sam && test_must_fail dfs-client admin user rename sam@away sam@other
 '
 
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'

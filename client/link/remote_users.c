@@ -13,6 +13,7 @@
 #include "client/link/remote_clusters.h"
 #include "common/error.h"
 #include "common/memory.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/config/cluster.h"
 
 #define KEYS_MAX 64 /* for each user */
@@ -123,6 +124,108 @@ static bool is_from (const char *name, const char *cluster)
     return at && strcmp (at + 1, cluster) == 0;
 }
 
+/* Returns the user of REMOTE_USERS who has the ID of the remote user ACCOUNT, but
+ * another name, or NULL. */
+static const user_keys_t *find_renamed (const user_list_t *remote_users,
+                                        const user_keys_t *account)
+{
+    char name[sizeof account->name];
+
+    snprintf (name, sizeof name, "%s", account->name);
+    *strrchr (name, '@') = 0;
+    const user_keys_t *same = user_list_find (remote_users, name);
+    if (same && same->id == account->origin)
+        return NULL;
+    for (size_t i = 0; i < remote_users->n; i++)
+        if (remote_users->all[i].id == account->origin)
+            return &remote_users->all[i];
+    return NULL;
+}
+
+static int is_blocked (const dfs_user_t *user, void *id)
+{
+    return user->id == *(uint32_t *)id && user->disabled;
+}
+
+/* Returns 1 if ACCOUNT may pass to ORIGINAL. The ID alone is no proof, because a
+ * restored cluster assigns new ones. A blocked account lists no keys, but also gives no
+ * access. */
+static int may_follow (dfs_t *local, user_keys_t *account, const user_keys_t *original,
+                       dfs_error_t *err)
+{
+    for (size_t i = 0; i < account->n_keys; i++)
+        for (size_t k = 0; k < original->n_keys; k++)
+            if (memcmp (account->keys[i], original->keys[k], sizeof *account->keys) ==
+                0)
+                return 1;
+    return account->n_keys ? 0 : dfs_users (local, is_blocked, &account->id, err);
+}
+
+/* Renames USER to NAME@CLUSTER. A refusal is no error, because the account is then
+ * replaced like that of another person. */
+static int rename_account (dfs_t *local, user_keys_t *user, const char *name,
+                           const char *cluster, dfs_error_t *err)
+{
+    char *wanted = memory_printf ("%s@%s", name, cluster);
+    dfs_error_t cause = {0};
+    const int rc = dfs_user_rename (local, user->name, wanted, &cause);
+
+    if (rc == 0)
+        snprintf (user->name, sizeof user->name, "%s", wanted);
+    free (wanted);
+    return rc == 0 || rc == DFS_EVERSION || rc == DFS_EINVAL || rc == DFS_EEXIST ||
+                   rc == DFS_ENOENT
+               ? 0
+               : fail_from (err, rc, &cause);
+}
+
+/* Returns true if USER is the remote user NAME@CLUSTER. */
+static bool is_called (const user_keys_t *user, const char *name, const char *cluster)
+{
+    const size_t len = strlen (name);
+
+    return user->origin && strncmp (user->name, name, len) == 0 &&
+           user->name[len] == '@' && strcmp (user->name + len + 1, cluster) == 0;
+}
+
+/* Repeats the renames of CLUSTER, so that its users keep their permissions and a block
+ * stays in force. An account that still has the new name makes way. */
+static int follow_renames (dfs_t *local, user_list_t *local_users,
+                           const user_list_t *remote_users, const char *cluster,
+                           dfs_error_t *err)
+{
+    bool changed = false;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < local_users->n; i++) {
+        user_keys_t *account = &local_users->all[i];
+        const user_keys_t *original =
+            account->origin && is_from (account->name, cluster)
+                ? find_renamed (remote_users, account)
+                : NULL;
+
+        if (!original || (rc = may_follow (local, account, original, err)) <= 0)
+            continue;
+        const char *name = original->name;
+        rc = 0;
+        changed = true;
+        for (size_t k = 0; rc == 0 && k < local_users->n; k++) {
+            char former[USER_NAME_SIZE];
+
+            if (!is_called (&local_users->all[k], name, cluster))
+                continue;
+            user_name_former (name, local_users->all[k].id, former);
+            rc = rename_account (local, &local_users->all[k], former, cluster, err);
+        }
+        if (rc == 0)
+            rc = rename_account (local, account, name, cluster, err);
+    }
+    if (rc < 0 || !changed)
+        return rc;
+    user_list_clear (local_users);
+    return user_list_fetch (local, local_users, err);
+}
+
 /* Removes the remote users of CLUSTER that are not in REMOTE_USERS, or all of them if
  * REMOTE_USERS is NULL. */
 static int remove_stale (dfs_t *local, const user_list_t *local_users,
@@ -199,6 +302,8 @@ int remote_users_sync (dfs_t *local, const char *config, const char *cluster, si
     *n = 0;
     if (rc == 0)
         rc = user_list_fetch (local, &local_users, err);
+    if (rc == 0)
+        rc = follow_renames (local, &local_users, &remote_users, cluster, err);
     key_index_t key_index = index_keys (&local_users);
     /* The failure for one user must not keep the revoked keys of another one valid. */
     const bool fetched = rc == 0;

@@ -56,6 +56,15 @@ static int write_as (op_t *op, Dfs__User *user, const char *name, dfs_error_t *e
     return rc < 0 || !renames ? rc : key_names_follow_owner (op, user->id, err);
 }
 
+/* Returns true if USER is a remote user, and NAME belongs to the same cluster. */
+static bool stays_remote (const Dfs__User *user, const char *name)
+{
+    const char *before = strrchr (user->name, '@'), *after = strrchr (name, '@');
+
+    return user->has_origin && !user->owner && !user->group && before && after &&
+           strcmp (before, after) == 0;
+}
+
 int users_rename (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
@@ -64,9 +73,11 @@ int users_rename (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 
     if (!old)
         return fail_reason (err, DFS_ENOENT, REASON_NO_PRINCIPAL, request->name);
-    if (has_fixed_name (old))
+    const bool remote = stays_remote (old, name);
+    if (has_fixed_name (old) && !remote)
         return fail_reason (err, DFS_EINVAL, REASON_NAME_FIXED, old->name);
-    const int rc = users_check_name (op, name, err);
+    const int rc = remote ? user_name_check (name, USER_NAME_REMOTE, err)
+                          : users_check_name (op, name, err);
     const Dfs__User *twin = find_twin (catalog, name, old);
     if (rc < 0)
         return rc;
