@@ -71,6 +71,11 @@ test_expect_success 'a renamed remote user keeps permissions and machines, and s
     test_must_fail dfs-client admin user rename sam@away sam && test_must_fail dfs-client admin user rename sam@away sam@other
 '
 
+test_expect_success 'a machine with an earlier name in its configuration can add another cluster' '
+    joins tom away dfs-client admin user add tom && away dfs-client admin user rename tom tom.falk &&
+    dfs-client remote add --users away >admitted && on tom $(tail -n 1 admitted | cut -d" " -f2-) && visits tom whoami | grep tom.falk@away
+'
+
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'
 
 test_done

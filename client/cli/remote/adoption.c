@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/cli/remote/clusters.h"
+#include "client/cli/remote/clusters_users.h"
 #include "client/lib/internal.h"
 #include "client/link/settings.h"
 #include "client/tool/output.h"
@@ -216,23 +217,6 @@ static bool is_in_tree (const adoption_t *self, const json_t *grant)
     return inside;
 }
 
-static int copy_own_name (const dfs_user_t *user, void *arg)
-{
-    if (dfs_user_is_self (user))
-        *(char **)arg = memory_strdup (user->name);
-    return 0;
-}
-
-/* The name in the configuration may belong to another user after a rename. An empty
- * result, after a failure, names no user. */
-static char *own_name (dfs_t *dfs)
-{
-    char *name = NULL;
-
-    dfs_users (dfs, copy_own_name, &name, &(dfs_error_t){0});
-    return name ? name : memory_strdup ("");
-}
-
 /* Sets *NAME to the local owner of KEY. A remote user is never an
  * administrator, so the keys of an administrator go to the one who takes over. Any
  * other owner gets an account, with which nobody can authenticate yet. */
@@ -245,7 +229,7 @@ static int provide_owner (adoption_t *self, const json_t *key, char **name,
     const bool admin = json_object_get (user, "admin");
     user_keys_t account = {.origin = (uint32_t)credentials_number (user, "number")};
 
-    *name = admin ? own_name (self->dfs)
+    *name = admin ? clusters_users_own_name (self->dfs)
                   : adoption_name (self, credentials_text (user, "name"));
     if (!user || json_object_get (user, "disabled") ||
         json_object_get (local, "disabled"))

@@ -144,6 +144,37 @@ int clusters_users_preview (const char *name)
 
 /* --- joining as a remote user --- */
 
+static int copy_own_name (const dfs_user_t *user, void *arg)
+{
+    if (dfs_user_is_self (user))
+        *(char **)arg = memory_strdup (user->name);
+    return 0;
+}
+
+char *clusters_users_own_name (dfs_t *dfs)
+{
+    char *name = NULL;
+
+    dfs_users (dfs, copy_own_name, &name, &(dfs_error_t){0});
+    return name ? name : memory_strdup ("");
+}
+
+/* Returns the owned name that USER of CONFIG has now, or NULL if it is the same or
+ * unknown. */
+static char *find_new_name (const char *config, const char *user)
+{
+    const dfs_options_t options = {
+        .config = config, .user = user, .timeout_ms = tool_common.timeout_ms};
+    dfs_t *dfs = dfs_open (&options, &(dfs_error_t){0});
+    char *name = dfs ? clusters_users_own_name (dfs) : NULL;
+
+    dfs_close (&dfs);
+    if (name && *name && strcmp (name, user) != 0)
+        return name;
+    free (name);
+    return NULL;
+}
+
 int clusters_users_join (const Dfs__Invitation *card, const char *name)
 {
     char *config = clusters_config (NULL), *path = clusters_config (name), *as = NULL;
@@ -164,6 +195,10 @@ int clusters_users_join (const Dfs__Invitation *card, const char *name)
         rc = keys_load_secret (own->keys_dir, "user", user, &pair, &err);
     if (rc == 0)
         rc = join_as_remote_user (card, path, user, &pair, &as, &err);
+    char *renamed = rc == DFS_EAUTH ? find_new_name (config, user) : NULL;
+    if (renamed)
+        rc = join_as_remote_user (card, path, renamed, &pair, &as, &err);
+    free (renamed);
     explicit_bzero (&pair, sizeof pair);
     int status = rc < 0 ? tool_fail (NULL, &err) : 0;
     if (rc == 0)

@@ -5,6 +5,7 @@
 #ifndef CLIENT_CLI_REMOTE_CLUSTERS_USERS_H
 #define CLIENT_CLI_REMOTE_CLUSTERS_USERS_H
 
+#include "client/lib/dfs.h"
 #include "msgs/control.pb-c.h"
 
 /* Admits the users of the cluster NAME. dfs-link then keeps the list of these users up
@@ -18,5 +19,8 @@ int clusters_users_preview (const char *name);
 /* Joins another cluster as a remote user, and stores that cluster under NAME. CARD is
  * its invitation for all users of this cluster. */
 int clusters_users_join (const Dfs__Invitation *card, const char *name);
+/* Returns the current name of the user of DFS, or "" after a failure. The name in the
+ * configuration may be from before a rename. The caller frees the result. */
+char *clusters_users_own_name (dfs_t *dfs);
 
 #endif
