@@ -76,6 +76,12 @@ test_expect_success 'a machine with an earlier name in its configuration can add
     dfs-client remote add --users away >admitted && on tom $(tail -n 1 admitted | cut -d" " -f2-) && visits tom whoami | grep tom.falk@away
 '
 
+test_expect_success 'revocations still arrive after the user of the cluster invitation was renamed' '
+    joins uli away dfs-client admin user add uli && dfs-client remote add --users away && away dfs-client admin user remove uli &&
+    away dfs-client admin user rename home office && dfs-client remote add --users away &&
+    dfs-client admin user list >out && ! grep -e "^uli@away" -e "^office@away" out
+'
+
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'
 
 test_done

@@ -248,6 +248,22 @@ static int remove_stale (dfs_t *local, const user_list_t *local_users,
     return rc;
 }
 
+/* Returns the user of USERS whose key CONFIG has, or NULL. The name in CONFIG may be
+ * from before a rename. */
+static const user_keys_t *find_own (const user_list_t *users, const cluster_t *config)
+{
+    key_index_t key_index = index_keys (users);
+    keypair_t pair;
+    const user_keys_t *own =
+        keys_load_secret (config->keys_dir, "user", config->user, &pair, NULL) == 0
+            ? owner_of (&key_index, pair.public_key)
+            : NULL;
+
+    explicit_bzero (&pair, sizeof pair);
+    free (key_index.all);
+    return own;
+}
+
 /* Fetches the users of CLUSTER, and sets *OWN_NAME to the user as whom this cluster
  * connects there. That user has a key, so a list without it shows that the brokers do
  * not report keys. */
@@ -270,9 +286,10 @@ static int fetch_users (const char *config, const char *cluster, char **own_name
     if (rc == 0)
         rc = user_list_fetch (remote, remote_users, err);
     if (rc == 0) {
-        const user_keys_t *own = user_list_find (remote_users, remote_config->user);
-        *own_name = memory_strdup (remote_config->user);
-        if (!own || own->n_keys == 0)
+        const user_keys_t *own = find_own (remote_users, remote_config);
+        if (own)
+            *own_name = memory_strdup (own->name);
+        else
             rc = fail (err, DFS_EVERSION,
                        "cluster %s does not report the public keys of its users: its "
                        "brokers run an older version of dfs",
