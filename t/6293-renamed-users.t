@@ -82,6 +82,11 @@ test_expect_success 'revocations still arrive after the user of the cluster invi
     dfs-client admin user list >out && ! grep -e "^uli@away" -e "^office@away" out
 '
 
+test_expect_success 'a suggested command quotes the name' '
+    dfs-client admin user add --read / "R&D Bot" && dfs-client mkdir /q && dfs-client share --write /q "R&D Bot" &&
+    dfs-client unshare /q "R&D Bot" 2>err && grep -F -e "--why '\''R&D Bot'\''" err
+'
+
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'
 
 test_done

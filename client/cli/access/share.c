@@ -429,13 +429,14 @@ int verb_share (tool_call_t *call)
 static void warn_remaining (dfs_t *dfs, const char *path, const char *who)
 {
     dfs_rights_t rights = {0};
-    char *quoted = tool_quoted (path);
+    char *quoted = tool_quoted (path), *quoted_who = tool_quoted (who);
 
     if (dfs_rights (dfs, path, who, &rights, NULL, NULL, NULL) == 0 && rights.right)
         tool_error (path,
                     "%s still has %s permission here; 'dfs-client share %s --why %s' "
                     "shows its origin",
-                    who, permission_names[rights.right], quoted, who);
+                    who, permission_names[rights.right], quoted, quoted_who);
+    free (quoted_who);
     free (quoted);
 }
 
