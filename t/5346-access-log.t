@@ -88,6 +88,16 @@ test_expect_success 'a link has the name that share lists, and the current path 
     unsigned 403 "$(echo "$url" | sed "s/&/%26/g")"
 '
 
+test_expect_success 'folder links and upload links are logged with their name and the complete path' '
+    dfs-client put -p file /box/out/sub/f && api_is 200 POST "link?kind=folder&path=/box/out&for=1h" && url=$(json url out) &&
+    secret "${url##*token=}" && name=$(dfs-client share /box/out | grep -o "download-link-[0-9a-f]*" | head -n 1) &&
+    unsigned 200 "$web/api/1/shared/file?${url#*#}&path=/sub/f" && logged web 200 "GET operation=shared link=$name path=/box/out/sub/f" &&
+    unsigned 403 "$web/api/1/shared/file?${url#*#}x&path=/sub/f" && logged web 403 "GET operation=shared" &&
+    api_is 200 POST "link?kind=upload&path=/box/out&size=1MB&for=1h" && url=$(json url out) && secret "${url##*token=}" &&
+    unsigned 204 -T file "$web/api/1/shared/file?${url#*#}&name=new" &&
+    logged web 204 "PUT operation=shared link=download-link-[0-9a-f]+ path=/box/out/new"
+'
+
 test_expect_success 'only a trusted proxy can state the address of the client' '
     unsigned 401 -H "X-Forwarded-For: 192.0.2.7" "$web/api/1/list?path=/direct" && logged web 401 "GET operation=list path=/direct" &&
     unsigned 401 --interface 127.0.0.2 -H "X-Forwarded-For: 192.0.2.1, 192.0.2.7" "$web/api/1/list?path=/proxied" &&

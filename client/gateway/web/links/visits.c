@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/gateway/http/access_log.h"
 #include "client/gateway/http/errors.h"
 #include "client/gateway/web/files.h"
 #include "client/gateway/web/login.h"
@@ -73,6 +74,8 @@ static int open_visit (visit_t *self, const gateway_t *gateway, request_t *reque
                       token_check (self->key, URL_PURPOSE, token,
                                    status_cache_now () / SEC, &(uint64_t){0}))))
         rc = DFS_ENOENT;
+    if (rc == 0)
+        access_log_set (request, ACCESS_LINK, self->link.name);
     snprintf (self->cookie, sizeof self->cookie, "_%.8s",
               self->link.name + strlen (NAMES_DOWNLOAD_LINK));
     free (id);
@@ -132,6 +135,7 @@ static void serve (const gateway_t *gateway, request_t *request, const char *pat
         reply_busy (request);
     else {
         self.path = memory_printf ("%s%s", self.link.path, path[1] ? path : "");
+        access_log_set (request, ACCESS_PATH, self.path);
         self.gateway.backend =
             backend_pool_acquire (gateway->backend_pool, self.link.credential.identity);
         self.dfs = backend_dfs (self.gateway.backend, &self.err);
@@ -316,6 +320,7 @@ static int upload (visit_t *self)
          *path = files_path_in (self->path, name);
     int rc = 0;
 
+    access_log_set (self->request, ACCESS_PATH, path);
     if (self->link.terms.kind != DFS_LINK_UPLOAD)
         reply_text (self->request, 403, "This link does not accept files.\n");
     else if (!is_plain_name (name))
