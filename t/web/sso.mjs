@@ -55,6 +55,15 @@ try {
     await see(/secret/i);
     await page.waitForFunction(async () => (await (await fetch("api/1/keys")).text()).includes("backup"));
 
+    // The suggested name of a key is valid for any name of its owner.
+    run("dfs-client admin user rename anna@example.com 'Änna Berg'");
+    await page.reload();
+    await link("Änna Berg").waitFor();
+    await press("Create access key");
+    await press("Create", dialog);
+    await see("Access key “Anna-Berg-key-2” created");
+    run("dfs-client admin user rename 'Änna Berg' anna@example.com");
+
     await (await logIn("auth0|2", 1200)).see("Give an administrator your ID: auth0|2");
     run("dfs-client admin user disable anna@example.com");
     await link("Log in with single sign-on").waitFor();

@@ -30,6 +30,12 @@ const PERMISSIONS = {read: "Read-only", add: "Read and add", write: "Read and wr
 const describeGrants = (key) => key.grants.map(({permission, dir, prefix, s3}) => s3 ??
     `${PERMISSIONS[permission] ?? permission} · ${prefix ? `${dir}//${prefix}` : dir === "/" ? "All folders" : dir}`).join("; ");
 
+/** The name of a key allows fewer characters than that of its owner. @param {string} owner @param {number} n */
+function suggestName(owner, n) {
+    const words = owner.normalize("NFD").replace(/\p{M}/gu, "").match(/[A-Za-z0-9][\w.-]*/g) ?? [];
+    return `${words.join("-").slice(0, 50) || "access"}-key-${n}`;
+}
+
 /** @param {string | null} time */
 function expiry(time) {
     return time ? ` · ${new Date(time) < new Date() ? "Expired" : "Expires"} ${new Date(time).toLocaleString()}` : "";
@@ -81,7 +87,7 @@ export async function showAccess(main) {
                 remove(key).catch(complain);
             }}, "Delete"))})));
         for (let n = keys.length + 1; !suggestion || keys.some((/** @type {Key} */ key) => key.name === suggestion); n++)
-            suggestion = `${me.name.replace("@", "-")}-key-${n}`;
+            suggestion = suggestName(me.name, n);
     };
     const add = async () => {
         const key = await askAndRun("Create access key", "Use a separate key for each application, so that you can revoke one without affecting the others.", "Create", {
