@@ -87,6 +87,16 @@ test_expect_success 'a suggested command quotes the name' '
     dfs-client unshare /q "R&D Bot" 2>err && grep -F -e "--why '\''R&D Bot'\''" err
 '
 
+test_expect_success 'an import adds no member to an external group whose name has another case' '
+    with_group () {
+        python3 -c "import json, sys; s = json.load(open(\"names.json\")); s[\"groups\"] = [json.loads(sys.argv[1])]; print(json.dumps(s))" "$1"
+    } &&
+    with_group "{\"name\": \"Board\", \"external\": \"guid:1\"}" | dfs-client admin settings import - &&
+    with_group "{\"name\": \"board\", \"members\": [\"jürgen\"]}" >local.json &&
+    test_must_fail dfs-client admin settings import local.json 2>err && grep "another kind of account" err &&
+    dfs-client admin group list | grep -x "Board:"
+'
+
 test_expect_success 'both clusters stop cleanly' 'cluster_down home && cluster_down away'
 
 test_done

@@ -192,8 +192,10 @@ static void check_account (settings_job_t *self, account_t *wanted, account_t *n
         SETTINGS_TRY (self, user_name_check (wanted->name, kind, &why));
     for (size_t cursor = 0;
          !now->name && (other = map_next (self->principals, &cursor));)
-        taken |= !other->removed && !other->owner && !(group && other->group) &&
-                 strcmp (other->name, wanted->name) == 0;
+        taken |= !other->removed && !other->owner &&
+                 (other->external ? user_name_equal (other->name, wanted->name)
+                                  : !(group && other->group) &&
+                                        strcmp (other->name, wanted->name) == 0);
     if (taken)
         settings_fail (self, DFS_ECONFLICT, "another kind of account has this name");
     if (group != (wanted->n_members > 0))
