@@ -52,6 +52,11 @@ test_expect_success HOSTS 'a user writes and reads files, with the same permissi
     test_must_fail dfs-client --user anna cat /secret/file && test_must_fail dfs-client --user anna admin user add ben
 '
 
+test_expect_success HOSTS 'a name with a space is one field in the log' '
+    dfs-client admin user add "Ben Roth" --here --read /anna &&
+    lists () { dfs-client --user "Ben Roth" ls /anna && relayed "\"Ben Roth\""; } && wait_until 120 with_b1 lists
+'
+
 test_expect_success HOSTS 'no chunk passes through a broker' '
     received () { host_run "$1" cat /sys/class/net/eth0/statistics/rx_bytes; } &&
     total () { echo $(($(received 1) + $(received 2) + $(received 3))); } &&

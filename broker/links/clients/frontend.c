@@ -335,7 +335,7 @@ static int relay_or_redirect (links_t *self, job_t *job)
 
 static void record_address (conn_t *conn, const Dfs__Hello *hello)
 {
-    char text[LOCALITY_TEXT];
+    char text[LOCALITY_TEXT], name[4 * CORE_NAME_MAX];
 
     conn->relayed = hello->relayed != NULL;
     if (!conn->relayed) {
@@ -343,7 +343,8 @@ static void record_address (conn_t *conn, const Dfs__Hello *hello)
         return;
     }
     memcpy (conn->address, hello->relayed->address.data, sizeof conn->address);
-    log_info ("client_relayed", "user=%s peer=%s", hello->name,
+    log_info ("client_relayed", "user=%s peer=%s",
+              log_quote (name, sizeof name, hello->name),
               locality_address_text (conn->address, text));
 }
 
