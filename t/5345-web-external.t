@@ -77,6 +77,7 @@ test_expect_success NAMESPACES 'another case of the name gives no further attemp
 
 test_expect_success NAMESPACES 'a namesake on the host cannot log in, and each fault of the directory is named' '
     dfs-client admin id set jürgen 5009:100 && try 503 jürgen "pässword of jürgen" && grep "different UIDs" c/logs/g1.log && dfs-client admin id set jürgen 5001:100 &&
+    dfs-client admin user add --external id-4 nouid && try 403 nouid "pässword of nouid" && grep "no UID" c/logs/g1.log &&
     set_pam "pam_debug.so acct=new_authtok_reqd" && try 400 jürgen "pässword of jürgen" && grep "has expired" out &&
     set_pam "pam_debug.so acct=authinfo_unavail" && try 503 jürgen "pässword of jürgen" && grep "cannot check passwords" out &&
     rm service && try 503 jürgen "pässword of jürgen" && set_pam pam_permit.so

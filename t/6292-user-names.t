@@ -83,8 +83,9 @@ test_expect_success 'users with real names reach another cluster, where an email
 
 test_expect_success 'the reset of the key of admin does not promote an external user with that name' '
     joins m5 dfs-client admin user invite boss && on m5 admin user remove admin && on m5 admin user add --external "sub:9" admin &&
+    joins m6 on m5 admin user invite admin &&
     dfs-cluster reset-admin-key "$PWD/home" && dfs-client admin user list >out && grep "^admin-[0-9]* *external" out &&
-    grep "^admin *administrator" out && cluster_down home
+    on m6 whoami | grep "^admin-" && grep "^admin *administrator" out && cluster_down home
 '
 
 test_done

@@ -130,8 +130,13 @@ int pam_check (const char *service, const dfs_external_account_t *account,
     int rc;
 
     /* An LDAP server treats an empty password as an anonymous login, which succeeds. */
-    if (!*password || !account->uid)
+    if (!*password)
         return DFS_EPERM;
+    if (!account->uid) { /* it may be meant only for single sign-on */
+        fail_unchecked (account->name, "dfs has no UID for the user",
+                        &(dfs_error_t){0});
+        return DFS_EPERM;
+    }
     clock_gettime (CLOCK_MONOTONIC, &deadline);
     deadline.tv_sec += stalled ? 0 : WAIT_SECONDS;
     while (sem_clockwait (&turns, CLOCK_MONOTONIC, &deadline) < 0)

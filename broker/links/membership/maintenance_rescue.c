@@ -34,6 +34,8 @@ static void rename_conflicting (links_t *links, const Dfs__User *old)
         snprintf (name, sizeof name, NAME "-%u", n++);
     while (registry_user (links->registry, name));
     user.name = name;
+    if (old->external) /* its machines keep the earlier name */
+        user.has_renamed = user.renamed = true;
     set.user = &user;
     log_warn ("renamed", "id=%u from=%s to=%s", user.id, old->name, name);
     pending_propose_internal (links, &set.base, NULL, false);
