@@ -164,8 +164,7 @@ const tool_verb_t admin_access_commands[] = {
      .description = "Rename the user or group NAME. Its files, permissions, keys and "
                     "sessions stay, and its machines need no change.",
      .details = "Rename a user from a directory there instead, because the next "
-                "synchronization restores the name. Another cluster treats a renamed "
-                "user as a new remote user, who has no permissions yet.",
+                "synchronization restores the name.",
      .examples = "dfs-client admin user rename anna anna.berg\n"},
     {.name = "user set",
      .args = "NAME",
