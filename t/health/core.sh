@@ -64,5 +64,5 @@ report_backup () { # EVENT MAX_AGE_SECONDS [ERROR]
     "$builddir/t/lib/report_backup" "BACKUP_$1" nas:secret "${@:2}"
 }
 report_sync () { # EVENT MAX_AGE_SECONDS [ERROR]
-    "$builddir/t/lib/report_backup" "BACKUP_$1" files1 "${@:2}"
+    REPORT_DIRECTORY=1 "$builddir/t/lib/report_backup" "BACKUP_$1" files1 "${@:2}"
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* report_backup EVENT NAME MAX_AGE_SECONDS [ERROR]: reports an event, such as
- * BACKUP_FAILED, as "dfs-client backup" does. A NAME without a colon is the host of a
- * directory synchronization. */
+ * BACKUP_FAILED, as "dfs-client backup" does. With REPORT_DIRECTORY in the environment,
+ * NAME is the host of a directory synchronization. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "client/lib/internal.h"
 #include "common/units.h"
@@ -19,7 +18,7 @@ int main (int argc, char **argv)
         &dfs__backup_event__descriptor, argv[1]);
     dfs_t *dfs = dfs_open (&(dfs_options_t){0}, &err);
     const int rc =
-        dfs ? client_report_backup (dfs, argv[2], !strchr (argv[2], ':'),
+        dfs ? client_report_backup (dfs, argv[2], getenv ("REPORT_DIRECTORY") != NULL,
                                     (Dfs__BackupEvent)(event ? event->value : 0),
                                     strtoull (argv[3], NULL, 10) * SEC, argv[4], &err)
             : err.code;
