@@ -35,6 +35,11 @@ test_expect_success 'a new policy and a variant continue the schedule' '
     is_silent dfs-client put --replicas 1 file /single && dfs-client put file /usual
 '
 
+test_expect_success 'creating a policy again keeps its own schedule' '
+    dfs-client admin policy create archive --replicas 2 --keep yearly=3 &&
+    dfs-client admin policy create archive --replicas 2 && keeps archive yearly=3
+'
+
 test_expect_success 'the next snapshots keep these files beyond the history' '
     set_clock 86400 b1 w1 w2 && wait_until 60 dates_are 86400 && wait_until 60 has_snapshot gold && wait_until 60 has_snapshot default &&
     dfs-client stat --json /dated >dated.json && dfs-client rm /projects/plan /single /usual /dated &&

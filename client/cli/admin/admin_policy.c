@@ -186,7 +186,7 @@ int admin_policy_create (tool_call_t *call)
 {
     const policy_args_t *args = TOOL_ARGS (call, policy_args_t);
     dfs_t *dfs = tool_cluster (call);
-    dfs_policy_t policy = {0};
+    dfs_policy_t policy = {0}, existing;
     dfs_policy_past_t past = args->past;
     dfs_error_t err = {0};
 
@@ -203,7 +203,10 @@ int admin_policy_create (tool_call_t *call)
     policy.min_replicas = args->replicas < 2 ? args->replicas : 2;
     apply_args (&policy, args);
     retention_init_policy (&policy, &args->past);
-    if (retention_inherit_schedule (dfs, &past, &err) < 0 ||
+    /* A repeated command must not replace the schedule that the policy has by now. */
+    const bool is_new = !find_policy (dfs, policy.name, &existing) ||
+                        strcmp (existing.name, policy.name) != 0;
+    if ((is_new && retention_inherit_schedule (dfs, &past, &err) < 0) ||
         storage_set_policy (dfs, &policy, 0, &args->storage, false, &err) < 0)
         return tool_fail (call->operands[0], &err);
     status_warn_few_workers (dfs, &policy);
