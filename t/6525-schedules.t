@@ -55,6 +55,21 @@ test_expect_success 'an assignment warns once if any path gets fewer snapshots' 
     warns dfs-client admin policy assign -r bare /scratch && is_silent dfs-client admin policy assign -r gold /scratch/a
 '
 
+test_expect_success 'an import warns once if a path or a policy gets fewer snapshots' '
+    dfs-client admin settings export >bare.json && is_silent dfs-client admin settings import bare.json &&
+    dfs-client admin policy assign gold /scratch && dfs-client admin policy set archive --keep yearly=5 2>err && test_must_be_empty err &&
+    for option in --dry-run ""; do
+        dfs-client admin settings import $option bare.json 2>err && test "$(wc -l <err)" = 2 &&
+        grep "/scratch: warning: .* policy bare, which keeps fewer snapshots: none instead of daily=30" err &&
+        grep "policy archive: warning: .* fewer snapshots: yearly=3 instead of yearly=5" err || return 1
+    done
+'
+
+test_expect_success 'a schedule that omits a period warns of the lost snapshots' '
+    dfs-client admin policy set archive --keep weekly=8 2>err &&
+    grep "archive: warning: .* fewer snapshots: weekly=8 instead of yearly=3" err
+'
+
 test_expect_success 'an ordinary user gets the same warning from mv and cp' '
     dfs-client admin user add anna --here --write / && dfs-client put file /projects/plan &&
     warns dfs-client cp --user anna --inherit-policy /projects/plan /scratch/copy &&

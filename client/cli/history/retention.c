@@ -65,6 +65,27 @@ static const char *format_keep (const uint32_t counts[PERIODS], char text[128])
     return text;
 }
 
+static bool keeps_fewer (const uint32_t before[PERIODS], const uint32_t after[PERIODS])
+{
+    for (int i = 0; i < PERIODS; i++)
+        if (after[i] < before[i])
+            return true;
+    return false;
+}
+
+bool retention_warn_of_fewer (const char *place, const char *subject,
+                              const uint32_t before[PERIODS],
+                              const uint32_t after[PERIODS])
+{
+    char old[128], new[128];
+
+    if (!keeps_fewer (before, after))
+        return false;
+    tool_error (place, "warning: %s fewer snapshots: %s instead of %s", subject,
+                format_keep (after, new), format_keep (before, old));
+    return true;
+}
+
 int retention_inherit_schedule (dfs_t *dfs, dfs_policy_past_t *args, dfs_error_t *err)
 {
     uint32_t counts[PERIODS] = {0};
@@ -88,7 +109,6 @@ void retention_warn_of_schedule (dfs_t *dfs, const char *path, uint32_t from,
     uint32_t before[PERIODS], after[PERIODS];
     char old[128], new[128];
     dfs_error_t err;
-    bool fewer = false;
 
     if (!seen)
         seen = map_new (0);
@@ -101,9 +121,7 @@ void retention_warn_of_schedule (dfs_t *dfs, const char *path, uint32_t from,
                     err.text);
         return;
     }
-    for (int i = 0; i < PERIODS; i++)
-        fewer |= after[i] < before[i];
-    if (fewer)
+    if (keeps_fewer (before, after))
         tool_error (path,
                     "warning: this and other paths of policy %u leave its snapshot "
                     "schedule (%s) for that of policy %u (%s); to continue it, an "
@@ -158,11 +176,16 @@ int retention_set (dfs_t *dfs, const dfs_policy_t *policy,
                    const dfs_policy_past_t *args)
 {
     dfs_policy_past_t retention = *args;
+    const uint32_t after[] = {args->hourly, args->daily, args->weekly, args->monthly,
+                              (uint32_t)args->yearly};
+    uint32_t before[PERIODS] = {0};
     dfs_error_t err = {0};
     if (!retention_is_given (args))
         return 0;
-    if (dfs_policy_past_set (dfs, policy->id, &retention, &err) < 0)
+    if ((args->keep && client_policy_schedule (dfs, policy->id, before, &err) < 0) ||
+        dfs_policy_past_set (dfs, policy->id, &retention, &err) < 0)
         return tool_fail (policy->name, &err);
+    retention_warn_of_fewer (policy->name, "the policy now keeps", before, after);
     retention = load_retention (dfs, policy);
     if (retention.former_lock_ns) {
         const pending_lock_t text = describe_pending (&retention);

@@ -32,6 +32,10 @@ void retention_warn_of_moved (dfs_t *dfs, const char *path);
 /* Gives the settings ARGS of a new policy the schedule of the default policy, unless
  * they have their own. */
 int retention_inherit_schedule (dfs_t *dfs, dfs_policy_past_t *args, dfs_error_t *err);
+/* Warns, and returns true, if AFTER keeps fewer snapshots than BEFORE in any period
+ * from hourly to yearly. SUBJECT precedes the words "fewer snapshots". */
+bool retention_warn_of_fewer (const char *place, const char *subject,
+                              const uint32_t before[5], const uint32_t after[5]);
 /* Warns if the policy TO, which PATH has got, keeps fewer snapshots than FROM. Each
  * pair of policies is checked once. */
 void retention_warn_of_schedule (dfs_t *dfs, const char *path, uint32_t from,

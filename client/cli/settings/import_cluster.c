@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Imports the settings that belong to no path: policies, users, groups and limits. */
+#include <stdio.h>
 #include <string.h>
 
+#include "client/cli/history/retention.h"
 #include "client/cli/settings/job.h"
 #include "client/cli/util/status_query.h"
 #include "msgs/auth/user_name.h"
@@ -110,6 +112,54 @@ void settings_import_policies (settings_job_t *self)
     }
 }
 
+/* Returns the schedule that the cluster has for the policy ID, or NULL. */
+static const Dfs__PolicyKeep *current_schedule (const settings_job_t *self, uint32_t id)
+{
+    for (size_t i = 0; i < self->policies->n_policies; i++) {
+        const Dfs__Policy *policy = self->policies->policies[i];
+        if (policy->id == id)
+            return policy->variant_of ? current_schedule (self, policy->variant_of)
+                                      : policy->keep;
+    }
+    return NULL;
+}
+
+/* Compares the current schedule of FROM with the one that TO has after the import. */
+static bool warn_of_fewer (settings_job_t *self, const char *subject, uint32_t from,
+                           const char *to)
+{
+    const Dfs__Doc__Policy *wanted = SETTINGS_FIND (self->wanted, policies, to);
+    const Dfs__PolicyKeep *keep[2] = {current_schedule (self, from)};
+    uint32_t counts[2][5] = {0};
+
+    if (wanted && wanted->variant_of)
+        wanted = SETTINGS_FIND (self->wanted, policies, to = wanted->variant_of);
+    keep[1] = wanted && wanted->retention && wanted->retention->keep
+                  ? wanted->retention->keep
+                  : current_schedule (self, settings_policy_id (self, to));
+    for (int i = 0; i < 2; i++)
+        if (keep[i])
+            memcpy (counts[i],
+                    (uint32_t[]){keep[i]->hourly, keep[i]->daily, keep[i]->weekly,
+                                 keep[i]->monthly, keep[i]->yearly},
+                    sizeof counts[i]);
+    return self->pass != PASS_CHECK && !self->err.code &&
+           retention_warn_of_fewer (self->place, subject, counts[0], counts[1]);
+}
+
+void settings_warn_of_schedule (settings_job_t *self, uint32_t from, const char *to)
+{
+    char subject[256];
+
+    if (!self->warned)
+        self->warned = map_new (0);
+    snprintf (subject, sizeof subject,
+              "this and other paths of policy %u get the policy %s, which keeps", from,
+              to);
+    if (!map_get (self->warned, from) && warn_of_fewer (self, subject, from, to))
+        map_put (self->warned, from, self);
+}
+
 void settings_import_retention (settings_job_t *self)
 {
     for (size_t i = 0; i < self->wanted->n_policies; i++) {
@@ -117,6 +167,9 @@ void settings_import_retention (settings_job_t *self)
         const Dfs__Doc__Retention *wanted = self->wanted->policies[i]->retention;
         const Dfs__Doc__Policy *now = SETTINGS_FIND (self->now, policies, name);
         settings_enter (self, "policy ", name);
+        if (wanted)
+            warn_of_fewer (self, "the imported schedule keeps",
+                           settings_policy_id (self, name), name);
         if (wanted && !wanted->keep && now && now->retention)
             now->retention->keep = NULL; /* the cluster keeps its schedule */
         if (settings_differs (wanted, now ? now->retention : NULL))

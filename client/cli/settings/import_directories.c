@@ -163,6 +163,8 @@ static void protect_directory (settings_job_t *self, const directory_t *dir)
         settings_change (self, "enforce modes",
                          SHARE (dir, WITH (enforce_modes, true)));
     set_permissions (self, dir, dir->now, wanted);
+    if (wanted->policy && dir->attr && dir->attr->policy != policy)
+        settings_warn_of_schedule (self, dir->attr->policy, wanted->policy);
     if (wanted->policy && (!dir->attr || dir->attr->policy != policy))
         settings_change (
             self, "assign the policy",

@@ -77,6 +77,8 @@ static void apply_entry (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
     if (entry->owner && (!attr->owner || strcmp (entry->owner, attr->owner) != 0))
         change->set.owner = entry->owner;
     message_tell (&change->set, policy, policy == attr->policy ? 0 : policy);
+    if (entry->policy && policy != attr->policy)
+        settings_warn_of_schedule (job, attr->policy, entry->policy);
     message_tell (&change->lock, hold, lock && lock->hold && !(old && old->hold));
     if (lock && lock->until_ns > self->time_ns &&
         (!old || lock->until_ns > old->until_ns)) {

@@ -112,6 +112,7 @@ void settings_change (settings_job_t *self, const char *what, const void *body)
 int settings_finish (settings_job_t *self, dfs_error_t *err)
 {
     map_destroy (&self->principals, NULL);
+    map_destroy (&self->warned, NULL);
     arena_destroy (&self->arena);
     return self->err.code ? fail_from (err, self->err.code, &self->err)
                           : self->incomplete;

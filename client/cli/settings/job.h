@@ -35,6 +35,7 @@ typedef struct settings_job {
     Dfs__Doc__Settings *wanted;
     json_t *credentials;
     struct settings_directory *directories;
+    map_t *warned; /* the IDs of the policies whose paths get fewer snapshots */
     enum settings_pass pass;
     uint64_t changes, public_acls;
     bool incomplete; /* a setting was named as not imported */
@@ -151,6 +152,9 @@ void settings_admit_externals (settings_job_t *self);
             settings_fail (self, DFS_EINVAL, "'%s' is not among the " #list, name);    \
     } while (0)
 void settings_need_holder (settings_job_t *self, const char *name);
+/* Warns, once for each policy FROM, if a path gets fewer snapshots with the policy TO.
+ */
+void settings_warn_of_schedule (settings_job_t *self, uint32_t from, const char *to);
 void settings_check_path (settings_job_t *self, const char *path);
 
 typedef void (settings_step_f) (settings_job_t *self);
