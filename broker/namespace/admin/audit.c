@@ -148,6 +148,7 @@ int namespace_audit (namespace_t *self, const Dfs__Audit *request, uint32_t aske
     if (rc < 0 || !out->rows)
         return rc < 0 ? rc : fail (err, DFS_ENOMEM, "out of memory for the reply");
     while ((rc = table_seek (&self->view, T_AUDIT, key, len, &k, &v, err)) > 0) {
+        const size_t mark = arena_mark (arena);
         uint64_t index = get_be64 (k.mv_data);
         const Dfs__RecAudit *rec =
             dfs__rec_audit__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
@@ -155,8 +156,10 @@ int namespace_audit (namespace_t *self, const Dfs__Audit *request, uint32_t aske
         if (!rec || !row)
             return fail (err, DFS_EDAMAGED, "cannot decode an audit record");
         len = key_id (key, index + 1);
-        if (rec->time_ns < request->since_ns)
+        if (rec->time_ns < request->since_ns) {
+            arena_rewind (arena, mark);
             continue;
+        }
         if (out->n_rows == PAGE_ROWS) {
             set_field (out, more, true);
             return 0;

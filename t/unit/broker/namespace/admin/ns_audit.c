@@ -78,6 +78,24 @@ static void a_commit_is_audited_if_it_changes_the_policy_of_a_file (void **state
     assert_audit (fx, "-: policy 1 assigned to /f\n");
 }
 
+static void skipped_records_take_no_memory (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__Audit request = DFS__AUDIT__INIT;
+    Dfs__AuditReply reply;
+    arena_t *arena = arena_new (64 * 1024);
+
+    assert_ok (ns_mkdir (fx, "/a"));
+    for (int i = 0; i < 1000; i++) {
+        fx->time += 60 * SECOND;
+        assert_ok (assign (fx, ADA, "/a", 2));
+    }
+    set_field (&request, since_ns, fx->time);
+    assert_ok (namespace_audit (fx->ns, &request, ADA, arena, &reply, NULL));
+    assert_int_equal (reply.n_rows, 1);
+    arena_destroy (&arena);
+}
+
 static void level_3_audits_no_assignment (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -94,6 +112,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         TEST (a_run_has_one_record_for_each_user_policy_and_minute, ns_setup),
         TEST (a_commit_is_audited_if_it_changes_the_policy_of_a_file, ns_setup),
+        TEST (skipped_records_take_no_memory, ns_setup),
         TEST (level_3_audits_no_assignment, ns_setup_level_3),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
