@@ -35,6 +35,11 @@ test_expect_success 'commands accept the URLs of the Python module, and refuse o
     dfs-client mkdir -p /dfs:/u && dfs-client rm -r dfs:///u && dfs-client stat /u/h && dfs-client rmdir /dfs:
 '
 
+test_expect_success 'the name of a remote cluster dfs never stands for this cluster' '
+    known=${DFS_CONFIG%/*}/clusters/dfs && mkdir -p "$known" && cp "$DFS_CONFIG" "$known/" &&
+    test_expect_code 2 dfs-client rm -r dfs:///u && rm -r "$known" && dfs-client stat dfs:///u/h
+'
+
 test_expect_success 'durations and sizes accept units' '
     dfs-client get --timeout 1m --fsync --range 1K-2K /docs/f part && tail -c +1025 f | head -c 1025 | cmp - part &&
     dfs-client monitor --interval 100ms --count 2 >out && dfs-cluster restart --wait 5m c w2 &&

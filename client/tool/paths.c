@@ -16,6 +16,7 @@
 #include "common/error.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "msgs/config/cluster.h"
 #include "msgs/path.h"
 
 #define LINKS_MAX 40 /* as the kernel follows */
@@ -51,9 +52,26 @@ size_t path_prefix_length (const char *operand)
                                                  : strncmp (operand, ":/", 2) == 0;
 }
 
+/* Returns true if OPERAND has the form CLUSTER:/PATH for a remote cluster named "dfs".
+ */
+static bool names_remote_cluster (const char *operand)
+{
+    dfs_error_t err = {0};
+    char *config = strncmp (operand, "dfs://", 6) == 0
+                       ? cluster_find (tool_common.config, &err)
+                       : NULL;
+    char *known = config ? cluster_known (config, "dfs") : NULL;
+    const bool exists = known && access (known, F_OK) == 0;
+
+    free (known);
+    free (config);
+    return exists;
+}
+
 const char *path_without_colon (const char *operand)
 {
-    const size_t len = path_prefix_length (operand);
+    const size_t len =
+        names_remote_cluster (operand) ? 0 : path_prefix_length (operand);
 
     return len && !has_top_directory (operand) ? operand + len : operand;
 }
