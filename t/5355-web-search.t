@@ -27,6 +27,7 @@ finds () {
 entry () { grep "^$1 " found | cut -d " " -f 4; }
 downloads () { api_is 200 GET "deleted/file?$(entry "$1")" && test "$(cat out)" = "$2"; }
 restores () { api_is 204 POST "deleted/restore?$(entry "$1")"; }
+restores_folder () { api_is 204 POST "deleted/restore?$(entry "$1")&complete=yes"; }
 store () { echo "$2" | dfs-client put -q -p - "$1"; }
 has_expired () { ! dfs-client ls --at "$1" "${2-/team}"; }
 offer=/team/sales/Angebot%20M%C3%BCller%202024.txt
@@ -98,12 +99,31 @@ test_expect_success 'a reader can only download, and a private file stays privat
 
 test_expect_success 'a folder that was deleted file by file comes back completely, also inside a deleted folder' '
     login anna && store /team/p/q/a a && store /team/p/q/b b && dfs-client rm /team/p/q/a /team/p/q/b && dfs-client rmdir /team/p/q /team/p &&
-    api_is 204 POST "restore?path=/team/p/q" && test "$(dfs-client cat /team/p/q/a /team/p/q/b | xargs)" = "a b"
+    api_is 204 POST "restore?path=/team/p/q" && test "$(dfs-client cat /team/p/q/a /team/p/q/b | xargs)" = "a b" &&
+    dfs-client rm /team/p/q/a /team/p/q/b && dfs-client rmdir /team/p/q /team/p && dfs-client mkdir /team/p &&
+    wait_until 60 finds "deleted?path=/team&text=q" /team/p/q && restores_folder /team/p/q &&
+    test "$(dfs-client cat /team/p/q/a /team/p/q/b | xargs)" = "a b"
+'
+
+test_expect_success 'deleted files stay listed when another item takes the name of their folder' '
+    for name in both only sub/deep back hr/pay; do store /team/r/again/$name "first $name" || return 1; done &&
+    dfs-client share --private /team/r/again/hr && dfs-client rm -r /team/r/again &&
+    store /team/r/again/both "second both" && dfs-client rm -r /team/r/again &&
+    store /team/r/again/back third && dfs-client mkdir /team/r/again/hr &&
+    store /team/r/left/old old && store /team/r/note old && dfs-client rm -r /team/r/left /team/r/note &&
+    store /team/r/left/new new && store /team/r/note new && dfs-client mv /team/r/left /team/r/note /team/sales/ &&
+    wait_until 60 finds "deleted?path=/team/r" /team/r/again/both /team/r/again/only /team/r/again/sub /team/r/again/sub/deep \
+        /team/r/left /team/r/left/old /team/r/note &&
+    downloads /team/r/again/both "second both" && downloads /team/r/note old && restores /team/r/again/only && restores /team/r/note &&
+    restores_folder /team/r/again/sub && restores_folder /team/r/left &&
+    test "$(dfs-client cat /team/r/again/only /team/r/again/sub/deep /team/r/left/old /team/r/note | xargs)" = "first only first sub/deep old old" &&
+    finds "deleted?path=/team/r" /team/r/again/both && finds "deleted?path=/team/r/again" /team/r/again/both
 '
 
 test_expect_success 'a large deleted folder is listed in steps, with each file once' '
     dfs-client rm -r /team/many && has_all () { walk "deleted?path=/team&text=scan" && test "$(sort -u found | wc -l) $(wc -l <found)" = "6000 6000"; } &&
-    wait_until 60 has_all && test -n "$next"
+    wait_until 60 has_all && test -n "$next" &&
+    store "/team/many/scan+&3000" again && dfs-client rm "/team/many/scan+&3000" && has_all
 '
 
 test_expect_success BROWSER 'the page searches, and downloads and restores deleted files' '

@@ -4,7 +4,10 @@
  *
  * The tables of the history also hold the records that snapshots retain, so one walk
  * finds both. Once the history has expired, the last record of a name may have ended
- * with a replacement or a move, and not with the removal. */
+ * with a replacement or a move, and not with the removal.
+ *
+ * Several directories can have had one path. With List.restorable, the walk merges
+ * their names, so each path appears once, with its latest deleted entry. */
 #include "broker/namespace/query/list_deleted.h"
 
 #include <stdlib.h>
@@ -30,14 +33,21 @@ enum {
     SCAN_MAX = 50000, /* names examined for one page */
     SCRATCH = 1024 * 1024,
     DEPTH = PATH_MAX_LEN / 2 + 2,
+    HOLDERS_MAX = 32, /* records examined for one path */
 };
 
 typedef struct dir_cursor {
     history_names_t names;
-    size_t prefix; /* length of the directory's path, including the final slash */
-    bool hidden;   /* unreadable: it only leads to readable directories */
-    uint64_t end;  /* the log index of its removal; UINT64_MAX if it exists */
+    uint64_t end; /* the log index of its removal; UINT64_MAX if it exists */
+    bool hidden;  /* unreadable: it only leads to readable directories */
+    enum { AT_NAME, AHEAD, FINISHED } state; /* AT_NAME: at the name being visited */
 } dir_cursor_t;
+
+/* The directories that have had one path, latest first. */
+typedef struct path_level {
+    size_t first, end; /* their positions in deleted_lister_t.dirs */
+    size_t prefix;     /* length of the path, including the final slash */
+} path_level_t;
 
 typedef struct removed {
     const lister_t *lister;
@@ -46,24 +56,29 @@ typedef struct removed {
     arena_t *arena;   /* holds the reply */
     const Dfs__List *asked;
     Dfs__Listing *out;
-    dir_cursor_t *levels;
+    path_level_t *levels;
+    dir_cursor_t *dirs; /* of all levels */
+    size_t n_dirs, max_dirs;
     size_t depth, bytes, scanned, scan_max;
     char path[PATH_MAX_LEN + NAME_MAX_LEN + 2];
     dfs_error_t *err;
 } deleted_lister_t;
 
-static dir_cursor_t *current_level (deleted_lister_t *r)
+static path_level_t *current_level (deleted_lister_t *r)
 {
     return &r->levels[r->depth - 1];
 }
 
-/* Enters DIR, which log index END has removed, unless it has nothing for the user.
- * Returns 1, 0 or a negative code. */
-static int descend (deleted_lister_t *r, uint64_t dir, size_t prefix, uint64_t end)
+/* Adds DIR, which log index END has removed, to the next level, unless it has nothing
+ * for the user. Returns 1, 0 or a negative code. */
+static int add_directory (deleted_lister_t *r, uint64_t dir, uint64_t end)
 {
     const lister_t *l = r->lister;
     const bool exists = end == UINT64_MAX;
 
+    for (size_t i = r->depth ? current_level (r)->end : 0; i < r->n_dirs; i++)
+        if (get_be64 (r->dirs[i].names.key) == dir) /* it was restored in between */
+            return 0;
     arena_reset (r->scratch);
     const int rc =
         !l->restricted ? 1
@@ -76,17 +91,31 @@ static int descend (deleted_lister_t *r, uint64_t dir, size_t prefix, uint64_t e
         (rc == 0 &&
          (!exists || !access_dirs_contain (l->visible_dirs, l->n_visible_dirs, dir))))
         return rc;
-    dir_cursor_t *level = &r->levels[r->depth++];
-    level->prefix = prefix;
-    level->hidden = rc == 0;
-    level->end = end;
-    history_names_init (&level->names, dir, "", 0);
+    if (r->n_dirs == r->max_dirs) {
+        r->max_dirs = 2 * r->max_dirs + 8;
+        r->dirs = memory_realloc (r->dirs, r->max_dirs * sizeof *r->dirs);
+    }
+    dir_cursor_t *added = &r->dirs[r->n_dirs++];
+    *added = (dir_cursor_t){.end = end, .hidden = rc == 0, .state = AT_NAME};
+    history_names_init (&added->names, dir, "", 0);
     return 1;
+}
+
+/* Enters the added directories. Returns false if there are none. */
+static bool descend (deleted_lister_t *r, size_t prefix)
+{
+    const size_t first = r->depth ? current_level (r)->end : 0;
+
+    if (r->n_dirs > first)
+        r->levels[r->depth++] = (path_level_t){first, r->n_dirs, prefix};
+    return r->n_dirs > first;
 }
 
 /* A name that no longer exists. */
 typedef struct removal {
-    Dfs__RecDentry *dentry; /* its last record */
+    const dir_cursor_t *dir;
+    uint64_t until;         /* the log index at which its record ended */
+    Dfs__RecDentry *dentry; /* its record */
     uint64_t end;           /* the log index at which its path ended */
     view_t then;            /* the point in time that has it */
     uint64_t snapshot_ns;   /* 0 unless THEN is that of a snapshot */
@@ -97,7 +126,7 @@ typedef struct removal {
  * if gone->rec is valid, or 0. Returns the new value of FOUND, or a negative code. */
 static int use_snapshot (deleted_lister_t *r, removal_t *gone, int found)
 {
-    const history_names_t *names = &current_level (r)->names;
+    const history_names_t *names = &gone->dir->names;
     const bool complete =
         found && history_is_complete (&gone->then, r->scratch, gone->rec->policy);
     uint8_t key[KEY_MAX];
@@ -141,7 +170,7 @@ static int use_snapshot (deleted_lister_t *r, removal_t *gone, int found)
 static int is_last_trace (deleted_lister_t *r, removal_t *gone)
 {
     const Dfs__RecDentry *dentry = gone->dentry;
-    const place_t at = {.parent = get_be64 (current_level (r)->names.key),
+    const place_t at = {.parent = get_be64 (gone->dir->names.key),
                         .inode = dentry->inode,
                         .type = dentry->type};
     view_t moved = *r->view;
@@ -160,28 +189,45 @@ static int is_last_trace (deleted_lister_t *r, removal_t *gone)
     return rc == DFS_EPRUNED ? 0 : rc;
 }
 
-/* Describes the name at the iterator, which has no current record. Returns 1, 0 if it
- * was moved or cannot be restored, or a negative code. */
-static int find_removal (deleted_lister_t *r, removal_t *gone)
+/* Moves GONE to the next older record of the name. Returns 1, 0 or a negative code. */
+static int read_older (deleted_lister_t *r, removal_t *gone)
 {
-    const dir_cursor_t *level = current_level (r);
-    const bool restorable = r->asked->restorable;
+    const dir_cursor_t *dir = gone->dir;
+    const uint64_t until = gone->until - 1;
     const void *value;
     size_t len;
 
-    *gone = (removal_t){.then = *r->view};
-    int rc = past_last (r->view, T_PAST_DENTRY, level->names.key, level->names.len,
-                        UINT64_MAX, &value, &len, &gone->end, r->err);
+    arena_reset (r->scratch);
+    *gone = (removal_t){.dir = dir, .then = *r->view};
+    const int rc = past_last (r->view, T_PAST_DENTRY, dir->names.key, dir->names.len,
+                              until, &value, &len, &gone->until, r->err);
     if (rc <= 0)
         return rc;
     gone->dentry = dfs__rec_dentry__unpack (arena_allocator (r->scratch), len, value);
-    if (!gone->dentry)
-        return broken (r->view, r->err, DFS_EDAMAGED,
-                       "a directory entry in the history is damaged", gone->end);
     /* The names in a removed tree end later than the path to them. */
-    gone->end = MIN (gone->end, level->end);
-    if (gone->dentry->since >= gone->end || (gone->dentry->has_to_name && !restorable))
+    gone->end = MIN (gone->until, dir->end);
+    return gone->dentry
+               ? 1
+               : broken (r->view, r->err, DFS_EDAMAGED,
+                         "a directory entry in the history is damaged", gone->until);
+}
+
+/* Completes GONE. Unless its record is the LATEST of the name, a later entry continues
+ * a replaced or restored one. Returns 1, 0 if the entry was moved or cannot be
+ * restored, or a negative code. */
+static int find_removal (deleted_lister_t *r, removal_t *gone, bool latest)
+{
+    const Dfs__RecDentry *dentry = gone->dentry;
+    const bool restorable = r->asked->restorable;
+
+    if (dentry->since >= gone->end || (dentry->has_to_name && !restorable) ||
+        (!latest && (dentry->has_to_name || dentry->replaced)))
         return 0;
+    int rc = latest
+                 ? 0
+                 : inode_read (r->view, r->scratch, dentry->inode, &gone->rec, r->err);
+    if (rc != 0)
+        return MIN (rc, 0);
     gone->then.at = gone->end - 1;
     rc = inode_read (&gone->then, r->scratch, gone->dentry->inode, &gone->rec, r->err);
     if (rc >= 0 && restorable)
@@ -195,13 +241,11 @@ static int find_removal (deleted_lister_t *r, removal_t *gone)
  * The old modes count there too. */
 static int was_listable (deleted_lister_t *r, removal_t *gone)
 {
-    const dir_cursor_t *level = current_level (r);
-
-    if (level->end == UINT64_MAX || !r->lister->modes)
+    if (gone->dir->end == UINT64_MAX || !r->lister->modes)
         return 1;
     const int rc = access_decide (&gone->then, r->scratch, SUBJECT (r->lister->asker),
-                                  INSIDE (get_be64 (level->names.key)), ACCESS_READ_IN,
-                                  NULL, r->err);
+                                  INSIDE (get_be64 (gone->dir->names.key)),
+                                  ACCESS_READ_IN, NULL, r->err);
     return rc == DFS_EPRUNED ? 0 : rc;
 }
 
@@ -239,109 +283,217 @@ static int add_entry (deleted_lister_t *r, size_t len, removal_t *gone)
     return 0;
 }
 
-/* Enters the name at the iterator, if the listing includes its contents. LEN is the
- * length of its path. With LISTS, a deleted name gets an entry first. Returns 1 if the
- * name was entered, 0 or a negative code. */
-static int visit (deleted_lister_t *r, size_t len, bool lists)
-{
-    const dir_cursor_t *level = current_level (r);
-    const uint8_t *name = level->names.key + 8;
-    const size_t n = level->names.len - 8;
-    removal_t gone = {.end = UINT64_MAX};
+/* The state of the visit of one path. */
+typedef struct visit {
+    size_t len;     /* of the path */
+    size_t records; /* examined so far */
+    bool lists;     /* the next deleted entry is listed */
+    bool ended;     /* older entries are not examined */
+} visit_t;
 
-    arena_reset (r->scratch);
-    int rc = dentry_read (r->view, r->scratch, get_be64 (level->names.key), name, n,
-                          &gone.dentry, r->err);
-    if (rc > 0 &&
-        level->end != UINT64_MAX) /* the removal of the tree is not complete */
+/* Calls add_directory if the listing includes the contents of DENTRY. */
+static int take_entry (deleted_lister_t *r, const visit_t *path,
+                       const Dfs__RecDentry *dentry, uint64_t end)
+{
+    if (dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY || !r->asked->recursive ||
+        r->depth >= DEPTH || path->len >= PATH_MAX_LEN)
         return 0;
-    if (rc == 0 && !level->hidden && (rc = find_removal (r, &gone)) > 0 &&
-        (rc = was_listable (r, &gone)) > 0) {
-        if (lists && name_search_matches (&r->lister->search, name, n))
-            rc = add_entry (r, len, &gone);
-        rc = rc < 0 ? rc : r->asked->restorable;
-    }
-    if (rc <= 0 || !r->asked->recursive ||
-        gone.dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY || r->depth >= DEPTH ||
-        len >= PATH_MAX_LEN)
-        return MIN (rc, 0);
-    r->path[len] = '/';
-    return descend (r, gone.dentry->inode, len + 1, gone.end);
+    return end == UINT64_MAX || r->asked->restorable
+               ? add_directory (r, dentry->inode, end)
+               : 0;
 }
 
-/* Visits the next name, or leaves a finished directory. Returns 1 if the page is full,
- * 0 to continue, or a negative code. */
+/* Examines the entries that have had the name at the iterator of DIR. */
+static int visit_in (deleted_lister_t *r, visit_t *path, const dir_cursor_t *dir)
+{
+    const uint8_t *name = dir->names.key + 8;
+    const size_t n = dir->names.len - 8;
+    removal_t gone = {.dir = dir, .until = UINT64_MAX};
+
+    arena_reset (r->scratch);
+    int rc = dentry_read (r->view, r->scratch, get_be64 (dir->names.key), name, n,
+                          &gone.dentry, r->err);
+    bool latest = rc == 0;
+    if (rc > 0 && dir->end != UINT64_MAX) /* the removal of the tree is not complete */
+        return 0;
+    if (rc > 0) {
+        const bool is_file = gone.dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY;
+        rc = take_entry (r, path, gone.dentry, UINT64_MAX);
+        /* A name that the user may not see must not change the result. */
+        if (!dir->hidden || rc > 0) {
+            path->lists = false;
+            path->ended = is_file || !r->asked->restorable;
+        }
+    }
+    for (; rc >= 0 && !dir->hidden && !path->ended && (rc = read_older (r, &gone)) > 0;
+         latest = false) {
+        r->scanned += path->records > 0;
+        path->ended = ++path->records == HOLDERS_MAX || !r->asked->restorable;
+        if ((rc = find_removal (r, &gone, latest)) <= 0 ||
+            (rc = was_listable (r, &gone)) <= 0)
+            continue;
+        if (path->lists && name_search_matches (&r->lister->search, name, n))
+            rc = add_entry (r, path->len, &gone);
+        path->lists = false;
+        path->ended |= gone.dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY;
+        if (rc >= 0)
+            rc = take_entry (r, path, gone.dentry, gone.end);
+    }
+    return MIN (rc, 0);
+}
+
+/* Enters the name that is being visited, if the listing includes its contents. LEN is
+ * the length of its path. With LISTS, a deleted name gets an entry first. Returns 1 if
+ * the name was entered, 0 or a negative code. */
+static int visit (deleted_lister_t *r, size_t len, bool lists)
+{
+    visit_t path = {.len = len, .lists = lists};
+
+    for (size_t i = current_level (r)->first; i < current_level (r)->end; i++) {
+        const dir_cursor_t dir = r->dirs[i]; /* the array may move */
+        const int rc =
+            dir.state == AT_NAME && !path.ended ? visit_in (r, &path, &dir) : 0;
+        if (rc < 0)
+            return rc;
+    }
+    r->path[len] = '/';
+    return descend (r, len + 1);
+}
+
+static int compare_names (const history_names_t *a, const history_names_t *b)
+{
+    const int order = memcmp (a->key + 8, b->key + 8, MIN (a->len, b->len) - 8);
+
+    return order ? order : (a->len > b->len) - (a->len < b->len);
+}
+
+/* Sets *NEXT to an iterator with the level's next name, or to NULL at the end. */
+static int next_name (deleted_lister_t *r, const history_names_t **next)
+{
+    dir_cursor_t *const first = r->dirs + current_level (r)->first,
+                        *const end = r->dirs + current_level (r)->end;
+
+    *next = NULL;
+    for (dir_cursor_t *dir = first; dir < end; dir++) {
+        if (dir->state == AT_NAME) {
+            const int rc = history_names_step (r->view, &dir->names, r->err);
+            if (rc < 0)
+                return rc;
+            r->scanned += rc > 0;
+            dir->state = rc > 0 ? AHEAD : FINISHED;
+        }
+        if (dir->state == AHEAD && (!*next || compare_names (&dir->names, *next) < 0))
+            *next = &dir->names;
+    }
+    for (dir_cursor_t *dir = first; dir < end; dir++)
+        if (dir->state == AHEAD && compare_names (&dir->names, *next) == 0)
+            dir->state = AT_NAME;
+    return 0;
+}
+
+/* Returns true if a readable directory has the visited name, or was just entered. */
+static bool is_readable (deleted_lister_t *r)
+{
+    for (size_t i = current_level (r)->first; i < r->n_dirs; i++)
+        if (r->dirs[i].state == AT_NAME && !r->dirs[i].hidden)
+            return true;
+    return false;
+}
+
+/* Visits the next name, or leaves a finished level. Returns 1 if the page is full, 0 to
+ * continue, or a negative code. */
 static int step (deleted_lister_t *r)
 {
-    dir_cursor_t *level = current_level (r);
-    int rc = history_names_step (r->view, &level->names, r->err);
-    if (rc <= 0) {
+    const path_level_t *level = current_level (r);
+    const history_names_t *names;
+    int rc = next_name (r, &names);
+    if (rc < 0 || !names) {
+        r->n_dirs = level->first;
         r->depth--;
         return rc;
     }
-    size_t n = level->names.len - 8, len = level->prefix + n;
-    r->scanned++;
+    const size_t n = names->len - 8, len = level->prefix + n;
     if (len > PATH_MAX_LEN)
         return 0;
-    memcpy (r->path + level->prefix, level->names.key + 8, n);
+    memcpy (r->path + level->prefix, names->key + 8, n);
+    const bool readable = is_readable (r);
     rc = visit (r, len, true);
     if (rc < 0 || (r->out->n_entries < REPLY_ENTRIES && r->bytes < REPLY_BYTES &&
                    r->scanned < r->scan_max))
         return rc < 0 ? rc : 0;
-    if (current_level (r)->hidden)
+    if (!readable && !is_readable (r))
         return list_check_hidden (r->scanned, r->err);
     r->out->has_cursor = 1;
-    r->out->cursor.len = current_level (r)->prefix == len + 1 ? len + 1 : len;
+    r->out->cursor.len = rc > 0 ? len + 1 : len;
     r->out->cursor.data = arena_dup (r->arena, r->path, r->out->cursor.len);
     return r->out->cursor.data ? 1 : refuse (r->err, DFS_ENOMEM);
 }
 
-/* Positions the walk at the request's cursor. The cursor "a/b" continues after the name
- * b, and "a/b/" continues with the first name in the directory b. */
-static int seek_cursor (deleted_lister_t *r, uint64_t dir)
+/* Moves the walk to the path from P to END: behind b for "a/b", and into b for "a/b/"
+ * or with ENTERS. Returns 1 if it has entered that directory, 0, or a negative code. */
+static int seek (deleted_lister_t *r, const char *p, const char *end, bool enters)
 {
-    const char *p = (const char *)r->asked->cursor.data;
-    const char *end = p + (r->asked->has_cursor ? r->asked->cursor.len : 0);
-    int rc = descend (r, dir, 0, UINT64_MAX);
-    while (rc > 0 && p < end) {
+    int rc = r->depth > 0;
+    for (size_t n; rc > 0 && p < end; p += n + 1) {
         const char *slash = memchr (p, '/', (size_t)(end - p));
-        size_t n = slash ? (size_t)(slash - p) : (size_t)(end - p);
-        dir_cursor_t *level = current_level (r);
-        if (n == 0 || n > NAME_MAX_LEN || level->prefix + n >= PATH_MAX_LEN ||
+        const path_level_t *level = current_level (r);
+        n = (size_t)((slash ? slash : end) - p);
+        if (n == 0 || n > NAME_MAX_LEN || level->prefix + n > PATH_MAX_LEN ||
             r->depth == DEPTH)
-            return fail (r->err, DFS_EINVAL, "invalid listing cursor");
+            return enters ? 0 : fail (r->err, DFS_EINVAL, "invalid listing cursor");
         memcpy (r->path + level->prefix, p, n);
-        history_names_init (&level->names, get_be64 (level->names.key), p, n);
-        if (!slash)
-            return 0;
-        rc = visit (r, level->prefix + n, false);
-        p = slash + 1;
+        for (size_t i = level->first; i < level->end; i++)
+            history_names_init (&r->dirs[i].names, get_be64 (r->dirs[i].names.key), p,
+                                n);
+        rc = slash || enters ? visit (r, level->prefix + n, false) : 0;
     }
-    return rc < 0 ? rc : 0;
+    return rc;
+}
+
+/* Makes DIR the first level, with the deleted directories that had the listed path. */
+static int enter_top (deleted_lister_t *r, uint64_t dir)
+{
+    const char *path = (const char *)r->asked->path.data;
+    const size_t len = r->asked->restorable ? r->asked->path.len : 0;
+    int rc = len > 1 ? add_directory (r, ROOT_INODE, UINT64_MAX) : 0;
+
+    if (descend (r, 0))
+        rc = seek (r, path + 1, path + len, true);
+    const size_t first = rc > 0 ? current_level (r)->first : r->n_dirs;
+    r->depth = 0;
+    if (rc > 0 && get_be64 (r->dirs[first].names.key) == dir)
+        memmove (r->dirs, r->dirs + first, (r->n_dirs -= first) * sizeof *r->dirs);
+    else if (rc >= 0) { /* for example, the path has a symlink */
+        r->n_dirs = 0;
+        rc = add_directory (r, dir, UINT64_MAX);
+    }
+    return rc < 0 ? rc : descend (r, 0);
 }
 
 int list_deleted (const lister_t *l, uint64_t dir)
 {
-    arena_t *arena = l->arena;
     Dfs__Listing *out = l->out;
-    deleted_lister_t *r = arena_zalloc (arena, sizeof *r);
-    out->entries = arena_alloc (arena, (REPLY_ENTRIES + 1) * sizeof *out->entries);
+    deleted_lister_t *r = arena_zalloc (l->arena, sizeof *r);
+    out->entries = arena_alloc (l->arena, (REPLY_ENTRIES + 1) * sizeof *out->entries);
     if (!r || !out->entries)
         return refuse (l->err, DFS_ENOMEM);
-    dir_cursor_t *levels = memory_alloc ((DEPTH + 1) * sizeof *levels);
     r->lister = l;
     r->view = l->view;
     r->scratch = arena_new (SCRATCH);
-    r->arena = arena;
+    r->arena = l->arena;
     r->asked = l->asked;
     r->out = out;
-    r->levels = levels;
+    r->levels = memory_alloc ((DEPTH + 1) * sizeof *r->levels);
     r->scan_max = SCAN_MAX / (l->asked->restorable ? 2 * LIST_SEARCH_COST : 1);
     r->err = l->err;
-    int rc = seek_cursor (r, dir);
-    while (rc == 0 && r->depth > 0)
+    const char *cursor = (const char *)l->asked->cursor.data;
+    int rc = enter_top (r, dir);
+    if (rc > 0 && l->asked->has_cursor && cursor)
+        rc = seek (r, cursor, cursor + l->asked->cursor.len, false);
+    for (rc = MIN (rc, 0); rc == 0 && r->depth > 0;)
         rc = step (r);
     arena_destroy (&r->scratch);
-    free (levels);
+    free (r->levels);
+    free (r->dirs);
     return rc < 0 ? rc : 0;
 }

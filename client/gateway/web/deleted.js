@@ -18,8 +18,8 @@ function deletedRow(entry, restores) {
     const source = `path=${query(ref)}&at=${entry.at}&inode=${entry.inode}`;
     const when = entry.removed ? `${entry.removed_later ? "after " : ""}${moment(new Date(entry.removed))}` : "";
     const origin = [entry.removed_by && `Deleted by ${entry.removed_by}`, snapshot && `From the snapshot of ${moment(new Date(snapshot))}`];
-    /* Programs delete a folder file by file. Without a point in time, a restore goes back to the first of these deletions. */
-    const request = entry.type === "directory" && !snapshot ? undefined : `deleted/restore?${source}`;
+    /* Programs delete a folder file by file. A complete restore goes back to the first of these deletions. */
+    const request = `deleted/restore?${source}${entry.type === "directory" && !snapshot ? "&complete=yes" : ""}`;
     /** @param {string} text @param {string} label @param {() => Promise<unknown>} action */
     const button = (text, label, action) => Object.assign(actionButton(text, action), {ariaLabel: label});
     return make("tr", {class: "removed"},

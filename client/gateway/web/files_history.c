@@ -429,18 +429,43 @@ void files_download_deleted (const gateway_t *gateway, request_t *request,
     version_clear (&version);
 }
 
+static int take_removal (const dfs_event_t *event, void *version)
+{
+    *(uint64_t *)version = event->what == DFS_WHAT_REMOVED ? event->version : 0;
+    return 1;
+}
+
+/* Programs delete a folder file by file, and a restore without a point in time goes
+ * back to the first of these deletions. But it takes the last folder that had PATH.
+ * Returns 1 if the query asks for such a restore, and that folder is the one of the
+ * query. */
+static int restores_completely (dfs_t *dfs, request_t *request, const char *path,
+                                uint64_t at, dfs_error_t *err)
+{
+    char *complete = api_query (request, "complete");
+    uint64_t removed = 0;
+    const int rc = strcmp (complete, "yes") == 0
+                       ? dfs_history (dfs, path, true, 1, take_removal, &removed, err)
+                       : 0;
+
+    free (complete);
+    return rc < 0 ? rc : removed == at + 1;
+}
+
 void files_restore_deleted (const gateway_t *gateway, request_t *request,
                             const char *path)
 {
     dfs_error_t err = {0};
     version_t version = {0};
     int rc = deleted_find (gateway, request, path, &version, &err);
-    const dfs_restore_options_t options = {
-        .at = version.at, .to = path, .no_replace = true};
+    dfs_t *now = rc == 0 ? backend_dfs (gateway->backend, &err) : NULL;
 
     if (rc == 0)
-        rc = dfs_restore (backend_dfs (gateway->backend, &err), version.path, &options,
-                          NULL, &err);
+        rc = restores_completely (now, request, path, version.at, &err);
+    const dfs_restore_options_t options = {
+        .at = rc > 0 ? 0 : version.at, .to = path, .no_replace = true};
+    if (rc >= 0)
+        rc = dfs_restore (now, rc > 0 ? path : version.path, &options, NULL, &err);
     /* As in files_restore, a copy needs no permission on a path that has changed. */
     if (rc == DFS_EPERM && version.path && strcmp (version.path, path) != 0)
         rc = dfs_clone (version.dfs, version.path, path, true, &err);

@@ -50,6 +50,28 @@ static void check_search (world_t *w, unsigned subject, Dfs__List request)
             fail_for (w, subject, "a search", others->entries[i]);
 }
 
+/* Returns true if the user can list a directory that had the deleted ENTRY. Its path
+ * does not identify that directory, because another one may have taken the name. */
+static bool was_listed (world_t *w, const Dfs__ListEntry *entry)
+{
+    const uint8_t *slash = memrchr (entry->path.data, '/', entry->path.len),
+                  *name = slash ? slash + 1 : entry->path.data;
+    const size_t len = entry->path.len - (size_t)(name - entry->path.data);
+    const size_t mark = arena_mark (w->fx.arena);
+    Dfs__List then = DFS__LIST__INIT;
+    bool listed = false;
+
+    message_set (&then, at, entry->at);
+    ns_text (&then.path, "");
+    for (size_t dir = 1; !listed && dir < w->now->n_nodes; dir++) {
+        message_set (&then, path_base, dir);
+        const Dfs__ListEntry *found = find (list (w, then, NULL), name, len);
+        listed = found && found->attr->inode == entry->attr->inode;
+        arena_rewind (w->fx.arena, mark);
+    }
+    return listed;
+}
+
 /* An entry in a deleted directory must be in the listing of its point in time. */
 static void check_deleted (world_t *w, unsigned subject, Dfs__List request)
 {
@@ -63,20 +85,11 @@ static void check_deleted (world_t *w, unsigned subject, Dfs__List request)
                     world_name (w, subject));
     for (size_t i = 0; all && i < all->n_entries; i++) {
         const Dfs__ListEntry *entry = all->entries[i];
-        const uint8_t *path = entry->path.data,
-                      *slash = memrchr (path, '/', entry->path.len);
-        const Dfs__ListEntry *parent =
-            slash ? find (all, path, (size_t)(slash - path)) : NULL;
-        Dfs__List then = DFS__LIST__INIT;
 
-        if (find (plain, path, entry->path.len))
+        if (find (plain, entry->path.data, entry->path.len))
             continue;
         w->tally->deleted++;
-        message_set (&then, path_base, parent ? parent->attr->inode : 0);
-        message_set (&then, at, entry->at);
-        ns_text (&then.path, "");
-        if (!parent || !find (list (w, then, NULL), slash + 1,
-                              entry->path.len - (size_t)(slash + 1 - path)))
+        if (!was_listed (w, entry))
             fail_for (w, subject, "the list of deleted entries", entry);
     }
 }
