@@ -105,6 +105,11 @@ test_expect_success 'a folder that was deleted file by file comes back completel
     test "$(dfs-client cat /team/p/q/a /team/p/q/b | xargs)" = "a b"
 '
 
+test_expect_success 'a refused restore of a folder names the reason, also below a renamed folder' '
+    store /team/m/d/hr/pay secret && dfs-client share --private /team/m/d/hr && dfs-client rm -r /team/m/d && dfs-client mv /team/m /team/m2 &&
+    wait_until 60 finds "deleted?path=/team/m2" /team/m2/d /team/m2/d/hr && api_is 403 POST "deleted/restore?$(entry /team/m2/d)"
+'
+
 test_expect_success 'deleted files stay listed when another item takes the name of their folder' '
     for name in both only sub/deep back hr/pay; do store /team/r/again/$name "first $name" || return 1; done &&
     dfs-client share --private /team/r/again/hr && dfs-client rm -r /team/r/again &&

@@ -467,8 +467,12 @@ void files_restore_deleted (const gateway_t *gateway, request_t *request,
     if (rc >= 0)
         rc = dfs_restore (now, rc > 0 ? path : version.path, &options, NULL, &err);
     /* As in files_restore, a copy needs no permission on a path that has changed. */
-    if (rc == DFS_EPERM && version.path && strcmp (version.path, path) != 0)
+    if (rc == DFS_EPERM && version.path && strcmp (version.path, path) != 0) {
+        const dfs_error_t refusal = err;
         rc = dfs_clone (version.dfs, version.path, path, true, &err);
+        if (rc == DFS_EISDIR) /* only a file can be copied */
+            rc = fail_from (&err, DFS_EPERM, &refusal);
+    }
     version_clear (&version);
     api_reply_result (request, rc, &err);
 }
