@@ -255,8 +255,12 @@ await step("a folder with a thousand names can be used at once", async () => {
 await step("a deleted folder comes back whole, by keyboard alone", async () => {
     const name = path.basename(tree);
     await row(name).locator("summary").focus();
-    for (const key of ["Enter", ...Array(7).fill("Tab"), "Enter"])
-        await page.keyboard.press(key);
+    await page.keyboard.press("Enter");
+    for (let tabs = 0; await page.evaluate(() => document.activeElement?.textContent?.trim()) !== "Delete"; tabs++) {
+        assert.ok(tabs < 15, "the Tab key does not reach Delete");
+        await page.keyboard.press("Tab");
+    }
+    await page.keyboard.press("Enter");
     await page.getByRole("button", {name: "Delete folder"}).focus();
     await page.keyboard.press("Enter");
     await page.getByText(`Deleted “${name}” and its contents`).waitFor();
