@@ -127,7 +127,7 @@ test_expect_success 'only an explicit adoption converts local accounts, and neve
     ldif_delete "uid=$long" uid=admin uid=guest uid=toor uid=a/b cn=twin | ldap && run && wait_until 60 health_is ok
 '
 
-test_expect_success 'a failed, limited, cut, empty or filtered reply changes nothing' '
+test_expect_success 'a failed, limited, cut, ranged, empty or filtered reply changes nothing' '
     ldif_set uid=jürgen shadowExpire 1 | ldap && slapd_down && changes_nothing "contact LDAP server" run &&
     slapd_up "limits dn.exact=cn=reader,$base size=5 size.prtotal=5" && changes_nothing "Size limit exceeded" run &&
     slapd_up "access to filter=(uid=*) by * none" && changes_nothing "has no users" run &&
@@ -136,6 +136,8 @@ test_expect_success 'a failed, limited, cut, empty or filtered reply changes not
     slapd_up "access to filter=(!(|(uid=*)(sn=*)(o=*))) by * none" && changes_nothing "lacks . of . groups" run &&
     slapd_up && mkdir bin && printf "#!/bin/sh\n%s \"\$@\" | head -n 30; kill -KILL \$\$\n" "$(command -v ldapsearch)" >bin/ldapsearch &&
     chmod +x bin/ldapsearch && changes_nothing "cannot read the users" env PATH="$PWD/bin:$PATH" dfs-client admin directory run &&
+    printf "#!/bin/sh\n%s \"\$@\" | sed \"/^uid: anna/a memberOf;range=0-1499: cn=outer,$base\"\n" "$(command -v ldapsearch)" >bin/ldapsearch &&
+    changes_nothing "uid=anna.*only memberof;range=0-1499" env PATH="$PWD/bin:$PATH" dfs-client admin directory run &&
     wait_until 60 raises DIRECTORY_SYNC_FAILED &&
     slapd_up "access to attrs=uidNumber by * none" && fails_with "no valid UID" run && accounts && has anna uid 1002 &&
     has jürgen disabled true && slapd_up && run && wait_until 60 health_is ok
