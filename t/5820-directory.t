@@ -143,6 +143,11 @@ test_expect_success 'a failed, limited, cut, ranged, empty or filtered reply cha
     has jürgen disabled true && slapd_up && run && wait_until 60 health_is ok
 '
 
+test_expect_success 'a very long value does not delay the disabling of another person' '
+    { ldif_set cn=empty memberUid "$(printf "%070000d" 7)" && ldif_set uid=anna shadowExpire 1; } | ldap && run &&
+    accounts && has anna disabled true && { ldif_set cn=empty memberUid && ldif_set uid=anna shadowExpire; } | ldap && run
+'
+
 test_expect_success 'an export carries the external accounts to a new cluster' '
     accounts && mv accounts.json old.json && (
         cluster_up new --workers 1 --replicas 1 && dfs-client admin user add -q anna &&

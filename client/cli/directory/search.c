@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <fcntl.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -17,7 +18,7 @@
 
 #define TIME_LIMIT       "60" /* seconds for one program */
 #define CAPABILITY_OF_AD "1.2.840.113556.1.4.800"
-enum { OUTPUT_MAX = 128 * MIB, LINE_SIZE = 64 * KIB, SIDS_PER_CALL = 500 };
+enum { OUTPUT_MAX = 128 * MIB, SIDS_PER_CALL = 500 };
 
 /* Returns false for a line that it cannot parse. */
 typedef bool (parse_f) (char *line, json_t *result);
@@ -55,13 +56,13 @@ static int read_program (const char *program, const json_t *words, parse_f *pars
     if (pipe2 (ends, O_CLOEXEC) < 0)
         return fail_errno (err, "cannot create a pipe");
     FILE *output = fdopen (ends[0], "r");
-    char *line = memory_alloc (LINE_SIZE);
+    char *line = memory_alloc (OUTPUT_MAX); /* one long value must not fail the run */
     const int errors = memfd_create ("errors", MFD_CLOEXEC);
     const pid_t pid =
         child_start (WORDS ("timeout", "--foreground", TIME_LIMIT, program), words,
                      ends[1], errors, err);
     close (ends[1]);
-    while (valid && fgets (line, LINE_SIZE, output)) {
+    while (valid && fgets (line, OUTPUT_MAX, output)) {
         char *end = strchr (line, '\n');
         if ((valid = end && (total += (size_t)(end - line) + 1) <= OUTPUT_MAX)) {
             *end = 0;
@@ -117,7 +118,6 @@ static json_t *decode_value (const char *attribute, uint8_t *b, size_t len)
 
 static bool parse_ldif (char *line, json_t *entries)
 {
-    static uint8_t bytes[LINE_SIZE];
     char *value = line;
     const char *attribute = strsep (&value, ":");
 
@@ -130,17 +130,19 @@ static bool parse_ldif (char *line, json_t *entries)
     const bool encoded = *value == ':';
     value += encoded + (value[encoded] == ' ');
     size_t len = strlen (value);
-    if (encoded && sodium_base642bin (bytes, sizeof bytes, value, len, NULL, &len, NULL,
-                                      sodium_base64_VARIANT_ORIGINAL) < 0)
-        return false;
+    uint8_t *bytes = (uint8_t *)memory_strdup (value);
+    json_t *decoded =
+        encoded && sodium_base642bin (bytes, len, value, len, NULL, &len, NULL,
+                                      sodium_base64_VARIANT_ORIGINAL) < 0
+            ? NULL
+            : decode_value (attribute, bytes, len);
+    free (bytes);
     if (strcmp (attribute, "dn") == 0)
         json_array_append_new (entries, json_object ());
     json_t *entry = json_array_get (entries, json_array_size (entries) - 1);
     if (!json_object_get (entry, attribute))
         json_object_set_new (entry, attribute, json_array ());
-    return json_array_append_new (
-               json_object_get (entry, attribute),
-               decode_value (attribute, encoded ? bytes : (uint8_t *)value, len)) == 0;
+    return json_array_append_new (json_object_get (entry, attribute), decoded) == 0;
 }
 
 static void add_words (json_t *to, const char *const *words)
