@@ -98,6 +98,11 @@ test_expect_success 'folder links and upload links are logged with their name an
     logged web 204 "PUT operation=shared link=download-link-[0-9a-f]+ path=/box/out/new"
 '
 
+test_expect_success 'a HEAD request for an archive reads no content' '
+    mkdir vast && (cd vast && truncate -s 1T $(seq 16)) && dfs-client put -r vast /box/ &&
+    unsigned 200 -I "$web/api/1/shared/archive?$query&path=/vast" && wait_until 60 has_line "web .* method=HEAD operation=shared.*"
+'
+
 test_expect_success 'only a trusted proxy can state the address of the client' '
     unsigned 401 -H "X-Forwarded-For: 192.0.2.7" "$web/api/1/list?path=/direct" && logged web 401 "GET operation=list path=/direct" &&
     unsigned 401 --interface 127.0.0.2 -H "X-Forwarded-For: 192.0.2.1, 192.0.2.7" "$web/api/1/list?path=/proxied" &&

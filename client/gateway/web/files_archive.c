@@ -467,7 +467,10 @@ int files_stream_archive (const gateway_t *gateway, request_t *request,
     if (rc >= 0) {
         files_attach (request, path, names.zip ? ".zip" : ".tar");
         reply_begin (request, 200, REPLY_UNKNOWN);
-        send_archive (gateway, request, &names);
+        /* Without a body, neither the client's speed nor its departure ends the reads.
+         */
+        if (strcmp (request_head (request)->method, "HEAD") != 0)
+            send_archive (gateway, request, &names);
     }
     fclose (names.omitted);
     free_names (&names);
