@@ -148,6 +148,15 @@ test_expect_success 'a very long value does not delay the disabling of another p
     accounts && has anna disabled true && { ldif_set cn=empty memberUid && ldif_set uid=anna shadowExpire; } | ldap && run
 '
 
+test_expect_success 'one entry can be both a user and a group, and can stop being a user' '
+    ldif_posix_group both 2010 "objectClass: posixAccount" "uid: both" "uidNumber: 1016" "homeDirectory: /" | ldap &&
+    run && accounts && has both external "$(id_of cn=both)" && members both-group both && has both-group gid 2010 &&
+    printf "%s\n" "dn: cn=both,$base" "changetype: modify" "replace: objectClass" "objectClass: posixGroup" - "delete: uid" - \
+        "delete: uidNumber" - "delete: homeDirectory" - "add: memberUid" "memberUid: anna" | ldap && run && accounts &&
+    json users accounts.json name disabled | grep "^both~[0-9]*.true" && members both anna && has both gid 2010 &&
+    ldif_delete cn=both | ldap && run
+'
+
 test_expect_success 'an export carries the external accounts to a new cluster' '
     accounts && mv accounts.json old.json && (
         cluster_up new --workers 1 --replicas 1 && dfs-client admin user add -q anna &&

@@ -52,6 +52,13 @@ static entry_t *find (sync_t *self, const char *kind, const char *value)
     return position ? self->entries[json_integer_value (position)] : NULL;
 }
 
+static entry_t *find_user (sync_t *self, const char *id)
+{
+    entry_t *entry = find (self, "id", id);
+
+    return entry && !entry->account.group ? entry : NULL;
+}
+
 /* Makes the newest entry known under a key. */
 static void add_key (sync_t *self, const char *kind, const char *value)
 {
@@ -114,6 +121,11 @@ static void add_entry (sync_t *self, const json_t *attributes, bool group)
                        "the reply is partial: let the bind account read %s",
                        self->active ? "objectGUID, objectSid and userAccountControl"
                                     : "entryUUID");
+    /* An entry can be both a user and a group. The user needs its ID for single
+     * sign-on. */
+    if (group && (find_user (self, id) ||
+                  json_object_get (self->known, key_of (self, "user", id))))
+        id = settings_text (job, "%s-group", id);
     if (find (self, "id", id))
         settings_fail (job, DFS_ECONFLICT, "the reply has this entry twice");
     if (job->err.code ||
@@ -309,7 +321,7 @@ static void list_missing (sync_t *self)
         const entry_t *entry = find (self, "id", now->external);
         groups += now->n_members > 0;
         lost_groups += now->n_members > 0 && (!entry || entry->account.n_members == 0);
-        if (!entry)
+        if (!entry || !entry->account.group)
             list_account (self, now->external, true);
     }
     check_loss (self, lost_users, users, "users");
@@ -373,6 +385,16 @@ static void complete_entries (sync_t *self)
     json_decref (numbers);
 }
 
+static void add_known (sync_t *self, const Dfs__User *now)
+{
+    json_object_set_new_nocheck (
+        self->known, now->external ? now->external : key_of (self, "local", now->name),
+        json_integer (now->id));
+    if (now->external && !now->group)
+        json_object_set_new_nocheck (self->known, key_of (self, "user", now->external),
+                                     json_true ());
+}
+
 int directory_sync (dfs_t *dfs, json_t *source, directory_run_t *run, dfs_error_t *err)
 {
     json_t *users = directory_search (source, false, err);
@@ -399,10 +421,7 @@ int directory_sync (dfs_t *dfs, json_t *source, directory_run_t *run, dfs_error_
             "external users need format level 5: run 'dfs-client admin upgrade'");
     for (size_t cursor = 0; (now = map_next (job->principals, &cursor));)
         if (!now->removed && !now->owner)
-            json_object_set_new_nocheck (
-                self.known,
-                now->external ? now->external : key_of (&self, "local", now->name),
-                json_integer (now->id));
+            add_known (&self, now);
     for (size_t i = 0; i < json_array_size (users); i++)
         add_entry (&self, json_array_get (users, i), false);
     for (size_t i = 0; i < json_array_size (groups); i++)
