@@ -157,6 +157,13 @@ test_expect_success 'one entry can be both a user and a group, and can stop bein
     ldif_delete cn=both | ldap && run
 '
 
+test_expect_success 'a local group with the name directory-users does not keep a deleted person enabled' '(
+    DFS_DIRECTORY_DIR=$PWD/second-setup && cluster_up second --workers 1 --replicas 1 &&
+    dfs-client admin group add directory-users admin && ldif_person leaver 1017 | ldap && setup_tls &&
+    ldif_delete uid=leaver | ldap && run && accounts && has leaver disabled true &&
+    members directory-users admin && cluster_down second
+)'
+
 test_expect_success 'an export carries the external accounts to a new cluster' '
     accounts && mv accounts.json old.json && (
         cluster_up new --workers 1 --replicas 1 && dfs-client admin user add -q anna &&

@@ -260,7 +260,10 @@ static void list_entries (sync_t *self)
         json_object_set_new (self->source, "group",
                              json_string (scope->account.wanted->external));
     self->roster = list_account (self, ROSTER_ID, true);
-    self->roster->wanted->name = settings_text (job, ROSTER_NAME);
+    char **own = &self->roster->wanted->name;
+    *own = settings_text (job, ROSTER_NAME);
+    for (int n = 2; json_object_get (self->known, key_of (self, "local", *own)); n++)
+        *own = settings_text (job, ROSTER_NAME "-%d", n);
     for (size_t i = 0; i < self->n_entries; i++) {
         entry_t *entry = self->entries[i];
         if (i < self->n_users)
