@@ -104,6 +104,12 @@ test_expect_success 'a taken name gets no new version in a bucket' '
     anna get "$top/bucket/report (2).pdf" - | cmp - large
 '
 
+test_expect_success 'the name of a private or encrypted subfolder does not differ from a free name' '
+    dfs-client mkdir $top/in/private && dfs-client share --private $top/in/private &&
+    dfs-client mkdir --encrypt end-to-end $top/in/vault && new_link upload $top/in size=1GB &&
+    for name in private vault; do drop 204 $name large && anna get "$top/in/$name (2)" - | cmp - large || return 1; done
+'
+
 test_expect_success 'the quota of its owner applies' '
     new_link upload $top/in size=1GB && dfs-client quota --owner anna 1MB && drop 507 over large &&
     grep "no free space" out && dfs-client quota --owner anna none && drop 204 under
