@@ -115,6 +115,12 @@ test_expect_success 'the quota of its owner applies' '
     grep "no free space" out && dfs-client quota --owner anna none && drop 204 under
 '
 
+test_expect_success 'the URL of a link to a file has only the name of that file' '
+    new_link file $top/outside && ! grep "${top#/}" out && curl -sf -D headers "$web/$url" | cmp - small &&
+    grep -i "^content-disposition: attachment.*outside" headers && anna unshare $top/outside $key &&
+    api_is 200 POST "link?path=$top/outside&for=1h" && grep "path=$top/outside" out && anna unshare $top/outside "$(json key out)"
+'
+
 test_expect_success 'a link that cannot work is refused with the cause' '
     refused () { api_is "$1" POST "link?for=1h&path=$2" && grep "$3" out; } &&
     refused 400 "$top/in&kind=upload" "needs a size limit" && refused 400 "$top/in&kind=upload&size=1MB&files=0" "1 to 100000" &&

@@ -85,11 +85,12 @@ static dfs_file_t *open_regular (dfs_t *dfs, const char *path, uint64_t *inode,
     return file;
 }
 
+/* If the brokers follow the file, the URL needs only its name. A request without "kind"
+ * may come from an older program, and keeps the complete path. */
 static int create_plain (api_call_t *call, const char *name, const char *path,
                          uint64_t inode, uint64_t expires_ns)
 {
-    char *dir = path_above (path), *encoded = url_encode (path, true),
-         token[TOKEN_TEXT], purpose[PURPOSE_MAX];
+    char *dir = path_above (path), token[TOKEN_TEXT], purpose[PURPOSE_MAX];
     dfs_program_options_t options = {
         .dir = path, .most = DFS_RIGHT_READ, .access = true, .expires_ns = expires_ns};
     dfs_access_t access = {0};
@@ -99,7 +100,9 @@ static int create_plain (api_call_t *call, const char *name, const char *path,
     if (rc == DFS_ENOTDIR) { /* below FEATURE_PUBLIC_RECORDS */
         options.dir = dir;
         rc = dfs_program_add (call->dfs, name, &options, &access, &call->err);
-    }
+    } else if (*api_param (call, "kind"))
+        path = strrchr (path, '/');
+    char *encoded = url_encode (path, true);
     if (rc == 0) {
         derive_key (access.secret, path, key);
         format_purpose (inode, purpose);
