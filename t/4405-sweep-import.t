@@ -15,6 +15,7 @@ test_expect_success 'a cluster starts' '
 '
 
 sweep_cases python3 import
+sweep_cases python3 directory
 
 test_expect_success python3,OLD 'the sweep finds that a 404 page makes release 4 release a legal hold' '
     (export SWEEP_CASE=page-404:8 && ! release 4 sweep import repeated-source) >found &&
