@@ -164,6 +164,12 @@ test_expect_success 'a local group with the name directory-users does not keep a
     members directory-users admin && cluster_down second
 )'
 
+test_expect_success 'a person who has lost a long name with an @ can still be disabled' '
+    long=$(printf "%050d" 7 | tr 0 y)@example.com && ldif_person "$long" 1018 | ldap && run && old=$(id_of "uid=$long") &&
+    { ldif_rename "uid=$long" uid=b/c && ldif_person "$long" 1019; } | ldap && fails_with "user b/c:" run &&
+    ldif_delete uid=b/c "uid=$long" | ldap && run && accounts && json users accounts.json name external disabled | grep "$old.true"
+'
+
 test_expect_success 'an export carries the external accounts to a new cluster' '
     accounts && mv accounts.json old.json && (
         cluster_up new --workers 1 --replicas 1 && dfs-client admin user add -q anna &&

@@ -145,5 +145,9 @@ void user_name_former (const char *name, unsigned id, char out[USER_NAME_SIZE])
 
     while (len > 0 && (name[len] & 0xc0) == 0x80)
         len--;
+    /* A name in which no dot follows the last '@' is invalid. */
+    for (size_t i = len; name[len] && i > 0 && name[i - 1] != '.'; i--)
+        if (name[i - 1] == '@')
+            len = i - 1;
     snprintf (out, USER_NAME_SIZE, "%.*s~%u", (int)len, name, id);
 }
