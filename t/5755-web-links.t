@@ -126,6 +126,7 @@ test_expect_success 'a link that cannot work is refused with the cause' '
     refused 400 "$top/in&kind=upload" "needs a size limit" && refused 400 "$top/in&kind=upload&size=1MB&files=0" "1 to 100000" &&
     refused 400 "$top/outside&kind=folder" "needs a folder" && refused 400 "$top/in&kind=Folder" "file, folder or upload" &&
     refused 400 "$top/in&kind=folder&size=1MB" "only an upload link" && refused 400 "$top/outside&password=x" "in the body" &&
+    api_is 200 POST "link?for=1h&path=$top/outside" -d "{}" && api_is 204 DELETE "keys?name=$(json key out)" &&
     api_is 400 POST "link?for=1h&path=$top/outside" -d "{\"password\": \"short\"}" && grep "10 characters" out &&
     login ben && refused 403 "$top/in&kind=upload&size=1MB" "permission to add" && login anna
 '

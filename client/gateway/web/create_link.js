@@ -32,6 +32,11 @@ export async function createLink({name, ref}, kind) {
             return call("POST", `link?path=${query(ref)}&kind=${kind}&for=${encode(lifetime.trim())}&size=${encode(bytes.trim())}&files=${encode(files.trim())}`,
                 locked ? JSON.stringify({password: password.normalize("NFC")}) : undefined);
         });
+    /* During an upgrade, the request can reach an older gateway, which ignores the password. */
+    if (link && locked && !link.url.startsWith("link.html")) {
+        await call("DELETE", `keys?name=${encode(link.key)}`);
+        throw new Error("This gateway cannot protect a link with a password yet. No link was created.");
+    }
     if (link)
         showDialog(heading, copyable(publicLink(link.url)), locked ? make("p", {}, "Send the password separately. It cannot be shown again.") : null,
             make("p", {}, `The link expires on ${new Date(link.expires).toLocaleString()}. To revoke it earlier, choose ${place}.`));

@@ -201,7 +201,8 @@ static int create_with_password (const gateway_t *gateway, request_t *request,
 
 void download_links_create (const gateway_t *gateway, request_t *request)
 {
-    if (head_length (request_head (request)) > 0)
+    /* Earlier releases ignored the body, so scripts may send "{}". */
+    if (head_length (request_head (request)) > strlen ("{}"))
         passwords_run (gateway, request, "a new link", create_with_password);
     else
         api_run (gateway, request, create);
