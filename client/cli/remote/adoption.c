@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "client/cli/remote/clusters.h"
-#include "client/cli/remote/clusters_users.h"
 #include "client/lib/internal.h"
 #include "client/link/settings.h"
 #include "client/tool/output.h"
@@ -229,7 +228,7 @@ static int provide_owner (adoption_t *self, const json_t *key, char **name,
     const bool admin = json_object_get (user, "admin");
     user_keys_t account = {.origin = (uint32_t)credentials_number (user, "number")};
 
-    *name = admin ? clusters_users_own_name (self->dfs)
+    *name = admin ? memory_strdup (self->administrator)
                   : adoption_name (self, credentials_text (user, "name"));
     if (!user || json_object_get (user, "disabled") ||
         json_object_get (local, "disabled"))

@@ -13,6 +13,7 @@ typedef struct adoption {
     bool applies; /* false: only name what a takeover would omit */
     bool imports; /* this cluster has the format level for groups and keys */
     char *own_name;
+    char *administrator;   /* the current name of the user who takes over */
     json_t *theirs, *ours; /* results of credentials_list */
     json_t *adopted;       /* the paths that were shared with each remote principal */
     uint64_t quotas, shares, keys; /* the numbers that were applied */

@@ -151,12 +151,14 @@ static int copy_own_name (const dfs_user_t *user, void *arg)
     return 0;
 }
 
-char *clusters_users_own_name (dfs_t *dfs)
+char *clusters_users_own_name (dfs_t *dfs, dfs_error_t *err)
 {
     char *name = NULL;
 
-    dfs_users (dfs, copy_own_name, &name, &(dfs_error_t){0});
-    return name ? name : memory_strdup ("");
+    if (dfs_users (dfs, copy_own_name, &name, err) == 0)
+        return name ? name : memory_strdup (client_user (dfs));
+    free (name);
+    return NULL;
 }
 
 /* Returns the owned name that USER of CONFIG has now, or NULL if it is the same or
@@ -166,10 +168,10 @@ static char *find_new_name (const char *config, const char *user)
     const dfs_options_t options = {
         .config = config, .user = user, .timeout_ms = tool_common.timeout_ms};
     dfs_t *dfs = dfs_open (&options, &(dfs_error_t){0});
-    char *name = dfs ? clusters_users_own_name (dfs) : NULL;
+    char *name = dfs ? clusters_users_own_name (dfs, &(dfs_error_t){0}) : NULL;
 
     dfs_close (&dfs);
-    if (name && *name && strcmp (name, user) != 0)
+    if (name && strcmp (name, user) != 0)
         return name;
     free (name);
     return NULL;

@@ -19,8 +19,8 @@ int clusters_users_preview (const char *name);
 /* Joins another cluster as a remote user, and stores that cluster under NAME. CARD is
  * its invitation for all users of this cluster. */
 int clusters_users_join (const Dfs__Invitation *card, const char *name);
-/* Returns the current name of the user of DFS, or "" after a failure. The name in the
+/* Returns the current name of the user of DFS, or NULL after a failure. The name in the
  * configuration may be from before a rename. The caller frees the result. */
-char *clusters_users_own_name (dfs_t *dfs);
+char *clusters_users_own_name (dfs_t *dfs, dfs_error_t *err);
 
 #endif

@@ -3,6 +3,7 @@
 #include "client/cli/remote/adoption.h"
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_settings.h"
+#include "client/cli/remote/clusters_users.h"
 #include "client/link/settings.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
@@ -107,6 +108,9 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
     if (rc == 0 && pending && applies)
         rc = adoption_withdraw (&self, err);
     if (rc == 0 && pending &&
+        !(self.administrator = clusters_users_own_name (dfs, err)))
+        rc = err->code;
+    if (rc == 0 && pending &&
         (rc = link_principals_list (dfs, "/", &self.ours, err)) >= 0) {
         self.imports = rc == 0;
         adoption_provide_owners (&self);
@@ -132,6 +136,7 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
     json_decref (self.theirs);
     json_decref (self.adopted);
     json_decref (self.ours);
+    free (self.administrator);
     free (self.own_name);
     return rc;
 }
