@@ -77,15 +77,15 @@ typedef struct dfs_user {
     /* Only that user and administrators receive the next two members. */
     bool password; /* the user has a password for the web interface */
     bool invited;  /* the user has an open invitation link */
-    bool remote;   /* it belongs to another cluster */
-    /* the ID of an external user or group, or NULL; only that user and administrators
-     * receive it */
-    const char *external;
-    bool disabled_outside; /* only dfs_external_set has disabled this user */
 } dfs_user_t;
 /* Returns true if the handle acts as this user or key. USER must be the pointer that
  * the callback of dfs_users has received. */
 bool dfs_user_is_self (const dfs_user_t *user);
+/* Likewise, returns true if USER belongs to another cluster. */
+bool dfs_user_is_remote (const dfs_user_t *user);
+/* Likewise, returns the ID of an external user or group, or NULL. Only that user and
+ * administrators receive it. */
+const char *dfs_user_external (const dfs_user_t *user);
 /* Calls EACH for every user, group and program key. Removed users are included, so that
  * their names in the history can be resolved. */
 int dfs_users (dfs_t *dfs, int (*each) (const dfs_user_t *user, void *arg), void *arg,

@@ -39,7 +39,8 @@ static int add_account (const dfs_user_t *user, void *arg)
     *to =
         (account_t){.id = user->id, .group = user->group, .n_members = user->n_members};
     snprintf (to->name, sizeof to->name, "%s", user->name);
-    to->external = user->external ? memory_strdup (user->external) : NULL;
+    to->external =
+        dfs_user_external (user) ? memory_strdup (dfs_user_external (user)) : NULL;
     to->members = memory_calloc (user->n_members + 1, sizeof *to->members);
     for (size_t i = 0; i < user->n_members; i++)
         to->members[i] = user->members[i];

@@ -99,15 +99,15 @@ static int show (const dfs_user_t *user, void *arg)
                        json_pack ("{s:o, s:b, s:b, s:s, s:o, s:s*}", "name",
                                   out_text (user->name), "admin", user->admin,
                                   "gateway", user->gateway, "state", state_of (user),
-                                  "keys", keys, "external", user->external));
+                                  "keys", keys, "external", dfs_user_external (user)));
     } else if (!user->removed && !user->group) {
         char *machines = format_machines (user),
              *shown = tool_shown (machines && *machines ? machines : "-");
         table_row (lister->table, user->name,
-                   user->admin      ? "administrator"
-                   : user->gateway  ? "gateway"
-                   : user->external ? "external"
-                                    : "user",
+                   user->admin                ? "administrator"
+                   : user->gateway            ? "gateway"
+                   : dfs_user_external (user) ? "external"
+                                              : "user",
                    state_of (user), shown, NULL);
         free (machines);
         free (shown);

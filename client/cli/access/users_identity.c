@@ -22,9 +22,10 @@ static int find_conflict (const dfs_user_t *user, void *arg)
 
     if (user->removed || user->owner)
         return 0;
-    if (user->external && (named || strcmp (user->external, self->wanted.id) == 0))
+    if (dfs_user_external (user) &&
+        (named || strcmp (dfs_user_external (user), self->wanted.id) == 0))
         fail (&self->conflict, DFS_EEXIST, "%s already has the external ID %s",
-              user->name, user->external);
+              user->name, dfs_user_external (user));
     self->found |= named;
     return 0;
 }

@@ -115,7 +115,7 @@ int clusters_users_revoke (const char *name)
 
 static int preview_user (const dfs_user_t *user, void *arg)
 {
-    const char *at = user->remote ? strrchr (user->name, '@') : NULL;
+    const char *at = dfs_user_is_remote (user) ? strrchr (user->name, '@') : NULL;
 
     if (at && !user->removed && strcmp (at + 1, *(const char **)arg) == 0)
         preview_line ("revoke", user->name);

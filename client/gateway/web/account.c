@@ -18,7 +18,7 @@ static int copy_account (const dfs_user_t *user, void *arg)
         snprintf (account->name, sizeof account->name, "%s", user->name);
         account->admin = user->admin;
         account->password = user->password;
-        account->external = user->external;
+        account->external = dfs_user_external (user);
     }
     return 0;
 }

@@ -32,12 +32,13 @@ static int add_user (const dfs_user_t *user, void *arg)
             key->invitation && !key->used_ns && key->ends_ns > status_cache_now ();
     }
     json_array_append_new (
-        arg, json_pack ("{s:o, s:b, s:b, s:o, s:o, s:o, s:b, s:b, s:b}", "name",
-                        out_text (user->name), "admin", user->admin, "disabled",
-                        user->disabled, "machines", out_number (machines),
-                        "invitations", out_number (invitations), "bytes",
-                        out_number (user->usage.bytes), "password", user->password,
-                        "invited", user->invited, "external", !!user->external));
+        arg,
+        json_pack ("{s:o, s:b, s:b, s:o, s:o, s:o, s:b, s:b, s:b}", "name",
+                   out_text (user->name), "admin", user->admin, "disabled",
+                   user->disabled, "machines", out_number (machines), "invitations",
+                   out_number (invitations), "bytes", out_number (user->usage.bytes),
+                   "password", user->password, "invited", user->invited, "external",
+                   !!dfs_user_external (user)));
     return 0;
 }
 
@@ -163,7 +164,7 @@ static int add_group (const dfs_user_t *group, void *arg)
     }
     json_array_append_new (json_object_get (self->reply, "groups"),
                            json_pack ("{s:o, s:b, s:o}", "name", out_text (group->name),
-                                      "external", !!group->external, "size",
+                                      "external", !!dfs_user_external (group), "size",
                                       out_number (json_array_size (members))));
     if (strcmp (group->name, self->chosen) == 0)
         json_object_set (self->reply, "members", members);

@@ -23,7 +23,7 @@ static int compare (const dfs_user_t *user, void *arg)
         return 0;
     if (strcmp (user->name, self->name) == 0) {
         self->found = true;
-        self->remote = user->remote;
+        self->remote = dfs_user_is_remote (user);
     } else
         snprintf (self->twin, sizeof self->twin, "%s", user->name);
     return 0;

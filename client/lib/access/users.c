@@ -56,12 +56,23 @@ static dfs_usage_t usage_of (const Dfs__UsersReply *page, uint32_t user)
 
 typedef struct listed_user {
     dfs_user_t user;
-    bool self;
+    bool self, remote;
+    const char *external;
 } listed_user_t;
 
 bool dfs_user_is_self (const dfs_user_t *user)
 {
     return ((const listed_user_t *)user)->self;
+}
+
+bool dfs_user_is_remote (const dfs_user_t *user)
+{
+    return ((const listed_user_t *)user)->remote;
+}
+
+const char *dfs_user_external (const dfs_user_t *user)
+{
+    return ((const listed_user_t *)user)->external;
 }
 
 static int report_user (const Dfs__User *from, const char *dir, bool self,
@@ -93,12 +104,9 @@ static int report_user (const Dfs__User *from, const char *dir, bool self,
         .password = from->web && from->web->password,
         .invited = from->web && from->web->invited_until_ns > clock_wall (),
         .gateway = from->gateway,
-        .remote = from->has_origin,
-        .external = from->external,
-        .disabled_outside = from->external && from->expired,
         .keys = keys,
         .n_keys = n};
-    const listed_user_t listed = {user, self};
+    const listed_user_t listed = {user, self, from->has_origin, from->external};
     int rc = each (&listed.user, arg);
     free (keys);
     return rc;
