@@ -197,7 +197,9 @@ test_expect_success OLD 'clients of earlier releases see a degraded stripe as re
     done
 '
 
+# Both workers stop first. Otherwise repair can rebuild a shard between their deaths.
 test_expect_success 'two shards of a 3+2 stripe do not count as replicas' '
+    kill -STOP "$(cluster_pid c w2)" "$(cluster_pid c w3)" &&
     kill -KILL "$(cluster_pid c w2)" "$(cluster_pid c w3)" && wait_until 60 worker_is w2 dead && wait_until 60 worker_is w3 dead &&
     reports "explain /coded/f" 0.lost=true 1.lost=true && dfs-client explain /coded/f >out && lines out LOST "unreadable$" &&
     test_expect_code 6 dfs-client verify --json /coded >out.json && has out.json stripes.unreadable=2
