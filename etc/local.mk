@@ -5,7 +5,7 @@ dfsdocdir = $(docdir)
 dist_dfsdoc_DATA = etc/cluster.cfg
 # Clusters to begin with: dfs-cluster init DIR --from FILE.
 dfsexamplesdir = $(docdir)/examples
-dist_dfsexamples_DATA = etc/examples/oauth2-proxy.cfg etc/examples/smb.conf etc/examples/one-host.cfg etc/examples/three-brokers.cfg etc/examples/three-hosts.cfg \
+dist_dfsexamples_DATA = etc/examples/oauth2-proxy.conf etc/examples/smb.conf etc/examples/one-host.cfg etc/examples/three-brokers.cfg etc/examples/three-hosts.cfg \
 	etc/examples/two-racks.cfg
 dist_dfsexamples_DATA += etc/examples/ganesha.conf etc/examples/sftp.conf etc/examples/dfs.pam
 # Found by bash-completion under the name of each program.

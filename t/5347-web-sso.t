@@ -16,7 +16,7 @@ start_provider () {
 start_proxy () {
     sed -e "s|https://login.example.org|http://127.0.0.1:$provider_port|; s|https://files.example.org|$proxy|; /^tls_/d" \
         -e "s|http://127.0.0.1:9081|$web|; s|^https_address.*|http_address = \"${proxy#http://}\"\ncookie_secure = false|" \
-        "$srcdir/etc/examples/oauth2-proxy.cfg" >proxy.cfg || return
+        "$srcdir/etc/examples/oauth2-proxy.conf" >proxy.cfg || return
     "$srcdir/build-tools/oauth2/bin/oauth2-proxy" --config proxy.cfg >proxy.log 2>&1 &
     proxy_pid=$!
     wait_until 120 curl -fs "$proxy/health"
