@@ -100,7 +100,8 @@ test_expect_success 'folder links and upload links are logged with their name an
 
 test_expect_success 'a HEAD request for an archive reads no content' '
     mkdir vast && (cd vast && truncate -s 1T $(seq 16)) && dfs-client put -r vast /box/ &&
-    unsigned 200 -I "$web/api/1/shared/archive?$query&path=/vast" && wait_until 60 has_line "web .* method=HEAD operation=shared.*"
+    api_is 200 POST "link?kind=folder&path=/box&for=1h" && url=$(json url out) && secret "${url##*token=}" &&
+    unsigned 200 -I "$web/api/1/shared/archive?${url#*#}&path=/vast" && wait_until 60 has_line "web .* method=HEAD operation=shared.*"
 '
 
 test_expect_success 'only a trusted proxy can state the address of the client' '
