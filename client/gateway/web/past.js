@@ -13,7 +13,7 @@ export const UNDO_SECONDS = 60; /* seconds in which a person can take it back */
 /** The folder of REF, if it is shown, shows what is there now. @param {string} ref */
 export const renew = (ref) => document.dispatchEvent(new CustomEvent("stored", {detail: parent(ref)}));
 
-/** Brings back what was deleted. @param {Entry} entry @param {string} [request] */
+/** Restores a deleted file or folder. @param {Entry} entry @param {string} [request] */
 export async function bringBack({name, ref}, request = `restore?path=${query(ref)}`) {
     try {
         await call("POST", request);
