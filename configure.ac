@@ -48,13 +48,15 @@ AC_SEARCH_LIBS([dlopen], [dl])
 DFS_LIBRARY([CMOCKA], [cmocka >= 1.1], [libcmocka-dev])
 # Older versions of cowsql raft lose committed entries.
 DFS_LIBRARY([RAFT], [raft >= 0.22.1], [libraft-dev])
-DFS_LIBRARY([PAM], [pam >= 1.5.2], [libpam0g-dev])
 # zxcvbn-c has no pkg-config file.
 AC_CHECK_LIB([zxcvbn], [ZxcvbnMatch], [AC_SUBST([ZXCVBN_LIBS], [-lzxcvbn])],
   [DFS_MISSING([libzxcvbn], [libzxcvbn-dev])], [-lm])
 # Neither has libunistring.
 AC_CHECK_LIB([unistring], [uc_decomposition], [AC_SUBST([UNISTRING_LIBS], [-lunistring])],
   [DFS_MISSING([libunistring], [libunistring-dev])])
+# On Debian 13, the pkg-config file of PAM requires that of libaudit, which its package does not install.
+AC_CHECK_LIB([pam], [pam_start_confdir], [AC_SUBST([PAM_LIBS], [-lpam])],
+  [DFS_MISSING([libpam >= 1.4], [libpam0g-dev])])
 
 # The plotting library of the web interface is compiled into dfs-gateway.
 AC_ARG_WITH([dygraphs], [AS_HELP_STRING([--with-dygraphs=DIR], [the absolute directory of dygraph.min.js])],

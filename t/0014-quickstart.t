@@ -81,7 +81,7 @@ test_expect_success 'nothing is installed if a library is too old in apt' '
 
 test_expect_success 'on Debian, the missing packages are installed, raft is built, and configure runs again' '
     add_apt Debian && quickstart && grep -x raft-backport $calls && grep ^configure $calls &&
-    grep " install .*recommends libcurl4-openssl-dev libfuse3-dev libjs-dygraphs libunistring-dev liburing-dev libzxcvbn-dev$" $calls
+    grep " install .*recommends libcurl4-openssl-dev libfuse3-dev libjs-dygraphs libpam0g-dev libunistring-dev liburing-dev libzxcvbn-dev$" $calls
 '
 
 test_expect_success 'a full disk and a space in the path are reported before anything else happens' '
