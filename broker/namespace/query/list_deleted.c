@@ -391,13 +391,32 @@ static int next_name (deleted_lister_t *r, const history_names_t **next)
     return 0;
 }
 
-/* Returns true if a readable directory has the visited name, or was just entered. */
-static bool is_readable (deleted_lister_t *r)
+/* Returns 1 if the user may know the name at the iterator of DIR, 0, or a negative
+ * code. */
+static int is_known (deleted_lister_t *r, const dir_cursor_t *dir)
 {
-    for (size_t i = current_level (r)->first; i < r->n_dirs; i++)
-        if (r->dirs[i].state == AT_NAME && !r->dirs[i].hidden)
-            return true;
-    return false;
+    removal_t gone = {.dir = dir, .until = UINT64_MAX};
+
+    if (dir->state != AT_NAME || dir->hidden)
+        return 0;
+    if (dir->end == UINT64_MAX || !r->lister->modes)
+        return 1;
+    const int rc = read_older (r, &gone);
+    if (rc <= 0 || gone.dentry->since >= gone.end)
+        return MIN (rc, 0);
+    gone.then.at = gone.end - 1;
+    return was_listable (r, &gone);
+}
+
+/* Returns 1 if a directory of LEVEL, or one that was just entered, makes the visited
+ * name known to the user. Returns 0 or a negative code otherwise. */
+static int may_be_cursor (deleted_lister_t *r, const path_level_t *level)
+{
+    int rc = 0;
+
+    for (size_t i = level->first; rc == 0 && i < r->n_dirs; i++)
+        rc = is_known (r, &r->dirs[i]);
+    return rc;
 }
 
 /* Visits the next name, or leaves a finished level. Returns 1 if the page is full, 0 to
@@ -416,13 +435,13 @@ static int step (deleted_lister_t *r)
     if (len > PATH_MAX_LEN)
         return 0;
     memcpy (r->path + level->prefix, names->key + 8, n);
-    const bool readable = is_readable (r);
     rc = visit (r, len, true);
     if (rc < 0 || (r->out->n_entries < REPLY_ENTRIES && r->bytes < REPLY_BYTES &&
                    r->scanned < r->scan_max))
         return rc < 0 ? rc : 0;
-    if (!readable && !is_readable (r))
-        return list_check_hidden (r->scanned, r->err);
+    const int known = may_be_cursor (r, level);
+    if (known <= 0)
+        return known < 0 ? known : list_check_hidden (r->scanned, r->err);
     r->out->has_cursor = 1;
     r->out->cursor.len = rc > 0 ? len + 1 : len;
     r->out->cursor.data = arena_dup (r->arena, r->path, r->out->cursor.len);

@@ -425,6 +425,37 @@ static void a_cursor_reveals_no_hidden_name (void **state)
     namespace_reader_destroy (&reader);
 }
 
+/* The share lets ben read the history of /p/d, but its mode did not let him list it. */
+static void a_cursor_reveals_no_name_of_a_deleted_directory (void **state)
+{
+    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
+    Dfs__List request = DFS__LIST__INIT;
+    Dfs__Listing *page;
+    char path[32];
+
+    (void)state;
+    enforce_modes ();
+    edit_ben (DFS__USER_STEP__USER_MAP);
+    for (int i = 0; i < 3000; i++) {
+        snprintf (path, sizeof path, "/p/d/h%05d", i);
+        arena_reset (fx->arena);
+        assert_ok (ns_symlink (fx, "x", path));
+    }
+    ns_text (&body.path, "/p/d");
+    set (&body, mode, 0700);
+    assert_ok (apply_as (fx, 0, OP (SETATTR, setattr, &body)));
+    ns_rm_tree (fx, "/p/d");
+    assert_ok (namespace_commit (fx->ns, NULL));
+    namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
+    namespace_reader_ask_as (reader, ben);
+    ns_text (&request.path, "/p");
+    request.removed = request.recursive = request.restorable = true;
+    assert_ok (namespace_list (reader, &request, fx->arena, &page, NULL));
+    assert_int_equal (page->n_entries, 1);
+    assert_false (page->has_cursor);
+    namespace_reader_destroy (&reader);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown (name, setup, ns_teardown)
 
 int main (void)
@@ -445,6 +476,7 @@ int main (void)
         TEST (a_key_lookup_below_a_file_is_a_bad_path),
         TEST (only_an_excluded_user_makes_a_boundary),
         TEST (a_cursor_reveals_no_hidden_name),
+        TEST (a_cursor_reveals_no_name_of_a_deleted_directory),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
