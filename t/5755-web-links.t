@@ -84,7 +84,7 @@ test_expect_success 'an upload link adds files under free names, and reveals not
     done &&
     anna get $top/in/new - | cmp - large && anna stat $top/in/new | grep "anna" &&
     for route in list file archive; do visit 404 shared/$route path=/ && visit 404 shared/$route path=/new || return 1; done &&
-    for name in "" .. dir/x ..%2Fx a%0Ab %FF "x$(printf "%0255d" 0)"; do drop 400 "$name" || return 1; done &&
+    for name in "" .. dir/x ..%2Fx a%0Ab %FF a%C2%85b a%E2%80%AEfdp.exe "x$(printf "%0255d" 0)"; do drop 400 "$name" || return 1; done &&
     anna share $top/in | grep "$key .*upload (2.86 MiB of 6.68 MiB, 7 of 9 files)"
 '
 
@@ -96,6 +96,19 @@ test_expect_success 'its limits hold across gateways, concurrent uploads, deleti
     dfs-cluster stop "$PWD/c" && dfs-cluster start "$PWD/c" && ports && login anna &&
     drop 413 late large && grep "exceeds the limit" out && drop 413 chunked - <large &&
     drop 204 ninth && drop 413 tenth && visit 200 shared/about "" && test "$(json files_left out)" = 0
+'
+
+# An upload without a length stays unfinished when it exceeds the link.
+test_expect_success 'the bytes of unfinished uploads are limited for each link' '
+    new_link upload $top/in size=2MiB && head -c 1048576 large >half &&
+    for i in 1 2 3; do drop 413 unfinished - <large || return 1; done && drop 204 finished half &&
+    drop 413 unfinished - <large && for i in 1 2 3 4 5; do drop 413 unfinished - <large || break; done &&
+    grep "Too many uploads" out && drop 429 late half && new_link upload $top/in size=2MiB && drop 204 late half
+'
+
+test_expect_success 'its visitors leave request slots to its owner' '
+    python3 -B "$srcdir/t/s3/slots.py" "$web/api/1/shared/file?$secret&name=slow" visitor=1 \
+        curl -fsS -b cookies -o got "$web/api/1/file?path=$top/outside" && cmp got small
 '
 
 test_expect_success 'a taken name gets no new version in a bucket' '

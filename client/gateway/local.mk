@@ -121,6 +121,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/web/keys.c client/gateway/web/keys.h \
 	client/gateway/web/login.c client/gateway/web/login.h \
 	client/gateway/web/links/download_links.c client/gateway/web/links/download_links.h \
+	client/gateway/web/links/unfinished.c client/gateway/web/links/unfinished.h \
 	client/gateway/web/links/visits.c client/gateway/web/links/visits.h \
 	client/gateway/web/folder_settings.c client/gateway/web/manage.h \
 	client/gateway/web/snapshots.c client/gateway/web/users.c client/gateway/web/versions.c \

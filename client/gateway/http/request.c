@@ -158,12 +158,22 @@ uint64_t head_length (const head_t *head)
     return errno || *end ? UINT64_MAX : length;
 }
 
-bool request_take_slot (request_t *self, uint32_t user)
+static bool take_slot (request_t *self, uint32_t user, bool visitor)
 {
     assert (!self->has_slot);
     self->user = user;
-    self->has_slot = slots_take (self->slots, user);
+    self->has_slot = slots_take (self->slots, user, visitor);
     return self->has_slot;
+}
+
+bool request_take_slot (request_t *self, uint32_t user)
+{
+    return take_slot (self, user, false);
+}
+
+bool request_take_visitor_slot (request_t *self, uint32_t owner)
+{
+    return take_slot (self, owner, true);
 }
 
 ssize_t request_read (request_t *self, uint8_t **data, size_t limit)

@@ -42,6 +42,8 @@ uint64_t head_length (const head_t *head);
 /* Takes a slot for USER until the handler returns. A handler calls this once, before it
  * waits for the client or transfers data, and replies with status 503 if it fails. */
 bool request_take_slot (request_t *self, uint32_t user);
+/* Does the same for the visitor of a link, who gets only a part of OWNER's share. */
+bool request_take_visitor_slot (request_t *self, uint32_t owner);
 
 /* Waits until LIMIT bytes of the body or a large batch of bytes has arrived, and points
  * *DATA at up to LIMIT of them. The caller may read and modify these bytes until the

@@ -17,8 +17,9 @@ typedef struct slots {
     unsigned n;
 } slots_t;
 
-/* Returns false if USER already has a full share. */
-bool slots_take (slots_t *self, uint32_t user);
+/* Returns false if USER already has a full share. A VISITOR of one of USER's links is
+ * refused earlier, so that visitors cannot lock USER out. */
+bool slots_take (slots_t *self, uint32_t user, bool visitor);
 void slots_release (slots_t *self, uint32_t user);
 
 #endif

@@ -291,7 +291,7 @@ void download_links_serve (const gateway_t *gateway, request_t *request,
         log_link (request, &link, credential.identity, path);
     if (rc < 0)
         reply_failure (request, rc == DFS_ENOENT ? DFS_EPERM : rc);
-    else if (!request_take_slot (request, (uint32_t)link.owner))
+    else if (!request_take_visitor_slot (request, (uint32_t)link.owner))
         reply_busy (request);
     else {
         backend_t *backend =

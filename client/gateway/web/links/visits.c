@@ -8,14 +8,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistr.h>
 
 #include "client/gateway/http/access_log.h"
 #include "client/gateway/http/errors.h"
 #include "client/gateway/web/files.h"
+#include "client/gateway/web/links/unfinished.h"
 #include "client/gateway/web/login.h"
 #include "client/gateway/web/passwords.h"
 #include "client/tool/anonymous.h"
 #include "client/tool/output.h"
+#include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
 #include "msgs/auth/names.h"
@@ -36,6 +39,7 @@ typedef struct visit {
     uint8_t key[DIGEST_LEN]; /* signs the token and the cookie */
     char cookie[12];         /* the suffix of its name */
     char *path;              /* the absolute one that the request names */
+    bool exhausted;          /* the link has had too many unfinished uploads */
     dfs_error_t err;
 } visit_t;
 
@@ -100,19 +104,24 @@ static void reply_unopened (request_t *request, int code)
 static void reply_failure (const visit_t *self, int code)
 {
     const bool uploads = self->link.terms.kind == DFS_LINK_UPLOAD;
-    const unsigned status = code == self->err.code ? errors_http_status_of (&self->err)
-                                                   : errors_http_status (code);
+    const unsigned status = self->exhausted ? 429
+                            : code == self->err.code
+                                ? errors_http_status_of (&self->err)
+                                : errors_http_status (code);
     const char *text =
-        status == 507   ? "The recipient has no free space for this file."
-        : status >= 500 ? TEXT_LATER
+        status == 507     ? "The recipient has no free space for this file."
+        : status >= 500   ? TEXT_LATER
+        : self->exhausted ? "Too many uploads to this link were interrupted. Try again "
+                            "tomorrow, or ask for a new link."
         : status == 413
             ? (uploads ? "This file exceeds the limit of the link."
                        : "This folder has too many files. Try its subfolders.")
         : uploads ? "The folder of this link does not accept files at the moment."
                   : "This item is not available. It may have been moved or deleted.";
 
-    reply_text (self->request, status >= 500 || status == 413 ? status : 404, "%s\n",
-                text);
+    reply_text (self->request,
+                status >= 500 || status == 413 || self->exhausted ? status : 404,
+                "%s\n", text);
 }
 
 /* STEP replies, or returns a negative code. */
@@ -131,7 +140,7 @@ static void serve (const gateway_t *gateway, request_t *request, const char *pat
         reply_text (request, 401, "This link needs its password. Reload the page.\n");
     } else if (self.link.suspended)
         reply_failure (&self, DFS_ENOENT);
-    else if (!request_take_slot (request, (uint32_t)self.link.owner))
+    else if (!request_take_visitor_slot (request, (uint32_t)self.link.owner))
         reply_busy (request);
     else {
         self.path = memory_printf ("%s%s", self.link.path, path[1] ? path : "");
@@ -273,16 +282,43 @@ void visits_archive (const gateway_t *gateway, request_t *request, const char *p
 
 /* --- uploading --- */
 
+/* A change of the text direction could disguise the extension of a file. */
+static bool is_plain_character (ucs4_t c)
+{
+    return c >= ' ' && c != '/' && c != '\\' && !(c >= 0x7f && c <= 0x9f) &&
+           !(c >= 0x202a && c <= 0x202e) && !(c >= 0x2066 && c <= 0x2069);
+}
+
 static bool is_plain_name (const char *name)
 {
-    json_t *text = json_string (name); /* NULL unless it is UTF-8 */
-    bool plain = text && *name && strlen (name) <= NAME_MAX &&
-                 strcmp (name, ".") != 0 && strcmp (name, "..") != 0;
+    const uint8_t *next = (const uint8_t *)name;
+    ucs4_t c = 0;
 
-    json_decref (text);
-    for (const unsigned char *c = (const unsigned char *)name; *c; c++)
-        plain &= *c >= ' ' && *c != 0x7f && *c != '/' && *c != '\\';
-    return plain;
+    if (!*name || strlen (name) > NAME_MAX || u8_check (next, strlen (name)) ||
+        strcmp (name, ".") == 0 || strcmp (name, "..") == 0)
+        return false;
+    while ((next = u8_next (&c, next)) && is_plain_character (c))
+        continue;
+    return !next;
+}
+
+/* Passes the request's body to UPLOAD, and adds its length to *RECEIVED. */
+static int receive (visit_t *self, dfs_upload_t *upload, uint64_t *received)
+{
+    const uint64_t left = self->link.terms.max_bytes - self->link.terms.bytes;
+    uint8_t *piece;
+
+    for (ssize_t n; (n = request_read (self->request, &piece, PIECE)) != 0;) {
+        if (n < 0 || (uint64_t)n > left - *received)
+            return n < 0 ? DFS_ECANCELED : DFS_ETOOBIG;
+        if ((self->exhausted =
+                 !unfinished_add (&self->link, (uint64_t)n, clock_mono ())))
+            return DFS_EAGAIN;
+        *received += (uint64_t)n;
+        if (dfs_upload_write (upload, piece, (size_t)n, &self->err) < 0)
+            return self->err.code;
+    }
+    return 0;
 }
 
 /* The brokers enforce the limits at the commit. These checks only end a transfer early.
@@ -293,23 +329,16 @@ static int store (visit_t *self, const char *path)
     const backend_put_options_t options = {.flags = DFS_PUT_CREATE,
                                            .mtime_ns = UINT64_MAX};
     const uint64_t length = head_length (request_head (self->request));
-    uint64_t left = terms->max_bytes - terms->bytes;
-    uint8_t *piece;
-    ssize_t n;
+    uint64_t received = 0;
 
-    if (terms->files >= terms->max_files || (length != UINT64_MAX && length > left))
+    if (terms->files >= terms->max_files ||
+        (length != UINT64_MAX && length > terms->max_bytes - terms->bytes))
         return DFS_ETOOBIG;
     dfs_upload_t *upload =
         backend_upload (self->gateway.backend, path, &options, &self->err);
-    int rc = upload ? 0 : self->err.code;
-    for (; rc == 0 && (n = request_read (self->request, &piece, PIECE)) != 0;
-         left -= (uint64_t)n)
-        rc = n < 0 ? DFS_ECANCELED
-             : (uint64_t)n > left
-                 ? DFS_ETOOBIG
-                 : dfs_upload_write (upload, piece, (size_t)n, &self->err);
-    if (rc == 0)
-        rc = dfs_upload_commit (&upload, NULL, &self->err);
+    int rc = upload ? receive (self, upload, &received) : self->err.code;
+    if (rc == 0 && (rc = dfs_upload_commit (&upload, NULL, &self->err)) == 0)
+        unfinished_remove (&self->link, received, clock_mono ());
     dfs_upload_discard (&upload);
     return rc;
 }
