@@ -105,10 +105,14 @@ static int edit_group (tool_call_t *call, bool removes)
     const size_t n = (size_t)call->n - 1;
     dfs_t *dfs = tool_cluster (call);
     dfs_error_t err = {0};
-    int rc = !removes && user_names_check_new (dfs, group, &err) < 0 ? err.code
-             : args->dry_run ? losses_of_group (dfs, group, users, n, &err)
-                             : dfs_group_edit (dfs, group, (const char *const *)users,
-                                               n, removes, &err);
+    int rc = removes ? 0 : user_names_check_new (dfs, group, &err);
+
+    for (int i = 0; rc == 0 && args->dry_run && i < call->n; i++)
+        rc = user_names_respell (dfs, call->operands[i], false, &err);
+    if (rc == 0)
+        rc = args->dry_run ? losses_of_group (dfs, group, users, n, &err)
+                           : dfs_group_edit (dfs, group, (const char *const *)users, n,
+                                             removes, &err);
     int status = rc < 0 ? tool_fail (group, &err) : 0;
 
     if (args->dry_run)

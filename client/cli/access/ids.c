@@ -7,6 +7,7 @@
 
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
@@ -126,7 +127,10 @@ int admin_id_set (tool_call_t *call)
 
     if (call->n > 1)
         parse_ids (&mapping, call->operands[1]);
-    const int rc = set (tool_cluster (call), &mapping, call->n > 1, &err);
+    dfs_t *dfs = tool_cluster (call);
+    int rc = user_names_respell (dfs, call->operands[0], false, &err);
+    if (rc == 0)
+        rc = set (dfs, &mapping, call->n > 1, &err);
     return rc < 0 ? tool_fail (mapping.name, &err) : 0;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/cli/util/settings_scan.h"
+#include "client/lib/internal.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -284,9 +285,9 @@ typedef struct revocation {
     uint64_t inode;
     char **names;
     bool inherit;
-    bool at_path;      /* the permissions that are being read are those of PATH */
+    bool at_path;          /* the permissions that are being read are those of PATH */
     enum dfs_right needed; /* by the link */
-    bool loses, keeps; /* the owner of a link loses a permission; keeps one */
+    bool loses, keeps;     /* the owner of a link loses a permission; keeps one */
 } revocation_t;
 
 static bool is_revoked (const revocation_t *self, const dfs_grant_t *grant)
@@ -366,7 +367,9 @@ int losses_of_unshare (dfs_t *dfs, const char *path, char **names, bool inherit,
     int rc = inode_of (dfs, path, &self.inode, err);
 
     for (char **name = names; rc == 0 && *name; name++) /* finds a mistyped name */
-        rc = dfs_rights (dfs, path, *name, &(dfs_rights_t){0}, NULL, NULL, err);
+        if ((rc = dfs_rights (dfs, path, *name, &(dfs_rights_t){0}, NULL, NULL, err)) ==
+            0)
+            rc = user_names_respell (dfs, *name, true, err);
     if (rc == 0)
         rc = dfs_rights (dfs, path, NULL, &own, show_revoked, &self, err);
     if (rc == 0 && inherit && own.is_private)

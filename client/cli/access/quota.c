@@ -9,9 +9,11 @@
 #include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define UNCHANGED UINT64_MAX /* keeps the current limit */
@@ -139,17 +141,18 @@ static int show_user (const dfs_user_t *user, void *arg)
     return show_one (&quota, owner->show);
 }
 
-static int run_owner (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files)
+static int run_owner (dfs_t *dfs, const char *typed, uint64_t bytes, uint64_t files)
 {
     out_array_t json = {0};
     show_t all = {.json = tool_common.json ? &json : NULL};
+    char *name = memory_strdup (typed);
     owner_t owner = {.name = name, .show = &all};
     dfs_error_t err = {0};
     int rc;
 
     if (bytes != UNCHANGED || files != UNCHANGED)
         rc = dfs_user_quota (dfs, name, bytes, files, &err);
-    else {
+    else if ((rc = user_names_respell (dfs, name, false, &err)) == 0) {
         rc = dfs_users (dfs, show_user, &owner, &err);
         if (rc == 0 && !owner.found)
             rc = fail (&err, DFS_ENOENT, "no such user");
@@ -157,7 +160,8 @@ static int run_owner (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t fil
             out_array_end (&json);
     }
     table_destroy (&all.table);
-    return rc < 0 ? tool_fail (name, &err) : 0;
+    free (name);
+    return rc < 0 ? tool_fail (typed, &err) : 0;
 }
 
 /* --- all quotas --- */

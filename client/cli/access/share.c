@@ -18,6 +18,7 @@
 #include "client/tool/table.h"
 #include "client/tool/who.h"
 #include "common/memory.h"
+#include "msgs/auth/user_name.h"
 
 /* --- listing permissions --- */
 
@@ -318,7 +319,7 @@ typedef struct grantee {
 static int mark_listed (const dfs_grant_t *grant, void *arg)
 {
     for (grantee_t *who = arg; who->name; who++)
-        who->listed |= strcmp (who->name, grant->who) == 0;
+        who->listed |= user_name_equal (who->name, grant->who);
     return 0;
 }
 

@@ -8,6 +8,7 @@
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/lib/tree/plan.h"
 #include "client/tool/paths.h"
 #include "common/io.h"
@@ -178,11 +179,13 @@ static int is_wanted_user (const dfs_user_t *user, void *arg)
            (search->removed || !user->removed);
 }
 
-void attributes_need_user (dfs_t *dfs, const char *name, bool removed)
+void attributes_need_user (dfs_t *dfs, char *name, bool removed)
 {
     dfs_error_t err = {0};
-    int rc = dfs_users (dfs, is_wanted_user, &(user_search_t){name, removed}, &err);
+    int rc = user_names_respell (dfs, name, false, &err);
 
+    if (rc == 0)
+        rc = dfs_users (dfs, is_wanted_user, &(user_search_t){name, removed}, &err);
     if (rc == 0)
         rc = fail (&err, DFS_ENOENT, "no such user");
     if (rc < 0)
@@ -194,16 +197,20 @@ void attributes_need_user (dfs_t *dfs, const char *name, bool removed)
 static int run (attribute_change_t *change, char **operands, int n)
 {
     char **paths = path_remotes (operands, n);
+    char *owner = change->owner ? memory_strdup (change->owner) : NULL;
+    char *from = change->from ? memory_strdup (change->from) : NULL;
     dfs_t *dfs = tool_open ();
 
-    if (change->owner)
-        attributes_need_user (dfs, change->owner, false);
-    if (change->from)
-        attributes_need_user (dfs, change->from, true);
+    if ((change->owner = owner))
+        attributes_need_user (dfs, owner, false);
+    if ((change->from = from))
+        attributes_need_user (dfs, from, true);
     for (int i = 0; i < n; i++)
         attributes_change (dfs, change, paths[i]);
     path_free (paths, n);
     dfs_close (&dfs);
+    free (owner);
+    free (from);
     return change->status;
 }
 

@@ -23,7 +23,7 @@ typedef struct attribute_change {
 /* Reports its errors, and sets the status. */
 void attributes_change (dfs_t *dfs, attribute_change_t *change, const char *path);
 /* Exits with a message unless NAME is a user. A removed user counts if REMOVED is set.
- */
-void attributes_need_user (dfs_t *dfs, const char *name, bool removed);
+ * NAME receives the stored spelling. */
+void attributes_need_user (dfs_t *dfs, char *name, bool removed);
 
 #endif

@@ -116,20 +116,26 @@ static void report (const handover_t *self, uint64_t entries)
                   self->from);
 }
 
+static void need_two_users (const char *from, const char *to)
+{
+    if (strcmp (from, to) == 0)
+        tool_usage ("FROM and TO must be different users");
+}
+
 int admin_user_transfer (tool_call_t *call)
 {
-    const char *from = call->operands[0], *to = call->operands[1];
+    char *from = call->operands[0], *to = call->operands[1];
     const bool dry_run = TOOL_ARGS (call, users_options_t)->dry_run;
     attribute_change_t files = {
         .recursive = true, .from = from, .owner = to, .dry_run = dry_run};
     handover_t self = {.from = from, .to = to, .dry_run = dry_run};
     dfs_error_t err = {0};
 
-    if (strcmp (from, to) == 0)
-        tool_usage ("FROM and TO must be different users");
+    need_two_users (from, to);
     dfs_t *dfs = tool_open ();
     attributes_need_user (dfs, from, true);
     attributes_need_user (dfs, to, false);
+    need_two_users (from, to); /* the names may have differed only in case */
     if (move_access (dfs, &self, &err) < 0)
         files.status = tool_fail (NULL, &err);
     else {

@@ -54,3 +54,31 @@ int user_names_check_new (dfs_t *dfs, const char *name, dfs_error_t *err)
                  "'%s' already exists, and names must differ in more than letter case",
                  search.twin);
 }
+
+typedef struct spelling {
+    const char *typed;
+    bool accepted, exact;
+    char stored[USER_NAME_SIZE];
+} spelling_t;
+
+static int note_spelling (const dfs_user_t *user, void *arg)
+{
+    spelling_t *self = arg;
+
+    self->exact |= strcmp (user->name, self->typed) == 0;
+    if (!user->removed && !user->owner && user_name_equal (user->name, self->typed) &&
+        (self->accepted || dfs_user_external (user)))
+        snprintf (self->stored, sizeof self->stored, "%s", user->name);
+    return 0;
+}
+
+int user_names_respell (dfs_t *dfs, char *name, bool accepted, dfs_error_t *err)
+{
+    spelling_t self = {.typed = name, .accepted = accepted};
+    const int rc = dfs_users (dfs, note_spelling, &self, err);
+
+    /* The case of a letter does not change its length. */
+    if (rc == 0 && !self.exact && strlen (self.stored) == strlen (name))
+        memcpy (name, self.stored, strlen (name) + 1);
+    return rc;
+}
