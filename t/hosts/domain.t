@@ -4,28 +4,19 @@ test_description="One account in Active Directory works for SMB and the web, and
 export HOSTS_PACKAGES="samba-ad-dc samba-ad-provision winbind libnss-winbind libpam-winbind ldap-utils libsasl2-modules-gssapi-mit"
 . "${srcdir:-.}/t/hosts/lib.sh"
 . "$srcdir/t/hosts/lib/file-server.sh"
+. "$srcdir/t/hosts/lib/web-login.sh"
 skip_all_without BROWSER
 
 export LC_ALL=C.UTF-8
-password=Correct-Horse-7 config=/home/me/office/cluster.cfg
 # The workstation is the administrator's machine, and also runs the cluster, Samba and the gateway.
 domain () { root_on dc env LC_ALL=C.UTF-8 samba-tool "$@"; }
 directory () { ws sudo dfs-client admin directory "$@"; }
 smb () { on desk env LC_ALL=C.UTF-8 smbclient //workstation/office -U "OFFICE\\$1%$password" "${@:2}"; }
-https () { curl -sS --fail-with-body --cacert shared/tls.pem --resolve "workstation:$1:$(host_address workstation)" "${@:2}"; }
-web () {
-    https 9081 -b cookies -c cookies -H "X-Dfs: 1" -H "X-Dfs-Confirmation: ${confirmation-}" "https://workstation:9081/api/1/$1" "${@:2}"
-}
-logs_in () {
-    rm -f cookies && confirmation=$(web login/password -d "{\"name\": \"$1\", \"password\": \"$password\"}" -w "%header{x-dfs-confirmation}")
-}
-is_logged_in_as () { web me >me && test "$(json name me)" = "$1"; }
 key_reads () {
     https 9080 --aws-sigv4 aws:amz:us-east-1:s3 --user "$(json id key):$(json secret key)" -H "x-amz-content-sha256: UNSIGNED-PAYLOAD" \
         https://workstation:9080/office/files/letter.txt | cmp - shared/letter.txt
 }
 link_reads () { https 9081 "https://workstation:9081/$(json url link)" | cmp - shared/letter.txt; }
-refuses () { ! "$@"; }
 # has USER-OR-GROUP KEY VALUE
 has () {
     dfs-client admin settings export >accounts.json 2>/dev/null &&
@@ -69,11 +60,7 @@ test_expect_success 'the share and the gateway admit a group of the domain' '
     dfs-client mkdir /office && dfs-client share --enforce-modes --write /office team &&
     dfs-client key add files --mount --dir /office --invite >out && token_in out &&
     ws "sudo dfs-mount --install $token /srv/office && sudo install -d -g team -m 2770 /srv/office/files && sudo systemctl start smbd" &&
-    root_on workstation "cat >/etc/pam.d/dfs" <"$srcdir/etc/examples/dfs.pam" &&
-    ws openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 99 -subj /CN=workstation \
-        -addext subjectAltName=DNS:workstation -keyout tls.key -out /shared/tls.pem &&
-    ws dfs-cluster gateway add --host workstation --certificate /shared/tls.pem --key tls.key office &&
-    ws "sed -i \"s/^\( *\)certificate-key.*/&\n\1pam-service = dfs/\" $config && dfs-cluster apply office" && wait_until 60 healthy
+    gateway_with_pam <"$srcdir/etc/examples/dfs.pam"
 '
 
 # From here until the person is disabled, no dfs command changes anything.
