@@ -425,7 +425,7 @@ static void a_cursor_reveals_no_hidden_name (void **state)
     namespace_reader_destroy (&reader);
 }
 
-/* The share lets ben read the history of /p/d, but its mode did not let him list it. */
+/* Ben could list /p/d only after its entries had been removed. */
 static void a_cursor_reveals_no_name_of_a_deleted_directory (void **state)
 {
     Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
@@ -436,13 +436,17 @@ static void a_cursor_reveals_no_name_of_a_deleted_directory (void **state)
     (void)state;
     enforce_modes ();
     edit_ben (DFS__USER_STEP__USER_MAP);
+    ns_text (&body.path, "/p/d");
+    set (&body, mode, 0700);
+    assert_ok (apply_as (fx, 0, OP (SETATTR, setattr, &body)));
     for (int i = 0; i < 3000; i++) {
         snprintf (path, sizeof path, "/p/d/h%05d", i);
         arena_reset (fx->arena);
         assert_ok (ns_symlink (fx, "x", path));
+        assert_ok (ns_rm (fx, path));
     }
-    ns_text (&body.path, "/p/d");
-    set (&body, mode, 0700);
+    assert_ok (ns_rm (fx, "/p/d/f"));
+    set (&body, mode, 0755);
     assert_ok (apply_as (fx, 0, OP (SETATTR, setattr, &body)));
     ns_rm_tree (fx, "/p/d");
     assert_ok (namespace_commit (fx->ns, NULL));
@@ -451,9 +455,9 @@ static void a_cursor_reveals_no_name_of_a_deleted_directory (void **state)
     ns_text (&request.path, "/p");
     request.removed = request.recursive = request.restorable = true;
     assert_ok (namespace_list (reader, &request, fx->arena, &page, NULL));
-    assert_int_equal (page->n_entries, 1);
-    assert_false (page->has_cursor);
     namespace_reader_destroy (&reader);
+    assert_int_equal (page->n_entries, 1);
+    assert_true (page->has_cursor && page->cursor.data[0] == 's');
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown (name, setup, ns_teardown)
