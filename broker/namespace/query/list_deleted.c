@@ -435,11 +435,13 @@ static int step (deleted_lister_t *r)
     if (len > PATH_MAX_LEN)
         return 0;
     memcpy (r->path + level->prefix, names->key + 8, n);
+    const size_t listed = r->out->n_entries;
     rc = visit (r, len, true);
     if (rc < 0 || (r->out->n_entries < REPLY_ENTRIES && r->bytes < REPLY_BYTES &&
                    r->scanned < r->scan_max))
         return rc < 0 ? rc : 0;
-    const int known = may_be_cursor (r, level);
+    /* A page must end at the entry that fills it. */
+    const int known = r->out->n_entries > listed ? 1 : may_be_cursor (r, level);
     if (known <= 0)
         return known < 0 ? known : list_check_hidden (r->scanned, r->err);
     r->out->has_cursor = 1;

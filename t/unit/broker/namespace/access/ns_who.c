@@ -425,39 +425,64 @@ static void a_cursor_reveals_no_hidden_name (void **state)
     namespace_reader_destroy (&reader);
 }
 
-/* Ben could list /p/d only after its entries had been removed. */
-static void a_cursor_reveals_no_name_of_a_deleted_directory (void **state)
+/* Creates and removes N names in /p/d, which has MODE meanwhile. */
+static void use_names (int n, uint32_t mode)
 {
     Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
-    Dfs__List request = DFS__LIST__INIT;
-    Dfs__Listing *page;
     char path[32];
 
-    (void)state;
-    enforce_modes ();
-    edit_ben (DFS__USER_STEP__USER_MAP);
     ns_text (&body.path, "/p/d");
-    set (&body, mode, 0700);
+    set (&body, mode, mode);
     assert_ok (apply_as (fx, 0, OP (SETATTR, setattr, &body)));
-    for (int i = 0; i < 3000; i++) {
+    for (int i = 0; i < n; i++) {
         snprintf (path, sizeof path, "/p/d/h%05d", i);
         arena_reset (fx->arena);
         assert_ok (ns_symlink (fx, "x", path));
         assert_ok (ns_rm (fx, path));
     }
+}
+
+/* Returns ben's first page of the deleted entries below /p. He could list the first
+ * OPEN names of the deleted /p/d, but not the later entries with these names. */
+static Dfs__Listing *list_deleted_directory (int open)
+{
+    Dfs__List request = DFS__LIST__INIT;
+    Dfs__Listing *page;
+
+    enforce_modes ();
+    edit_ben (DFS__USER_STEP__USER_MAP);
+    use_names (open, 0755);
+    use_names (3000, 0700);
     assert_ok (ns_rm (fx, "/p/d/f"));
-    set (&body, mode, 0755);
-    assert_ok (apply_as (fx, 0, OP (SETATTR, setattr, &body)));
+    use_names (0, 0755);
     ns_rm_tree (fx, "/p/d");
     assert_ok (namespace_commit (fx->ns, NULL));
     namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
     namespace_reader_ask_as (reader, ben);
     ns_text (&request.path, "/p");
     request.removed = request.recursive = request.restorable = true;
-    assert_ok (namespace_list (reader, &request, fx->arena, &page, NULL));
+    const int rc = namespace_list (reader, &request, fx->arena, &page, NULL);
     namespace_reader_destroy (&reader);
+    assert_ok (rc);
+    return page;
+}
+
+static void a_cursor_reveals_no_name_of_a_deleted_directory (void **state)
+{
+    const Dfs__Listing *page = list_deleted_directory (0);
+
+    (void)state;
     assert_int_equal (page->n_entries, 1);
     assert_true (page->has_cursor && page->cursor.data[0] == 's');
+}
+
+static void a_full_page_ends_at_a_name_that_was_hidden_later (void **state)
+{
+    const Dfs__Listing *page = list_deleted_directory (1100);
+
+    (void)state;
+    assert_in_range (page->n_entries, 2, 1000);
+    assert_true (page->has_cursor && page->cursor.data[0] == 'd');
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown (name, setup, ns_teardown)
@@ -481,6 +506,7 @@ int main (void)
         TEST (only_an_excluded_user_makes_a_boundary),
         TEST (a_cursor_reveals_no_hidden_name),
         TEST (a_cursor_reveals_no_name_of_a_deleted_directory),
+        TEST (a_full_page_ends_at_a_name_that_was_hidden_later),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
