@@ -54,7 +54,7 @@ AC_CHECK_LIB([zxcvbn], [ZxcvbnMatch], [AC_SUBST([ZXCVBN_LIBS], [-lzxcvbn])],
 # Neither has libunistring.
 AC_CHECK_LIB([unistring], [uc_decomposition], [AC_SUBST([UNISTRING_LIBS], [-lunistring])],
   [DFS_MISSING([libunistring], [libunistring-dev])])
-# On Debian 13, the pkg-config file of PAM requires that of libaudit, which its package does not install.
+# On Debian 13, pam.pc requires audit.pc, but libpam0g-dev does not depend on libaudit-dev.
 AC_CHECK_LIB([pam], [pam_start_confdir], [AC_SUBST([PAM_LIBS], [-lpam])],
   [DFS_MISSING([libpam >= 1.4], [libpam0g-dev])])
 

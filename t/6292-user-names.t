@@ -72,12 +72,14 @@ test_expect_success 'an external user matches in any case, has no password, and 
 '
 
 test_expect_success 'commands and previews that compare names also accept another case of an external name' '
+    dfs-client admin user rename Émile other && dfs-client admin user add éMILE && dfs-client admin user remove éMILE &&
+    dfs-client admin user rename other Émile &&
     dfs-client put big /team/owned && dfs-client chown éMILE /team/owned && dfs-client stat /team/owned | grep Émile &&
-    dfs-client quota --owner éMILE | grep Émile && dfs-client admin id set éMILE 5000:5000 &&
+    dfs-client find --owner émile /team | grep owned && dfs-client quota --owner éMILE | grep Émile && dfs-client admin id set éMILE 5000:5000 &&
     dfs-client share --manage /team juergen.berg && on m1 unshare --dry-run /team éMILE | grep "^Émile: would remove permission" &&
     dfs-client admin user remove --dry-run éMILE | grep "^Émile: would remove permission" &&
     dfs-client admin group add french Émile jürgen && dfs-client admin group remove --dry-run french éMILE | grep Émile &&
-    test_expect_code 2 dfs-client admin user transfer éMILE Émile && dfs-client admin user transfer éMILE jürgen &&
+    test_expect_code 2 dfs-client admin user transfer émile Émile && dfs-client admin user transfer émile jürgen &&
     dfs-client stat /team/owned | grep jürgen && dfs-client chown --from jürgen éMILE /team/owned &&
     dfs-client chown --from émile jürgen /team/owned && dfs-client stat /team/owned | grep jürgen &&
     test_must_fail dfs-client chown JÜRGEN /team/owned && test_must_fail dfs-client admin user remove --dry-run JÜRGEN

@@ -681,10 +681,14 @@ int remote_user_set (dfs_t *dfs, const user_keys_t *user, dfs_error_t *err);
 int user_names_check_local (dfs_t *dfs, const char *name, dfs_error_t *err);
 /* Returns DFS_EEXIST if no user or group has NAME, but one has it in another case. */
 int user_names_check_new (dfs_t *dfs, const char *name, dfs_error_t *err);
-/* If NAME is that of an external user or group in another case, changes it to the
- * stored spelling, so that it equals the names in replies. Only administrators learn
- * who is external, so other callers need a NAME that the brokers have ACCEPTED. */
-int user_names_respell (dfs_t *dfs, char *name, bool accepted, dfs_error_t *err);
+enum {
+    MATCH_EXTERNAL = 0, /* the caller, or for an administrator any external account */
+    MATCH_ANY = 1,      /* any user or group */
+    MATCH_REMOVED_FIRST = 2 /* none, if a removed user has exactly this name */
+};
+/* If no user or group has NAME, but one that fits MATCH has it in another case, changes
+ * NAME to that spelling. It then equals the names in replies. */
+int user_names_respell (dfs_t *dfs, char *name, int match, dfs_error_t *err);
 
 /* Returns a cluster invitation, with which all users of CLUSTER can configure the
  * cluster of DFS on their machines (see join_as_remote_user). CLUSTER is the name that

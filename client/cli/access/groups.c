@@ -108,7 +108,7 @@ static int edit_group (tool_call_t *call, bool removes)
     int rc = removes ? 0 : user_names_check_new (dfs, group, &err);
 
     for (int i = 0; rc == 0 && args->dry_run && i < call->n; i++)
-        rc = user_names_respell (dfs, call->operands[i], false, &err);
+        rc = user_names_respell (dfs, call->operands[i], MATCH_EXTERNAL, &err);
     if (rc == 0)
         rc = args->dry_run ? losses_of_group (dfs, group, users, n, &err)
                            : dfs_group_edit (dfs, group, (const char *const *)users, n,

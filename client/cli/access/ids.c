@@ -128,7 +128,7 @@ int admin_id_set (tool_call_t *call)
     if (call->n > 1)
         parse_ids (&mapping, call->operands[1]);
     dfs_t *dfs = tool_cluster (call);
-    int rc = user_names_respell (dfs, call->operands[0], false, &err);
+    int rc = user_names_respell (dfs, call->operands[0], MATCH_EXTERNAL, &err);
     if (rc == 0)
         rc = set (dfs, &mapping, call->n > 1, &err);
     return rc < 0 ? tool_fail (mapping.name, &err) : 0;

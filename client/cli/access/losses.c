@@ -369,7 +369,7 @@ int losses_of_unshare (dfs_t *dfs, const char *path, char **names, bool inherit,
     for (char **name = names; rc == 0 && *name; name++) /* finds a mistyped name */
         if ((rc = dfs_rights (dfs, path, *name, &(dfs_rights_t){0}, NULL, NULL, err)) ==
             0)
-            rc = user_names_respell (dfs, *name, true, err);
+            rc = user_names_respell (dfs, *name, MATCH_ANY, err);
     if (rc == 0)
         rc = dfs_rights (dfs, path, NULL, &own, show_revoked, &self, err);
     if (rc == 0 && inherit && own.is_private)

@@ -152,7 +152,7 @@ static int run_owner (dfs_t *dfs, const char *typed, uint64_t bytes, uint64_t fi
 
     if (bytes != UNCHANGED || files != UNCHANGED)
         rc = dfs_user_quota (dfs, name, bytes, files, &err);
-    else if ((rc = user_names_respell (dfs, name, false, &err)) == 0) {
+    else if ((rc = user_names_respell (dfs, name, MATCH_EXTERNAL, &err)) == 0) {
         rc = dfs_users (dfs, show_user, &owner, &err);
         if (rc == 0 && !owner.found)
             rc = fail (&err, DFS_ENOENT, "no such user");

@@ -13,12 +13,12 @@
 #include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "client/tool/who.h"
 #include "common/memory.h"
-#include "msgs/auth/user_name.h"
 
 /* --- listing permissions --- */
 
@@ -319,7 +319,7 @@ typedef struct grantee {
 static int mark_listed (const dfs_grant_t *grant, void *arg)
 {
     for (grantee_t *who = arg; who->name; who++)
-        who->listed |= user_name_equal (who->name, grant->who);
+        who->listed |= strcmp (who->name, grant->who) == 0;
     return 0;
 }
 
@@ -332,8 +332,10 @@ static int share_privately (dfs_t *dfs, const char *path, char **names, int n,
     grantee_t *all = memory_zalloc (((size_t)n + 1) * sizeof *all);
     dfs_error_t why = {0};
 
-    for (int i = 0; i < n; i++)
+    for (int i = 0; i < n; i++) { /* the spelling affects only the order */
+        user_names_respell (dfs, names[i], MATCH_EXTERNAL, &why);
         all[i].name = names[i];
+    }
     int rc =
         n ? dfs_rights (dfs, path, NULL, &(dfs_rights_t){0}, mark_listed, all, err) : 0;
     for (int i = 0; rc == 0 && i < n; i++) /* the last loop reports a failure */

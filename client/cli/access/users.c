@@ -292,8 +292,9 @@ int admin_user_revoke (tool_call_t *call)
     if (call->n == 1 && !args->key_files)
         tool_usage ("missing operand MACHINE…");
     dfs_t *dfs = tool_cluster (call);
-    if (user_names_respell (dfs, call->operands[0], false, &err) < 0)
-        return tool_fail (user, &err);
+    /* Only the report needs the spelling, so a failure must not prevent the revocation.
+     */
+    user_names_respell (dfs, call->operands[0], MATCH_EXTERNAL, &(dfs_error_t){0});
     for (int i = 1; i < call->n; i++)
         if (revoke_machine (dfs, args, user, call->operands[i], &err) < 0)
             tool_worst (&status, tool_fail (call->operands[i], &err));
@@ -313,7 +314,7 @@ static int change (dfs_t *dfs, const users_options_t *args, enum action action,
         return dfs_user_disable (dfs, name, action == DISABLE, err);
     if (user_names_check_local (dfs, name, err) < 0 ||
         (action == ADD && user_names_check_new (dfs, name, err) < 0) ||
-        (args->dry_run && user_names_respell (dfs, name, false, err) < 0))
+        (args->dry_run && user_names_respell (dfs, name, MATCH_EXTERNAL, err) < 0))
         return err->code;
     if (action == REMOVE)
         return args->dry_run ? losses_of_user (dfs, name, NULL, err)

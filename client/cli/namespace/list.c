@@ -8,9 +8,11 @@
 #include "client/cli/history/history.h"
 #include "client/cli/namespace/list_sort.h"
 #include "client/cli/verbs.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 typedef struct lister {
@@ -21,7 +23,7 @@ typedef struct lister {
     dfs_list_options_t options;
     const char *owner; /* only what is theirs; NULL: all */
     const char *top;   /* listed now */
-    bool sort;       /* otherwise than by name: shown at the end */
+    bool sort;         /* otherwise than by name: shown at the end */
     list_sort_t sorted;
     table_t *table;
     out_array_t json;
@@ -118,7 +120,13 @@ static void list_one (lister_t *lister, const char *operand)
 
 static int run (lister_t *lister, char **operands, int n)
 {
+    char *owner = lister->owner ? memory_strdup (lister->owner) : NULL;
+
     lister->dfs = tool_open ();
+    if ((lister->owner =
+             owner)) /* a caller that cannot list users needs the exact name */
+        user_names_respell (lister->dfs, owner, MATCH_ANY | MATCH_REMOVED_FIRST,
+                            &(dfs_error_t){0});
     if (lister->details && !tool_common.json)
         lister->table = table_new ("lrlrlrl", stdout);
     for (int i = 0; i < n; i++)
@@ -128,6 +136,7 @@ static int run (lister_t *lister, char **operands, int n)
     if (tool_common.json)
         out_array_end (&lister->json);
     dfs_close (&lister->dfs);
+    free (owner);
     return lister->status;
 }
 

@@ -182,7 +182,8 @@ static int is_wanted_user (const dfs_user_t *user, void *arg)
 void attributes_need_user (dfs_t *dfs, char *name, bool removed)
 {
     dfs_error_t err = {0};
-    int rc = user_names_respell (dfs, name, false, &err);
+    int rc = user_names_respell (dfs, name,
+                                 removed ? MATCH_REMOVED_FIRST : MATCH_EXTERNAL, &err);
 
     if (rc == 0)
         rc = dfs_users (dfs, is_wanted_user, &(user_search_t){name, removed}, &err);

@@ -18,7 +18,7 @@ typedef struct slots {
 } slots_t;
 
 /* Returns false if USER already has a full share. A VISITOR of one of USER's links is
- * refused earlier, so that visitors cannot lock USER out. */
+ * refused earlier, so that USER keeps a part of the share. */
 bool slots_take (slots_t *self, uint32_t user, bool visitor);
 void slots_release (slots_t *self, uint32_t user);
 

@@ -57,7 +57,8 @@ int user_names_check_new (dfs_t *dfs, const char *name, dfs_error_t *err)
 
 typedef struct spelling {
     const char *typed;
-    bool accepted, exact;
+    int match;
+    bool exact;
     char stored[USER_NAME_SIZE];
 } spelling_t;
 
@@ -65,16 +66,17 @@ static int note_spelling (const dfs_user_t *user, void *arg)
 {
     spelling_t *self = arg;
 
-    self->exact |= strcmp (user->name, self->typed) == 0;
+    self->exact |= strcmp (user->name, self->typed) == 0 &&
+                   (!user->removed || (self->match & MATCH_REMOVED_FIRST));
     if (!user->removed && !user->owner && user_name_equal (user->name, self->typed) &&
-        (self->accepted || dfs_user_external (user)))
+        ((self->match & MATCH_ANY) || dfs_user_external (user)))
         snprintf (self->stored, sizeof self->stored, "%s", user->name);
     return 0;
 }
 
-int user_names_respell (dfs_t *dfs, char *name, bool accepted, dfs_error_t *err)
+int user_names_respell (dfs_t *dfs, char *name, int match, dfs_error_t *err)
 {
-    spelling_t self = {.typed = name, .accepted = accepted};
+    spelling_t self = {.typed = name, .match = match};
     const int rc = dfs_users (dfs, note_spelling, &self, err);
 
     /* The case of a letter does not change its length. */
