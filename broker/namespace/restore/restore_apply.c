@@ -215,7 +215,7 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
                           dfs_error_t *err)
 {
     Dfs__RecInode *latest = NULL;
-    uint64_t end;
+    uint64_t end, modes_from = pair->want.id;
 
     *id = pair->want.id;
     int rc = dir_settings_resolve (r->op->view, id, err);
@@ -224,9 +224,12 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
     /* The successor may have its own name in the source tree. */
     if (rc > 0 && *id != pair->want.id)
         rc = restore_is_newer (r, *id, err);
-    if (rc > 0)
+    if (rc > 0) {
+        /* The revived directory no longer shows the parent that it has left. */
+        if (r->then.level >= FEATURE_RESTORE_READERS && latest->parent)
+            modes_from = latest->parent;
         rc = revive (r, pair, *id, latest, err);
-    else if (rc == 0) {
+    } else if (rc == 0) {
         rc = add_copy (r, pair, latest, (latest ? latest : pair->want.rec)->policy, id,
                        err);
         if (rc == 0)
@@ -235,7 +238,7 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
             rc = dir_settings_copy (r->op, pair->want.id, *id, rc <= 0, err);
     }
     if (rc == 0)
-        rc = restore_keep_enforcing (r, pair->want.id, *id, err);
+        rc = restore_keep_enforcing (r, modes_from, *id, err);
     return rc < 0 ? rc : add_name (r, pair, *id, err);
 }
 
