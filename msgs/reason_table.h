@@ -787,8 +787,8 @@
     X (278, BUCKET_HAS_VERSIONS, (), \
        "the bucket still has versions or delete markers", NOT_FROZEN) \
     X (279, DIRECTORY_GUARDS_VERSIONS, (), \
-       "the directory is private or has its own encryption key, and versions of " \
-       "objects still lie below it", NOT_FROZEN) \
+       "the directory is private, enforces modes or has its own encryption key, and " \
+       "versions of objects still lie below it", NOT_FROZEN) \
     X (280, BUCKET_KEY_ROOT, (), \
        "a directory inside a bucket with versioning or rules cannot have " \
        "its own encryption key", NOT_FROZEN) \
@@ -817,8 +817,8 @@
        "a bucket with versioning or rules has taken this path since the " \
        "restore point, and stays unchanged", NOT_FROZEN) \
     X (293, RESTORE_GUARD_STAYS, (), \
-       "the directory is private or has its own encryption key, and stays unchanged " \
-       "to protect the versions below it", NOT_FROZEN) \
+       "the directory is private, enforces modes or has its own encryption key, and " \
+       "stays unchanged to protect the versions below it", NOT_FROZEN) \
     X (294, GATEWAY_LACKS_VERSIONS, (), \
        "the bucket has versioning, which this gateway does not support: upgrade the " \
        "gateway", NOT_FROZEN) \

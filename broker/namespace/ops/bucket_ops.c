@@ -232,7 +232,8 @@ static int has_versions_below (op_t *op, const place_t *at, dfs_error_t *err)
     return rc > 0 ? version_dir (op->view, op->scratch, &key, &dir, err) : rc;
 }
 
-/* Versions depend on the private directories and key roots of their keys. */
+/* Versions depend on the private directories, enforced modes and key roots of their
+ * keys. */
 static int check_unguarded (op_t *op, const place_t *at, dfs_error_t *err)
 {
     int rc = dir_settings_is_private (op->view, op->scratch, at->inode, err);
@@ -241,6 +242,8 @@ static int check_unguarded (op_t *op, const place_t *at, dfs_error_t *err)
         rc = is_key_root (op, at, err);
     if (rc > 0)
         rc = has_versions_below (op, at, err);
+    else if (rc == 0 && namespace_level (op->ns) >= FEATURE_TRANSFER_RULES)
+        rc = bucket_is_guard (op, at, err);
     return rc > 0 ? fail_reason (err, DFS_ENOTEMPTY, REASON_DIRECTORY_GUARDS_VERSIONS)
                   : rc;
 }

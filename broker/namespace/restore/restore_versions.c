@@ -3,6 +3,7 @@
  * only adds versions and delete markers. It never removes a bucket, and copies no
  * label, version ID or lock from the history. */
 #include "broker/namespace/access/access.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/inode.h"
@@ -59,6 +60,7 @@ static int must_stay (restore_t *r, pair_t *pair, dfs_error_t *err)
     const bool replaced = pair->decision == DECISION_REPLACE;
     view_t *now = r->op->view;
     tracked_t bucket;
+    Dfs__RecAcl *acl;
     int rc;
 
     if (pair->flags & DIR_VERSIONED) {
@@ -66,6 +68,9 @@ static int must_stay (restore_t *r, pair_t *pair, dfs_error_t *err)
             return 0;
         if ((rc = dir_settings_is_private (now, r->arena, pair->have.id, err)) == 0)
             rc = has_own_key (r, now, &pair->have, err);
+        if (rc == 0 && now->level >= FEATURE_RESTORE_READERS &&
+            (rc = acl_get (now, r->arena, pair->have.id, &acl, err)) > 0)
+            rc = acl->enforce_modes;
         if (rc > 0)
             fail_reason (&pair->why, DFS_ENOTEMPTY, REASON_RESTORE_GUARD_STAYS);
         return rc;
