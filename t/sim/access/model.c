@@ -326,12 +326,39 @@ static void derive_name (state_t *s, name_t *name)
     node->keeps |= model_holders (s, dir, CAN_READ) & modes[READ];
 }
 
+/* Returns the keys with a prefix that covers VERSION, even without its directory. */
+static set_t prefix_listers (const state_t *s, const node_t *version)
+{
+    set_t keys = 0;
+
+    EACH (key, s->subjects & ~(BIT (MOUNT) - 1))
+        for (int i = 0; i < GRANTS_MAX; i++) {
+            const struct grant *grant = &s->principals[key].grants[i];
+            if (!grant->prefix || !(grant->verbs & BIT (LISTS)))
+                continue;
+            const unsigned top = last_successor (s, grant->dir);
+            const char *rest = version->name, *slash;
+            unsigned dir = version->parent;
+
+            while (dir != top && (slash = strchr (rest, '/')) &&
+                   model_find (s, dir, rest)) {
+                dir = model_find (s, dir, rest)->inode;
+                rest = slash + 1;
+            }
+            if (dir == top &&
+                strncmp (rest, grant->prefix, strlen (grant->prefix)) == 0)
+                keys |= BIT (key);
+        }
+    return keys;
+}
+
 /* A noncurrent version lies in the deepest existing directory of its key. */
 static void derive_version (const state_t *s, node_t *node)
 {
     const node_t *dir = &s->nodes[model_deepest (s, node->parent, node->name)];
 
-    node->shared[READ] = model_holders (s, dir, CAN_READ) & dir->verbs[LISTS];
+    node->shared[READ] = model_holders (s, dir, CAN_READ) &
+                         (dir->verbs[LISTS] | prefix_listers (s, node));
     node->may[READ] = node->shared[READ] & dir->enters & mode_in (s, dir, dir, R) &
                       (dir->enforced ? model_owners (s, node) : ALL);
 }

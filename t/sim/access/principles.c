@@ -225,6 +225,8 @@ static set_t resumed (const review_t *r, const name_t *name, enum action action)
     for (unsigned person = ANNA; person <= DAN; person++)
         if (action == CHANGE && had & BIT (person))
             had |= r->before->family[person] & old_node (r, name->inode)->may[REMOVE];
+        else if (action == READ && had & BIT (person))
+            had |= r->before->family[person] & old_node (r, name->inode)->shared[READ];
     return had;
 }
 

@@ -441,6 +441,51 @@ static void open_the_parent_of_a_deleted_directory (world_t *w)
         set_mode (w, "/p", i % 2 ? 0775 : 0777);
 }
 
+static void revive_a_directory_outside_enforced_modes (world_t *w)
+{
+    make_dir (w, "/p/a");
+    make_dir (w, "/p/a/b");
+    Dfs__OpRestore *restore = restore_point (w, "/p/a/b");
+    FROM_TO (rename, ADMIN, "/p/a", "/o/a");
+    must (w, ADMIN, new_file (w, "/o/a/f"));
+    set_mode (w, "/o/a/f", 0600);
+    remove_tree (w, "/o/a");
+    must (w, ADMIN, restore);
+}
+
+static void delete_the_enforced_modes_of_a_version (world_t *w)
+{
+    Dfs__OpShare *flag = NEW (op_share);
+    Dfs__OpSymlink *link = NEW (op_symlink);
+    Dfs__OpRmdir *removal = NEW (op_rmdir);
+
+    enable_versions (w, "/p");
+    ns_text (&link->path, "/p/a");
+    ns_text (&link->target, "b");
+    must (w, ANNA, link);
+    Dfs__OpRestore *restore = restore_point (w, "/p/a");
+    remove_tree (w, "/p/a");
+    make_dir (w, "/p/a");
+    ns_text (&flag->path, "/p/a");
+    message_set (flag, enforce_modes, true);
+    must (w, ADMIN, flag);
+    must (w, ADMIN, new_file (w, "/p/a/f"));
+    set_mode (w, "/p/a/f", 0600);
+    remove_tree (w, "/p/a/f");
+    must (w, ADMIN, new_share (w, "/p", ANNA, CAN_MANAGE));
+    removal->path = flag->path;
+    assert_code (world_apply (w, ANNA, removal), DFS_ENOTEMPTY);
+    assert_code (world_apply (w, ADMIN, restore), DFS_ENOTEMPTY);
+}
+
+static void read_a_version_below_a_missing_prefix (world_t *w)
+{
+    enable_versions (w, "/p");
+    watch_the_first_object_of_a_prefix (w);
+    remove_tree (w, "/p/c/f");
+    remove_tree (w, "/p/c");
+}
+
 #define SEQUENCE(run)                                                                  \
     {                                                                                  \
 #run, run                                                                      \
@@ -473,4 +518,7 @@ const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (revive_a_file_whose_heir_returns),
     SEQUENCE (enforce_modes_in_a_sticky_directory),
     SEQUENCE (open_the_parent_of_a_deleted_directory),
+    SEQUENCE (revive_a_directory_outside_enforced_modes),
+    SEQUENCE (delete_the_enforced_modes_of_a_version),
+    SEQUENCE (read_a_version_below_a_missing_prefix),
 };

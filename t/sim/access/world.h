@@ -129,7 +129,7 @@ typedef struct sequence {
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 27 };
+enum { SEQUENCES = 30 };
 extern const sequence_t sequences[SEQUENCES];
 
 /* --- script.c --- */
