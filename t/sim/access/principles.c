@@ -171,6 +171,11 @@ static set_t moved (const review_t *r, unsigned inode, enum action action)
         model_dir (r->before, old->kind == DIRECTORY ? inode : old->parent);
     set_t admitted = dir->enforced ? model_mode (r->before, old, bits[action]) : ALL;
 
+    /* A deleted file that returns outside enforced modes is as writable as a copy. */
+    if (action == CHANGE && old->kind == REGULAR && !old->exists &&
+        r->actor & old->keeps &&
+        !model_dir (r->after, r->after->nodes[inode].parent)->enforced)
+        admitted = ALL;
     if (!deletes (r, old->kind == VERSION ? dir : old) ||
         !(r->actor & (old->shared[READ] | (old->exists ? 0 : old->keeps))))
         admitted &=
