@@ -52,7 +52,7 @@ static void check_search (world_t *w, unsigned subject, Dfs__List request)
 
 /* Returns true if the user can list a directory that had the deleted ENTRY. Its path
  * does not identify that directory, because another one may have taken the name. */
-static bool was_listed (world_t *w, const Dfs__ListEntry *entry)
+static bool was_listed (world_t *w, unsigned subject, const Dfs__ListEntry *entry)
 {
     const uint8_t *slash = memrchr (entry->path.data, '/', entry->path.len),
                   *name = slash ? slash + 1 : entry->path.data;
@@ -64,11 +64,17 @@ static bool was_listed (world_t *w, const Dfs__ListEntry *entry)
     message_set (&then, at, entry->at);
     ns_text (&then.path, "");
     for (size_t dir = 1; !listed && dir < w->now->n_nodes; dir++) {
+        const node_t *node = &w->now->nodes[dir];
+        /* Old names have the current permissions of a directory that still exists. */
+        const bool reads = node->exists && node->may[READ] & BIT (subject);
+
+        namespace_reader_ask_as (w->reader, reads ? ADMIN : subject);
         message_set (&then, path_base, dir);
         const Dfs__ListEntry *found = find (list (w, then, NULL), name, len);
         listed = found && found->attr->inode == entry->attr->inode;
         arena_rewind (w->fx.arena, mark);
     }
+    namespace_reader_ask_as (w->reader, subject);
     return listed;
 }
 
@@ -89,7 +95,7 @@ static void check_deleted (world_t *w, unsigned subject, Dfs__List request)
         if (find (plain, entry->path.data, entry->path.len))
             continue;
         w->tally->deleted++;
-        if (!was_listed (w, entry))
+        if (!was_listed (w, subject, entry))
             fail_for (w, subject, "the list of deleted entries", entry);
     }
 }
