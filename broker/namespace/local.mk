@@ -191,6 +191,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/query/list_committed.c \
 	broker/namespace/query/list_content.c \
 	broker/namespace/query/list_deleted.c broker/namespace/query/list_deleted.h \
+	broker/namespace/query/list_deleted_private.h broker/namespace/query/list_removal.c \
 	broker/namespace/query/list_history.c \
 	broker/namespace/query/list_lost_versions.c \
 	broker/namespace/query/list_objects.c \

@@ -37,7 +37,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/access/losses.c client/cli/access/losses.h \
 	client/cli/access/quota.c client/cli/access/quota.h \
 	client/cli/access/rate_limit.c \
-	client/cli/access/share.c \
+	client/cli/access/share.c client/cli/access/unshare.c \
 	client/cli/access/vault.c \
 	client/cli/access/groups.c client/cli/access/users_identity.c \
 	client/cli/access/users.c client/cli/access/users.h \

@@ -17,11 +17,9 @@
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/history/history_view.h"
-#include "broker/namespace/history/past.h"
-#include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/query/attributes.h"
+#include "broker/namespace/query/list_deleted_private.h"
 #include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
 #include "common/memory.h"
@@ -35,34 +33,6 @@ enum {
     DEPTH = PATH_MAX_LEN / 2 + 2,
     HOLDERS_MAX = 32, /* records examined for one path */
 };
-
-typedef struct dir_cursor {
-    history_names_t names;
-    uint64_t end; /* the log index of its removal; UINT64_MAX if it exists */
-    bool hidden;  /* unreadable: it only leads to readable directories */
-    enum { AT_NAME, AHEAD, FINISHED } state; /* AT_NAME: at the name being visited */
-} dir_cursor_t;
-
-/* The directories that have had one path, latest first. */
-typedef struct path_level {
-    size_t first, end; /* their positions in deleted_lister_t.dirs */
-    size_t prefix;     /* length of the path, including the final slash */
-} path_level_t;
-
-typedef struct removed {
-    const lister_t *lister;
-    view_t *view;
-    arena_t *scratch; /* holds the records of one name at a time */
-    arena_t *arena;   /* holds the reply */
-    const Dfs__List *asked;
-    Dfs__Listing *out;
-    path_level_t *levels;
-    dir_cursor_t *dirs; /* of all levels */
-    size_t n_dirs, max_dirs;
-    size_t depth, bytes, scanned, scan_max;
-    char path[PATH_MAX_LEN + NAME_MAX_LEN + 2];
-    dfs_error_t *err;
-} deleted_lister_t;
 
 static path_level_t *current_level (deleted_lister_t *r)
 {
@@ -109,144 +79,6 @@ static bool descend (deleted_lister_t *r, size_t prefix)
     if (r->n_dirs > first)
         r->levels[r->depth++] = (path_level_t){first, r->n_dirs, prefix};
     return r->n_dirs > first;
-}
-
-/* A name that no longer exists. */
-typedef struct removal {
-    const dir_cursor_t *dir;
-    uint64_t until;         /* the log index at which its record ended */
-    Dfs__RecDentry *dentry; /* its record */
-    uint64_t end;           /* the log index at which its path ended */
-    view_t then;            /* the point in time that has it */
-    uint64_t snapshot_ns;   /* 0 unless THEN is that of a snapshot */
-    Dfs__RecInode *rec;     /* as of THEN */
-} removal_t;
-
-/* Moves GONE to the latest snapshot that has it, if its history has expired. FOUND is 1
- * if gone->rec is valid, or 0. Returns the new value of FOUND, or a negative code. */
-static int use_snapshot (deleted_lister_t *r, removal_t *gone, int found)
-{
-    const history_names_t *names = &gone->dir->names;
-    const bool complete =
-        found && history_is_complete (&gone->then, r->scratch, gone->rec->policy);
-    uint8_t key[KEY_MAX];
-    size_t len = key_id (key, gone->end);
-
-    for (const size_t mark = arena_mark (r->scratch);; r->scanned++) {
-        view_t then = *r->view;
-        snapshot_row_t row;
-        Dfs__RecInode *rec;
-        MDB_val k, v;
-
-        arena_rewind (r->scratch, mark);
-        int rc = table_before (r->view, T_SNAPSHOT, key, len, &k, &v, r->err);
-        if (rc <= 0 || (then.at = get_be64 (k.mv_data)) < gone->dentry->since)
-            return rc < 0 ? rc : found;
-        if ((rc = snapshot_unpack (r->view, r->scratch, &k, &v, &row, r->err)) < 0 ||
-            (rc = inode_read (&then, r->scratch, gone->dentry->inode, &rec, r->err)) <
-                0)
-            return rc;
-        len = snapshot_key (key, row.index, row.name);
-        if (rc == 0 || row.rec->reader ||
-            !snapshot_has_policy (row.rec, past_policy (r->view->catalog, rec->policy)))
-            continue;
-        /* The history stays complete while snapshots keep all its expired records. */
-        uint8_t *tail = put64 (put64 (key, row.index), gone->end);
-        const void *value;
-        *tail = T_PAST_DENTRY;
-        memcpy (tail + 1, names->key, names->len);
-        if (complete && (rc = table_fetch (r->view, T_KEPT, key, 17 + names->len,
-                                           &value, &len, r->err)) <= 0)
-            return rc < 0 ? rc : found;
-        gone->then = then;
-        gone->snapshot_ns = row.rec->time_ns;
-        gone->rec = rec;
-        return 1;
-    }
-}
-
-/* Returns 1 if GONE, which ended with a move, is the last trace of a deleted entry.
- * Only a reader of its later places may learn of that deletion. */
-static int is_last_trace (deleted_lister_t *r, removal_t *gone)
-{
-    const Dfs__RecDentry *dentry = gone->dentry;
-    const place_t at = {.parent = get_be64 (gone->dir->names.key),
-                        .inode = dentry->inode,
-                        .type = dentry->type};
-    view_t moved = *r->view;
-    Dfs__RecDentry *next;
-    Dfs__RecInode *rec;
-
-    moved.at = gone->end;
-    int rc = inode_read (r->view, r->scratch, dentry->inode, &rec, r->err);
-    if (rc == 0)
-        rc = dentry_read (&moved, r->scratch, dentry->to_dir, dentry->to_name.data,
-                          dentry->to_name.len, &next, r->err);
-    if (rc != 0)
-        return MIN (rc, 0);
-    rc = access_decide (&gone->then, r->scratch, SUBJECT (r->lister->asker), &at,
-                        ACCESS_MODE_READ, NULL, r->err);
-    return rc == DFS_EPRUNED ? 0 : rc;
-}
-
-/* Moves GONE to the next older record of the name. Returns 1, 0 or a negative code. */
-static int read_older (deleted_lister_t *r, removal_t *gone)
-{
-    const dir_cursor_t *dir = gone->dir;
-    const uint64_t until = gone->until - 1;
-    const void *value;
-    size_t len;
-
-    arena_reset (r->scratch);
-    *gone = (removal_t){.dir = dir, .then = *r->view};
-    const int rc = past_last (r->view, T_PAST_DENTRY, dir->names.key, dir->names.len,
-                              until, &value, &len, &gone->until, r->err);
-    if (rc <= 0)
-        return rc;
-    gone->dentry = dfs__rec_dentry__unpack (arena_allocator (r->scratch), len, value);
-    /* The names in a removed tree end later than the path to them. */
-    gone->end = MIN (gone->until, dir->end);
-    return gone->dentry
-               ? 1
-               : broken (r->view, r->err, DFS_EDAMAGED,
-                         "a directory entry in the history is damaged", gone->until);
-}
-
-/* Completes GONE. Unless its record is the LATEST of the name, a later entry continues
- * a replaced or restored one. Returns 1, 0 if the entry was moved or cannot be
- * restored, or a negative code. */
-static int find_removal (deleted_lister_t *r, removal_t *gone, bool latest)
-{
-    const Dfs__RecDentry *dentry = gone->dentry;
-    const bool restorable = r->asked->restorable;
-
-    if (dentry->since >= gone->end || (dentry->has_to_name && !restorable) ||
-        (!latest && (dentry->has_to_name || dentry->replaced)))
-        return 0;
-    int rc = latest
-                 ? 0
-                 : inode_read (r->view, r->scratch, dentry->inode, &gone->rec, r->err);
-    if (rc != 0)
-        return MIN (rc, 0);
-    gone->then.at = gone->end - 1;
-    rc = inode_read (&gone->then, r->scratch, gone->dentry->inode, &gone->rec, r->err);
-    if (rc >= 0 && restorable)
-        rc = use_snapshot (r, gone, rc);
-    return rc <= 0 || !gone->dentry->has_to_name ? rc
-           : gone->snapshot_ns                   ? is_last_trace (r, gone)
-                                                 : 0;
-}
-
-/* Returns 1 if the user could list the deleted directory of GONE at that point in time.
- * The old modes count there too. */
-static int was_listable (deleted_lister_t *r, removal_t *gone)
-{
-    if (gone->dir->end == UINT64_MAX || !r->lister->modes)
-        return 1;
-    const int rc = access_decide (&gone->then, r->scratch, SUBJECT (r->lister->asker),
-                                  INSIDE (get_be64 (gone->dir->names.key)),
-                                  ACCESS_READ_IN, NULL, r->err);
-    return rc == DFS_EPRUNED ? 0 : rc;
 }
 
 /* Adds an entry for the first LEN bytes of r->path. */
@@ -325,12 +157,13 @@ static int visit_in (deleted_lister_t *r, visit_t *path, const dir_cursor_t *dir
             path->ended = is_file || !r->asked->restorable;
         }
     }
-    for (; rc >= 0 && !dir->hidden && !path->ended && (rc = read_older (r, &gone)) > 0;
+    for (; rc >= 0 && !dir->hidden && !path->ended &&
+           (rc = removal_read_older (r, &gone)) > 0;
          latest = false) {
         r->scanned += path->records > 0;
         path->ended = ++path->records == HOLDERS_MAX || !r->asked->restorable;
-        if ((rc = find_removal (r, &gone, latest)) <= 0 ||
-            (rc = was_listable (r, &gone)) <= 0)
+        if ((rc = removal_complete (r, &gone, latest)) <= 0 ||
+            (rc = removal_was_listable (r, &gone)) <= 0)
             continue;
         if (path->lists && name_search_matches (&r->lister->search, name, n))
             rc = add_entry (r, path->len, &gone);
@@ -391,23 +224,6 @@ static int next_name (deleted_lister_t *r, const history_names_t **next)
     return 0;
 }
 
-/* Returns 1 if the user may know the name at the iterator of DIR, 0, or a negative
- * code. */
-static int is_known (deleted_lister_t *r, const dir_cursor_t *dir)
-{
-    removal_t gone = {.dir = dir, .until = UINT64_MAX};
-
-    if (dir->state != AT_NAME || dir->hidden)
-        return 0;
-    if (dir->end == UINT64_MAX || !r->lister->modes)
-        return 1;
-    const int rc = read_older (r, &gone);
-    if (rc <= 0 || gone.dentry->since >= gone.end)
-        return MIN (rc, 0);
-    gone.then.at = gone.end - 1;
-    return was_listable (r, &gone);
-}
-
 /* Returns 1 if a directory of LEVEL, or one that was just entered, makes the visited
  * name known to the user. Returns 0 or a negative code otherwise. */
 static int may_be_cursor (deleted_lister_t *r, const path_level_t *level)
@@ -415,7 +231,7 @@ static int may_be_cursor (deleted_lister_t *r, const path_level_t *level)
     int rc = 0;
 
     for (size_t i = level->first; rc == 0 && i < r->n_dirs; i++)
-        rc = is_known (r, &r->dirs[i]);
+        rc = removal_name_is_known (r, &r->dirs[i]);
     return rc;
 }
 
