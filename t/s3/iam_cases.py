@@ -56,8 +56,11 @@ POLICIES = {
     "all": [allow("*", "one one/*")],
     "home": [allow("*", "one/${aws:username}/* two/home/*"), allow("ListBucket", "one", StringLike=["${aws:username}/*"])],
     "exact": [allow("GetObject", "one/home/x"), allow("DeleteObject", "two/ho* one/home/x"), allow("ListBucket", "two", StringEquals=["", "home/"])],
+    "lists": [allow("ListBucket", "one"), allow("ListBucketVersions", "two")],
 }
 SERVICES = {"inherits": ("exact", None), "narrows": ("usual", [allow("Get* List*", "one one/home/*")]),
+            "crosses": ("lists", [allow("ListBucketVersions HeadBucket", "one"), allow("ListBucket", "two")]),
+            "versions": ("all", [allow("ListBucketVersions", "one")]),
             "of-root": (ROOT, [allow("GetObject", "two/*")])}
 for number in range(int(os.environ.get("IAM_USERS", 60 if os.environ.get("DFS_LONG") else 2))):
     generator = random.Random(int(os.environ.get("IAM_SEED", 1)) + number)

@@ -259,9 +259,10 @@ static int limit_to_buckets (importer_t *self, iam_account_t *account, dfs_error
 
     account->policy.n_grants = 0;
     json_object_foreach (self->buckets, name, value) if (rc == 0) rc =
-        iam_policy_add_common (
-            &account->policy, &all,
-            &(iam_rule_t){UINT64_MAX, (char *)(uintptr_t)name, (char[]){"*"}}, err);
+        iam_policy_add_common (&account->policy, &all,
+                               &(iam_rule_t){UINT64_MAX, UINT64_MAX,
+                                             (char *)(uintptr_t)name, (char[]){"*"}},
+                               err);
     for (size_t i = 0; rc == 0 && i < all.n_grants; i++) {
         name = all.rules[i].bucket;
         if (json_object_get (self->buckets, name) || json_object_get (seen, name))

@@ -116,8 +116,8 @@ static char *find_prefix (const char *root, const char *bucket, const char *key)
     return prefix;
 }
 
-static int add_rule (iam_policy_t *self, uint64_t actions, const char *bucket,
-                     const char *key, dfs_error_t *err)
+static int add_rule (iam_policy_t *self, uint64_t actions, uint64_t stated,
+                     const char *bucket, const char *key, dfs_error_t *err)
 {
     char names[KNOWN * 40] = "", *end = names;
     size_t at = 0;
@@ -132,11 +132,13 @@ static int add_rule (iam_policy_t *self, uint64_t actions, const char *bucket,
     iam_rule_t *rule = &self->rules[at];
     dfs_key_grant_t *grant = &self->grants[at];
     if (at == self->n_grants) {
-        *rule = (iam_rule_t){0, memory_strdup (bucket), memory_strdup (key)};
+        *rule =
+            (iam_rule_t){.bucket = memory_strdup (bucket), .key = memory_strdup (key)};
         *grant = (dfs_key_grant_t){.dir = "/", .actions = KEY_LIST};
         self->n_grants++;
     }
     rule->actions |= actions;
+    rule->stated |= stated & actions;
     for (size_t i = 0; i < KNOWN; i++)
         if (rule->actions >> i & 1) {
             end = stpcpy (stpcpy (end, *names ? "," : ""),
@@ -163,6 +165,20 @@ static const char *narrower (const char *a, const char *b)
                                             : NULL;
 }
 
+/* MinIO asks both policies for the action of a request, and then both for ListBucket.
+ * It denies a request if one policy has only the former, and the other only the latter.
+ */
+static uint64_t common_actions (const iam_rule_t *a, const iam_rule_t *b)
+{
+    const uint64_t common = a->actions & b->actions;
+    const uint64_t implied =
+        named ("s3:ListBucketVersions", false) | named ("s3:HeadBucket", false);
+
+    return common & named ("s3:ListBucket", false)
+               ? common
+               : common & (~implied | (a->stated & b->stated));
+}
+
 int iam_policy_add_common (iam_policy_t *self, const iam_policy_t *from,
                            const iam_rule_t *limit, dfs_error_t *err)
 {
@@ -173,8 +189,8 @@ int iam_policy_add_common (iam_policy_t *self, const iam_policy_t *from,
         const char *key = narrower (from->rules[i].key, limit->key);
 
         if (bucket && key)
-            rc = add_rule (self, from->rules[i].actions & limit->actions, bucket, key,
-                           err);
+            rc = add_rule (self, common_actions (&from->rules[i], limit),
+                           from->rules[i].stated & limit->stated, bucket, key, err);
     }
     return rc;
 }
@@ -196,7 +212,7 @@ typedef struct compiler {
     iam_policy_t *out;
     dfs_error_t *err;
     /* These describe the current statement. */
-    uint64_t actions, applied;
+    uint64_t actions, stated, applied;
     json_t *prefixes;
     bool wildcards;
 } compiler_t;
@@ -247,7 +263,8 @@ static int add_pattern (compiler_t *self, const char *bucket, const char *key)
             "Resource '%.100s' must name one bucket, or all objects of several",
             bucket);
     if (!self->prefixes)
-        return add_rule (self->out, actions, bucket, key ? key : "*", self->err);
+        return add_rule (self->out, actions, self->stated, bucket, key ? key : "*",
+                         self->err);
     /* Repeated prefixes add no rule, but each resource would read them again. */
     if (json_array_size (self->prefixes) > KEY_GRANTS_MAX)
         return fail (self->err, DFS_EINVAL, "s3:prefix has at most %d values",
@@ -257,7 +274,8 @@ static int add_pattern (compiler_t *self, const char *bucket, const char *key)
         char *prefix =
             read_pattern (self, "s3:prefix", text, strlen (text), self->wildcards);
 
-        rc = prefix ? add_rule (self->out, actions, bucket, prefix, self->err)
+        rc = prefix ? add_rule (self->out, actions, self->stated, bucket, prefix,
+                                self->err)
                     : DFS_EINVAL;
         free (prefix);
     }
@@ -293,7 +311,7 @@ static int add_statement (void *arg, json_t *statement)
 
     if (json_object_get (statement, "Principal"))
         return REFUSE ("Principal belongs in a bucket policy");
-    self->actions = self->applied = 0;
+    self->actions = self->stated = self->applied = 0;
     for (size_t i = 0; policy_item (list, i); i++) {
         const char *pattern = json_string_value (policy_item (list, i));
         const uint64_t found = named (pattern, out->minio);
@@ -303,6 +321,7 @@ static int add_statement (void *arg, json_t *statement)
         if (!found)
             out->unsupported (pattern, out->arg);
         self->actions |= found;
+        self->stated |= named (pattern, false);
     }
     if (!self->actions)
         return 0;

@@ -10,6 +10,7 @@
 
 typedef struct iam_rule {
     uint64_t actions;
+    uint64_t stated;    /* those that the policy names, and not only implies */
     char *bucket, *key; /* each is exact, or ends in a star */
 } iam_rule_t;
 
