@@ -17,7 +17,7 @@ async function logIn(subject, width) {
 }
 
 try {
-    const {page, link, press, see, follow, type, check, dialog} = await logIn("auth0|1", 375);
+    const {page, button, link, press, see, follow, type, check, dialog} = await logIn("auth0|1", 375);
     await link("anna@example.com").waitFor();
     assert.equal(page.url(), `${url}/#/files/team`);
     const [chooser] = await Promise.all([page.waitForEvent("filechooser"), press("Upload files")]);
@@ -48,6 +48,10 @@ try {
     await press("Create access key");
     await type("Name", "backup");
     await page.keyboard.press("Enter");
+    // That login ends the old session first. A poll in this gap must not close the dialogs.
+    await button("Log in again", dialog).waitFor();
+    await Promise.all([page.waitForResponse((response) => response.status() === 401),
+        page.route(/api\/1\/status/, (route) => route.fulfill({status: 401}), {times: 1})]);
     const [other] = await Promise.all([page.waitForEvent("popup"), press("Log in again", dialog)]);
     await other.getByRole("link", {name: "anna@example.com"}).waitFor();
     await other.close();

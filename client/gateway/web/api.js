@@ -71,7 +71,14 @@ const CONFIRMATION = "X-Dfs-Confirmation";
 let replacement = Promise.resolve();
 /** The latest request for the status. @type {Promise<unknown>} */
 let poll = Promise.resolve();
-const POLL_WAIT_MS = 5000;
+/** The latest dialog for a confirmation. A login in another tab ends the session before its successor arrives. @type {Promise<unknown>} */
+let confirming = Promise.resolve();
+const POLL_WAIT_MS = 5000, LOGIN_WAIT_MS = 60000;
+
+/** @param {Promise<unknown>} promise @param {number} ms */
+const waitAtMost = (promise, ms) => Promise.race([promise, new Promise((resolve) => {
+    setTimeout(resolve, ms);
+})]);
 
 /** The tabs of a browser share the session, so they also share its confirmation. */
 const confirmation = () => localStorage.getItem(CONFIRMATION) ?? "";
@@ -103,9 +110,7 @@ function exchangeInTurn(method, path, body) {
     const replaces = /^(login|password)/.test(path);
     if (!replaces && path !== "status")
         return exchange(method, path, body);
-    const turn = replaces ? Promise.race([poll, new Promise((resolve) => {
-        setTimeout(resolve, POLL_WAIT_MS);
-    })]) : replacement;
+    const turn = replaces ? waitAtMost(poll, POLL_WAIT_MS) : replacement;
     const reply = turn.then(() => exchange(method, path, body));
     if (replaces)
         replacement = reply.catch(() => null);
@@ -133,9 +138,11 @@ function askToConfirm(means) {
 export async function call(method, path, body) {
     const before = confirmation(), reply = exchangeInTurn(method, path, body);
     const {response, text} = await reply, means = response.headers.get("X-Dfs-Confirm-With");
-    if (means && !await askToConfirm(means))
+    if (means)
+        confirming = askToConfirm(means);
+    if (means && !await confirming)
         throw new Error("The action was not confirmed, so nothing was changed.");
-    if (means || (response.status === 401 && method === "GET" && await replacement.then(confirmation) !== before))
+    if (means || (response.status === 401 && method === "GET" && await waitAtMost(confirming, LOGIN_WAIT_MS).then(() => replacement).then(confirmation) !== before))
         return call(method, path, body);
     if (!response.ok)
         throw refusal(response.status, text);
