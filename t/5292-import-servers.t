@@ -12,7 +12,7 @@ imports_from () {
 
 test_expect_success micromamba 'Garage and SeaweedFS are installed' '
     if ! command -v garage || ! command -v weed; then
-        micromamba create -q -y -p "$srcdir/build-tools/sources" -c conda-forge garage=2.2 seaweedfs=4.18
+        env -u RES_OPTIONS micromamba create -q -y -p "$srcdir/build-tools/sources" -c conda-forge garage=2.2 seaweedfs=4.18
     fi
 '
 
