@@ -161,8 +161,9 @@ static bool is_exotic (const Dfs__Op *op)
 }
 
 /* Returns true if PATH, which may have a double slash, names a regular file in a
- * bucket, or else a free name in an existing directory there and MAY_BE_NEW is set. */
-static bool is_object (world_t *w, ProtobufCBinaryData path, bool may_be_new)
+ * bucket. An UPLOAD may also name a free name in an existing directory there. It must
+ * not replace a file with a public ACL, because S3 would remove that ACL. */
+static bool is_object (world_t *w, ProtobufCBinaryData path, bool upload)
 {
     const char *rest = (const char *)path.data;
     const name_t *name = NULL;
@@ -173,10 +174,10 @@ static bool is_object (world_t *w, ProtobufCBinaryData path, bool may_be_new)
         name = model_find (w->now, dir, rest);
         rest += strcspn (rest, "/");
         if (name ? w->now->nodes[name->inode].kind != (*rest ? DIRECTORY : REGULAR)
-                 : *rest || !may_be_new)
+                 : *rest || !upload)
             return false;
     }
-    return dir != ROOT;
+    return dir != ROOT && !(upload && name && w->now->nodes[name->inode].public.key);
 }
 
 /* An access key has no other interface than S3. */
