@@ -166,7 +166,8 @@ def private() -> None:
 
 def quota() -> None:
     client("quota", REMOTE, "100KiB")
-    with refused("DQUOT"):
+    # After a failed write with NFSv3, libnfs 4 prints the status as a character. NFS3ERR_DQUOT is 69.
+    with refused("DQUOT", f'failed with "{chr(69)}"'):
         save(Client(1002, TEAM), os.urandom(200000))  # libnfs 4 loses its sequence number after a failed close
     assert anna.read(REPORT) == b"first"
     ben.call("unlink", DIR + "/new.tmp")
