@@ -66,6 +66,8 @@ const level_field_t level_fields[] = {
     {&dfs__users_reply__descriptor, "asker", LEVEL_FIRST},
     {&dfs__request__descriptor, "author_only", LEVEL_FIRST},
     {&dfs__entry__descriptor, "author_only", 5},
+    {&dfs__request__descriptor, "caller_gids", LEVEL_FIRST},
+    {&dfs__entry__descriptor, "caller_gids", 5},
     {&dfs__entry__descriptor, "token", 5},
     {&dfs__request__descriptor, "early", LEVEL_FIRST},
     {&dfs__change_result__descriptor, "tentative", LEVEL_FIRST},

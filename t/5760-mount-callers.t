@@ -84,6 +84,13 @@ test_expect_success FUSE,ACL 'local groups count, and the current directory prot
     as_guest sh -c "umask 077 && echo x >n/docs/own" && dfs-client snapshot create u && as_guest cat n/.at/u/docs/own
 '
 
+test_expect_success FUSE,ACL 'only a user who can read a file by its mode can give it further readers' '
+    mkdir n/board && install -g 3000 -m 660 /dev/null n/board/minutes &&
+    dfs-client share --private --write /office/board ben &&
+    denied as_ben mv n/board/minutes n/docs &&
+    as_ben mkdir n/board/old && as_ben mv n/board/minutes n/board/old && as_auditor mv n/board/old/minutes n/docs
+'
+
 test_expect_success FUSE,ACL 'a move into enforced modes protects the old path outside them' '
     mkdir all && dfs-mount -o cache=0s / "$PWD/all" && mkdir all/scans && echo x | tee all/scans/contract all/scans/menu &&
     dfs-client snapshot create v && dfs-client mv /scans/contract /office/hr/contract &&

@@ -109,6 +109,8 @@ static int authorize (op_t *op, const Dfs__Entry *entry, const Dfs__Op *what,
     if (entry->has_caller_uid)
         op->caller = principal_of_uid (&op->ns->catalog, op->user, entry->caller_uid);
     op->caller_uid = entry->author_only ? 0 : entry->caller_uid;
+    op->caller_gids = entry->caller_gids;
+    op->n_caller_gids = entry->n_caller_gids;
     return rc < 0 ? rc : access_check_op (op, what, entry->old_gateway, err);
 }
 

@@ -36,6 +36,11 @@ void dfs_set_caller (uint32_t uid);
 /* Works like dfs_set_caller, but changes need only the permission of the key. A
  * buffered write keeps this setting until its commit. */
 void dfs_set_author (uint32_t uid);
+/* Names the N groups of the thread's caller, until the next call of this function. With
+ * any groups, a rename or a hard link that gives an entry further readers needs a mode
+ * that lets the caller read it. GIDS must stay valid during such calls. Only the first
+ * 1024 groups count. */
+void dfs_set_caller_groups (const uint32_t *gids, size_t n);
 
 typedef struct dfs_caller {
     uint32_t uid;         /* UINT32_MAX: any unmapped UID */

@@ -6,12 +6,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/links/clients/reads.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/transport/reply.h"
 #include "common/memory.h"
 #include "common/rng.h"
+#include "msgs/caller.h"
 #include "msgs/level.h"
 #include "msgs/operation.h"
 
@@ -211,8 +213,11 @@ void change_propose (links_t *links, pending_change_t *change)
                   change->old_gateway && links->level >= FEATURE_VERSIONS);
     if (links->level >= FEATURE_POSIX_ACLS)
         message_tell (&entry, caller_uid, change->caller_uid);
-    if (links->level >= FEATURE_MAPPED_CALLERS)
+    if (links->level >= FEATURE_MAPPED_CALLERS) {
         message_tell (&entry, author_only, change->author_only);
+        entry.caller_gids = change->caller_gids;
+        entry.n_caller_gids = change->n_caller_gids;
+    }
     if (change->hash_index) {
         message_set (&entry, hash_index, change->hash_index);
         entry.has_hash = true;
@@ -299,6 +304,8 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->attr = request->attr;
     change->early = request->early && results_may_be_early (links);
     change->caller_uid = request->caller_uid;
+    change->caller_gids = request->caller_gids;
+    change->n_caller_gids = MIN (request->n_caller_gids, CALLER_GIDS_MAX);
     change->author_only =
         request->author_only || is_old_personal_mount (links, session, request);
     change->job = job;

@@ -15,9 +15,11 @@ typedef struct pending_change {
     uint64_t seq; /* seq of the request's envelope */
     uint64_t done_below;
     uint32_t user;
-    uint32_t program;  /* program key or user for whom `user` acts, or 0 */
-    uint32_t caller_uid; /* as in Request; 0: none */
-    bool author_only;    /* as in Request */
+    uint32_t program;      /* program key or user for whom `user` acts, or 0 */
+    uint32_t caller_uid;   /* as in Request; 0: none */
+    bool author_only;      /* as in Request */
+    uint32_t *caller_gids; /* as in Request; `job` owns them */
+    size_t n_caller_gids;
     bool old_gateway;  /* `user` acts through a program that predates versions */
     job_t *job;        /* owns `op`; released when the change is proposed */
     const Dfs__Op *op; /* NULL once the change is proposed */

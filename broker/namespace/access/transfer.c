@@ -188,6 +188,22 @@ static int writes_source (check_t *self)
     return rc <= 0 ? rc : verdict.right >= WRITE;
 }
 
+/* The kernel of a mount moves an entry that its caller cannot read, so the modes are
+ * checked here, with the groups that the mount has sent. */
+static int reads_source (check_t *self)
+{
+    const Dfs__Caller local = {.uid = self->op->caller_uid,
+                               .n_gids = self->op->n_caller_gids,
+                               .gids = self->op->caller_gids};
+    subject_t reader = self->subject;
+
+    if (reader.caller && local.n_gids)
+        reader.local = &local;
+    return access_decide (place_is_directory (self->from) ? &self->latest : self->now,
+                          self->arena, reader, self->from, ACCESS_READ, NULL,
+                          self->err);
+}
+
 /* LINKED means that the file keeps another name. */
 static int check_crossing (check_t *self, const boundary_t *boundary, bool linked)
 {
@@ -198,10 +214,7 @@ static int check_crossing (check_t *self, const boundary_t *boundary, bool linke
         rc = gains (self, ACCESS_MANAGE_IN);
     if (rc > 0 && (tree || linked) && (rc = writes_source (self)) == 0)
         return fail_reason (self->err, DFS_EPERM, REASON_TRANSFER_SOURCE, true);
-    if (rc > 0 && boundary->exposes &&
-        (rc = access_decide (tree ? &self->latest : self->now, self->arena,
-                             self->subject, self->from, ACCESS_READ, NULL,
-                             self->err)) == 0)
+    if (rc > 0 && boundary->exposes && (rc = reads_source (self)) == 0)
         return fail_reason (self->err, DFS_EPERM, REASON_TRANSFER_SOURCE, false);
     return rc > 0 && tree ? check_moved_settings (self) : rc < 0 ? rc : 0;
 }

@@ -293,9 +293,11 @@ typedef struct op {
     uint32_t asker;    /* whose session it is: the same, or who speaks for a program */
     uint32_t caller;   /* the user whose UID a mount has passed, or 0 */
     uint64_t previous; /* as in OpResult */
-    uint32_t caller_uid; /* the local user who limits the permissions; 0: none */
-    bool not_owner;      /* modes are enforced, and the file belongs to another user */
-    unsigned records;    /* written so far */
+    uint32_t caller_uid;   /* the local user who limits the permissions; 0: none */
+    uint32_t *caller_gids; /* the groups of that user, as in Entry */
+    size_t n_caller_gids;
+    bool not_owner;   /* modes are enforced, and the file belongs to another user */
+    unsigned records; /* written so far */
     unsigned limit;
     const struct checked_path
         *checked; /* the paths that access_check_op has resolved */

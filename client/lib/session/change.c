@@ -80,6 +80,7 @@ void changes_add (changes_t *self, op_t *op, change_t *change)
 {
     change->op = op;
     change->caller = op->call ? op->call->caller : (local_user_t){0};
+    change->groups = op->call ? op->call->groups : (local_groups_t){0};
     change->since = clock_mono ();
     change->id = ++self->early->state->request;
     change->message = 0;
@@ -230,6 +231,10 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
         message_tell (request, caller_uid, change->caller.uid);
         message_tell (request, author_only, change->caller.author_only);
         change->build (change, self->arena, op);
+        if (op->op_case == DFS__OP__OP_RENAME || op->op_case == DFS__OP__OP_LINK) {
+            request->caller_gids = (uint32_t *)(uintptr_t)change->groups.gids;
+            request->n_caller_gids = change->groups.n;
+        }
         /* The stored result of a repetition may precede other tentative results. */
         message_tell (request, early, !change->sent && early_accepts (early, op));
         /* A broker of an older release would pass over what it does not know. */

@@ -27,14 +27,15 @@ typedef struct change {
      * freed or added again. */
     void (*done) (struct change *change, int code, const Dfs__OpResult *result,
                   const dfs_error_t *err);
-    bool attr;        /* OpResult.attr is wanted */
-    local_user_t caller; /* of the call that added it */
-    op_t *op;         /* that it belongs to */
-    uint64_t since;   /* when it was added */
-    uint64_t id;      /* 0: not added */
-    uint64_t message; /* seq it went with; 0: waits */
-    uint64_t welcome; /* the connection it was first sent on */
-    bool sent;        /* once at least: it may be done */
+    bool attr;             /* OpResult.attr is wanted */
+    local_user_t caller;   /* of the call that added it */
+    local_groups_t groups; /* likewise */
+    op_t *op;              /* that it belongs to */
+    uint64_t since;        /* when it was added */
+    uint64_t id;           /* 0: not added */
+    uint64_t message;      /* seq it went with; 0: waits */
+    uint64_t welcome;      /* the connection it was first sent on */
+    bool sent;             /* once at least: it may be done */
     TAILQ_ENTRY (change) live, wait;
 } change_t;
 

@@ -39,7 +39,8 @@ struct call {
     pthread_t thread;
     uint64_t number; /* one for all that it causes, on every host */
     local_user_t caller;
-    trace_t *hops;   /* NULL: not wanted */
+    local_groups_t groups;
+    trace_t *hops; /* NULL: not wanted */
     TAILQ_ENTRY (call) link;
     /* under the lock of the handle */
     /* Signals the end of an operation, or a pending callback. It lives as long as the
@@ -95,13 +96,13 @@ struct dfs {
     atomic_uint_fast64_t timeout_ns;
     atomic_bool stalled, fail_fast; /* see dfs_was_stalled and dfs_fail_fast */
     atomic_bool caches_xattrs, hides_mapped_ids; /* see dfs_fs.h */
-    atomic_uint_fast64_t at; /* version that is read; 0: now */
-    pthread_mutex_t lock;    /* guards the members that calls and operations share */
+    atomic_uint_fast64_t at;                     /* version that is read; 0: now */
+    pthread_mutex_t lock; /* guards the members that calls and operations share */
 
     /* the I/O thread's */
     conn_t *conn;
     follower_t *follower;
-    uint64_t session; /* last seen */
+    uint64_t session;    /* last seen */
     uint64_t down_since; /* of CONN; 0 while it is up */
     requests_t *requests;
     changes_t *changes;
@@ -206,6 +207,7 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
 
 /* fs_client.c: returns the value of the thread's last dfs_set_caller. */
 local_user_t client_caller (void);
+local_groups_t client_caller_groups (void);
 /* Adds the bits of enum exposure to the result of dfs_warning on this thread. */
 void client_note_exposed (unsigned bits);
 /* These apply the handle's options from dfs_fs.h to each request and reply, in the I/O

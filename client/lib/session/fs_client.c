@@ -12,6 +12,7 @@
 #include "msgs/transport/envelope.h"
 
 static _Thread_local local_user_t caller;
+static _Thread_local local_groups_t groups;
 static _Thread_local unsigned exposed;
 
 void dfs_set_caller (uint32_t uid)
@@ -24,9 +25,19 @@ void dfs_set_author (uint32_t uid)
     caller = (local_user_t){uid, uid != 0};
 }
 
+void dfs_set_caller_groups (const uint32_t *gids, size_t n)
+{
+    groups = (local_groups_t){gids, n < CALLER_GIDS_MAX ? n : CALLER_GIDS_MAX};
+}
+
 local_user_t client_caller (void)
 {
     return caller;
+}
+
+local_groups_t client_caller_groups (void)
+{
+    return groups;
 }
 
 void client_note_exposed (unsigned bits)

@@ -90,6 +90,7 @@ static void do_link (fuse_req_t req, fuse_ino_t id, fuse_ino_t parent, const cha
     request_begin (&request, req, parent);
     dfs_at_t from = at_name (node_of (request.mount, id), ""),
              at = at_name (request.node, name);
+    request_send_groups (&request);
     int rc = open_files_check_complete (request.mount->open_files, from.inode,
                                         FILE_USE_NAME, &request.err);
     if (rc == 0)
@@ -199,6 +200,8 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     dfs_at_t from = at_name (request.node, name);
     node_t *to_dir = node_of (request.mount, new_parent);
     dfs_at_t to = at_name (to_dir, new_name);
+    if (new_parent != parent)
+        request_send_groups (&request);
     int rc = exchange ? exchange_complete (&request, from, to)
                       : rename_complete (&request, from, to, flags & RENAME_NOREPLACE);
     open_files_links_changed (request.mount->open_files);

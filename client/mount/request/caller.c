@@ -83,6 +83,16 @@ bool caller_has (fuse_req_t req, int capability)
                                 (masks[CAPABILITIES] >> capability & 1));
 }
 
+gid_t *caller_groups (fuse_req_t req, size_t *n)
+{
+    gid_t *gids = memory_alloc ((NGROUPS_MAX + 1) * sizeof *gids);
+    const int more = fuse_req_getgroups (req, NGROUPS_MAX, gids + 1);
+
+    gids[0] = fuse_req_ctx (req)->gid;
+    *n = 1 + (size_t)(more > 0 ? more : 0);
+    return gids;
+}
+
 /* Returns 1 if the caller is in GROUP, 0 if not, and -1 if its groups are unknown. */
 static int is_in_group (const void *arg, uint32_t group)
 {

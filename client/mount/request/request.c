@@ -3,6 +3,7 @@
 #include "client/mount/request/request.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/mount/request/caller.h"
@@ -50,10 +51,23 @@ void request_begin (request_t *request, fuse_req_t req, fuse_ino_t id)
 }
 
 /* The thread moves on to other work, which the watchdog must not interrupt. */
+void request_send_groups (request_t *request)
+{
+    size_t n;
+
+    if (request->uid == 0)
+        return;
+    request->gids = caller_groups (request->req, &n);
+    dfs_set_caller_groups (request->gids, n);
+}
+
 void request_end (request_t *request)
 {
     if (request->started_at == 0)
         return;
+    if (request->gids)
+        dfs_set_caller_groups (NULL, 0);
+    free (request->gids);
     watchdog_remove (request->mount->watchdog, request);
     request->mount->counters.requests++;
     request->mount->counters.ns += clock_mono () - request->started_at;

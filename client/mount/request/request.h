@@ -18,6 +18,7 @@ typedef struct request {
     node_t *node; /* the node that the request refers to */
     pid_t caller;
     uint32_t uid; /* whose access limits the request; 0: only the key counts */
+    gid_t *gids;  /* the result of request_send_groups, or NULL */
     pthread_t thread;
     uint64_t started_at;         /* monotonic; 0 after request_end */
     const atomic_bool *canceled; /* an optional flag that cancels the request */
@@ -31,6 +32,8 @@ typedef struct request {
  * reply: with a request_reply function, or with a fuse_reply function after
  * request_end. */
 void request_begin (request_t *request, fuse_req_t req, fuse_ino_t id);
+/* Lets the brokers check the modes of the caller in a move or a hard link. */
+void request_send_groups (request_t *request);
 /* Like request_begin, but the request is canceled when *CANCELED becomes true. */
 void request_begin_cancelable (request_t *request, fuse_req_t req, fuse_ino_t id,
                                const atomic_bool *canceled);

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
 #include "common/clock.h"
@@ -81,12 +82,8 @@ static int ask (request_t *request, dfs_t *dfs, uint32_t uid, dfs_at_t at,
     dfs_caller_t caller = {.uid = uid, .top = at.inode == top && !*at.path};
     gid_t *gids = NULL;
 
-    if (is_old (request->node) && uid == process->uid) {
-        caller.gids = gids = memory_alloc ((NGROUPS_MAX + 1) * sizeof *gids);
-        gids[0] = process->gid;
-        const int n = fuse_req_getgroups (request->req, NGROUPS_MAX, gids + 1);
-        caller.n_gids = 1 + (size_t)MAX (n, 0);
-    }
+    if (is_old (request->node) && uid == process->uid)
+        caller.gids = gids = caller_groups (request->req, &caller.n_gids);
     const int bits = dfs_caller_access (dfs, at, &caller, access_class, &request->err);
     free (gids);
     if (bits >= 0 && dfs == request->mount->dfs)
