@@ -11,7 +11,7 @@ export function size(n) {
         unit++;
     }
     const digits = unit === 0 || n >= 100 ? 0 : 1;
-    return `${n.toLocaleString("en", {maximumFractionDigits: digits})} ${units[unit]}`;
+    return `${n.toLocaleString("en", {maximumFractionDigits: digits})} ${unit === 0 && n === 1 ? "byte" : units[unit]}`;
 }
 
 /** @param {number} n @param {string} one @param {string} [many] */
