@@ -117,6 +117,10 @@ test_expect_success 'random changes on both sides leave no unreported difference
     search random "${IMPORT_SEED:-0}" "${IMPORT_SEEDS:-$seeds}" dfs-client
 '
 
+test_expect_success 'a version whose headers MinIO has replaced in place is a failure' '
+    search rewritten 71 1 dfs-client && grep "the source has replaced them" search.log
+'
+
 test_expect_success 'the search finds planted faults' '
     ! search tags 23 30 "$builddir/t/lib/client_faults" stale-tags && grep "^Assert.*unreported difference.*tags" search.log &&
     ! search period 9 30 "$builddir/t/lib/client_faults" any-period && grep "^Assert.*wrong prediction" search.log

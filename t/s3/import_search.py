@@ -268,7 +268,8 @@ def search(seed):
         if "--delete" not in options:
             check_nothing_lost(before, after)
         elif one_sided and status == 0:
-            assert expected == after, "the import has kept a value that nobody set in the cluster"
+            assert expected == after, ("the import has kept a value that nobody set in the cluster",
+                                       [(fact, value, after.get(fact)) for fact, value in expected.items() if value != after.get(fact)])
         reached.update([f"status {status}", *(f"reported {action}" for action, _ in report)])
 
 

@@ -132,6 +132,23 @@ static int copy_version (import_key_t *key, const listed_t *version,
     return 0;
 }
 
+/* MinIO can replace the headers and the time of a version in place, which the cluster
+ * cannot. Reports such a version as a failure. */
+static bool report_rewrite (import_key_t *key, const listed_t *version,
+                            const stored_t *stored)
+{
+    dfs_error_t err;
+
+    if (version->time_ns <= stored->attr.written_ns)
+        return false;
+    fail (&err, DFS_ECONFLICT,
+          "the source has replaced them since an earlier import; remove the copy with "
+          "'dfs-client version remove', and repeat the import");
+    import_report_failure (key->bucket, key->key, version->id,
+                           "the headers and the time", &err);
+    return true;
+}
+
 static int import_version (import_key_t *key, const listed_t *version, dfs_error_t *err)
 {
     import_bucket_t *bucket = key->bucket;
@@ -148,10 +165,12 @@ static int import_version (import_key_t *key, const listed_t *version, dfs_error
     int present = look_up (key, version->id, &stored, err);
     if (present > 0)
         present = compare (key, version, &stored, err);
-    const import_marks_t dest = {stored.tags, stored.info.lock,
-                                 stored.altered ||
-                                     stored.attr.written_ns != version->time_ns};
-    if (present > 0 && !dest.altered && import_checkpoint_has (key, version, &dest)) {
+    const bool rewritten = present > 0 && report_rewrite (key, version, &stored);
+    const import_marks_t dest = {
+        stored.tags, stored.info.lock,
+        stored.altered || (!rewritten && stored.attr.written_ns != version->time_ns)};
+    if (present > 0 && !dest.altered && !rewritten &&
+        import_checkpoint_has (key, version, &dest)) {
         bucket->import->resumed++;
         free (stored.tags);
         return 0;
