@@ -134,6 +134,19 @@ def case_folder_keys_have_versions(s3: Any, bucket: str) -> None:
     assert keys_of(s3, bucket) == ([], []) and sorted(key for key, _ in versions_of(s3, bucket)) == ["d/"] * 3 + ["missing/"]
 
 
+def case_a_new_directory_hides_the_null_marker_of_its_key(s3: Any, bucket: str) -> None:
+    set_versioning(s3, bucket, "Suspended")
+    folder = put(s3, bucket, "d/")
+    s3.delete_object(Bucket=bucket, Key="d/")
+    refused(405, "MethodNotAllowed", s3.get_object, **folder)
+    dfs("mkdir", f"/{bucket}/d")
+    assert [version["Key"] for version in s3.list_object_versions(Bucket=bucket)["Versions"]] == ["d/"]
+    assert s3.get_object(**folder)["ContentLength"] == 0
+    for key, version in versions_of(s3, bucket):
+        s3.delete_object(Bucket=bucket, Key=key, VersionId=version)
+    assert not versions_of(s3, bucket)
+
+
 def case_versions_are_listed_and_deleted_in_pages(s3: Any, bucket: str) -> None:
     keys = ["a", "a-b", "a/", "a//b", "a/b", "a/b/c", "b%="]
     expected = [(key, put(s3, bucket, key, b"x")["VersionId"]) for key in keys[::2]]

@@ -114,15 +114,20 @@ static int find_version (dfs_t *dfs, object_t *object, dfs_error_t *err)
         attr_to_stat (&attr, &object->st);
         return 0;
     }
-    if (rc == 0) {
+    const bool marker = rc == 0;
+    if (!marker && rc != DFS_ENOENT && rc != DFS_ENOTDIR && !old_level)
+        return rc;
+    /* A directory can appear after the deletion of its key, and then hides the marker.
+     */
+    if (versions_is_null (object->id) && (old_level || object->folder)) {
+        rc = find_current (dfs, object, err);
+        if (rc < 0 ? rc != DFS_ENOENT || !marker
+                   : old_level || object->st.type == DFS_DIRECTORY)
+            return rc;
+    }
+    if (marker) {
         object->version = version;
         object->written_ns = attr.written_ns;
-    } else if (rc != DFS_ENOENT && rc != DFS_ENOTDIR && !old_level)
-        return rc;
-    else if (versions_is_null (object->id) && (old_level || object->folder)) {
-        rc = find_current (dfs, object, err);
-        if (rc < 0 || old_level || object->st.type == DFS_DIRECTORY)
-            return rc;
     }
     return fail (err, DFS_ENOENT, "no such version");
 }
