@@ -91,6 +91,15 @@ test_expect_success FUSE,ACL 'only a user who can read a file by its mode can gi
     as_ben mkdir n/board/old && as_ben mv n/board/minutes n/board/old && as_auditor mv n/board/old/minutes n/docs
 '
 
+test_expect_success FUSE,ACL 'that rule ignores the content of a moved tree, and the modes above the mount' '
+    dfs-client mkdir /office/above /office/above/bucket && dfs-client bucket set --versioning enabled /office/above/bucket &&
+    dfs-client key add inner --mount --dir /office/above/bucket && mkdir i && dfs-mount -u inner /office/above/bucket "$PWD/i" &&
+    chmod 777 i && as_ben mkdir -p i/board/plan i/open && as_ben touch i/board/plan/own && install -m 600 /dev/null i/board/plan/foreign &&
+    dfs-client share --private --write /office/above/bucket/board ben && as_ben touch i/board/note &&
+    as_ben mv i/board/plan i/open && test "$(ls i/open/plan | xargs)" = "foreign own" &&
+    chmod 700 n/above && as_ben mv i/board/note i/open && umount i
+'
+
 test_expect_success FUSE,ACL 'a move into enforced modes protects the old path outside them' '
     mkdir all && dfs-mount -o cache=0s / "$PWD/all" && mkdir all/scans && echo x | tee all/scans/contract all/scans/menu &&
     dfs-client snapshot create v && dfs-client mv /scans/contract /office/hr/contract &&

@@ -188,24 +188,39 @@ static int writes_source (check_t *self)
     return rc <= 0 ? rc : verdict.right >= WRITE;
 }
 
-/* The kernel of a mount moves an entry that its caller cannot read, so the modes are
- * checked here, with the groups that the mount has sent. */
-static int reads_source (check_t *self)
+/* The kernel of a mount moves an entry that its caller cannot read, so the mode of REC
+ * is checked here, with the groups that the mount has sent. The kernel has checked the
+ * path. In a move name by name, only the top counts, as in a single rename. */
+static int caller_reads (check_t *self, const Dfs__RecInode *rec)
 {
     const Dfs__Caller local = {.uid = self->op->caller_uid,
                                .n_gids = self->op->n_caller_gids,
                                .gids = self->op->caller_gids};
-    subject_t reader = self->subject;
 
-    if (reader.caller && local.n_gids)
-        reader.local = &local;
-    return access_decide (place_is_directory (self->from) ? &self->latest : self->now,
-                          self->arena, reader, self->from, ACCESS_READ, NULL,
-                          self->err);
+    if (!self->subject.caller || !local.n_gids || self->inner)
+        return 1;
+    const decision_t caller =
+        decision_begin (self->now, self->arena,
+                        (subject_t){.user = self->subject.caller, .local = &local},
+                        self->from, ACCESS_READ, self->err);
+    if (caller.exempt || modes_grant (&caller, rec, MODE_R))
+        return 1;
+    const int rc = modes_cover (self->now, self->arena, self->from, self->err);
+    return rc < 0 ? rc : !rc;
+}
+
+static int reads_source (check_t *self, const Dfs__RecInode *rec)
+{
+    const int rc = access_decide (
+        place_is_directory (self->from) ? &self->latest : self->now, self->arena,
+        self->subject, self->from, ACCESS_READ, NULL, self->err);
+
+    return rc > 0 ? caller_reads (self, rec) : rc;
 }
 
 /* LINKED means that the file keeps another name. */
-static int check_crossing (check_t *self, const boundary_t *boundary, bool linked)
+static int check_crossing (check_t *self, const Dfs__RecInode *rec,
+                           const boundary_t *boundary, bool linked)
 {
     const bool tree = place_is_directory (self->from);
     int rc = boundary->differs;
@@ -214,7 +229,7 @@ static int check_crossing (check_t *self, const boundary_t *boundary, bool linke
         rc = gains (self, ACCESS_MANAGE_IN);
     if (rc > 0 && (tree || linked) && (rc = writes_source (self)) == 0)
         return fail_reason (self->err, DFS_EPERM, REASON_TRANSFER_SOURCE, true);
-    if (rc > 0 && boundary->exposes && (rc = reads_source (self)) == 0)
+    if (rc > 0 && boundary->exposes && (rc = reads_source (self, rec)) == 0)
         return fail_reason (self->err, DFS_EPERM, REASON_TRANSFER_SOURCE, false);
     return rc > 0 && tree ? check_moved_settings (self) : rc < 0 ? rc : 0;
 }
@@ -263,7 +278,7 @@ static int check_new_parent (check_t *self)
     rc = exposure_compare (self->now, self->arena, self->parent, self->to, &boundary,
                            self->err);
     if (rc == 0 && self->restricted && self->kind != TRANSFER_COPY)
-        rc = check_crossing (self, &boundary, linked);
+        rc = check_crossing (self, rec, &boundary, linked);
     return rc < 0 ? rc : report_crossing (self, &boundary, linked);
 }
 

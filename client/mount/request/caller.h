@@ -17,7 +17,7 @@ bool caller_is_program (pid_t thread, const char *program);
 bool caller_is_ganesha (pid_t thread);
 /* Returns true if the caller is root and has CAPABILITY, such as CAP_FSETID. */
 bool caller_has (fuse_req_t req, int capability);
-/* Returns the *N groups of the caller, which the calling function frees. */
+/* Returns the *N groups of the requesting thread. Free the result. */
 gid_t *caller_groups (fuse_req_t req, size_t *n);
 /* Returns true if a change of the mode by the caller keeps the set-group-ID bit of a
  * file of GROUP. */

@@ -50,7 +50,6 @@ void request_begin (request_t *request, fuse_req_t req, fuse_ino_t id)
     request_begin_cancelable (request, req, id, NULL);
 }
 
-/* The thread moves on to other work, which the watchdog must not interrupt. */
 void request_send_groups (request_t *request)
 {
     size_t n;
@@ -61,6 +60,7 @@ void request_send_groups (request_t *request)
     dfs_set_caller_groups (request->gids, n);
 }
 
+/* The thread moves on to other work, which the watchdog must not interrupt. */
 void request_end (request_t *request)
 {
     if (request->started_at == 0)
