@@ -998,6 +998,10 @@
     X (3506, MOVE_WEAKENS_KEY, (NUMBER), \
        "the source is {1:|end-to-end }encrypted, but the destination is not", \
        NOT_FROZEN) \
+    X (3507, MOVE_SPLITS_LINKS, (TEXT), \
+       "{1?'{1}'|a file} has hard links, which a bucket with versioning or rules " \
+       "cannot contain: use 'dfs-client mv' of dfs 0.5 or later, which makes each " \
+       "name a separate file", NOT_FROZEN) \
     X (380, BUCKET_EXCHANGE, (), \
        "only regular files without hard links can be exchanged in a bucket with " \
        "versioning or rules", NOT_FROZEN)

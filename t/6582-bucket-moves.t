@@ -113,8 +113,13 @@ test_expect_success 'an ordinary user moves open files out of enforced modes' '
     anna mv $top/open /b/open && is_gone open && carl cat /b/open/f
 '
 
-test_expect_success 'a tree with hard links is copied into a bucket' '
-    mkdir linked && echo one >linked/a && ln linked/a linked/b && dfs-client sync -aH linked/ :/linked &&
+test_expect_success 'mv(1) changes nothing if it would bring hard links into a bucket' '
+    mkdir linked && echo one >linked/a && ln linked/a linked/b && echo two >linked/c && dfs-client sync -aH linked/ :/linked &&
+    mkdir whole && mount_at whole cache=0s && test_when_finished "umount whole" &&
+    test_must_fail mv whole/linked whole/b/linked && diff -r linked whole/linked && test_expect_code 3 dfs-client stat /b/linked
+'
+
+test_expect_success 'dfs-client mv copies that tree' '
     dfs-client mv /linked /b/linked && test "$(carl cat /b/linked/a /b/linked/b | xargs)" = "one one" && test_expect_code 3 dfs-client stat /linked
 '
 

@@ -140,6 +140,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/ops/make.c \
 	broker/namespace/ops/move_check.c \
 	broker/namespace/ops/move_check.h \
+	broker/namespace/ops/move_needs.c \
+	broker/namespace/ops/move_needs.h \
 	broker/namespace/ops/names.c \
 	broker/namespace/ops/object.c \
 	broker/namespace/ops/ops.h \

@@ -16,6 +16,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/lock.h"
+#include "broker/namespace/ops/move_needs.h"
 #include "broker/namespace/ops/twin.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
@@ -32,34 +33,7 @@
 
 #define ABANDONED_NS (10 * SEC) /* clients repeat a request every second */
 
-enum { SHOWN_SIZE = 120, DEFAULT_POLICY_ID = 1, RENAMED = 1 };
-
-/* The order is that of the alternatives in REASON_MOVE_LOSES. */
-enum loss {
-    LOSS_PRIVATE,
-    LOSS_MODES,
-    LOSS_OWNER,
-    LOSS_GROUP,
-    LOSS_SHARES,
-    LOSS_PUBLIC,
-    LOSS_QUOTA,
-    LOSS_KEY,
-    LOSS_LOCK,
-    LOSS_BUCKET,
-    LOSS_PROGRAM_KEY,
-    LOSS_REMOTE,
-    LOSS_UNKNOWN,
-};
-
-/* A client that meets one need also meets those before it. */
-enum need { NEED_NOTHING, NEED_RENAMES, NEED_CLIENT, NEED_POLICY, NEED_GUARD };
-
-/* The highest need so far, and the first inode that has it. */
-typedef struct unmet {
-    enum need need;
-    enum loss loss;
-    char name[SHOWN_SIZE];
-} unmet_t;
+enum { DEFAULT_POLICY_ID = 1, RENAMED = 1 };
 
 /* An unfinished check. Its slot is free if TOP is 0. */
 typedef struct move_progress {
@@ -127,32 +101,6 @@ static int note_loss (check_t *self, enum loss loss, bool carried, dfs_error_t *
 {
     return carried ? note_need (self, NEED_CLIENT, loss)
                    : refuse_loss (self, loss, err);
-}
-
-static int conclude (const check_t *self, dfs_error_t *err)
-{
-    const unmet_t *found = &self->found;
-    const char *name = *found->name ? found->name : NULL;
-
-    if (self->by_names)
-        return found->need == NEED_GUARD
-                   ? fail_reason (err, DFS_EPERM, REASON_MOVE_LEAVES_GUARD, name)
-                   : fail_reason (err, DFS_EPERM, REASON_MOVE_BY_NAMES);
-    if (self->drops_key && found->need == NEED_POLICY)
-        return fail_reason (err, DFS_EPERM, REASON_MOVE_DROPS_KEY_AND_POLICY, name);
-    if (self->drops_key)
-        return fail_reason (err, DFS_EPERM, REASON_MOVE_DROPS_KEY);
-    switch (found->need) {
-    case NEED_POLICY:
-        return fail_reason (err, DFS_EPERM, REASON_MOVE_DROPS_POLICY, name);
-    case NEED_CLIENT:
-        return fail_reason (err, DFS_EPERM, REASON_MOVE_NEEDS_CLIENT,
-                            (unsigned)found->loss, name);
-    case NEED_RENAMES:
-        return fail_reason (err, DFS_EPERM, REASON_MOVE_HAS_KEY_ROOT, name);
-    default:
-        return 0;
-    }
 }
 
 /* --- one inode --- */
@@ -318,10 +266,12 @@ static int check_inode (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
     if (rc == 0 && self->by_names && self->dest_bucket.dir)
         rc = twin_check_key (self->op, self->entry->op->rename, self->to, &self->walk,
                              rec->type, err);
+    const bool splits_link = self->dest_bucket.dir && rec->nlink > 1;
     if (rc == 0 && self->by_names) /* only a copy can split hard links */
-        return self->dest_bucket.dir && rec->nlink > 1
-                   ? fail_reason (err, DFS_EXDEV, REASON_BUCKET_LINK)
-                   : 0;
+        return splits_link ? fail_reason (err, DFS_EXDEV, REASON_BUCKET_LINK) : 0;
+    /* mv(1) stops at a second name, after it has moved a part of the tree. */
+    if (rc == 0 && splits_link && self->from.type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        rc = note_need (self, NEED_SPLIT, LOSS_UNKNOWN);
     if (rc == 0)
         rc = check_policy (self, rec, err);
     if (rc == 0)
@@ -496,5 +446,6 @@ int move_check (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     if (rc == 0 && self.key_dirs)
         rc = check_content (&self, err);
     map_destroy (&self.key_dirs, NULL);
-    return rc < 0 ? rc : conclude (&self, err);
+    return rc < 0 ? rc
+                  : move_needs_refuse (&self.found, self.by_names, self.drops_key, err);
 }

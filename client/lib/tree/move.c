@@ -267,7 +267,8 @@ static bool may_copy (const move_options_t *options, const dfs_error_t *refusal)
     if (reason == REASON_MOVE_DROPS_KEY || reason == REASON_MOVE_DROPS_KEY_AND_POLICY)
         return options->allow_plaintext;
     return refusal->code == DFS_EXDEV || reason == REASON_MOVE_HAS_KEY_ROOT ||
-           reason == REASON_MOVE_NEEDS_CLIENT || reason == REASON_MOVE_DROPS_POLICY;
+           reason == REASON_MOVE_NEEDS_CLIENT || reason == REASON_MOVE_SPLITS_LINKS ||
+           reason == REASON_MOVE_DROPS_POLICY;
 }
 
 int move_after_rename (dfs_t *dfs, const char *from, const char *to,

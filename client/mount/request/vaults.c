@@ -198,7 +198,8 @@ void vaults_log_refused_move (const request_t *request, const char *name)
     const uint32_t reason = error_reason (&request->err);
 
     if ((reason < REASON_MOVE_LOSES || reason > REASON_MOVE_DROPS_KEY_AND_POLICY) &&
-        reason != REASON_MOVE_LEAVES_GUARD && reason != REASON_MOVE_OBSTACLE)
+        reason != REASON_MOVE_LEAVES_GUARD && reason != REASON_MOVE_OBSTACLE &&
+        reason != REASON_MOVE_SPLITS_LINKS)
         return;
     char *path = path_of (request->mount, request->node, name);
     log_failure (request->mount, "move_refused", path, &request->err);

@@ -262,7 +262,9 @@ static void operations_that_would_bypass_versions_are_refused (void **state)
     assert_code (ns_mv (fx, "/l", "/b/l"), DFS_EXDEV);
     assert_code (ns_mv (fx, "/b/d", "/b/e"), DFS_EXDEV);
     assert_code (ns_mv (fx, "/b/d", "/e"), DFS_EXDEV);
-    assert_code (ns_mv (fx, "/out", "/b/e"), DFS_EXDEV);
+    assert_code (ns_mv (fx, "/out", "/b/e"), DFS_EPERM); /* it has a hard link */
+    assert_ok (ns_put (fx, "cp", "/single/k", "a"));
+    assert_code (ns_mv (fx, "/single", "/b/e"), DFS_EXDEV);
     assert_code (ns_code (ns_rm_tree (fx, "/b/d")), DFS_EXDEV);
     assert_ok (ns_mv (fx, "/b", "/out/b"));
     assert_code (ns_code (ns_rm_tree (fx, "/out")), DFS_EXDEV);
