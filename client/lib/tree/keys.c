@@ -97,9 +97,7 @@ int tree_set_key (const tree_job_t *self, tree_item_t *item, dfs_error_t *err)
         return err->code;
     const bool is_vault = wanted.kind == DFS_KEY_END_TO_END,
                imports = is_vault && !options->same_cluster;
-    if ((is_vault && !imports &&
-         check_readable (dfs, item->source, wanted.id, err) < 0) ||
-        examine (dfs, item, &have, err) < 0)
+    if (examine (dfs, item, &have, err) < 0)
         return err->code;
     const bool has_vault_key = imports && have.key.id == wanted.id;
     const bool in_other_vault = have.key.kind == DFS_KEY_END_TO_END && !has_vault_key;
@@ -108,7 +106,12 @@ int tree_set_key (const tree_job_t *self, tree_item_t *item, dfs_error_t *err)
                                                07777,
                                        .parents = true,
                                        .compress = is_vault && wanted.compress};
+    const bool decrypts =
+        is_vault && (!imports || (in_other_vault && !options->mirror));
 
+    if (decrypts &&
+        check_readable (options->from.dfs, item->source, wanted.id, err) < 0)
+        return err->code;
     if (!has_vault_key && is_acceptable (from, wanted.kind, &have, options->mirror))
         return 0;
     if (has_vault_key || (have.is_empty && !have.is_root && !in_other_vault)) {
