@@ -13,6 +13,7 @@
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
 #include "client/cli/util/error_path.h"
+#include "client/cli/util/losses.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_fs.h"
@@ -213,6 +214,7 @@ typedef struct run {
     move_options_t options;
     bool reported, has_bar; /* about the current move */
     inherit_policy_t inherit;
+    losses_t losses;
     int status;
     bool dry_run;
 } run_t;
@@ -223,6 +225,11 @@ static void move_failed (const char *path, const dfs_error_t *err, void *arg)
 
     move->reported = true;
     tool_worst (&move->status, tool_fail (path, err));
+}
+
+static void move_lost (const tree_event_t *event, void *arg)
+{
+    losses_note (&((run_t *)arg)->losses, event);
 }
 
 static void move_stays (const char *path, void *arg)
@@ -333,12 +340,15 @@ int verb_mv (tool_call_t *call)
     dfs_error_t err = {0};
 
     int n = call->n - 1;
-    run_t move = {
-        .dfs = tool_open (), .claims = {.many = n > 1}, .dry_run = args->dry_run};
+    run_t move = {.dfs = tool_open (),
+                  .claims = {.many = n > 1},
+                  .losses.requested = KEEP_ALL,
+                  .dry_run = args->dry_run};
     move.options = (move_options_t){.no_replace = args->no_replace,
                                     .allow_plaintext = args->decrypt,
                                     .inherit_policy = args->inherit,
                                     .failed = move_failed,
+                                    .lost = move_lost,
                                     .stays = move_stays,
                                     .progress = move_progress,
                                     .arg = &move};
@@ -369,6 +379,7 @@ int verb_mv (tool_call_t *call)
         free (to);
     }
     change_batch_finish (&batch);
+    losses_finish (&move.losses, &move.status);
     target_clear (&target);
     claims_clear (&move.claims);
     inherit_policy_finish (&move.inherit);

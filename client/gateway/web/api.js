@@ -144,9 +144,14 @@ export async function call(method, path, body) {
         throw new Error("The action was not confirmed, so nothing was changed.");
     if (means || (response.status === 401 && method === "GET" && await waitAtMost(confirming, LOGIN_WAIT_MS).then(() => replacement).then(confirmation) !== before))
         return call(method, path, body);
-    if (!response.ok)
-        throw refusal(response.status, text);
-    for (const warning of JSON.parse(`[${response.headers.get("X-Dfs-Warning") ?? ""}]`))
+    /** @type {string[]} */
+    const received = JSON.parse(`[${response.headers.get("X-Dfs-Warning") ?? ""}]`);
+    if (!response.ok) {
+        const error = refusal(response.status, text);
+        error.message = [error.message, ...received.map(sentence)].join(" ");
+        throw error;
+    }
+    for (const warning of received)
         warnings.add(warning);
     return text ? JSON.parse(text) : null;
 }

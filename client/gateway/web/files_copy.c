@@ -18,6 +18,7 @@ typedef struct step {
     request_t *request; /* of a move */
     uint64_t start, deadline, copied;
     bool is_file; /* the copy is a single file */
+    bool warned;  /* the reply of a move already warns of lost owners */
 } step_t;
 
 /* The losses for which the text of the property table is too technical. */
@@ -160,6 +161,18 @@ static bool is_move_over (void *arg)
     return is_over (self) && clock_mono () > self->start + FILES_STEP_NS;
 }
 
+static void warn_of_loss (const tree_event_t *event, void *arg)
+{
+    step_t *self = arg;
+
+    (void)event;
+    if (!self->warned)
+        reply_field (self->request, "X-Dfs-Warning",
+                     "\"some items have lost their owner, their group "
+                     "or the special rights of programs\"");
+    self->warned = true;
+}
+
 static void warn_of_leftover (const char *path, void *arg)
 {
     (void)path;
@@ -177,6 +190,7 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
         return;
     char *steps = api_query (request, "steps");
     const move_options_t options = {.no_replace = true,
+                                    .lost = warn_of_loss,
                                     .stays = warn_of_leftover,
                                     .pause = strcmp (steps, "yes") == 0 ? is_move_over
                                                                         : NULL,

@@ -8,6 +8,7 @@
 #define CLIENT_LIB_TREE_MOVE_H
 
 #include "client/lib/dfs_tree.h"
+#include "client/lib/tree/tree.h"
 
 enum { MOVE_PAUSED = 1 };
 
@@ -18,6 +19,10 @@ typedef struct move_options {
     bool inherit_policy;  /* a copy need not keep the policies of the source */
     /* Receives each entry that has not moved. The call then returns the first error. */
     void (*failed) (const char *path, const dfs_error_t *err, void *arg);
+    /* Receives a TREE_LOST event, without a step, for each copy that lacks its UID, its
+     * GID or its set-ID bits. The brokers refuse the move if they enforce access with
+     * these. */
+    void (*lost) (const tree_event_t *event, void *arg);
     /* Receives the source if its empty directories stay to protect old versions.
      * Without this callback, such a move is refused. */
     void (*stays) (const char *path, void *arg);

@@ -4,7 +4,6 @@
 #define CLIENT_LIB_TREE_MOVE_COPY_H
 
 #include "client/lib/tree/move.h"
-#include "client/lib/tree/tree.h"
 
 typedef struct mover {
     dfs_t *dfs;

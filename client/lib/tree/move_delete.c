@@ -63,6 +63,29 @@ static bool is_unchanged (const tree_entry_t *then, const tree_entry_t *now)
             now->xattrs_hash == then->xattrs_hash);
 }
 
+/* A mount shows an entry without an ID as one of root. */
+static bool is_lost (uint32_t source, uint32_t copy)
+{
+    return source != ID_NONE && source != (copy == ID_NONE ? 0 : copy);
+}
+
+/* The brokers choose the IDs of an ordinary user's copy, so only the finished copy
+ * shows what it lacks. */
+static void report_losses (const mover_t *move, const char *path,
+                           const tree_entry_t *source, const tree_entry_t *copy)
+{
+    const tree_event_t event = {
+        .kind = TREE_LOST,
+        .source = path,
+        .path = path,
+        .properties = (is_lost (source->uid, copy->uid) ? KEEP_OWNER : 0u) |
+                      (is_lost (source->gid, copy->gid) ? KEEP_GROUP : 0u) |
+                      (source->mode & ~copy->mode & MODE_SET_ID ? KEEP_SET_ID : 0u)};
+
+    if (event.properties && move->options->lost)
+        move->options->lost (&event, move->options->arg);
+}
+
 static int delete_batch (deleter_t *self)
 {
     mover_t *move = self->move;
@@ -77,13 +100,14 @@ static int delete_batch (deleter_t *self)
         const int *codes = &self->codes[2 * i];
         const int code = codes[0] < 0 ? codes[0] : codes[1];
 
-        if (code == 0 && now[1].type == copied->type && is_unchanged (copied, now))
+        if (code == 0 && now[1].type == copied->type && is_unchanged (copied, now)) {
+            report_losses (move, self->paths[2 * i], now, &now[1]);
             self->changes[n++] = (dfs_change_t){.kind = copied->type == DFS_DIRECTORY
                                                             ? DFS_CHANGE_RMDIR
                                                             : DFS_CHANGE_UNLINK,
                                                 .path = self->paths[2 * i],
                                                 .if_version = copied->version};
-        else if (codes[0] != DFS_ENOENT)
+        } else if (codes[0] != DFS_ENOENT)
             report_kept (move, self->paths[2 * i], code < 0 ? code : DFS_ECONFLICT);
     }
     if (n > 0)

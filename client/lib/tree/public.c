@@ -41,21 +41,27 @@ static bool is_skipped (const tree_entry_t *entry, void *arg)
     return skipped;
 }
 
-static int on_event (const tree_event_t *e, void *arg)
+static void on_loss (const tree_event_t *e, void *arg)
 {
     char text[128];
 
+    for (unsigned i = 0; i < TREE_ROWS; i++)
+        if (e->properties & 1U << i) {
+            snprintf (text, sizeof text, "the copy lacks %s", tree_properties[i].text);
+            warn_about (arg, e->source, text);
+        }
+}
+
+static int on_event (const tree_event_t *e, void *arg)
+{
     if (e->kind == TREE_DONE && e->step->phase == TREE_FILE)
         notify (arg, (dfs_tree_event_t){DFS_TREE_COPIED, 0, e->source, NULL, e->size});
     if (e->kind == TREE_FAILED || e->kind == TREE_UNREADABLE)
         on_failure (e->source, e->error, arg);
     if (e->kind == TREE_NEW_VAULT)
         warn_about (arg, e->source, "the copy is a new vault: export its token");
-    for (unsigned i = 0; e->kind == TREE_LOST && i < TREE_ROWS; i++)
-        if (e->properties & 1U << i) {
-            snprintf (text, sizeof text, "the copy lacks %s", tree_properties[i].text);
-            warn_about (arg, e->source, text);
-        }
+    if (e->kind == TREE_LOST)
+        on_loss (e, arg);
     return ((const listener_t *)arg)->verdict < 0;
 }
 
@@ -97,6 +103,7 @@ int dfs_tree_move (dfs_t *dfs, const char *from, const char *to,
     const move_options_t job = {.no_replace = flags & DFS_TREE_NO_REPLACE,
                                 .allow_plaintext = flags & DFS_TREE_PLAINTEXT,
                                 .failed = on_failure,
+                                .lost = on_loss,
                                 .stays = self.options.event ? on_stay : NULL,
                                 .arg = &self};
 
