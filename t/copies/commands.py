@@ -97,7 +97,7 @@ def web(route: str) -> Run:
             try:
                 reply = browser.post(route, path=call.source, to=call.dest, **({"after": after} if after else {}))
             except (Refused, RuntimeError) as error:
-                return Result(True, result.text + error.args[-1].decode())
+                return Result(True, result.text + error.args[-1].decode() + " ".join(browser.port.headers.get_all("X-Dfs-Warning", [])))
             result.failed |= bool(reply.get("problems"))
             result.text += json.dumps(reply) + " ".join(browser.port.headers.get_all("X-Dfs-Warning", []))
             if not (after := unquote(reply.get("next", ""))):

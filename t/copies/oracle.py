@@ -228,6 +228,7 @@ class Trial:
         if self.was_interrupted and self.result.failed:
             if found or not case.command.repeats or not self.left:
                 return found
+            case.is_repeated = True
             self.run(("", 0, 0), TOP in self.after and not case.command.moves)
             found = [*self.exposures(), *self.destroyed()]
         return found + list(self.outcome())

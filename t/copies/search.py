@@ -49,10 +49,11 @@ def flat_tree(names: set[str]) -> Directory:
 
 
 def sample(name: str) -> list[Case]:
-    """The commands take turns with the cases that have one boundary. Some also merge trees, or rename a folder in a bucket."""
+    """The commands take turns with the cases that have one boundary. Some also merge trees, or move in a bucket and across keys."""
     simple = [Case(name, role, *route) for route in routes(name) if "none" in route for role in roles(name) if role != "manager"]
     merges = [Case(name, "user", "none", "default-acl", existing="directories")] * (name in ("get", "cp"))
-    return merges + simple[list(COMMANDS).index(name) % STRIDE::STRIDE] + [Case(name, "user", "versioning", "same")] * COMMANDS[name].moves
+    moves = [Case(name, "user", "versioning", "same"), Case(name, "user", "none", "managed-key")] * COMMANDS[name].moves
+    return merges + simple[list(COMMANDS).index(name) % STRIDE::STRIDE] + moves
 
 
 def table_cases(name: str, pattern: str) -> Iterator[Case]:
@@ -63,7 +64,7 @@ def table_cases(name: str, pattern: str) -> Iterator[Case]:
         apart = sorted(what for what in names if (case.command.moves or name == "mirror")
                        and (case.duty(what) == "told" or (what, case.enters) == ("hard-link", "versioning")))
         yield dataclasses.replace(case, tree=flat_tree(names - set(apart)))
-        for what in apart if LONG or not apart else [apart[turn % len(apart)]]:
+        for what in apart if LONG or not apart else sorted({apart[turn % len(apart)], "group"}.intersection(apart)):
             yield dataclasses.replace(case, tree=Directory(set(), [Directory({what})]))
 
 

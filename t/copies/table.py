@@ -7,7 +7,8 @@ from commands import AWAY, COMMANDS, DISK, Command
 from properties import KEYS, PROTECTIONS
 
 # all, manager, admin: the property is kept for these users. For the others, the cell means "told".
-# told: it is kept, or the command reports the loss. A move is then refused, and a copy omits a protected directory.
+# told: it is kept, or the command reports the loss. A move is then refused, unless it loses only a group that the
+#       brokers do not enforce. A copy omits a protected directory.
 # -:    the command does not copy the property, and need not say so. The result must still not be more open.
 #
 # The columns mv and mount are for moves that copy, and by-name is for the other moves within, into or out of a bucket.
@@ -76,6 +77,7 @@ class Case:
     tree: Directory = dataclasses.field(default_factory=lambda: Directory(set()))
     existing: str = ""  # the destination has the "directories" of the tree, or also older "files", without any property
     fault: tuple[str, int, int] = ("", 0, 0)  # the arguments of BrokerFaults.start
+    is_repeated: bool = False  # the command merges into the directories that its failed run has created
 
     @property
     def command(self) -> Command:
@@ -106,28 +108,37 @@ class Case:
         return self.command.moves and (
             self.enters == "same" or not self.crosses(*KEYS) and (self.leaves != "enforced" or self.enters == "enforced"))
 
+    @property
+    def splits_links(self) -> bool:
+        return self.enters == "versioning" and self.has({"hard-link"})
+
     def may_refuse(self) -> bool:
         """Returns true if the boundary alone lets the command fail."""
         if self.name.startswith("web") and self.crosses("vault") or self.name == "mirror" and self.enters == "vault":
             return True  # Servers have no vault keys.
         if self.command.source is AWAY and self.enters == "versioning" and self.leaves in KEYS:
             return True  # The copy would need its own key.
+        if self.command.source is AWAY and self.existing and self.leaves in KEYS and self.enters not in (self.leaves, "vault"):
+            return True  # Only an empty directory can get a key.
         if self.name == "mirror" and self.enters == "versioning" and self.has(NOT_IN_BUCKETS - {"hard-link"}):
             return True  # A stuck mirror shows only its first error.
         if self.name == "cp-remote" and self.leaves == "vault":
             return self.role != "admin" or self.enters == "vault"
+        if self.name == "mount-mv" and self.splits_links:
+            return True
         if self.name == "fsspec-copy" and self.leaves == "vault" != self.above_dest:
             return True
         if self.command.dest is DISK:
             return False
         if self.leaves == "enforced" != self.above_dest and (self.role != "admin" or self.name == "mount-mv"):
             return True
+        if self.command.moves and self.leaves == "enforced" != self.above_dest != "vault" and self.tree.properties & KEYS:
+            return True  # The copy would lose the key of the source itself.
         return self.command.moves and self.leaves in KEYS and self.above_dest not in (self.leaves, "vault")
 
     def duty(self, name: str) -> str:
         """Returns "kept", "told" or "-" for a property."""
-        splits_links = self.enters == "versioning" and self.has({"hard-link"})
-        column = "by-name" if self.renames and not splits_links else self.command.column
+        column = "by-name" if self.renames and not self.splits_links else self.command.column
         cell = CELLS[name][column]
         if self.renames and not self.crosses("versioning"):
             if name == "public" and name in self.tree.properties:
@@ -140,8 +151,9 @@ class Case:
         if name in ACLS and column == "cp" and self.above_dest == "default-acl":
             return "-"  # The default ACL limits those of the copy.
         if (name == "vault" and self.name.startswith("web")
+                or (name, column, self.enters) == ("vault", "remote", "vault")  # This machine lacks the key of the source.
                 or name in NOT_IN_BUCKETS and self.above_dest == "versioning"
-                or name in ("dir-acl", "default-acl", "dir-xattr") and column == "cp" and self.existing
+                or name in ("dir-acl", "default-acl", "dir-xattr") and column == "cp" and (self.existing or self.is_repeated)
                 or name == "dir-mode" and self.keeps_old_modes
                 or name in KEYS and self.existing):
             return "told"
