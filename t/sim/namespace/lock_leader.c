@@ -69,8 +69,8 @@ static Dfs__Op *policy_removal (world_t *w)
 
     assert_ok (namespace_commit (w->fx.ns, NULL));
     assert_ok (namespace_policy_use (w->reader, &use, SIZE_MAX, NULL));
-    const bool used =
-        use.files || use.directories || use.past || use.uploads || use.chunks;
+    const bool used = use.files || use.directories || use.versions || use.past ||
+                      use.uploads || use.chunks;
     body->id = use.policy;
     body->step = used           ? DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_CANCEL
                  : use.removing ? DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_END
@@ -195,7 +195,8 @@ static void stop_clients (world_t *w)
             world_apply (w, LEADER, world_op (w, body));
     }
     expire_sessions (w);
-    expire_sessions (w); /* if log time had gone back, the first one only began the wait */
+    expire_sessions (
+        w); /* if log time had gone back, the first one only began the wait */
 }
 
 /* Rules would keep adding to the history. */

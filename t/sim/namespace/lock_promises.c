@@ -332,6 +332,16 @@ void promises_erase (world_t *w, const erasure_t *erasure)
     self->erased = w->index;
 }
 
+/* A forced prune deletes by date, and log time can go backward. The history of P is
+ * therefore incomplete if its replacement or any later entry is dated up to TIME. */
+static bool is_dated_by (const world_t *w, const promise_t *p, uint64_t time)
+{
+    for (const step_t *step = replacement (w, p); step < &w->steps[w->index]; step++)
+        if (step->code == 0 && step->time <= time)
+            return true;
+    return false;
+}
+
 static bool is_retained (const world_t *w, const promise_t *p)
 {
     const policy_t *policy = &w->promises->policies[p->node->base];
@@ -343,7 +353,7 @@ static bool is_retained (const world_t *w, const promise_t *p)
     const Dfs__OpPrune *prune =
         step->op->op_case == DFS__OP__OP_PRUNE && step->code == 0 ? step->op->prune
                                                                   : NULL;
-    if (prune && !prune->has_now_ns && replacement (w, p)->time <= prune->up_to_time_ns)
+    if (prune && !prune->has_now_ns && is_dated_by (w, p, prune->up_to_time_ns))
         return false;
     return age < policy->history ||
            (age < policy->history_max && !(prune && prune->has_down_to));
