@@ -17,13 +17,13 @@ spawn () { # NAME HOST COMMAND…
     nsenter --net="/run/netns/$NS-$2" "${@:3}" >>"$R/$1.log" 2>&1 </dev/null &
     PID[$1]=$!
 }
+# Stops all the processes before it kills any, so that none of them reacts to the death of another.
+# A broker would declare a worker dead, and each of the two processes of a mount would replace the other.
 halt () { # NAME…
-    local name
-    for name; do # a mount has two processes, each of which would replace the other
-        pids="$(pgrep -x -P "${PID[$name]}" dfs-mount || :) ${PID[$name]}"
-        kill -STOP $pids
-        kill -9 $pids
-    done 2>/dev/null
+    local name pids=()
+    for name; do pids+=("${PID[$name]}"); done
+    mapfile -t -O $# pids < <(IFS=,; pgrep -x -P "${pids[*]}" dfs-mount 2>/dev/null)
+    { kill -STOP "${pids[@]}"; kill -9 "${pids[@]}"; } 2>/dev/null
     for name; do wait "${PID[$name]}"; unset "PID[$name]"; done 2>/dev/null
 }
 die () { echo "failed: $*" >&2; exit 1; }
