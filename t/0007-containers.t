@@ -129,12 +129,16 @@ pods_up () {
 admin () {
     podman exec broker-0 dfs-node dfs-client "$@"
 }
-# gateway_url PORT-NAME: prints the address to which the Service forwards this port.
+look_up_gateway () {
+    podman exec broker-0 getent hosts dfs-gateway >address
+}
+# gateway_url PORT-NAME: prints the address to which the Service forwards this port. It waits for
+# Podman's name server, which can be silent after a container has started.
 gateway_url () {
     local host port
-    host=$(podman exec broker-0 getent hosts dfs-gateway) &&
+    wait_until 60 look_up_gateway >&2 && read -r host _ <address &&
         port=$(kubectl get service dfs-gateway -o "jsonpath={.spec.ports[?(@.name=='$1')].targetPort}") &&
-        echo "http://${host%% *}:$port"
+        echo "http://$host:$port"
 }
 
 test_expect_success CONDA 'kube-apiserver accepts the manifest and its pods under the restricted profile' '
