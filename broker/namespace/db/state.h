@@ -190,6 +190,7 @@ typedef struct view {
     kv_cursor_t **cursors; /* one per table, kept as long as TXN; NULL for readers */
     uint64_t at; /* 0: now; else names and inodes as they were after that log index */
     uint64_t at_ns; /* its log time; 0: not known */
+    bool at_coarse; /* AT_NS may be up to a minute too early, instead of a second */
     uint32_t asker; /* a walk goes no way that this user may not see; 0: any */
     bool broken;    /* a failure that is not the caller's */
     bool counted;   /* dirstat has all that there is */
@@ -258,6 +259,7 @@ struct namespace
     namespace_check_t check; /* not taken yet */
     uint32_t asker;          /* of look-ups; 0: the broker itself */
     uint64_t then, then_ns; /* the moment that was asked about last, and its log time */
+    bool then_coarse;       /* see at_coarse in view_t */
     uint64_t altered;       /* last entry that changed what is told of the past */
     uint64_t last_job;      /* that had a step; not part of the state */
     uint64_t job_step_ns, job_futile_ns; /* likewise; see namespace_totals_t */

@@ -23,6 +23,7 @@ int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
         return fail_reason (err, DFS_EINVAL, REASON_VERSION_IN_FUTURE, at, applied);
     *out = *now;
     out->at_ns = time_index_time (out, at);
+    out->at_coarse = time_index_is_coarse (out, out->at_ns);
     out->at = at;
     return 0;
 }

@@ -249,6 +249,14 @@ uint64_t time_index_time (view_t *view, uint64_t index)
                : 0;
 }
 
+bool time_index_is_coarse (view_t *view, uint64_t time_ns)
+{
+    uint64_t last, index;
+
+    return row_before (view, UINT64_MAX, &last, &index, NULL) > 0 &&
+           time_ns / SEC + WEEK < time_of (view, last) / SEC;
+}
+
 uint64_t time_index_first (view_t *view, uint64_t *index)
 {
     uint64_t second;

@@ -28,6 +28,9 @@ int time_index_find (view_t *view, uint64_t time_ns, uint64_t applied, uint64_t 
 /* Returns the log time of INDEX, rounded down to a second or, for an old entry, to the
  * first entry of its minute. Returns 0 if the time is unknown. */
 uint64_t time_index_time (view_t *view, uint64_t index);
+/* Returns true if TIME_NS is so old that the table may have only one row for its
+ * minute. */
+bool time_index_is_coarse (view_t *view, uint64_t time_ns);
 /* Returns the earliest log time in the table and sets *INDEX to its log index. Returns
  * 0 if the table is empty. */
 uint64_t time_index_first (view_t *view, uint64_t *index);

@@ -28,12 +28,13 @@ static uint32_t links_of (const Dfs__RecInode *rec)
                : rec->nlink;
 }
 
-/* A directory's record has the times of now, also for a moment before, which is known
- * to the second. */
+/* A directory's record has only its current times. At an earlier point, a time that is
+ * certainly later than that point is replaced by the time of the point. */
 static uint64_t by_then (const view_t *view, const Dfs__RecInode *rec, uint64_t time)
 {
+    const uint64_t resolution = view->at_coarse ? 60 * SEC : SEC;
     bool later = view->at_ns && rec->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
-                 (int64_t)time >= (int64_t)(view->at_ns / SEC * SEC + SEC);
+                 (int64_t)time >= (int64_t)(view->at_ns / SEC * SEC + resolution);
     return later ? view->at_ns : time;
 }
 

@@ -129,12 +129,14 @@ static int view_then (namespace_t *self, uint64_t at, view_t *out, dfs_error_t *
         *out = self->view;
         out->at = at;
         out->at_ns = self->then_ns;
+        out->at_coarse = self->then_coarse;
         return 0;
     }
     int rc = history_view (&self->view, at, self->applied, out, err);
     if (rc == 0) {
         self->then = at;
         self->then_ns = out->at_ns;
+        self->then_coarse = out->at_coarse;
     }
     return rc;
 }

@@ -252,6 +252,27 @@ static void directories_are_not_younger_than_the_moment (void **state)
     assert_int_equal (mtime_at (fx, then, "/d"), time);
 }
 
+static void an_unchanged_directory_keeps_its_time_after_a_week (void **state)
+{
+    enum { MINUTE = 60, WEEK = 7 * 24 * 3600 };
+    ns_fixture_t *fx = *state;
+    char name[16];
+    fx->time += MINUTE * SECOND - fx->time % (MINUTE * SECOND);
+    assert_ok (ns_mkdir (fx, "/changed"));
+    const uint64_t first_of_minute = fx->time / SECOND * SECOND;
+    fx->time += 30 * SECOND;
+    assert_ok (ns_mkdir (fx, "/same"));
+    const uint64_t then = namespace_applied (fx->ns), time = fx->time;
+    fx->time += (WEEK + MINUTE) * SECOND;
+    for (int i = 0; i < 20; i++) {
+        snprintf (name, sizeof name, "/changed/%d", i);
+        assert_ok (ns_mkdir (fx, name));
+    }
+    assert_int_equal (mtime_at (fx, then, "/same"), time);
+    assert_int_equal (mtime_at (fx, then, "/same"), time); /* from the cached point */
+    assert_int_equal (mtime_at (fx, then, "/changed"), first_of_minute);
+}
+
 /* The log index that is meant by TIME at NOW, or a negative error. */
 static int64_t version_at (ns_fixture_t *fx, uint64_t time, uint64_t now)
 {
@@ -486,6 +507,7 @@ int main (void)
         TEST (pruned_is_not_missing),
         TEST (symlinks_lead_back_the_way_they_came),
         TEST (directories_are_not_younger_than_the_moment),
+        TEST (an_unchanged_directory_keeps_its_time_after_a_week),
         TEST (a_date_is_the_state_then),
         TEST (time_off_does_not_count),
         TEST (who_reads_keeps_the_moment),
