@@ -17,6 +17,7 @@ import os
 import stat
 import subprocess
 import sys
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any, Iterator
 from xml.etree import ElementTree
@@ -50,9 +51,21 @@ def without_new_keys(now: Any, recorded: Any) -> Any:
     return now
 
 
+def without_rounding(row: dict[str, Any], recorded: dict[str, Any]) -> dict[str, Any]:
+    """After a week, a row of `history` may have the time of an earlier change in the same minute."""
+    then, minute = recorded["time"], recorded["time"][:len("YYYY-MM-DDThh:mm")]
+    week_ago = (datetime.now(timezone.utc) - timedelta(weeks=1)).isoformat()
+    if then < week_ago and minute <= row["time"] <= then:
+        return row | {"time": then}
+    return row
+
+
 def replies(group: str) -> Comparisons:
     for line, recorded in REPLIES[group].items():
-        yield line, recorded, without_new_keys(json.loads(client(line)), recorded)
+        now = without_new_keys(json.loads(client(line)), recorded)
+        if line.startswith("history ") and len(now) == len(recorded):
+            now = list(map(without_rounding, now, recorded))
+        yield line, recorded, now
 
 
 def contents(mounted: str, cat: str) -> Comparisons:
