@@ -261,8 +261,10 @@ static void get_turn (op_t *op, uint64_t now)
         give_up (get);
         return;
     }
-    while (get->next_item < get->n_items && get->n_files < FILES_MAX)
-        get_file_new (get, &get->items[get->next_item++]);
+    /* Files enter in whole batches, so that each request opens as many as it can. */
+    while (get->next_item < get->n_items && get->n_files + OPEN_BATCH <= FILES_MAX)
+        for (int i = 0; i < OPEN_BATCH && get->next_item < get->n_items; i++)
+            get_file_new (get, &get->items[get->next_item++]);
     get_open (get);
     get_cut (get);
     get_fetch (get, now);

@@ -21,6 +21,7 @@
 #define GET_AVOID   8
 #define GET_SAMPLES 64
 #define GET_SLOW    4
+#define OPEN_BATCH  64 /* files in one request */
 
 typedef struct get get_t;
 typedef struct get_file get_file_t;

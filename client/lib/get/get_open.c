@@ -7,7 +7,6 @@
 #include "client/lib/util/attr.h"
 #include "common/units.h"
 
-#define OPEN_BATCH  64
 #define OPEN_FLIGHT 4
 #define DATA_MIN    (32 * KIB) /* consecutive small reads share one page of extents */
 
