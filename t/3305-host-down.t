@@ -17,11 +17,11 @@ nothing_is_copied () {
     wait_until 60 worker_is w3 dead && wait_until 60 status_says "^warning CHUNKS_UNDER_REPLICATED" &&
         ! wait_at_most 2 count_is chunks_under_replicated 0 && live_replicas "$before"
 }
+# below_limit WORKER…: the replicas take at most 90% of each worker's 64 MiB. The quarantine does not count.
 below_limit () {
     dfs-client status --json >status.json
     for w; do
-        used=$(json "workers.$w.bytes_live" status.json) && free=$(json "workers.$w.bytes_free" status.json) &&
-            test $((used * 100 / (used + free))) -le 90 || return 1
+        used=$(json "workers.$w.bytes_live" status.json) && test "$used" -le $(((64 << 20) * 90 / 100)) || return 1
     done
 }
 
