@@ -8,7 +8,7 @@ old_release=4
 # Starts nodes whose table, if they are b1, has the fault in the file "says".
 start () {
     BADDISK=/data/b1/locations/ BADDISK_SAYS=$PWD/says LD_PRELOAD=$builddir/t/lib/baddisk.so \
-        ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 dfs-cluster start "$@"
+        dfs-cluster start "$@"
 }
 files=0
 put_more () { # COUNT

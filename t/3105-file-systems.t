@@ -27,7 +27,7 @@ create_cluster () { # SIZE
 }
 start () {
     dfs-cluster start "$PWD/c" w1 w2 w3 &&
-        BADDISK_NO_FALLOCATE=1 LD_PRELOAD=$builddir/t/lib/baddisk.so ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 \
+        BADDISK_NO_FALLOCATE=1 LD_PRELOAD=$builddir/t/lib/baddisk.so \
             dfs-cluster start "$PWD/c" w4 && for worker in w1 w2 w3 w4; do wait_until 60 worker_is $worker up || return; done
 }
 crash () {

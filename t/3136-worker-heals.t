@@ -7,7 +7,7 @@ disk=$PWD/c/data/w1
 export BADDISK="$disk/" BADDISK_SAYS="$PWD/fault"
 
 start () {
-    LD_PRELOAD=$builddir/t/lib/baddisk.so ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 dfs-cluster start c "$@"
+    LD_PRELOAD=$builddir/t/lib/baddisk.so dfs-cluster start c "$@"
 }
 put_one () {
     files=$((${files:-0} + 1)) && random_file file 300000 $files && dfs-client put file /$files

@@ -8,7 +8,7 @@ mounts_prereq
 BADDISK=/data/b1/namespace/ BADDISK_SAYS=$PWD/says
 export BADDISK BADDISK_SAYS
 start () {
-    LD_PRELOAD=$builddir/t/lib/baddisk.so ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 dfs-cluster start "$PWD/c"
+    LD_PRELOAD=$builddir/t/lib/baddisk.so dfs-cluster start "$PWD/c"
 }
 
 test_expect_success MOUNTS 'a cluster on a disk of 224 MiB' '

@@ -6,7 +6,7 @@ BADDISK=/data/ BADDISK_SAYS=$PWD/says
 export BADDISK BADDISK_SAYS
 
 start () {
-    LD_PRELOAD=$builddir/t/lib/baddisk.so ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 dfs-cluster start "$PWD/c" "$@"
+    LD_PRELOAD=$builddir/t/lib/baddisk.so dfs-cluster start "$PWD/c" "$@"
 }
 # The first files are small: many share a volume with their records.
 put_some () {

@@ -16,7 +16,7 @@ was_read () {
 # read_days_ago N: reads /hot while the clock of the bucket worker is N days behind.
 read_days_ago () {
     OTHERCLOCK=$((-86400 * $1)) LD_PRELOAD=$builddir/t/lib/otherclock.so \
-        ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 dfs-cluster restart c cold && reads_back /hot
+        dfs-cluster restart c cold && reads_back /hot
 }
 kill_and_start () {
     dfs-cluster kill c "$1" KILL && rm -f s3/mode && dfs-cluster start c "$1"

@@ -5,7 +5,7 @@ test_description="Wrong metadata replaces no backup, and recover passes over dam
 . "$srcdir/t/lib/keys.sh"
 
 with_bug () { # VARIABLE=TEXT COMMAND…
-    env LD_PRELOAD="$builddir/t/lib/badentry.so" ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0" "$@"
+    env LD_PRELOAD="$builddir/t/lib/badentry.so" "$@"
 }
 # flip TEXT FILE…: flips one bit in each occurrence of the text.
 flip () {

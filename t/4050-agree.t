@@ -22,7 +22,7 @@ has_healed () {
 # the wall clock of what is run is so many seconds ahead
 with_clock () {
     ahead=$1 && shift &&
-    OTHERCLOCK=$ahead LD_PRELOAD=$builddir/t/lib/otherclock.so ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 "$@"
+    OTHERCLOCK=$ahead LD_PRELOAD=$builddir/t/lib/otherclock.so "$@"
 }
 freed () {
     dfs-client status --json >st && test $(($(json reclaim.chunks_free st) + $(json reclaim.chunks_condemned st))) -gt 0

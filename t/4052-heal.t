@@ -110,7 +110,7 @@ test_expect_success 'a broker waits for a failing disk, and SIGTERM ends the wai
     start_on_bad_disk () {
         : >c/logs/b1.log &&
         { BADDISK=/data/b1/ BADDISK_SAYS=$PWD/fault LD_PRELOAD=$builddir/t/lib/baddisk.so \
-            ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 dfs-broker --config "$DFS_CONFIG" --node b1 2>>c/logs/b1.log & } &&
+            dfs-broker --config "$DFS_CONFIG" --node b1 2>>c/logs/b1.log & } &&
         pid=$! && wait_until 60 logged b1 restarting
     } &&
     start_on_bad_disk && kill $pid && wait $pid &&

@@ -8,7 +8,7 @@ preload=$builddir/t/lib/baddisk.so
 # Starts a cluster; the namespace of its b1 is on a disk that hangs as long as the file
 # "hang" is there.
 start_on_disk () {
-    BADDISK=/data/b1/namespace/ BADDISK_SAYS=$PWD/hang LD_PRELOAD=$preload ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 dfs-cluster start "$PWD/$1"
+    BADDISK=/data/b1/namespace/ BADDISK_SAYS=$PWD/hang LD_PRELOAD=$preload dfs-cluster start "$PWD/$1"
 }
 said () {
     dfs-client status --timeout 2 >text && grep -q "$1" text

@@ -100,7 +100,7 @@ test_expect_success 'and of a put, of which nothing appears' '
 is_there () { dfs-client admin user list >out && grep "^$1 " out; }
 test_expect_success 'whom an answer that never came has made has the key' '
     dfs-cluster stop c b1 && BADDISK=/data/b1/journal/ BADDISK_SAYS=$PWD/hang LD_PRELOAD=$builddir/t/lib/baddisk.so \
-        ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 dfs-cluster start c b1 && dfs-client ls / && echo sync hang >hang &&
+        dfs-cluster start c b1 && dfs-client ls / && echo sync hang >hang &&
     { test_expect_code 6 dfs-client --timeout 5 admin user add late --here 2>err; code=$?; rm hang; cat err; test $code = 0; } &&
     grep "the key of late is kept in .*/keys in case" err && wait_until 30 is_there late &&
     dfs-client mkdir /lates && dfs-client share /lates late && dfs-client --user late ls /lates

@@ -10,7 +10,7 @@ test_description="dfs-client doctor tests every node, leaves nothing behind, and
 preload () { # LIBRARY [VARIABLE=VALUE…] COMMAND…
     preload_library=$builddir/t/lib/$1.so
     shift
-    env LD_PRELOAD="$preload_library" ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0" "$@"
+    env LD_PRELOAD="$preload_library" "$@"
 }
 # restart_w2 [COMMAND…]: starts w2 through the command, and waits for its heartbeat.
 restart_w2 () {

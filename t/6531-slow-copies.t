@@ -8,8 +8,7 @@ hold_copies () {
     echo "sync hang" >hold
 }
 with_slow_copies () {
-    BADDISK=.copy BADDISK_SAYS=$PWD/hold LD_PRELOAD=$builddir/t/lib/baddisk.so \
-        ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 "$@"
+    BADDISK=.copy BADDISK_SAYS=$PWD/hold LD_PRELOAD=$builddir/t/lib/baddisk.so "$@"
 }
 case_failed () {
     rm -f hold

@@ -57,8 +57,7 @@ commit_all () {
 
 test_expect_success 'three brokers and three workers serve two mounts' '
     cluster_make c --brokers 3 --workers 3 --replicas 2 && slow_heartbeats &&
-    LD_PRELOAD=$builddir/t/lib/baddisk.so BADDISK=/c/data/ BADDISK_SAYS=$PWD/fault \
-        ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 dfs-cluster start c &&
+    LD_PRELOAD=$builddir/t/lib/baddisk.so BADDISK=/c/data/ BADDISK_SAYS=$PWD/fault dfs-cluster start c &&
     mount_key && mkdir default early && mount_at default && mount_at early close=replicated
 '
 

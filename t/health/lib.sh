@@ -38,7 +38,7 @@ unblock_port () {
 
 # preload LIBRARY COMMAND…: runs a command or function with t/lib/LIBRARY.c, such as baddisk.
 preload () (
-    export LD_PRELOAD="$builddir/t/lib/$1.so" ASAN_OPTIONS="$ASAN_OPTIONS:verify_asan_link_order=0"
+    export LD_PRELOAD="$builddir/t/lib/$1.so"
     shift
     "$@"
 )

@@ -12,7 +12,7 @@ set_clock () {
 # boot NODE…: restarts the nodes together, each with its own clock.
 boot () (
     dfs-cluster stop c "$@" || exit 1
-    export LD_PRELOAD=$builddir/t/lib/otherclock.so OTHERCLOCK=-$year ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0
+    export LD_PRELOAD=$builddir/t/lib/otherclock.so OTHERCLOCK=-$year
     starts=
     for node; do
         OTHERCLOCK_FILE=$PWD/clock-$node dfs-cluster start c "$node" &

@@ -9,6 +9,8 @@ PATH=$builddir/client:$builddir/broker:$builddir/worker:$PATH:/usr/sbin:/sbin
 export PATH
 # No question goes to the machine's name server. Who installs packages, or has a name server of its own, unsets it.
 export RES_OPTIONS=attempts:0
+# Tests preload libraries that simulate faults, and these come before the runtime of AddressSanitizer.
+export ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0
 # Trash directories stand beside the build, not beside the source.
 SHARNESS_TEST_DIRECTORY=${TMPDIR:-/tmp}/dfs-t-$$
 mkdir -p "$SHARNESS_TEST_DIRECTORY"

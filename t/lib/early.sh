@@ -4,7 +4,7 @@
 
 # Starts the nodes that do not run. Their journals obey the file ./fault (t/lib/baddisk.c).
 early_start () { # [NODE…]
-    LD_PRELOAD=$builddir/t/lib/baddisk.so ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 \
+    LD_PRELOAD=$builddir/t/lib/baddisk.so \
         BADDISK=/journal/ BADDISK_SAYS=$PWD/fault BADDISK_NO_URING=1 dfs-cluster start "$PWD/c" "$@"
 }
 
