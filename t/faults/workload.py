@@ -103,7 +103,8 @@ class S3:
     def call(self, method, path, data=None):
         """Repeats a request after status 503, as every S3 client does."""
         def attempt():
-            reply = run("curl", "-sS", "--noproxy", "*", "-X", method, "-w", "%{http_code}", "--aws-sigv4", "aws:amz:us-east-1:s3",
+            reply = run("env", "-u", "LD_PRELOAD",  # curl hangs if AddressSanitizer is preloaded
+                        "curl", "-sS", "--noproxy", "*", "-X", method, "-w", "%{http_code}", "--aws-sigv4", "aws:amz:us-east-1:s3",
                         "--user", f"{self.key['id']}:{self.key['secret']}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
                         *([] if data is None else ["--data-binary", "@-"]), f"http://127.0.0.1:{S3_PORT}{path}", input=data or b"").stdout
             return b"" if reply.endswith(b"503") else reply

@@ -70,7 +70,8 @@ def reduced_source(place):
 def get(place, paths):
     """Returns the gateway's reply for each path in the bucket, unless the resource does not exist."""
     output = subprocess.check_output(
-        ["curl", "-sS", "-w", r"\r%{http_code}\r", "--aws-sigv4", "aws:amz:us-east-1:s3", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+        ["env", "-u", "LD_PRELOAD",  # curl hangs if AddressSanitizer is preloaded
+         "curl", "-sS", "-w", r"\r%{http_code}\r", "--aws-sigv4", "aws:amz:us-east-1:s3", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
          "--user", "{AWS_ACCESS_KEY_ID}:{AWS_SECRET_ACCESS_KEY}".format_map(os.environ),
          *(os.environ["SWEEP_GATEWAY"] + place.top + path for path in paths)]).decode().replace(place.name, "TOP").split("\r")
     assert set(output[1::2]) <= {"200", "404"}, output
