@@ -30,7 +30,7 @@ t_lib_flood_LDADD = $(msgs_libs)
 preload_flags = -shared -Wl,--exclude-libs,ALL
 check_PROGRAMS += t/lib/otherclock.so
 t_lib_otherclock_so_SOURCES = t/lib/otherclock.c
-# Programs of earlier releases load it too, so it must not need a sanitizer.
+# Programs of earlier releases load otherclock.so too, so it is built without sanitizers.
 t_lib_otherclock_so_CFLAGS = $(WARN_CFLAGS) -fPIC
 t_lib_otherclock_so_LDFLAGS = $(preload_flags)
 check_PROGRAMS += t/lib/otherhost.so

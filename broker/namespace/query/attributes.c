@@ -33,8 +33,9 @@ static uint32_t links_of (const Dfs__RecInode *rec)
 static uint64_t by_then (const view_t *view, const Dfs__RecInode *rec, uint64_t time)
 {
     const uint64_t resolution = view->at_coarse ? 60 * SEC : SEC;
-    bool later = view->at_ns && rec->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
-                 (int64_t)time >= (int64_t)(view->at_ns / SEC * SEC + resolution);
+    bool later =
+        view->at_ns && rec->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
+        (int64_t)time >= (int64_t)((view->at_ns / resolution + 1) * resolution);
     return later ? view->at_ns : time;
 }
 

@@ -261,7 +261,7 @@ static void get_turn (op_t *op, uint64_t now)
         give_up (get);
         return;
     }
-    /* Files enter in whole batches, so that each request opens as many as it can. */
+    /* Files enter in full batches, so that each request opens as many as it can. */
     while (get->next_item < get->n_items && get->n_files + OPEN_BATCH <= FILES_MAX)
         for (int i = 0; i < OPEN_BATCH && get->next_item < get->n_items; i++)
             get_file_new (get, &get->items[get->next_item++]);

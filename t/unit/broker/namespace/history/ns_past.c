@@ -257,15 +257,17 @@ static void an_unchanged_directory_keeps_its_time_after_a_week (void **state)
     enum { MINUTE = 60, WEEK = 7 * 24 * 3600 };
     ns_fixture_t *fx = *state;
     char name[16];
-    fx->time += MINUTE * SECOND - fx->time % (MINUTE * SECOND);
+    fx->time += (MINUTE + 30) * SECOND - fx->time % (MINUTE * SECOND);
     assert_ok (ns_mkdir (fx, "/changed"));
     const uint64_t first_of_minute = fx->time / SECOND * SECOND;
-    fx->time += 30 * SECOND;
+    fx->time += 20 * SECOND;
     assert_ok (ns_mkdir (fx, "/same"));
     const uint64_t then = namespace_applied (fx->ns), time = fx->time;
+    fx->time += 20 * SECOND;
+    assert_ok (ns_mkdir (fx, "/changed/in-the-next-minute"));
     fx->time += (WEEK + MINUTE) * SECOND;
     for (int i = 0; i < 20; i++) {
-        snprintf (name, sizeof name, "/changed/%d", i);
+        snprintf (name, sizeof name, "/d%d", i);
         assert_ok (ns_mkdir (fx, name));
     }
     assert_int_equal (mtime_at (fx, then, "/same"), time);
