@@ -47,6 +47,8 @@ static void request_page (links_t *links, const ProtobufCBinaryData *cursor)
         request->cursor.data =
             memcpy (arena_need (job->arena, cursor->len), cursor->data, cursor->len);
     }
+    /* Without an index, the scan would read the last checkpoint of the namespace. */
+    job->index = cursor ? 0 : links->log_index;
     links->mirror_scan->page = job;
     storage_push (links->storage, &job->head);
 }
