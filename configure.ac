@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 AC_PREREQ([2.69])
-AC_INIT([dfs], [0.5.0], [], [dfs])
+AC_INIT([dfs], [0.6.0], [], [dfs])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_SRCDIR([common/error.c])
 AC_CONFIG_HEADERS([config.h])

@@ -17,7 +17,7 @@
 
 enum {
     LEVEL_FIRST = 1, /* release 1, whose programs predate format levels */
-    LEVEL_MAX = 5,   /* the highest level that this program supports */
+    LEVEL_MAX = 6,   /* the highest level that this program supports */
     /* A flag for the level in a row. The field may be used at any active level, but
      * only with programs that support the given level, because an older program would
      * wrongly ignore the field. */

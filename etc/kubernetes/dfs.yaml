@@ -48,7 +48,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch # otherwise each start visits every file of the volume
       containers:
         - name: broker
-          image: dfs:0.5.0
+          image: dfs:0.6.0
           env:
             - name: DFS_NEW_UNTIL
               valueFrom: {configMapKeyRef: {name: dfs-new-disks, key: until, optional: true}}
@@ -118,7 +118,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch # otherwise each start visits every file of the volume
       containers:
         - name: worker
-          image: dfs:0.5.0
+          image: dfs:0.6.0
           env:
             - name: DFS_NEW_UNTIL
               valueFrom: {configMapKeyRef: {name: dfs-new-disks, key: until, optional: true}}
@@ -179,7 +179,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 900, runAsGroup: 900, fsGroup: 900}
       containers:
         - name: gateway
-          image: dfs:0.5.0
+          image: dfs:0.6.0
           readinessProbe: {exec: {command: [dfs-node, --ready]}}
           livenessProbe:
             exec: {command: [dfs-node, --alive]}
