@@ -7,7 +7,6 @@ nodist_msgs_libmsgs_a_SOURCES = $(msgs_generated)
 msgs/%.pb-c.o: private WARN_CFLAGS = -w
 BUILT_SOURCES += $(msgs_generated)
 CLEANFILES += $(msgs_generated)
-EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields t/data/level-3.fields t/data/level-4.fields
 EXTRA_DIST += msgs/entry.proto msgs/control.proto msgs/record.proto
 msgs_libmsgs_a_SOURCES = \
 	msgs/check.c msgs/check.h \
@@ -121,7 +120,6 @@ t_unit_msgs_levels_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/reasons
 t_unit_msgs_reasons_SOURCES = t/unit/msgs/reasons.c
 t_unit_msgs_reasons_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
-EXTRA_DIST += t/data/reasons
 UNIT_TESTS += t/unit/msgs/msgs t/unit/msgs/sockets t/unit/msgs/sock_poll
 t_unit_msgs_msgs_SOURCES = t/unit/msgs/msgs.c
 t_unit_msgs_msgs_LDADD = $(msgs_libs) $(CMOCKA_LIBS)

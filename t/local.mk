@@ -14,13 +14,8 @@ AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; 
 include t/suites.mk
 EXTRA_DIST += $(SHELL_TESTS) $(EXTENDED_TESTS) $(LINT_TESTS) $(PACKAGE_TESTS) t/lint t/manual t/mount t/settings t/lib/manual.sh t/lib/cluster.sh t/lib/debian t/lib/diagnose.sh t/lib/hosts.sh t/lib/mounts.sh t/lib/office.sh t/lib/requests.sh t/lib/samba.sh t/lib/hostenter t/lib/nsssh t/lib/releases.sh t/lib/stripes.sh t/lib/wait.sh t/lib/alarm_sink.py t/lib/flood.py t/bench/run t/bench/commits t/bench/people t/bench/repair t/bench/space t/bench/encryption t/bench/ratios.sh t/bench/growth.py t/bench/sync t/bench/s3_peers.py t/bench/idle t/bench/link t/bench/mount t/bench/moosefs.sh t/bench/free-ports t/outside t/fuzz/run t/fuzz/good.h
 EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/prerequisites.sh t/lib/report-hang t/lib/core_health.h t/lib/skip.h t/lib/remove_tree.h t/lib/doctor.sh t/lib/two_clusters.sh t/lib/bucket.sh t/lib/forms.sh t/lib/import.sh t/lib/keys.sh t/lib/find_plaintext.py
-EXTRA_DIST += t/data/release-1.tar.xz t/data/release-1.list t/data/release-1-root.tar.xz
-EXTRA_DIST += t/data/release-2.tar.xz t/data/release-2.json t/data/release-2-replies.json t/data/release-2-root.tar.xz
-EXTRA_DIST += t/data/release-3.tar.xz t/data/release-3.json t/data/release-3-replies.json t/data/release-3-root.tar.xz
-EXTRA_DIST += t/data/release-4.tar.xz t/data/release-4.json t/data/release-4-replies.json t/data/release-4-root.tar.xz
-EXTRA_DIST += t/data/release-1-killed.tar.xz t/data/release-2-killed.tar.xz t/data/release-3-killed.tar.xz t/data/release-4-killed.tar.xz
 EXTRA_DIST += t/s3/version_model.py t/s3/version_programs.py t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh t/lib/restore_race.py
-EXTRA_DIST += t/containers
+EXTRA_DIST += t/containers t/data
 
 # Programs that tests drive.
 check_PROGRAMS += t/lib/flood t/lib/faultproxy

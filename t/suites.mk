@@ -77,7 +77,7 @@ EXTRA_DIST += t/sim/raft/early_replies.pml t/lib/early.sh
 # Backups with restic
 SHELL_TESTS += t/6600-restic.t
 EXTENDED_TESTS += t/6610-restic-faults.t
-EXTRA_DIST += t/lib/restic.sh t/bench/backup t/data/restic-empty.tar.gz
+EXTRA_DIST += t/lib/restic.sh t/bench/backup
 
 # Active Directory and LDAP
 SHELL_TESTS += t/5820-directory.t
@@ -158,7 +158,6 @@ EXTENDED_TESTS += t/5450-vault.t t/5460-key-safety.t t/5465-markers.t t/5505-mas
 SHELL_TESTS += t/3131-disk-remove.t
 EXTENDED_TESTS += t/3132-disk-search.t
 SHELL_TESTS += t/6120-certificates.t t/6121-renewal.t
-EXTRA_DIST += t/data/certificate.pem
 SHELL_TESTS += t/3005-start.t t/4036-replace-node.t t/6050-grow.t t/6060-reload.t t/6100-apply.t \
 	t/6075-fetch.t t/8031-address-space.t
 SHELL_TESTS += t/6111-destroy.t

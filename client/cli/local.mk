@@ -178,7 +178,7 @@ settings_generated = msgs/settings.pb-c.c msgs/settings.pb-c.h
 nodist_client_cli_libverbs_a_SOURCES = $(settings_generated)
 BUILT_SOURCES += $(settings_generated)
 CLEANFILES += $(settings_generated)
-EXTRA_DIST += msgs/settings.proto t/data/settings-1.json
+EXTRA_DIST += msgs/settings.proto
 
 cli_run = t/unit/client/cli_run.c t/unit/client/cli_run.h
 cli_client = t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h $(cli_run)
@@ -201,7 +201,6 @@ UNIT_TESTS += t/unit/client/cli/cli_abbreviations
 t_unit_client_cli_cli_abbreviations_SOURCES = t/unit/client/abbreviations.c
 t_unit_client_cli_cli_abbreviations_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=client_info
 t_unit_client_cli_cli_abbreviations_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
-EXTRA_DIST += t/data/release-1.options t/data/release-2.options t/data/release-3.options t/data/release-4.options
 UNIT_TESTS += t/unit/client/cli/cli_monitor
 t_unit_client_cli_cli_monitor_SOURCES = t/unit/client/cli/cli_monitor.c $(cli_status)
 t_unit_client_cli_cli_monitor_LDFLAGS = $(cli_status_flags)

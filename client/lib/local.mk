@@ -197,10 +197,7 @@ noinst_LIBRARIES += client/libdfs-internal.a
 client_libdfs_internal_a_SOURCES = $(libdfs_sources)
 libdfs_libs = client/libdfs-internal.a $(msgs_libs)
 include client/lib/shared.mk
-EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
-	t/data/abi/release-1/dfs.h t/data/abi/release-1/dfs_error.h
-EXTRA_DIST += t/data/abi/release-2.abi.gz t/data/abi/release-2 t/data/abi/release-3.abi.gz t/data/abi/release-3
-EXTRA_DIST += t/data/abi/release-4.abi.gz t/data/abi/release-4
+EXTRA_DIST += client/lib/libdfs.map scripts/abi
 include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
 	client/lib/dfs_events.h \
 	client/lib/dfs_account.h client/lib/dfs_bucket.h client/lib/dfs_encryption.h client/lib/dfs_people.h \

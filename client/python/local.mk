@@ -7,4 +7,3 @@ EXTRA_DIST += client/python/pyproject.toml client/python/README.md client/python
 	client/python/tests/test_encryption.py client/python/tests/test_history.py client/python/tests/test_trees.py \
 	client/python/tests/test_files.py client/python/tests/test_safety.py client/python/tests/test_spec.py \
 	client/python/tests/test_readers.py client/python/tests/test_versions.py
-EXTRA_DIST += t/data/release-4-python.tar.xz

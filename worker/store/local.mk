@@ -115,8 +115,6 @@ t_unit_worker_store_store_heal_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=volume_check
 t_unit_worker_store_store_heal_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_golden_SOURCES = t/unit/worker/store/store_golden.c $(store_test_common)
 t_unit_worker_store_store_golden_LDADD = $(store_libs) $(CMOCKA_LIBS)
-EXTRA_DIST += t/data/store-1/dfs-mark t/data/store-1/store-state \
-	t/data/store-1/volumes/00000001.vol
 # The fuzzer is an ordinary test, too; with --enable-fuzz it searches.
 t_fuzz_record_SOURCES = t/fuzz/record.c
 t_fuzz_record_LDADD = $(store_libs)
