@@ -7,7 +7,7 @@ mounts_prereq
 skip_all_without XFS_BTRFS
 cleanup mounts_down
 
-seed=${SPACE_SEED:-$$} rounds=2
+seed=$DFS_SEED rounds=2
 test -z "${DFS_LONG-}" || rounds=20
 
 # new_file_system TYPE SIZE DIRECTORY
@@ -94,7 +94,7 @@ random_round () { # SEED
     # shellcheck disable=SC2046 # the names have no spaces
     remove $(cat doomed) && sleep "$(draw "$1" 1 12)" && crash && space_returns
 }
-test_expect_success "random writes, deletions and kills leave no waste (SPACE_SEED=$seed)" '
+test_expect_success 'random writes, deletions and kills leave no waste' '
     for round in $(seq $rounds); do random_round $((seed + round)) || return 1; done && store last 1 && intact &&
     cluster_down c && mounts_down && rm -rf c
 '

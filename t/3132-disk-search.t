@@ -96,9 +96,14 @@ test_expect_success 'recover waits until the disk of the broker is mounted' '
     attach 3 && dfs-cluster recover --apply c && dfs-client cat /0 | cmp - file
 '
 
-test_expect_success "the seed ${DISK_SEED:=1} meets both guards, removes a disk, and violates no rule" '
-    search $DISK_SEED $steps : && grep "system disk" refusals && grep "would lose the replicas" refusals && test $removed -gt 0
-'
+test_expect_success "$steps random steps violate no rule" 'search $DFS_SEED $steps :'
+
+# A short search with another seed may miss a guard.
+if test "$steps" -ge 500 || test "$DFS_SEED,$steps" = 1,25; then
+    test_expect_success 'these steps meet both guards, and remove a disk' '
+        grep "system disk" refusals && grep "would lose the replicas" refusals && test $removed -gt 0
+    '
+fi
 
 test_expect_success 'the search finds a guard that allows the system disk' '
     ! search 1 50 allow_system_disk && grep "system disk" violation

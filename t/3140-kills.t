@@ -6,7 +6,7 @@ test_description="A worker killed again and again under mixed load: what was ack
 
 rounds=4
 test -n "${DFS_LONG-}" && rounds=200
-seed=${KILLS_SEED:-$$}
+seed=$DFS_SEED
 
 test_expect_success 'three workers, two copies; small and large chunks' '
     cluster_up c --workers 3 --replicas 2 --chunk-size 64KiB --inline-max 0 &&
@@ -29,7 +29,7 @@ load () {
     done
 } 2>/dev/null
 
-test_expect_success "$rounds rounds of kill -9 while it runs (KILLS_SEED=$seed repeats the choices)" '
+test_expect_success "$rounds rounds of kill -9 while it runs" '
     : >ledger && { load & load=$!; } &&
     for round in $(seq $rounds); do
         pick 4 && lines=$(wc -l <ledger) && wait_until 60 sh -c "test \$(wc -l <ledger) -gt $((lines + picked))" &&

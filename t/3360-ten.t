@@ -4,7 +4,7 @@ test_description="Ten workers, three copies: two die at once, then a soak of ran
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/oracle.sh"
 seconds=${SOAK_SECONDS:-180}
-seed=${SOAK_SEED:-$$}
+seed=$DFS_SEED
 
 now_ms () {
     echo $(($(date +%s%N) / 1000000))
@@ -55,7 +55,7 @@ test_expect_success LONG 'two die at once while clients read and write: all copi
     all_there && dfs-cluster start "$PWD/c" w3 w7 && wait_until 60 worker_is w3 up && wait_until 60 worker_is w7 up
 '
 
-test_expect_success LONG "a soak of $seconds s (SOAK_SEED=$seed repeats the choices): every file identical, every count right" '
+test_expect_success LONG "a soak of $seconds s: every file identical, every count right" '
     rm -f stop read.* write.* && : >read.err && : >write.err && { reader & } && r=$! && { writer & } && w=$! && end=$(($(date +%s) + seconds)) && kills=0 &&
     while test "$(date +%s)" -lt "$end"; do
         pick 10 && a=w$((picked + 1)) && pick 10 && b=w$((picked + 1)) && pick 4 && how=$picked &&

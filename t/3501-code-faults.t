@@ -5,7 +5,7 @@ test_description="Conversions survive kills, and repair, scrub, drain and rebala
 . "$srcdir/t/lib/oracle.sh"
 . "$srcdir/t/lib/stripes.sh"
 
-seed=${SEED:-1}
+seed=$DFS_SEED
 rounds=1
 test -z "${DFS_LONG-}" || rounds=12
 

@@ -74,7 +74,7 @@ test_expect_success 'init refuses a directory that has a cluster' '
 test_expect_success 'garbage on every port changes nothing' '
     ports=$(cat c/run/*.ready | sed -n "s/^ports //p") &&
     perl -MIO::Socket::INET -e "
-        srand 7; my @s;
+        srand $DFS_SEED; my @s;
         for my \$p (@ARGV) { for my \$kind (0..11) {
             my \$s = IO::Socket::INET->new(PeerAddr => qq(127.0.0.1:\$p), Timeout => 60) or next;
             push @s, \$s; local \$SIG{PIPE} = q(IGNORE);

@@ -7,7 +7,7 @@ test_description="A seeded search finds no fault of one disk or clock that harms
 . "$srcdir/t/lib/releases.sh"
 
 export FAULT_TIMED=1
-first=${FAULT_SEED:-1} count=${FAULT_COUNT:-1000} jobs=${FAULT_JOBS:-$((4 * $(nproc)))}
+count=${DFS_SEEDS:-1000} jobs=${FAULT_JOBS:-$((4 * $(nproc)))}
 
 test_expect_success 'a template cluster is created' make_template
 
@@ -28,7 +28,7 @@ test_expect_success OLD 'the search finds each of these faults in release 4, but
 '
 
 test_expect_success "the cluster recovers from $count random faults" '
-    seq -f seed=%.0f "$first" $((first + count - 1)) | all_cases_pass "$jobs"
+    seq -f seed=%.0f "$DFS_SEED" $((DFS_SEED + count - 1)) | all_cases_pass "$jobs"
 '
 
 test_done

@@ -8,7 +8,7 @@ test_description="A cluster endures an hour of disk faults without growth of mem
 export FAULT_TIMED=1
 
 soak () {
-    "$srcdir/t/faults/run" soak soak "${SOAK_SECONDS:-3600}" "${FAULT_SEED:-1}" ||
+    "$srcdir/t/faults/run" soak soak "${SOAK_SECONDS:-3600}" "$DFS_SEED" ||
         { tail -n 30 soak/c/logs/*.log soak/output && false; }
 }
 

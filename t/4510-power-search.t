@@ -5,7 +5,7 @@ test_description="Power cuts that hit tentative entries and carried chunks break
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/faults/lib.sh"
 
-first=${POWER_SEED:-1} count=${POWER_COUNT:-30}
+count=${DFS_SEEDS:-30}
 
 passes () {
     echo "$*" | all_cases_pass 1 power
@@ -35,12 +35,12 @@ finds LONG unsynced-replicas "lacks a chunk" "cut=all mounts=cut stall=workers"
 
 for type in xfs btrfs; do
     test_expect_success LONG,XFS_BTRFS "$((count / 5 + 1)) clusters on $type survive ten random cuts each" '
-        seq -f "fs=$type seed=%.0f" "$first" $((first + count / 5)) | all_cases_pass "$(nproc)" power
+        seq -f "fs=$type seed=%.0f" "$DFS_SEED" $((DFS_SEED + count / 5)) | all_cases_pass "$(nproc)" power
     '
 done
 
 test_expect_success LONG "$count clusters survive ten random cuts each" '
-    seq -f seed=%.0f "$first" $((first + count - 1)) | all_cases_pass "$(nproc)" power
+    seq -f seed=%.0f "$DFS_SEED" $((DFS_SEED + count - 1)) | all_cases_pass "$(nproc)" power
 '
 
 test_done

@@ -112,7 +112,7 @@ test_expect_success 'kills under writers and SQLite lose nothing that was acknow
 
 test_expect_success 'the search finds a mount that forgets its dirty files' '
     "$builddir/t/mount/planted_mount" "$PWD/m" && test_when_finished "umount m" && mkdir m/planted &&
-    ! crash_search "$PWD/m" m/planted b/planted 2>err && grep "^AssertionError: violation: .* for lost data" err
+    ! (DFS_SEED=1 && crash_search "$PWD/m" m/planted b/planted) 2>err && grep "^AssertionError: violation: .* for lost data" err
 '
 
 test_expect_success 'a restart during an outage times out or waits, and keeps its files' '

@@ -7,7 +7,6 @@ test_description="Random programs on two mounts, dfs-client and S3 follow a mode
 fuse_prereq
 steps=500
 test -z "$DFS_LONG" || steps=1500
-seed=${MODEL_SEED:-$$}
 programs () {
     python3 -B "$srcdir/t/mount/programs.py" "$@"
 }
@@ -17,12 +16,12 @@ test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has two moun
     s3_key all && export S3=$s3 && mount_key && mkdir a b && mount_at a cache=300ms && mount_at b "cache=300ms,close=${DFS_TEST_CLOSE:-replicated}"
 '
 
-test_expect_success FUSE,python3,curl "every result is one that the model allows (MODEL_SEED=$seed repeats the programs)" '
-    programs short "$seed" ${MODEL_STEPS:-$steps}
+test_expect_success FUSE,python3,curl 'every result is one that the model allows' '
+    programs short "$DFS_SEED" ${MODEL_STEPS:-$steps}
 '
 
 test_expect_success FUSE,python3,curl,LONG 'the same holds while nodes and mounts are killed and paused' '
-    programs faults "$seed" 20000 --fault "$srcdir/t/mount/fault" && wait_until 120 health_is ok
+    programs faults "$DFS_SEED" 20000 --fault "$srcdir/t/mount/fault" && wait_until 120 health_is ok
 '
 
 test_expect_success FUSE,python3,curl 'the model finds a planted stale read: a mount that caches for too long' '

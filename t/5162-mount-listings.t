@@ -9,7 +9,6 @@ skip_all_without FUSE
 umask 022
 steps=300
 test -z "$DFS_LONG" || steps=5000
-seed=${MODEL_SEED:-$$}
 
 # fill DIRECTORY N
 fill () {
@@ -82,8 +81,8 @@ test_expect_success 'a link to a file that another client has removed fails with
     grep "No such file" err
 '
 
-test_expect_success "random changes leave no wrong listing (MODEL_SEED=$seed repeats them)" '
-    search mnt $seed $steps 30
+test_expect_success 'random changes leave no wrong listing' '
+    search mnt $DFS_SEED $steps 30
 '
 
 # The fault also leaves old attributes in the name cache, so a name can revert after it was listed correctly.

@@ -14,7 +14,7 @@ fuse_prereq
 test -z "${NETWORK_READY-}" || ip link set lo up
 samba_prereq
 umask 022
-seed=${DFS_SEED:-$$} upgrades=3
+upgrades=3
 test -z "${DFS_LONG-}" || upgrades=20
 # The command must find only the mounts of this test.
 test -n "${MOUNTS_READY-}" || error "the test has no private mount namespace"
@@ -79,9 +79,9 @@ test_expect_success 'waiters keep waiting, and can be interrupted' 'check waiter
 test_expect_success 'a half-rewritten file is named, and not published' 'check rewrite'
 test_expect_success 'a failed commit stops the upgrade, and loses nothing' 'check failed_commit'
 
-test_expect_success SAMBA,SMB "$upgrades upgrades under SQLite and Samba cause no error (DFS_SEED=$seed)" '
+test_expect_success SAMBA,SMB "$upgrades upgrades under SQLite and Samba cause no error" '
     mount --bind a /srv/office && install -d -g team -m 2775 a/files && samba_add_users && samba_up &&
-    check load $seed $upgrades && samba_kill && umount -l /srv/office
+    check load $DFS_SEED $upgrades && samba_kill && umount -l /srv/office
 '
 
 test_expect_success 'the mount has logged no failure' '

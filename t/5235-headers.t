@@ -6,8 +6,8 @@ test_description="S3 headers, tags and ETags describe the current content, which
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/releases.sh"
 fuse_prereq
-seed=${HEADERS_SEED:-1} rounds=1
-test -z "${DFS_LONG-}" || seed=${HEADERS_SEED:-$$} rounds=30
+rounds=1
+test -z "${DFS_LONG-}" || rounds=30
 
 etags () { # KEY…
     for key; do s3_curl -o /dev/null -w "%header{etag}\n" "$s3/bucket/$key" || return; done
@@ -38,9 +38,9 @@ test_expect_success FUSE,BOTO3 'a user has three buckets, a mount and a web sess
     dfs-client bucket set --versioning enabled /versioned && mkdir mnt && DFS_USER=s3-user mount_at mnt cache=0s
 '
 for bucket in plain versioned encrypted; do
-    test_expect_success FUSE,BOTO3 "$bucket: the objects match the model (HEADERS_SEED=$seed)" '
+    test_expect_success FUSE,BOTO3 "$bucket: the objects match the model" '
         DFS_USER=s3-user "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/headers.py" \
-            "$s3" "http://127.0.0.1:$(gateway_port c g1 web)" $bucket $bucket$seed $rounds
+            "$s3" "http://127.0.0.1:$(gateway_port c g1 web)" $bucket $bucket$DFS_SEED $rounds
     '
 done
 test_expect_success FUSE,BOTO3 'the cluster stops, and its metadata is consistent' '

@@ -12,7 +12,7 @@ scenario () {
 test_expect_success 'random faults and interruptions lose nothing, and repeat little' 'scenario search'
 
 test_expect_success OLD 'the search finds the faulty retries of release 4' '
-    (export IMPORT_SEED=1000 IMPORT_SEEDS=1 && ! release 4 scenario search) >found 2>&1 && cat found &&
+    (export DFS_SEED=1000 DFS_SEEDS=1 && ! release 4 scenario search) >found 2>&1 && cat found &&
     grep -E "AssertionError.*(does not resume|ignores Retry-After)" found
 '
 

@@ -114,7 +114,7 @@ test_expect_success 'a writer can copy an imported file, and move the copy' '
 seeds=6
 test_have_prereq LONG && seeds=300
 test_expect_success 'random changes on both sides leave no unreported difference' '
-    search random "${IMPORT_SEED:-0}" "${IMPORT_SEEDS:-$seeds}" dfs-client
+    search random "$DFS_SEED" "${DFS_SEEDS:-$seeds}" dfs-client
 '
 
 test_expect_success 'a version whose headers MinIO has replaced in place is a failure' '

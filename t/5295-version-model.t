@@ -7,10 +7,9 @@ test_description="Random operations through two gateways, a mount and restore fo
 fuse_prereq
 steps=250 brokers=1
 test -z "$DFS_LONG" || steps=1500 brokers=3
-seed=${MODEL_SEED:-$$}
 programs () { # NAME STEPS [OPTION…]
     programs_name=$1 programs_steps=$2 && shift 2 &&
-        "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/version_programs.py" "$@" "$programs_name" "$seed" "$programs_steps" mnt \
+        "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/version_programs.py" "$@" "$programs_name" "$DFS_SEED" "$programs_steps" mnt \
             "http://127.0.0.1:$(gateway_port c g1 s3)" "http://127.0.0.1:$(gateway_port c g2 s3)"
 }
 
@@ -20,7 +19,7 @@ test_expect_success FUSE,BOTO3 'a cluster has two gateways and a mount, all for 
     mount_key && mkdir mnt && mount_at mnt cache=0s
 '
 
-test_expect_success FUSE,BOTO3 "every result is the one that the model predicts (MODEL_SEED=$seed repeats the operations)" '
+test_expect_success FUSE,BOTO3 'every result is the one that the model predicts' '
     programs short ${MODEL_STEPS:-$steps}
 '
 

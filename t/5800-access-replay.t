@@ -9,9 +9,9 @@ skip_all_without FUSE
 skip_all_without ACL
 fuse_prereq
 
-first=${SIM_SEED:-1} count=4
+count=4
 test -z "${DFS_LONG-}" || count=24
-seeds=$(seq "$first" $((first + ${SIM_SEEDS:-$count} - 1)))
+count=${DFS_SEEDS:-$count}
 
 # replay SEED [MOUNT-PROGRAM]: replays the seed on a new cluster, and prints the tally.
 replay () {
@@ -32,19 +32,20 @@ exercised () {
     done
 }
 
-for seed in $seeds; do
+for seed in $(seq "$DFS_SEED" $((DFS_SEED + count - 1))); do
     test_expect_success "seed $seed gives the results and the access of the model" '
         replay $seed >>tally
     '
 done
 
-test -z "${SIM_SEED-}" || test_done
-
-test_expect_success 'each interface has allowed and denied requests' '
-    exercised web step read list add change delete && exercised s3 step read list add change delete &&
-    exercised mount step read list add change delete && exercised cached-mount stat read list change &&
-    exercised anonymous read && exercised link read
-'
+# A few other seeds may miss an action.
+if test "$count" -ge 24 || test "$DFS_SEED,$count" = 1,4; then
+    test_expect_success 'each interface has allowed and denied requests' '
+        exercised web step read list add change delete && exercised s3 step read list add change delete &&
+        exercised mount step read list add change delete && exercised cached-mount stat read list change &&
+        exercised anonymous read && exercised link read
+    '
+fi
 
 test_expect_success OLD 'the replay finds that the mount of release 4 ignores the permissions of its callers' '
     ! replay 1 "$(release_prefix 4)/bin/dfs-mount" 2>err && tail err &&

@@ -7,7 +7,7 @@ test_description="Random settings survive an interrupted import, which never giv
 round_trip () {
     injected env PYTHONPATH="$srcdir/t/sweep" python3 -B "$srcdir/t/settings/round_trip.py" "$@"
 }
-seed=${SETTINGS_SEED:-1}
+seed=$DFS_SEED
 
 test_expect_success 'two clusters start' '
     cluster_up a --workers 1 --replicas 1 --master-key && cluster_up b --workers 1 --replicas 1 --master-key

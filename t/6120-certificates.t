@@ -84,16 +84,16 @@ test_expect_success 'the gateway tests files that were replaced by hand, and rep
 
 test_expect_success 'the gateway serves and can start after every mutated certificate or key' '
     openssl pkey -in "$srcdir/t/data/certificate.pem" -out fixed.key && sed "1,/END/d" "$srcdir/t/data/certificate.pem" >fixed.pem &&
-    accepted=0 refused=0 first=${CERTIFICATE_SEED:-1} &&
-    for seed in $(seq "$first" $((first + 60${DFS_LONG:+0}))); do
+    accepted=0 refused=0 count=${DFS_SEEDS:-6${DFS_LONG:+0}1} &&
+    for seed in $(seq "$DFS_SEED" $((DFS_SEED + count - 1))); do
         cp fixed.pem try.pem && cp fixed.key try.key && cat c/keys/tls-* >before &&
         if test $((seed % 3)) = 0; then mutate $seed fixed.key >try.key; else mutate $seed fixed.pem >try.pem; fi &&
         if renew try.pem try.key; then
             accepted=$((accepted + 1))
         else
             test $? = 2 && refused=$((refused + 1)) && cat c/keys/tls-* | cmp - before
-        fi && connect && can_start || { cat served; echo "CERTIFICATE_SEED=$seed"; return 1; }
-    done && test $accepted -gt 0 && test $refused -gt 0
+        fi && connect && can_start || { cat served; echo "DFS_SEED=$seed DFS_SEEDS=1"; return 1; }
+    done && { test $count -lt 61 || test $((accepted * refused)) -gt 0; }
 '
 
 test_expect_success STRACE 'a renewal that is killed at any sync leaves a pair with which the gateway starts' '

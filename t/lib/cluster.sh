@@ -27,6 +27,9 @@ if test -x /usr/bin/python3; then
     mkdir -p "$SHARNESS_TEST_DIRECTORY/bin" && ln -sf /usr/bin/python3 "$SHARNESS_TEST_DIRECTORY/bin"
     PATH=$SHARNESS_TEST_DIRECTORY/bin:$PATH
 fi
+# Every search starts at DFS_SEED. The order of Python's sets must not change its course.
+export DFS_SEED="${DFS_SEED:-1}" PYTHONHASHSEED=0
+echo "# DFS_SEED=$DFS_SEED"
 . "$srcdir/t/lib/wait.sh"
 . "$srcdir/t/lib/diagnose.sh"
 . "$srcdir/t/lib/prerequisites.sh"

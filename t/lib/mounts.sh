@@ -86,7 +86,7 @@ mount_crash () {
 # crash_search MOUNT DIRECTORY WITNESS [OPTION…]: runs t/mount/crash_search.py.
 crash_search () {
     mount_kills=${DFS_LONG:+20}
-    python3 -BS "$srcdir/t/mount/crash_search.py" "$@" "${DFS_SEED:-1}" "${mount_kills:-4}"
+    python3 -BS "$srcdir/t/mount/crash_search.py" "$@" "$DFS_SEED" "${mount_kills:-4}"
 }
 # mount_kill DIR: kills both processes, as a power cut does. Neither can replace the other.
 mount_kill () {

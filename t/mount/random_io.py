@@ -2,7 +2,8 @@
 """Reads or writes random ranges of a file on a mount, and compares it with a local file. It has one thread.
 
 usage: random_io.py read|write MOUNTED_FILE LOCAL_FILE SEED
-Writes go to both files. Most ranges cross a border between cells, shards or chunks."""
+DFS_SEED and SEED together choose the ranges. Writes go to both files.
+Most ranges cross a border between cells, shards or chunks."""
 import mmap
 import os
 import random
@@ -10,13 +11,14 @@ import sys
 
 CELL = 256 * 1024
 BLOCK = 64 * 1024
+rng = random.Random(f"{os.environ['DFS_SEED']} {sys.argv[4]}")
 
 
 def ranges(size, count):
     for _ in range(count):
-        unit = random.choice((BLOCK, CELL, 4 * CELL, 16 * CELL))
-        length = random.choice((2, 5000, 300000, 1500000))
-        offset = max(0, random.randrange(size // unit + 1) * unit - random.randrange(1, length))
+        unit = rng.choice((BLOCK, CELL, 4 * CELL, 16 * CELL))
+        length = rng.choice((2, 5000, 300000, 1500000))
+        offset = max(0, rng.randrange(size // unit + 1) * unit - rng.randrange(1, length))
         yield offset, min(length, size - offset)
 
 
@@ -35,15 +37,15 @@ def read(mounted, local):
 def write(mounted, local):
     size = os.fstat(local).st_size
     for offset, length in ranges(size, 3):
-        data = random.randbytes(length)
+        data = rng.randbytes(length)
         assert os.pwrite(mounted, data, offset) == os.pwrite(local, data, offset) == length
         os.fsync(mounted)
     with mmap.mmap(mounted, size) as mapped:
         for offset, length in ranges(size, 2):
-            mapped[offset:offset + length] = data = random.randbytes(length)
+            mapped[offset:offset + length] = data = rng.randbytes(length)
             os.pwrite(local, data, offset)
         mapped.flush()
-    tail = random.randbytes(70000)
+    tail = rng.randbytes(70000)
     for descriptor in mounted, local:
         os.ftruncate(descriptor, size - 100001)
         os.pwrite(descriptor, tail, size - 100001)
@@ -51,10 +53,9 @@ def write(mounted, local):
     read(mounted, local)
 
 
-def main(action, mounted, local, seed):
-    random.seed(seed)
+def main(action, mounted, local):
     flags = os.O_RDWR if action == "write" else os.O_RDONLY
     {"read": read, "write": write}[action](os.open(mounted, flags), os.open(local, flags))
 
 
-main(*sys.argv[1:])
+main(*sys.argv[1:4])

@@ -22,6 +22,7 @@ from botocore.exceptions import ClientError
 
 MIB = 1024 * 1024
 LONG = bool(os.environ.get("DFS_LONG"))
+SEED = int(os.environ["DFS_SEED"])
 
 
 def refused(status, code, call, **arguments):
@@ -175,7 +176,7 @@ def model(keys, prefix, delimiter):
 
 
 def case_lists_are_those_of_a_model(s3, bucket):
-    rng = random.Random(7)
+    rng = random.Random(SEED)
     keys = set()
     while len(keys) < 120:
         keys.add("/".join("".join(rng.choice("ab-.0") for _ in range(rng.randint(1, 2))) for _ in range(rng.randint(1, 4))))
@@ -495,7 +496,7 @@ def main(scope):
     print(f"1..{len(cases)}")
     failed = 0
     for number, (name, case) in enumerate(cases, 1):
-        bucket = f"case-{number}-{random.randrange(1 << 32):x}"
+        bucket = f"case-{number}-{os.urandom(4).hex()}"
         s3.create_bucket(Bucket=bucket)
         try:
             case(s3, bucket)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Sends the same requests with the same keys to MinIO and to dfs, and compares the decisions.
 
-Usage: iam_cases.py fill MINIO | compare MINIO DFS [ID…]. IAM_SEED and IAM_USERS select the random policies.
+Usage: iam_cases.py fill MINIO | compare MINIO DFS [ID…]. DFS_SEED and DFS_SEEDS select the random policies.
 """
 import base64
 import collections
@@ -62,8 +62,8 @@ SERVICES = {"inherits": ("exact", None), "narrows": ("usual", [allow("Get* List*
             "crosses": ("lists", [allow("ListBucketVersions HeadBucket", "one"), allow("ListBucket", "two")]),
             "versions": ("all", [allow("ListBucketVersions", "one")]),
             "of-root": (ROOT, [allow("GetObject", "two/*")])}
-for number in range(int(os.environ.get("IAM_USERS", 60 if os.environ.get("DFS_LONG") else 2))):
-    generator = random.Random(int(os.environ.get("IAM_SEED", 1)) + number)
+for number in range(int(os.environ.get("DFS_SEEDS", 60 if os.environ.get("DFS_LONG") else 2))):
+    generator = random.Random(int(os.environ["DFS_SEED"]) + number)
     POLICIES[f"random-{number}"] = draw(generator)
     SERVICES[f"random-{number}-service"] = f"random-{number}", draw(generator)
 USERS = {**{name: name for name in POLICIES}, "ann@example.org": "readwrite", "member": "writeonly", "disabled": "readwrite"}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Imports from sources that fail, and from mocks of other servers: import_faults.py DFS-URL CASE
 
-The mock and the proxy run in this process, on loopback. IMPORT_SEED and IMPORT_SEEDS select the seeds of the search.
+The mock and the proxy run in this process, on loopback. DFS_SEED and DFS_SEEDS select the seeds of the search.
 """
 import base64
 import gzip
@@ -249,9 +249,9 @@ def search_seed(seed):
 
 
 def search():
-    first = int(os.environ.get("IMPORT_SEED", 1))
-    for seed in range(first, first + int(os.environ.get("IMPORT_SEEDS", 60 if os.environ.get("DFS_LONG") else 2))):
-        print(f"IMPORT_SEED={seed}", flush=True)
+    first = int(os.environ["DFS_SEED"])
+    for seed in range(first, first + int(os.environ.get("DFS_SEEDS", 60 if os.environ.get("DFS_LONG") else 2))):
+        print(f"DFS_SEED={seed}", flush=True)
         search_seed(seed)
     print(net.faults)
     assert all(net.faults[name] for name in FAULTS)

@@ -7,7 +7,7 @@ import random
 
 import boto3
 
-from cases import LONG, keys_of, main, model, refused
+from cases import LONG, SEED, keys_of, main, model, refused
 from features import dfs, read, signed
 
 
@@ -37,7 +37,7 @@ def case_only_content_and_names_change_the_times(s3, bucket):
 
 
 def case_listings_of_escaped_keys_match_a_model(s3, bucket):
-    rng = random.Random(1)
+    rng = random.Random(SEED)
     pieces = ["a", "b", "-", ".", "/", "/", "/", "0", "%", "%~", "%=", "%+", "x" * 252, "x"]
     keys = {"".join(rng.choices(pieces, k=rng.randint(1, 5)))[:1024] for _ in range(1500 if LONG else 80)}
     keys = sorted(keys | {"x" * n + end for n in range(253, 257) for end in ("", "/a")})

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+import os
 import random
 import sys
 import time
@@ -61,7 +62,7 @@ def listed(s3: Any) -> list[str]:
 
 def work(key: str, doors: list[Any], until: float) -> Counter[str]:
     """Returns how often what was done, and what went wrong."""
-    rng, count = random.Random(key), Counter[str]()
+    rng, count = random.Random(f"{os.environ['DFS_SEED']} {key}"), Counter[str]()
     name, body = {"Bucket": BUCKET, "Key": key}, None
     while time.monotonic() < until:
         way = rng.choice([put, put, put_parts, put_copy, None, None])

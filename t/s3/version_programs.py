@@ -487,7 +487,7 @@ def main() -> None:
     except BaseException:
         for words in programs.log[-60:]:
             print(*words)
-        print("MODEL_SEED", programs.options.seed, sep="=")
+        print(f"DFS_SEED={programs.options.seed}")
         raise
 
 

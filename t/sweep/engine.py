@@ -136,7 +136,9 @@ class Sweep:
         if os.environ.get("DFS_LONG"):
             return cases
         size = min(len(cases), int(os.environ.get("SWEEP_SAMPLE", SAMPLE)))
-        return random.Random(self.task.name + os.environ.get("SWEEP_SEED", "")).sample(cases, size)
+        # Consecutive seeds take consecutive parts of one order, so that they repeat no case.
+        order, first = random.Random(self.task.name).sample(cases, len(cases)), (int(os.environ["DFS_SEED"]) - 1) * size
+        return [order[(first + i) % len(order)] for i in range(size)]
 
     def run_with_fault(self, case, place):
         failure, number = case.rstrip("+").split(":")
