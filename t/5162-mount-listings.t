@@ -4,6 +4,7 @@ test_description="Cached listings save requests, and are neither wrong nor shown
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/office.sh"
+. "$srcdir/t/lib/requests.sh"
 fuse_prereq
 skip_all_without FUSE
 umask 022
@@ -20,11 +21,25 @@ search () {
 }
 # count COMMAND…: sets $lists and $stats to the numbers of these requests, and $seconds to the duration.
 count () {
-    count_from=$(($(wc -l <c/logs/b1.log) + 1)) && seconds=$(date +%s) && "$@" >out || return
+    logged_requests >requests.before && seconds=$(date +%s) && "$@" >out || return
     seconds=$(($(date +%s) - seconds + 1))
-    lists=$(tail -n +$count_from c/logs/b1.log | grep -c " request .*kind=list ")
-    stats=$(tail -n +$count_from c/logs/b1.log | grep -c " request .*kind=stat ")
+    logged_requests | comm -13 requests.before - >requests
+    lists=$(grep -c " list$" requests)
+    stats=$(grep -c " stat$" requests)
     echo "$lists listings and $stats lookups in $seconds s"
+}
+fetches_no_listing () {
+    count "$@" && test "$lists" = 0
+}
+# A mount caches no listing before its change feed runs.
+mount_with_feed () { # [OPTIONS]
+    office_mount mnt "$@" && wait_until 60 fetches_no_listing ls mnt/y
+}
+received () {
+    sed -n "s/^dfs_mount_changes_received_total //p" mnt/.dfs-stats
+}
+has_received () {
+    test "$(received)" -ge "$1"
 }
 save_and_list () {
     for i in $(seq 10); do
@@ -40,12 +55,12 @@ case_failed () {
 }
 
 test_expect_success 'a shared mount has large and small directories' '
-    cluster_make c --workers 1 --replicas 1 && printf "log\n    level = debug\n" >>c/cluster.cfg && patient &&
-    dfs-cluster start c && office_up && dfs-client share --enforce-modes /office &&
+    logging_cluster_up --workers 1 --replicas 1 && office_up && dfs-client share --enforce-modes /office &&
     fill tree/x 300 && fill tree/y 300 && fill tree/large 1500 && fill tree/small 40 && fill tree/secret 100 &&
-    dfs-client sync tree/ :/office && office_mount mnt cache=1m && office_mount uncached cache=0s
+    dfs-client sync tree/ :/office && mount_with_feed cache=1h && office_mount uncached cache=0s
 '
 
+# The limits allow for timers: a listing lasts a minute, and the verdict on a caller lasts a second.
 test_expect_success 'ten saves, each followed by a listing, fetch one listing' '
     count save_and_list && test $lists -ge 1 && test $lists -le $((1 + seconds / 30))
 '
@@ -63,7 +78,8 @@ test_expect_success 'a listing is right after more changes than the mount rememb
 '
 
 test_expect_success 'files that have changed since a cached listing are not looked up one by one' '
-    ls mnt/x >out && chmod 640 uncached/x/* && wait_until 60 eval "ls -l mnt/x/99 | grep ^-rw-r-----" &&
+    ls mnt/x >out && before=$(received) && chmod 640 uncached/x/* && wait_until 60 has_received $((before + 300)) &&
+    wait_until 60 eval "ls -l mnt/x/99 | grep ^-rw-r-----" &&
     count ls -l mnt/x && test "$(grep -c ^-rw-r----- out)" = 300 && test $stats -le $((30 + 4 * seconds))
 '
 
@@ -73,7 +89,7 @@ test_expect_success 'a few lookups list a small directory, but a missing name as
 '
 
 test_expect_success 'lookups do not list a large directory' '
-    umount mnt && office_mount mnt && count stat $(seq -f mnt/large/%g 101 160) && test $lists = 0
+    umount mnt && mount_with_feed && fetches_no_listing stat $(seq -f mnt/large/%g 101 160)
 '
 
 test_expect_success 'a link to a file that another client has removed fails with ENOENT' '
@@ -95,13 +111,13 @@ test_expect_success 'the search finds a planted fault in the change feed' '
 test_expect_success setpriv 'a cached listing does not reach a user without permission' '
     dfs-client share /office/secret --private && dfs-client share /office/secret it --write &&
     dfs-client share /office/secret anna && umount mnt && office_mount mnt &&
-    wait_until 60 eval "count as_anna ls mnt/secret && test \$lists = 0" && test "$(wc -l <out)" = 100 &&
+    wait_until 60 fetches_no_listing as_anna ls mnt/secret && test "$(wc -l <out)" = 100 &&
     denied as_carl ls mnt/secret
 '
 
 test_expect_success 'a cached listing ends when a mode above it excludes the key of the mount' '
     mkdir mnt/above own && mv mnt/y mnt/above && dfs-mount -u carl -o cache=1h /office "$PWD/own" &&
-    exec 8<own/above/y && wait_until 60 eval "count ls /dev/fd/8/ && test \$lists = 0" &&
+    exec 8<own/above/y && wait_until 60 fetches_no_listing ls /dev/fd/8/ &&
     chmod 700 mnt/above && denied ls /dev/fd/8/ && exec 8<&- && umount own
 '
 

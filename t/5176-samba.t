@@ -60,8 +60,8 @@ test_expect_success SAMBA,SMB 'a Windows ACL has the same effect in SMB and in d
 '
 
 test_expect_success SAMBA,SMB 'a download makes no change, although Samba tests for locks' '
-    before=$(cat c/logs/b?.log | grep -ci "kind=change ") && reads ben report.docx three &&
-    test "$(cat c/logs/b?.log | grep -ci "kind=change ")" = "$before"
+    logged_requests | grep " change$" >changes && reads ben report.docx three &&
+    logged_requests | grep " change$" | test_cmp changes -
 '
 
 test_expect_success SAMBA,SMB 'an upload can be saved through SMB by its author' '
@@ -97,13 +97,14 @@ test_expect_success SAMBA,SMB 'with acl_xattr, Samba also stores Windows ACLs' '
     smb anna "mkdir many; put owner many/0" && getfattr -n security.NTACL $share/many/0 && reads ben many/0 owner
 '
 
+# Expired caches and elections add requests. The faults add one for each of the 500 files, or a listing for each new file.
 test_expect_success SAMBA,SMB 'a listing of 500 files takes at most 20 requests' '
     mkdir many && for i in $(seq 499); do cp -a $share/many/0 many/$i || return 1; done && dfs-client sync -a many/ :/office/files/many &&
     getfattr -n security.NTACL $share/many/499 && getfattr -n user.DOSATTRIB $share/many/499 &&
     for round in cold warm; do
         before=$(broker_requests) && smb ben "ls many/*" && used=$(($(broker_requests) - before)) &&
         echo "$round: $used requests" && test "$(grep -cE "^  [0-9]+ " smb.out)" = 500 &&
-        test $used -ge 1 && test $used -le 20 || return 1
+        test $used -ge 1 && test $used -le $((20 + $(slack 380))) || return 1
     done
 '
 
@@ -119,7 +120,7 @@ while time.monotonic() < end:
     time.sleep(0.001)
 " &&
     used=$(($(broker_requests) - before)) && seconds=$(($(date +%s) - started + 1)) &&
-    echo "$used requests in $seconds s" && test $used -le $((8 + seconds * 8 / 7))
+    echo "$used requests in $seconds s" && test $used -le $((8 + seconds * 8 / 7 + $(slack 380)))
 '
 
 test_expect_success SAMBA,SMB 'ten new files in a large folder fetch one listing' '
@@ -127,7 +128,7 @@ test_expect_success SAMBA,SMB 'ten new files in a large folder fetch one listing
     mkdir crowd && (cd crowd && seq $names | xargs touch) && smb anna "mkdir crowd" && anna sync crowd/ :/office/files/crowd &&
     started=$(date +%s) && before=$(broker_requests list) && smb anna "$(seq -s "" -f "put owner crowd/new%g;" 10)" &&
     used=$(($(broker_requests list) - before)) && pages=$((names / 4096 + 1)) && echo "$used pages" &&
-    test $used -ge $pages && test $used -le $((pages * (1 + ($(date +%s) - started) / 10))) &&
+    test $used -ge $pages && test $used -le $((pages * (1 + ($(date +%s) - started) / 10 + $(slack 5)))) &&
     reads anna crowd/NEW10 owner
 '
 

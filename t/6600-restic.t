@@ -24,7 +24,10 @@ describe () {
         s3=http://127.0.0.1:$(gateway_port "$1" g1 s3) && s3_curl "$s3/bucket/a/key?tagging=" &&
         s3_curl -I "$s3/bucket/a/key" | grep -i "^etag\|^content-type\|^x-amz-meta"
 }
-requests () { od -An -tu4 -N4 "$DFS_SWEEP_PLAN"; }
+# requests COMMAND…: prints the number of its requests to the brokers, without repeated ones.
+requests () {
+    injected env PYTHONPATH="$srcdir/t/sweep" python3 -BS "$srcdir/t/copies/measure.py" "$@" >measured && cut -d " " -f 1 measured
+}
 
 test_expect_success 'an office has files of every kind' '
     small_cluster old --gateways 1 --master-key && dfs-client admin user add --here ben && dfs-client admin user add --here anna &&
@@ -57,8 +60,8 @@ test_expect_success 'a backup is scheduled with a password file from Windows, an
 '
 
 test_expect_success 'a night without changes needs no worker, and no request for each file' '
-    dfs-cluster stop old w1 && injected dfs-client backup run && requests &&
-    test $(requests) -gt 10 && test $(requests) -lt 300 && dfs-cluster start old w1
+    dfs-cluster stop old w1 && used=$(requests dfs-client backup run) && echo "$used requests" &&
+    test $used -gt 10 && test $used -lt 300 && dfs-cluster start old w1
 '
 
 test_expect_success 'new content with the old size and time is backed up, and old backups expire' '

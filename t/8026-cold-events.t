@@ -10,7 +10,8 @@ have_EVICT () {
 # Python can load a libdfs with sanitizers only after their runtime.
 asan=$(ldd "$builddir/broker/dfs-broker" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 
-# A scan of the smallest table takes over 300 pages at the larger size. The background work of a slow machine adds a few.
+# A scan of the smallest table takes over 300 pages at the larger size. No limit holds on a busy machine,
+# where a late heartbeat can start a repair, and other programs evict pages.
 reads_no_more () { # EVENT
     set -- $(sed -n "s/^pages read: $1  *\([0-9]*\)[.]00  *\([0-9]*\)[.]00 .*/\1 \2/p" table) &&
     test $# -eq 2 && test "$2" -le $(($1 * 3 / 2 + 60))
@@ -22,7 +23,7 @@ test_expect_success EVICT 'the benchmark runs with 4,000 and 32,000 files' '
 '
 
 for event in "start after kill -9" "election" "restart of a worker" "status" "policy for one file"; do
-    test_expect_success EVICT "$event" '
+    test_expect_success EVICT,IDLE "$event" '
         reads_no_more "$event"
     '
 done

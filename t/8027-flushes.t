@@ -11,12 +11,12 @@ flushes () {
     awk '{ print $16 }' "/sys/block/$(mounts_device "$1")/stat"
 }
 # costs WORKER BROKER COMMAND…: the command needs so many flushes of each disk. The limit allows 20 more,
-# and 3 in each second for the commits of the databases and of the file system.
+# and 3 in each second for the commits of the databases and of the file system. A fault adds at least 200.
 costs () {
     worker_min=$1 broker_min=$2 && shift 2 &&
     worker=$(flushes data) && broker=$(flushes metadata) && begun=$(date +%s) && "$@" &&
     worker=$(($(flushes data) - worker)) && broker=$(($(flushes metadata) - broker)) &&
-    extra=$((20 + 3 * ($(date +%s) - begun + 1))) && echo "worker: $worker, broker: $broker, extra: $extra" &&
+    extra=$((20 + 3 * ($(date +%s) - begun + 1) + $(slack 100))) && echo "worker: $worker, broker: $broker, extra: $extra" &&
     test $worker -ge $worker_min && test $worker -le $((worker_min + extra)) &&
     test $broker -ge $broker_min && test $broker -le $((broker_min + extra))
 }
@@ -39,8 +39,9 @@ test_expect_success FUSE,MOUNTS 'carried chunks cost no flush beyond those of th
 offload_and_stop_carrying () {
     sed -i "s/carry-delay = .*/carry-budget = 0/" c/cluster.cfg && dfs-cluster restart c b1 && offloaded
 }
+# The size of a batch depends on timing. Without batches, each of the 400 chunks takes a flush.
 test_expect_success FUSE,MOUNTS 'they share their flushes on the worker' '
-    before=$(flushes data) && offload_and_stop_carrying && test $(($(flushes data) - before)) -lt 100 &&
+    before=$(flushes data) && offload_and_stop_carrying && test $(($(flushes data) - before)) -lt $((100 + $(slack 200))) &&
     cmp carried mnt/carried && diff -r small mnt/small
 '
 

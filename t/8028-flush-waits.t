@@ -16,9 +16,6 @@ test -z "${NETWORK_READY-}" || ip link set lo up
 fuse_prereq
 skip_all_without FUSE
 
-have_IDLE () {
-    test -n "${DFS_TEST_IDLE-}"
-}
 files=10
 test_have_prereq IDLE && files=100 && samba_prereq
 seed=0

@@ -70,6 +70,7 @@ test_expect_success 'two clusters start' '
 '
 
 # One request lists thousands of files, so repeated listings would hardly show in the total.
+# The total depends on timing, because downloads send their lookups in batches.
 for command in $commands; do
     : >results
     test_expect_success "$command is linear and bounded" '
@@ -77,7 +78,8 @@ for command in $commands; do
             printf "%s " $n >>results && copy $command $n || return 1
         done &&
         { read -r _ few few_listings _ && read -r _ many many_listings memory _; } <results &&
-        test $few -gt 0 && test $many -le $((11 * few)) && test $many_listings -le $((11 * few_listings)) &&
+        test $few -gt 0 && test $many -le $((11 * few + $(slack $((files / 10))))) &&
+        test $many_listings -le $((11 * few_listings)) &&
         { test -n "$sweep_sanitizer" || test $memory -le 256; }
     '
     awk -v name="$command" '{ printf "# %-9s %8d files %8d requests %6d listings %4d MiB %7.1f s\n", name, $1, $2, $3, $4, $5 }' results

@@ -290,6 +290,12 @@ health_is () {
         test "$(json health brokers.json)" = "$1"
 }
 
+# slack N: prints N, or 0 with DFS_TEST_IDLE. Add it to the limit of a count that a busy machine can raise.
+# The fault that the limit guards against must still exceed the sum.
+slack () {
+    if have_IDLE; then echo 0; else echo "$1"; fi
+}
+
 # Sets $picked to one of N, from a sequence that $seed repeats.
 pick () {
     seed=$(((seed * 1103515245 + 12345) % 2147483648))

@@ -34,6 +34,7 @@ skip_all_without () {
 }
 
 have_LONG () { test -n "${DFS_LONG-}"; }
+have_IDLE () { test -n "${DFS_TEST_IDLE-}"; }
 
 # --- privileges, the kernel and the file system ---
 

@@ -13,7 +13,7 @@ logged_requests () {
 # changes and requests for each. The limits allow for its start, and for caches that last a second.
 costs () {
     costs_changes=$(($1 * $2 + 8)) costs_all=$(($1 * $3 + 16)) && shift 3 && logged_requests >requests.before &&
-        costs_start=$(date +%s) && "$@" && costs_all=$((costs_all + 5 * ($(date +%s) - costs_start))) &&
+        costs_start=$(date +%s) && "$@" && costs_all=$((costs_all + 5 * ($(date +%s) - costs_start + 1))) &&
         logged_requests | comm -13 requests.before - | cut -d " " -f 2 | sort >requests && uniq -c requests &&
         test -s requests && test "$(grep -cx change requests)" -le $costs_changes && test "$(wc -l <requests)" -le $costs_all
 }
