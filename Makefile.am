@@ -20,10 +20,9 @@ CLEANFILES = $(EXTRA_PROGRAMS)
 EXTRA_DIST = README.md LICENSE quickstart scripts/debian-mirror scripts/dependencies scripts/failures scripts/raft-backport scripts/steps.sh scripts/test-summary scripts/test-tools .ci/run .clang-format broker/README.md client/README.md worker/README.md
 dist_man_MANS =
 TESTS =
-# Test programs of the unit and simulation tiers, and shell tests (t/local.mk).
+# The unit tests and simulations. t/suites.mk lists the shell tests.
 UNIT_TESTS =
 EXTENDED_SIMULATIONS =
-SHELL_TESTS =
 
 include common/local.mk
 include msgs/local.mk

@@ -50,16 +50,6 @@ test_expect_success 'an error names the request as its header does' '
     grep -i "x-amz-request-id: $id" head
 '
 
-test_expect_success SYSTEM_BOTO3 'all that boto3 can ask' '
-    { python3 "$srcdir/t/s3/cases.py" "$s3" >cases || ! cat cases; } &&
-    test $(grep -c "^ok" cases) -ge 15 && dfs-client ls / >left && cat left &&
-    test_must_fail grep case- left
-'
-
-test_expect_success SYSTEM_BOTO3 'keys inside each other, through two gateways at once, lose nothing' '
-    python3 "$srcdir/t/s3/nested.py" $(test -n "${DFS_LONG-}" && echo 30 || echo 2) "$s3" "http://127.0.0.1:$(gateway_port c g2 s3)"
-'
-
 test_expect_success 'a key may be bound to a directory, and to reading' '
     echo x | dfs-client put - /photos/x && dfs-client mkdir /secret && echo y | dfs-client put - /secret/y &&
     s3_key bound --dir /photos --read && s3_curl "$s3/photos/x" && s3_curl "$s3/photos?list-type=2" &&
@@ -90,27 +80,6 @@ test_expect_success 'a body that breaks off leaves nothing behind' '
     s3_key again && { head -c 3000000 f; } | { s3_curl --max-time 5 -X PUT -H "Content-Length: 5000000" \
         --data-binary @- "$s3/photos/deep/er/broken"; test $? -ne 0; } &&
     dfs-client ls -R /photos >left && cat left && test_must_fail grep -e broken -e deep left
-'
-
-test_expect_success MANY_FILES 'a thousand idle connections and slow readers hold nobody up' '
-    ulimit -n 4096 && mkfifo hold && { perl "$srcdir/t/s3/idle.pl" "${s3##*:}" 1000 <hold >idle & } && exec 9>hold &&
-    wait_until 60 grep ready idle &&
-    for i in 1 2 3 4 5 6 7 8; do
-        s3_curl --limit-rate 1000 --max-time 20 -o /dev/null "$s3/photos/other" 2>/dev/null &
-    done && s3_curl --max-time 300 "$s3/photos/x" && dfs-client put f /photos/g &&
-    s3_curl --max-time 300 -o g "$s3/photos/g" && cmp f g && exec 9>&- &&
-    rss=$(awk "/VmRSS/ { print \$2 }" /proc/$(cluster_pid c g1)/status) && echo "$rss KiB" && test $rss -lt 400000
-'
-
-workers_are () {
-    worker_is w1 "$1" && worker_is w2 "$1"
-}
-test_expect_success 'an object of which no byte can be had gets an error, not a reply that breaks off' '
-    cluster_down c && silence 10s && dfs-cluster start "$PWD/c" && s3=http://127.0.0.1:$(gateway_port c g1 s3) &&
-    wait_until 30 s3_curl -I "$s3/photos/other" && kill -STOP $(cluster_pid c w1) $(cluster_pid c w2) && wait_until 60 workers_are dead &&
-    { s3_curl -w "status %{http_code}" "$s3/photos/other" >text; test $? = 22; } && grep "status 503" text &&
-    grep "<Code>ServiceUnavailable<" text && kill -CONT $(cluster_pid c w1) $(cluster_pid c w2) &&
-    wait_until 60 workers_are up && s3_curl "$s3/photos/other" | cmp - f
 '
 
 test_expect_success 'it stops' 'cluster_down c'

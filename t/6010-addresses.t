@@ -42,7 +42,7 @@ test_expect_success HOSTS 'a name that never resolves holds nobody up' '
     grep -q "nowhere.example.*ssh failed or timed out" err && test_must_fail grep nowhere h4/cluster.cfg &&
     printf "    w4\n        host = nowhere.example\n        port = 9010\n        data = data/w4\n" >>h4/cluster.cfg &&
     on 4 timeout 600 dfs-cluster deploy "$S" store1 store2 store3 &&
-    on 4 timeout 600 dfs-cluster restart "$S" b1 w1 w2 w3 && round_trip unnamed &&
+    on 4 timeout 600 dfs-cluster restart "$S" b1 b2 b3 w1 w2 w3 && round_trip unnamed &&
     test_expect_code 1 on 4 timeout 600 dfs-cluster status "$S" >out 2>err &&
     grep -q "w2.*running" out && grep -q "w4.*silent" out
 '
@@ -52,7 +52,7 @@ fresh_hosts () {
     for i in 1 2 3 4; do rm -rf h$i h$i.hosts h$i.resolv && mkdir h$i || return 1; done
 }
 test_expect_success HOSTS 'stop' '
-    on 4 dfs-cluster stop "$S" b1 w1 w2 w3 && site_clean 1 2 3 && fresh_hosts
+    on 4 dfs-cluster stop "$S" b1 b2 b3 w1 w2 w3 && site_clean 1 2 3 && fresh_hosts
 '
 
 # A pod of Kubernetes is such a host.

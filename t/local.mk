@@ -1,6 +1,6 @@
 # Every test speaks TAP; automake's driver and prove run the same list.
 EXTRA_PROGRAMS += $(UNIT_TESTS)
-TESTS += $(SHELL_TESTS) $(UNIT_TESTS)
+TESTS += $(QUICK_TESTS) $(UNIT_TESTS)
 TEST_EXTENSIONS = .t
 LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(top_srcdir)/t/lib/driver
 LOG_COMPILER = t/lib/supervise $(top_srcdir)/t/lib/unit
@@ -12,10 +12,11 @@ AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; 
 	srcdir='$(abs_top_srcdir)'; export srcdir; \
 	builddir='$(abs_top_builddir)'; export builddir;
 include t/suites.mk
-EXTRA_DIST += $(SHELL_TESTS) $(EXTENDED_TESTS) $(LINT_TESTS) $(PACKAGE_TESTS) t/lint t/manual t/mount t/settings t/lib/manual.sh t/lib/cluster.sh t/lib/debian t/lib/diagnose.sh t/lib/hosts.sh t/lib/mounts.sh t/lib/office.sh t/lib/requests.sh t/lib/samba.sh t/lib/hostenter t/lib/nsssh t/lib/releases.sh t/lib/stripes.sh t/lib/wait.sh t/lib/alarm_sink.py t/lib/flood.py t/bench/run t/bench/commits t/bench/people t/bench/repair t/bench/space t/bench/encryption t/bench/ratios.sh t/bench/growth.py t/bench/sync t/bench/s3_peers.py t/bench/idle t/bench/link t/bench/mount t/bench/moosefs.sh t/bench/free-ports t/outside t/fuzz/run t/fuzz/good.h
+EXTRA_DIST += t/lint t/manual t/mount t/settings t/lib/manual.sh t/lib/cluster.sh t/lib/debian t/lib/diagnose.sh t/lib/hosts.sh t/lib/mounts.sh t/lib/office.sh t/lib/requests.sh t/lib/samba.sh t/lib/hostenter t/lib/nsssh t/lib/releases.sh t/lib/stripes.sh t/lib/wait.sh t/lib/alarm_sink.py t/lib/flood.py t/bench/run t/bench/commits t/bench/people t/bench/repair t/bench/space t/bench/encryption t/bench/ratios.sh t/bench/growth.py t/bench/sync t/bench/s3_peers.py t/bench/idle t/bench/link t/bench/mount t/bench/moosefs.sh t/bench/free-ports t/outside t/fuzz/run t/fuzz/good.h
 EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/prerequisites.sh t/lib/report-hang t/lib/core_health.h t/lib/skip.h t/lib/remove_tree.h t/lib/doctor.sh t/lib/two_clusters.sh t/lib/bucket.sh t/lib/forms.sh t/lib/import.sh t/lib/keys.sh t/lib/find_plaintext.py
-EXTRA_DIST += t/s3/version_model.py t/s3/version_programs.py t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh t/lib/restore_race.py
-EXTRA_DIST += t/containers t/data
+EXTRA_DIST += t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh t/lib/restore_race.py
+EXTRA_DIST += t/containers t/data t/access t/copies t/s3 t/web t/sim/raft/early_replies.pml t/bench/backup t/bench/events
+EXTRA_DIST += t/lib/carried.sh t/lib/clocks.sh t/lib/early.sh t/lib/restic.sh t/lib/slapd.sh
 
 # Programs that tests drive.
 check_PROGRAMS += t/lib/flood t/lib/faultproxy
@@ -116,6 +117,7 @@ EXTRA_DIST += t/lib/driver
 .PHONY: test-programs
 test-programs: all-am $(check_PROGRAMS) $(TESTS)
 t/5002-commands.log: t/unit/client/cli/cli_help
+t/5800-access-replay.log: t/sim/access/access_sim
 t/3515-bucket-servers.log: t/unit/worker/bucket/bucket_basic
 check-TESTS:
 	@rm -f $(RECHECK_LOGS) $(RECHECK_LOGS:.log=.trs) $(TEST_SUITE_LOG)
@@ -130,36 +132,38 @@ check-core:
 	$(MAKE) $(AM_MAKEFLAGS) check TEST_JOBS=$$(($$(nproc) + 2)) \
 		TESTS='$$(CORE_SHELL_TESTS) $$(EXTENDED_SIMULATIONS) $$(UNIT_TESTS)'
 
+# The long tests draw a new first seed for all their searches, unless DFS_SEED repeats an earlier run.
+fresh_seed = export DFS_SEED=$${DFS_SEED:-$$(shuf -n 1 -i 1-1000000000)}; echo "$@: DFS_SEED=$$DFS_SEED"
 # The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
-	@status=0; for part in check-full-counts check-health check-faults check-flush-waits check-encrypted check-close check-sanitizers check-packages check-hosts; do \
+	@$(fresh_seed); status=0; for part in check-full-counts check-health check-faults check-flush-waits check-encrypted check-close check-sanitizers check-packages check-hosts; do \
 		$(MAKE) $(AM_MAKEFLAGS) $$part || status=1; \
 	done; exit $$status
 # Hundreds of kills, thousands of seeds, long outages and a million files.
 check-full-counts:
 	command -v mmdebstrap >/dev/null || $(top_srcdir)/quickstart deps package
-	DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check-all
+	@$(fresh_seed); DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check-all
 # The fault search and the soak have time limits, so they run only beside each other.
-EXTRA_DIST += t/faults $(FAULT_TESTS)
+EXTRA_DIST += t/faults
 check-faults:
-	DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(FAULT_TESTS)' TEST_SUITE_LOG=faults.log
+	@$(fresh_seed); DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(FAULT_TESTS)' TEST_SUITE_LOG=faults.log
 # This test derives its counts from durations, so it runs alone.
 check-flush-waits:
 	DFS_TEST_IDLE=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS=t/8028-flush-waits.t TEST_SUITE_LOG=flush-waits.log
 # The suites of the mount and of the gateway, in clusters whose root directory is encrypted.
 ENCRYPTED_TESTS = t/5100-mount.t t/5110-programs.t t/5140-promises.t t/5150-sharing.t t/5160-mount-model.t \
-	t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5300-web.t
+	t/5200-s3.t t/5205-s3-load.t t/5210-s3-clients.t t/5220-s3-features.t t/5300-web.t
 check-encrypted:
-	DFS_TEST_ENCRYPT=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(ENCRYPTED_TESTS)' TEST_SUITE_LOG=encrypted.log
+	@$(fresh_seed); DFS_TEST_ENCRYPT=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(ENCRYPTED_TESTS)' TEST_SUITE_LOG=encrypted.log
 # The suites of the mount with three brokers, which early replies need, and with each value of close=.
 CLOSE_TESTS = t/5100-mount.t t/5110-programs.t t/5120-mount-faults.t t/5130-quota.t t/5140-promises.t t/5150-sharing.t \
 	t/5160-mount-model.t t/5174-enforced-modes.t
 check-close:
-	@status=0; for close in wait replicated; do \
+	@$(fresh_seed); status=0; for close in wait replicated; do \
 		DFS_TEST_CLOSE=$$close $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(CLOSE_TESTS)' TEST_SUITE_LOG=close-$$close.log || status=1; \
 	done; exit $$status
 check-sanitizers:
-	env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL \
+	@$(fresh_seed); env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL \
 		$(top_srcdir)/quickstart check-all --enable-sanitizers --enable-quick-build
 # One file runs at a time, so that the container image reuses the packages of the first file.
 check-packages:

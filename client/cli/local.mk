@@ -222,10 +222,7 @@ client_dfs_client_LDADD = client/cli/libverbs.a client/gateway/libs3protocol.a m
 	client/link/liblink.a client/tool/libdfstool.a $(libdfs_libs) \
 	$(msgs_libs) $(JANSSON_LIBS) $(EXPAT_LIBS) -lm
 
-EXTRA_DIST += t/s3/import_cases.py t/s3/import_source.py
-EXTRA_DIST += t/s3/import_faults.py t/s3/import_servers.py
 UNIT_TESTS += t/fuzz/import
-EXTRA_DIST += t/s3/import_search.py
 t_fuzz_import_SOURCES = t/fuzz/import.c
 t_fuzz_import_LDADD = $(client_dfs_client_LDADD)
 if FUZZ

@@ -207,8 +207,4 @@ t_fuzz_gateway_search_LDADD = $(gateway_libs)
 endif
 
 
-EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
-	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/web/uploader.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json \
-	t/web/everyday.mjs t/web/uploads.mjs \
-	t/web/outsider.mjs \
-	t/web/browser.mjs t/web/deleted.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs t/web/links.mjs
+EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json

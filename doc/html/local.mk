@@ -1,5 +1,5 @@
 # `make html` renders the manual in manual/ of the build directory, if configure has found the tools.
-EXTRA_DIST += doc/html/hooks.py doc/html/mkdocs.yml doc/html/theme t/web/manual.mjs
+EXTRA_DIST += doc/html/hooks.py doc/html/mkdocs.yml doc/html/theme
 
 .PHONY: html-manual clean-html-manual install-html-manual uninstall-html-manual
 html-local: html-manual
