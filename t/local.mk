@@ -112,7 +112,7 @@ t_lib_report_backup_LDADD = $(t_lib_rotate_crash_LDADD)
 # Replaces automake's rule, so that the summary also follows a run with failures. Most tests
 # wait more than they compute, so several run per processor unless -j says otherwise.
 TEST_JOBS = $$((3 * $$(nproc) + 4))
-EXTRA_DIST += t/lib/driver
+EXTRA_DIST += t/lib/driver t/lib/seeds.h
 # Only the selected unit tests are built, so that one test can run soon after a change.
 .PHONY: test-programs
 test-programs: all-am $(check_PROGRAMS) $(TESTS)

@@ -44,7 +44,7 @@ core_sources = \
 broker_libcore_a_SOURCES = $(core_sources)
 core_libs = broker/libcore.a $(msgs_libs)
 
-sim_groups = t/sim/core/groups.c t/sim/core/groups.h
+sim_groups = t/sim/core/groups.c t/sim/core/groups.h t/sim/core/planted_case.h
 sim_world = $(sim_groups) \
 	t/sim/core/world.c t/sim/core/world.h t/sim/core/world_private.h \
 	t/sim/core/world_clients.c t/sim/core/world_reclaim.c t/sim/core/world_storage.c \

@@ -3,15 +3,15 @@
  * from the table of operations, mostly as ordinary users. After each step, principles.c
  * checks the gains in the model, and probe.c compares that model with the product.
  *
- * SIM_SEED is the first seed, SIM_SEEDS is the number of seeds, SIM_BUG plants a bug
- * from enum planted_history, and SIM_EXHAUSTIVE=1 probes everything in each seed.
+ * SIM_BUG plants a bug from enum planted_history, and SIM_EXHAUSTIVE=1 probes
+ * everything in each seed.
  * `access_sim --script SEED` prints a sequence for a replay instead. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "broker/namespace/history/planted.h"
-#include "t/lib/skip.h"
+#include "t/lib/seeds.h"
 #include "t/sim/access/draw.h"
 
 enum {
@@ -39,18 +39,12 @@ int fdatasync (int fd)
     return fsync (fd);
 }
 
-static uint64_t setting (const char *name, uint64_t otherwise)
-{
-    const char *text = getenv (name);
-
-    return text ? strtoull (text, NULL, 10) : otherwise;
-}
-
 static const char *run (uint64_t seed, tally_t *tally, bool script)
 {
     running = world_new (seed, tally);
     running->script = script;
-    running->exhaustive = setting ("SIM_EXHAUSTIVE", seed % EXHAUSTIVE_EVERY == 200);
+    running->exhaustive =
+        seeds_setting ("SIM_EXHAUSTIVE", seed % EXHAUSTIVE_EVERY == 200);
     setup (running);
     draw_steps (running, DRAWS);
     if (!script)
@@ -88,15 +82,14 @@ static void assert_coverage (const tally_t *tally)
 /* Prints one line for each failing seed, and the trace of the first one. */
 static void each_gain_is_entitled (void **state)
 {
-    const uint64_t first = setting ("SIM_SEED", 1);
-    const uint64_t n = setting ("SIM_SEEDS", getenv ("DFS_LONG") ? LONG_SEEDS : SEEDS);
     static tally_t tally;
     unsigned failures = 0;
 
     (void)state;
     assert_true (n_operations <= ROWS_MAX);
-    namespace_planted = (int)setting ("SIM_BUG", HISTORY_BUG_NONE);
-    for (uint64_t seed = first; seed < first + n; seed++) {
+    namespace_planted = (int)seeds_setting ("SIM_BUG", HISTORY_BUG_NONE);
+    FOR_SEEDS_LONG (SEEDS, LONG_SEEDS)
+    {
         if (*run (seed, &tally, false)) {
             print_message ("# seed %" PRIu64 ", after %s: %s\n", seed,
                            operation_of (running->steps[running->index].op)->name,
@@ -106,7 +99,7 @@ static void each_gain_is_entitled (void **state)
         }
         world_destroy (&running);
     }
-    if (n >= SEEDS)
+    if (seeds_are_default ())
         assert_coverage (&tally);
     assert_int_equal (failures, 0);
 }
@@ -116,8 +109,6 @@ static void the_sequence_passes (void **state)
     const sequence_t *sequence = *state;
     static tally_t tally;
 
-    if (getenv ("SIM_SEED"))
-        skip_because ("SIM_SEED selects the seeds");
     namespace_planted = HISTORY_BUG_NONE;
     running = world_new (0, &tally);
     running->fixed = running->exhaustive = true;
@@ -128,27 +119,29 @@ static void the_sequence_passes (void **state)
 }
 
 typedef struct hunt {
+    const char *name;
     int bug;
+    uint64_t seed;       /* reveals the bug */
     const char *symptom; /* a part of the failure */
-
 } hunt_t;
+
+static bool shows (uint64_t seed, const char *symptom)
+{
+    static tally_t tally;
+    const bool found = strstr (run (seed, &tally, false), symptom) != NULL;
+
+    if (found)
+        print_message ("# %s\n", running->failure);
+    world_destroy (&running);
+    return found;
+}
 
 static void the_planted_bug_is_found (void **state)
 {
     const hunt_t *hunt = *state;
-    static tally_t tally;
-    bool found = false;
 
-    if (getenv ("SIM_SEED"))
-        skip_because ("SIM_SEED selects the seeds");
     namespace_planted = hunt->bug;
-    for (uint64_t seed = 1; !found && seed <= HUNTED_SEEDS; seed++) {
-        found = strstr (run (seed, &tally, false), hunt->symptom) != NULL;
-        if (found)
-            print_message ("# seed %" PRIu64 ": %s\n", seed, running->failure);
-        world_destroy (&running);
-    }
-    assert_true (found);
+    assert_revealed (hunt->name, hunt->seed, HUNTED_SEEDS, shows (seed, hunt->symptom));
 }
 
 static int report_failure (void **state)
@@ -176,7 +169,7 @@ static int print_script (uint64_t seed)
     {                                                                                  \
         "finds " #bug, the_planted_bug_is_found, NULL, report_failure, &(hunt_t)       \
         {                                                                              \
-            bug, __VA_ARGS__                                                           \
+#bug, bug, __VA_ARGS__                                                     \
         }                                                                              \
     }
 
@@ -184,16 +177,16 @@ int main (int argc, char **argv)
 {
     struct CMUnitTest tests[] = {
         [SEQUENCES] = cmocka_unit_test_teardown (each_gain_is_entitled, report_failure),
-        PLANTED (ACCESS_BUG_RESTORES_UNREADABLE, "the actor can now read"),
-        PLANTED (ACCESS_BUG_RESTORES_MODES, "may now read"),
-        PLANTED (ACCESS_BUG_MATCHES_NAME, "identity of another"),
-        PLANTED (ACCESS_BUG_DIRECTORY_ENABLES, "wrongly enabled"),
-        PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "displaced the private"),
-        PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, "given other managers"),
-        PLANTED (ACCESS_BUG_TOKEN_OWNS_FILES, "with the verbs"),
-        PLANTED (ACCESS_BUG_TOKEN_SHOWS_WAYS, " sees "),
-        PLANTED (ACCESS_BUG_LINK_ENTERS_PRIVATE, "download-link-"),
-        PLANTED (ACCESS_BUG_LINK_UPLOADS_BELOW, "download-link-"),
+        PLANTED (ACCESS_BUG_RESTORES_UNREADABLE, 9, "the actor can now read"),
+        PLANTED (ACCESS_BUG_RESTORES_MODES, 122, "may now read"),
+        PLANTED (ACCESS_BUG_MATCHES_NAME, 269, "identity of another"),
+        PLANTED (ACCESS_BUG_DIRECTORY_ENABLES, 25, "wrongly enabled"),
+        PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 2, "displaced the private"),
+        PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 43, "given other managers"),
+        PLANTED (ACCESS_BUG_TOKEN_OWNS_FILES, 16, "with the verbs"),
+        PLANTED (ACCESS_BUG_TOKEN_SHOWS_WAYS, 1, " sees "),
+        PLANTED (ACCESS_BUG_LINK_ENTERS_PRIVATE, 23, "download-link-"),
+        PLANTED (ACCESS_BUG_LINK_UPLOADS_BELOW, 108, "download-link-"),
     };
 
     if (argc == 3 && strcmp (argv[1], "--script") == 0)

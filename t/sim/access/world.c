@@ -301,7 +301,7 @@ void world_print_trace (world_t *w)
         for (unsigned k = 0; k < w->states[i]->n_names; k++)
             print_name (w, w->states[i], &w->states[i]->names[k]);
     }
-    printf ("# %s\n# replay with SIM_SEED=%" PRIu64 " SIM_SEEDS=1\n", w->failure,
+    printf ("# %s\n# replay with DFS_SEED=%" PRIu64 " DFS_SEEDS=1\n", w->failure,
             w->seed);
     fflush (stdout);
 }

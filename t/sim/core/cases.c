@@ -1,14 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include <stdlib.h>
-
 #include "t/sim/core/cases.h"
-
-uint64_t cases_number (const char *name, uint64_t otherwise)
-{
-    const char *text = getenv (name);
-
-    return text ? strtoull (text, NULL, 10) : otherwise;
-}
 
 void cases_settle (world_t *world, size_t copies)
 {

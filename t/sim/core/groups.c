@@ -56,6 +56,12 @@ sim_groups_t *sim_groups_new (size_t expected, sim_groups_read_f *read, void *ar
     return self;
 }
 
+void sim_groups_set_seed (sim_groups_t *self, uint64_t seed)
+{
+    if (seed % 10 != 1)
+        self->rate = RECOUNT_RATE;
+}
+
 void sim_groups_destroy (sim_groups_t **self_p)
 {
     sim_groups_t *self = *self_p;

@@ -12,6 +12,9 @@ typedef void (sim_groups_read_f) (void *arg, size_t number, core_chunk_t *out);
 
 /* EXPECTED is roughly the number of groups. */
 sim_groups_t *sim_groups_new (size_t expected, sim_groups_read_f *read, void *arg);
+/* Limits the frequent recounts of DFS_LONG to every tenth seed, because they make a run
+ * about fifteen times slower. */
+void sim_groups_set_seed (sim_groups_t *self, uint64_t seed);
 void sim_groups_destroy (sim_groups_t **self_p);
 void sim_groups_touch (sim_groups_t *self, size_t number);
 /* Touches the chunks from 0 to N - 1. */

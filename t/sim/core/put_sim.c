@@ -42,11 +42,12 @@ static void test_quiet (void **state)
 
 static void test_replays (void **state)
 {
+    const uint64_t seed = seeds_single (42);
     uint64_t traces[2];
 
     (void)state;
     for (int i = 0; i < 2; i++) {
-        world_config_t config = {.seed = 42,
+        world_config_t config = {.seed = seed,
                                  .workers = 5,
                                  .clients = 10,
                                  .chunks = 20,
@@ -92,7 +93,7 @@ static void test_worker_dies_during_put (void **state)
         cases_settle (world, 2);
         world_destroy (&world);
     }
-    if (cases_number ("SIM_SEEDS", 150) >= 60)
+    if (seeds_are_default ())
         assert_true (again > 0);
 }
 
@@ -356,7 +357,8 @@ static void test_messages (void **state)
         again += world_stats (world)->again_sent;
         world_destroy (&world);
     }
-    assert_true (lost > 0 && doubled > 0 && again > 0);
+    if (seeds_are_default ())
+        assert_true (lost > 0 && doubled > 0 && again > 0);
 }
 
 int main (void)

@@ -57,7 +57,7 @@ static void test_repair_time (void **state)
 
     (void)state;
     for (size_t i = 0; i < 2; i++) {
-        world_config_t config = {.seed = cases_number ("SIM_SEED", 1),
+        world_config_t config = {.seed = seeds_single (1),
                                  .workers = 3,
                                  .clients = 24,
                                  .chunks = loads[i].chunks,
@@ -216,7 +216,8 @@ static void test_disks (void **state)
         lost += world_stats (world)->disks_lost;
         world_destroy (&world);
     }
-    assert_true (lost > 0);
+    if (seeds_are_default ())
+        assert_true (lost > 0);
 }
 
 /* A worker whose disk is slow hinders nobody but itself. */

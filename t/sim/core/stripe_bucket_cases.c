@@ -145,7 +145,7 @@ void test_bucket_wrong_objects (void **state)
         site_t *site = new_settled (config);
 
         found += site->objects_damaged;
-        REQUIRE (site, seed + 1 < end || found > 0);
+        REQUIRE (site, seeds_left > 1 || !seeds_are_default () || found > 0);
         site_destroy (&site);
     }
 }

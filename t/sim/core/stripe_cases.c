@@ -133,6 +133,7 @@ void test_uploads (void **state)
 {
     EACH_SEED (20)
     {
+        const uint64_t stage = 1 + (seed + 19) % 20;
         site_config_t config = six_workers (seed);
 
         config.code = NO_CODE;
@@ -141,11 +142,11 @@ void test_uploads (void **state)
         /* The files are deleted during the split, and return at any stage of reclaim.
          */
         site_set_policy (site, 2, CODE (4, 2));
-        site_run_to_step (site, site->steps + 1 + seed * 3);
+        site_run_to_step (site, site->steps + 1 + stage * 3);
         for (uint32_t c = 0; c < config.chunks; c++)
             site_delete (site, c);
         for (uint32_t c = 0; c < config.chunks; c++) {
-            site_run (site, rng_below (&site->rng, seed * SEC));
+            site_run (site, rng_below (&site->rng, stage * SEC));
             site_upload (site, c);
         }
         site_settle (site, true);

@@ -1,28 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Simulates erasure coding and buckets in the world of stripe_world.h, and checks that
- * the cases find each planted bug. SIM_CASE, SIM_SEED and SIM_SEEDS select the runs,
- * and SIM_BUG plants a bug. */
+ * the cases find each planted bug. SIM_CASE selects cases, and SIM_BUG plants a bug. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "broker/core/planted.h"
+#include "t/sim/core/planted_case.h"
 #include "t/sim/core/stripe_sim.h"
 
 int core_planted;
-
-uint64_t from_environment (const char *name, uint64_t otherwise)
-{
-    const char *text = getenv (name);
-
-    return text ? strtoull (text, NULL, 10) : otherwise;
-}
 
 site_config_t six_workers (uint64_t seed)
 {
@@ -348,34 +338,20 @@ static void test_bucket_storm (void **state)
 
 static void test_planted (void **state)
 {
-    static void (*const finders[BUGS]) (void **) = {
-        [BUG_TRIM_UNHASHED] = test_bucket_wrong_objects,
-        [BUG_DROP_UNCHECKED] = test_wrong_shards,
-        [BUG_STRIPES_MIXED] = test_old_stripes,
-        [BUG_SHARD_TWICE] = test_losses,
-        [BUG_DOMAIN_CROWDED] = test_blocked,
-        [BUG_OFFLOAD_EARLY] = test_carried_storm,
+    static const planted_case_t bugs[BUGS] = {
+        REVEALED (BUG_TRIM_UNHASHED, test_bucket_wrong_objects, 1),
+        REVEALED (BUG_DROP_UNCHECKED, test_wrong_shards, 2),
+        REVEALED (BUG_STRIPES_MIXED, test_old_stripes, 1),
+        REVEALED (BUG_SHARD_TWICE, test_losses, 1),
+        REVEALED (BUG_DOMAIN_CROWDED, test_blocked, 1),
+        REVEALED (BUG_OFFLOAD_EARLY, test_carried_storm, 5),
     };
 
-    for (int bug = 0; bug < BUGS; bug++) {
-        if (bug < BUGS_OF_REPLICAS && !finders[bug])
-            continue;
-        int status = 0;
-        pid_t child = fork ();
-
-        assert_true (child >= 0);
-        if (child == 0) {
-            core_planted = bug;
-            site_hunts = true;
-            unsetenv ("SIM_SEED");
-            unsetenv ("SIM_SEEDS");
-            finders[bug](state);
-            _exit (0);
-        }
-        assert_int_equal (waitpid (child, &status, 0), child);
-        print_message ("# planted bug %d: wait status %#x\n", bug, (unsigned)status);
-        assert_true (WIFEXITED (status) && WEXITSTATUS (status) == 1);
-    }
+    (void)state;
+    site_hunts = true;
+    for (core_planted = 1; core_planted < BUGS; core_planted++)
+        if (core_planted >= BUGS_OF_REPLICAS || bugs[core_planted].test)
+            assert_planted (&bugs[core_planted]);
 }
 
 int main (void)
@@ -415,7 +391,7 @@ int main (void)
         cmocka_unit_test (test_planted),
     };
 
-    core_planted = (int)from_environment ("SIM_BUG", 0);
+    core_planted = (int)seeds_setting ("SIM_BUG", 0);
     if (getenv ("SIM_CASE"))
         cmocka_set_test_filter (getenv ("SIM_CASE"));
     cmocka_set_message_output (CM_OUTPUT_TAP);

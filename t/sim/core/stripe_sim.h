@@ -4,20 +4,17 @@
 #ifndef T_SIM_CORE_STRIPE_SIM_H
 #define T_SIM_CORE_STRIPE_SIM_H
 
+#include "t/lib/seeds.h"
 #include "t/sim/core/stripe_world.h"
 
 #define EACH_SEED(usual)                                                               \
     (void)state;                                                                       \
-    site_case = __func__;                                                              \
-    for (uint64_t seed = from_environment ("SIM_SEED", 1),                             \
-                  end = seed + from_environment ("SIM_SEEDS", usual);                  \
-         seed < end; seed++)
+    FOR_SEEDS (usual)
 
 #define CODE(data, parity)                                                             \
     ((chunk_code_t){.k = (data), .m = (parity), .after_ns = 5 * SEC})
 #define NO_CODE ((chunk_code_t){0})
 
-uint64_t from_environment (const char *name, uint64_t otherwise);
 /* Returns six workers in six domains, with two replicas and the code 4+2. */
 site_config_t six_workers (uint64_t seed);
 /* Returns a cluster whose chunks are stored as its policy asks. */

@@ -247,8 +247,10 @@ static void read_chunk (void *arg, size_t number, core_chunk_t *out)
 
 core_facts_t site_facts (site_t *self)
 {
-    if (!self->groups)
+    if (!self->groups) {
         self->groups = sim_groups_new (16, read_chunk, self);
+        sim_groups_set_seed (self->groups, self->config.seed);
+    }
     return (core_facts_t){.arg = self,
                           .chunk = find_chunk,
                           .extents = find_extents,

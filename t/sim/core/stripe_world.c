@@ -13,7 +13,6 @@
 #define SETTLE_MAX (900 * SEC)
 
 bool site_hunts;
-const char *site_case;
 
 static void print_copies (const site_t *self)
 {
@@ -36,8 +35,6 @@ void site_fail (const site_t *self, const char *what, const char *file, int line
     fprintf (stderr, "# %s:%d: failed at %" PRIu64 " ms: %s\n", file, line,
              (uint64_t)(self->now / MS), what);
     print_copies (self);
-    fprintf (stderr, "# replay: SIM_CASE=%s SIM_SEED=%" PRIu64 " SIM_SEEDS=1\n",
-             site_case, self->config.seed);
     abort ();
 }
 

@@ -144,7 +144,6 @@ struct site_task {
 /* --- the world (stripe_world.c) --- */
 
 extern bool site_hunts; /* a failure is expected, and exits with status 1 */
-extern const char *site_case;
 
 /* Returns a cluster whose chunks are being uploaded. */
 site_t *site_new (const site_config_t *config);

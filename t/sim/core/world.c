@@ -13,7 +13,6 @@
 
 /* --- time --- */
 
-const char *world_case = "*";
 bool world_hunts;
 
 void world_fail (const world_t *self, const char *what, const char *file, int line)
@@ -23,8 +22,6 @@ void world_fail (const world_t *self, const char *what, const char *file, int li
     fprintf (stderr, "# %s:%d: %s (seed %llu, time %.3f s, event %llu)\n", file, line,
              what, (unsigned long long)self->config.seed, (double)self->now / 1e9,
              (unsigned long long)self->stats.events);
-    fprintf (stderr, "# again: SIM_CASE=%s SIM_SEED=%llu SIM_SEEDS=1 %s\n", world_case,
-             (unsigned long long)self->config.seed, program_invocation_name);
     abort ();
 }
 

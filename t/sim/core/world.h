@@ -21,8 +21,6 @@
 
 typedef struct world world_t;
 
-/* The test that runs, for the command that replays a seed. */
-extern const char *world_case;
 /* A failure is what is looked for: it ends the process with status 1. */
 extern bool world_hunts;
 

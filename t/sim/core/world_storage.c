@@ -129,6 +129,7 @@ static void read_chunk (void *arg, size_t number, core_chunk_t *out)
 void table_group (sim_table_t *table, sim_asker_t *asker)
 {
     table->groups = sim_groups_new (64, read_chunk, asker);
+    sim_groups_set_seed (table->groups, asker->world->config.seed);
     sim_groups_touch_all (table->groups, asker->world->n_chunks);
 }
 

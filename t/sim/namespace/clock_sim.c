@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Runs the timekeepers of one or three brokers and a real namespace on virtual time.
  * The clocks become wrong and are corrected, with and without restarts, and the cluster
- * is switched off for a month. Every promise is checked against the true time. SIM_SEED
- * and SIM_SEEDS select the seeds. */
+ * is switched off for a month. Every promise is checked against the true time. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 #include "broker/namespace/history/time_index.h"
 #include "common/rng.h"
 #include "msgs/transport/envelope.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_buckets.h"
 
 #define PERIOD                                                                         \
@@ -348,20 +348,11 @@ static void run (uint64_t seed)
     end ();
 }
 
-static uint64_t setting (const char *name, uint64_t otherwise)
-{
-    const char *text = getenv (name);
-
-    return text ? strtoull (text, NULL, 10) : otherwise;
-}
-
 static void promises_hold (void **state)
 {
-    const uint64_t first = setting ("SIM_SEED", 1);
-    const uint64_t n = setting ("SIM_SEEDS", getenv ("DFS_LONG") ? LONG_SEEDS : SEEDS);
-
     (void)state;
-    for (uint64_t seed = first; seed < first + n; seed++) {
+    FOR_SEEDS_LONG (SEEDS, LONG_SEEDS)
+    {
         run (seed);
         if (w.failure)
             fail_msg ("seed %" PRIu64 " breaks a promise: %s", seed, w.failure);
@@ -409,15 +400,19 @@ static void a_confirmed_leap_is_corrected_too (void **state)
     end ();
 }
 
+static bool reveals (enum bug planted, uint64_t seed)
+{
+    bug = planted;
+    run (seed);
+    return w.failure != NULL;
+}
+
 static void the_planted_bugs_are_found (void **state)
 {
     (void)state;
-    for (bug = BUG_TRUSTS_LEAPS; bug <= BUG_KEEPS_WRONG_DATES; bug++) {
-        w.failure = NULL;
-        for (uint64_t seed = 1; !w.failure && seed <= SEEDS; seed++)
-            run (seed);
-        assert_non_null (w.failure);
-    }
+    assert_revealed ("BUG_TRUSTS_LEAPS", 2, SEEDS, reveals (BUG_TRUSTS_LEAPS, seed));
+    assert_revealed ("BUG_KEEPS_WRONG_DATES", 2, SEEDS,
+                     reveals (BUG_KEEPS_WRONG_DATES, seed));
 }
 
 int main (void)

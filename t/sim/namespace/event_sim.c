@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Changes the bucket /b at random, and rebuilds its versions from the events of a queue
  * and of a watch. Both must equal the bucket after each step. A second target never
- * acknowledges, and overflows. Every third seed has no rules. NS_SEED selects one seed.
- */
+ * acknowledges, and overflows. Every third seed has no rules. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,12 +11,13 @@
 #include "broker/namespace/versions/version_event.h"
 #include "common/rng.h"
 #include "msgs/transport/envelope.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_rollback.h"
 #include "t/unit/broker/namespace/ns_users.h"
 #include "t/unit/broker/namespace/ns_versioning.h"
 
 enum { KEYS = 5, PATHS = 7, STEPS = 400, DEAD_LIMIT = 5 };
-enum bug { NO_BUG, LOSES_DELETIONS, REPEATS_EVENTS, LOSES_DRAFTS, BUGS };
+enum bug { NO_BUG, LOSES_DELETIONS, REPEATS_EVENTS, LOSES_DRAFTS };
 
 /* The last two paths are private, and outside of the bucket. */
 static const char *const paths[PATHS] = {"/b//a", "/b//a/x", "/b//d/y", "/b//d/e/x",
@@ -137,7 +137,7 @@ static void replay (world_t *w, consumer_t *self, const Dfs__ObjectEvent *event)
     object_t *object = &self->keys[k];
     struct known *known = find (object, id);
     assert_string_equal (event->bucket_path, "/b");
-    if (getenv ("NS_SEED"))
+    if (seeds_setting ("DFS_SEEDS", 0) == 1)
         print_message ("# entry %" PRIu64 ": event %u of %s, version %s\n",
                        namespace_applied (w->fx.ns), event->kind, event->key, id);
     expect (w, memcmp (&w->before[k], &w->now[k], sizeof *w->now) != 0,
@@ -400,7 +400,7 @@ static const char *run (uint64_t seed, bool watches, unsigned __int128 *sum)
             "a bucket without rules has stored events");
     const char *failure = w->failure;
     if (failure)
-        print_message ("# NS_SEED=%" PRIu64 ", entry %" PRIu64 ": %s\n", seed,
+        print_message ("# seed %" PRIu64 ", entry %" PRIu64 ": %s\n", seed,
                        namespace_applied (w->fx.ns), failure);
     *sum = w->fx.ns->sum;
     assert_int_equal (ns_faults (&w->fx), 0);
@@ -411,13 +411,11 @@ static const char *run (uint64_t seed, bool watches, unsigned __int128 *sum)
 
 static void events_rebuild_the_bucket (void **state)
 {
-    const char *chosen = getenv ("NS_SEED");
-    const uint64_t first = chosen ? strtoull (chosen, NULL, 10) : 1;
-    const uint64_t n = chosen ? 1 : getenv ("DFS_LONG") ? 400 : 12;
     unsigned __int128 leader, follower;
 
     (void)state;
-    for (uint64_t seed = first; seed < first + n; seed++) {
+    FOR_SEEDS_LONG (12, 400)
+    {
         assert_null (run (seed, true, &leader));
         assert_null (run (seed, false, &follower));
         assert_true (leader == follower); /* a watch changes no record */
@@ -429,9 +427,12 @@ static void planted_bugs_are_found (void **state)
     unsigned __int128 sum;
 
     (void)state;
-    for (planted = NO_BUG + 1; planted < BUGS; planted++)
-        for (uint64_t seed = 1; !run (seed, true, &sum); seed++)
-            assert_true (seed < 12);
+    planted = LOSES_DELETIONS;
+    assert_revealed ("LOSES_DELETIONS", 1, 12, run (seed, true, &sum));
+    planted = REPEATS_EVENTS;
+    assert_revealed ("REPEATS_EVENTS", 1, 12, run (seed, true, &sum));
+    planted = LOSES_DRAFTS;
+    assert_revealed ("LOSES_DRAFTS", 1, 12, run (seed, true, &sum));
 }
 
 int main (void)

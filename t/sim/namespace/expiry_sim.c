@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Searches two promises about the loss of versions: the preview of lifecycle rules
  * names the versions that the expiry deletes, and a default retention keeps all
- * committed data of a draft. NS_SEED repeats one run. */
+ * committed data of a draft. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +10,7 @@
 #include "common/rng.h"
 #include "msgs/lifecycle.h"
 #include "msgs/transport/envelope.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_versioning.h"
 
 #define DAY LIFECYCLE_DAY_NS
@@ -231,16 +232,10 @@ static void write_drafts (ns_fixture_t *fx)
 
 static void search (void (*run) (ns_fixture_t *fx), uint64_t seeds)
 {
-    const char *chosen = getenv ("NS_SEED");
-
-    for (uint64_t i = chosen                ? 1
-                      : getenv ("DFS_LONG") ? 30 * seeds
-                                            : seeds;
-         i > 0; i--) {
-        const uint64_t seed = chosen ? strtoull (chosen, NULL, 10) : i;
+    FOR_SEEDS_LONG (seeds, 30 * seeds)
+    {
         ns_fixture_t fx = {0};
 
-        print_message ("# NS_SEED=%" PRIu64 "\n", seed);
         rng_seed (&rng, seed);
         ns_make (&fx);
         ns_seed (&fx);
@@ -254,8 +249,9 @@ static void the_preview_equals_the_expiry (void **state)
 {
     (void)state;
     search (expire_versions, 100);
-    assert_true (getenv ("NS_SEED") || (fates[FATE_STAYS] && fates[FATE_HIDDEN] &&
-                                        fates[FATE_DELETED] && lone_markers));
+    if (seeds_are_default ())
+        assert_true (fates[FATE_STAYS] && fates[FATE_HIDDEN] && fates[FATE_DELETED] &&
+                     lone_markers);
 }
 
 static void drafts_lose_no_data (void **state)

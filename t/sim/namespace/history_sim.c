@@ -6,11 +6,10 @@
  *
  * No chunk that a retained point in time needs may be dropped, and no other chunk may
  * remain. SIM_BUG plants a bug from enum planted_history. */
-#include <stdio.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 
 #include "broker/namespace/history/planted.h"
+#include "t/sim/core/planted_case.h"
 #include "t/sim/core/reclaim_sim.h"
 #include "t/sim/namespace/history_model.h"
 
@@ -68,37 +67,26 @@ static void test_kept (void **state)
                    (unsigned long long)sum.pruned, (unsigned long long)sum.snapshots,
                    (unsigned long long)sum.removed, (unsigned long long)sum.restored,
                    (unsigned long long)sum.needed);
-    EXPECT (sum.restored > 0 && sum.removed > 0 && sum.needed > 0);
+    if (seeds_are_default ())
+        EXPECT (sum.restored > 0 && sum.removed > 0 && sum.needed > 0);
 }
 
-/* Checks that the simulation detects BUG. Such a bug deletes replicas unnoticed until
- * the file is read, so a simulation that misses it proves nothing. */
-static void assert_found (enum planted_history bug)
-{
-    int status = 0;
-    pid_t child = fork ();
-
-    assert_true (child >= 0);
-    if (child == 0) {
-        void *none = NULL;
-        namespace_planted = bug;
-        if (!freopen ("/dev/null", "w", stderr) || !freopen ("/dev/null", "w", stdout))
-            _exit (3);
-        unsetenv ("SIM_SEED");
-        world_hunts = true;
-        test_kept (&none);
-        _exit (0);
-    }
-    assert_int_equal (waitpid (child, &status, 0), child);
-    assert_true (WIFEXITED (status));
-    assert_int_equal (WEXITSTATUS (status), 1);
-}
-
+/* These bugs delete replicas unnoticed until the file is read, so a simulation that
+ * misses them proves nothing. */
 static void test_planted (void **state)
 {
+    static const planted_case_t bugs[] = {
+        REVEALED (HISTORY_BUG_RETAINS_TOO_FEW, test_kept, 1),
+        REVEALED (HISTORY_BUG_SHORT_INDEX, test_kept, 2),
+    };
+
     (void)state;
-    assert_found (HISTORY_BUG_RETAINS_TOO_FEW);
-    assert_found (HISTORY_BUG_SHORT_INDEX);
+    world_hunts = true;
+    for (size_t bug = 0; bug < sizeof bugs / sizeof *bugs; bug++) {
+        namespace_planted = (int)bug;
+        if (bugs[bug].test)
+            assert_planted (&bugs[bug]);
+    }
 }
 
 int main (void)
@@ -108,7 +96,7 @@ int main (void)
         cmocka_unit_test (test_planted),
     };
 
-    namespace_planted = (int)cases_number ("SIM_BUG", 0);
+    namespace_planted = (int)seeds_setting ("SIM_BUG", 0);
     if (getenv ("SIM_CASE"))
         cmocka_set_test_filter (getenv ("SIM_CASE"));
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -5,7 +5,7 @@
  * equal states before, at and after the raise.
  *
  * A level 1 broker behaves like release 1: it skips unknown fields, and exits at the
- * raise. SIM_SEED=n SIM_SEEDS=1 replays a seed. */
+ * raise. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +13,7 @@
 
 #include "broker/namespace/db/state.h"
 #include "msgs/level.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
 enum { BROKERS = 3, STEPS = 900, PLANTED_AT = 100 };
@@ -271,31 +272,25 @@ static uint64_t run (uint64_t seed, bool planted)
         ", %u with both programs, %u refused, %u programs replaced, %u ended, "
         "%u states taken\n",
         seed, w->last, raised, w->mixed, w->refused, w->replaced, w->ended, w->taken);
-    if (!planted)
+    if (!planted && seeds_are_default ())
         assert_true (raised && after > 50 && w->mixed > 50 && w->refused && w->ended);
     free (w);
     return differs;
 }
 
-static uint64_t number (const char *name, uint64_t usual)
-{
-    const char *text = getenv (name);
-    return text ? strtoull (text, NULL, 10) : usual;
-}
-
 static void states_are_equal_at_every_level (void **state)
 {
-    uint64_t first = number ("SIM_SEED", 1), n = number ("SIM_SEEDS", 8);
-
     (void)state;
-    for (uint64_t seed = first; seed < first + n; seed++)
+    FOR_SEEDS (8)
+    {
         assert_int_equal (run (seed, false), 0);
+    }
 }
 
 static void one_that_does_not_wait_is_found (void **state)
 {
     (void)state;
-    assert_int_not_equal (run (1, true), 0);
+    assert_revealed ("an early use of the next level", 1, 8, run (seed, true));
 }
 
 int main (void)

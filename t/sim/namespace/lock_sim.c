@@ -5,8 +5,7 @@
  * jumps. lock_promises.c states what must hold after each entry, and lock_versions.c
  * does the same for the locked versions of objects.
  *
- * SIM_SEED is the first seed, SIM_SEEDS is the number of seeds, and SIM_BUG plants a
- * bug from enum planted_history. */
+ * SIM_BUG plants a bug from enum planted_history. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,22 +15,15 @@
 #include "msgs/features.h"
 #include "msgs/level.h"
 #include "msgs/transport/envelope.h"
-#include "t/lib/skip.h"
+#include "t/lib/seeds.h"
 #include "t/sim/namespace/lock_sim.h"
 
-enum { DRAWS = 300, SEEDS = 24, LONG_SEEDS = 3000, HUNTED_SEEDS = 200, POLICIES = 4 };
+enum { DRAWS = 300, SEEDS = 24, LONG_SEEDS = 3000, HUNTED_SEEDS = 999, POLICIES = 4 };
 
 int namespace_planted;
 
 /* If an assertion ends a case, the teardown prints the trace of this world. */
 static world_t *running;
-
-static uint64_t setting (const char *name, uint64_t otherwise)
-{
-    const char *text = getenv (name);
-
-    return text ? strtoull (text, NULL, 10) : otherwise;
-}
 
 /* --- the initial state --- */
 
@@ -315,53 +307,46 @@ static void assert_coverage (const tally_t *tally)
 
 static void promises_hold (void **state)
 {
-    const uint64_t first = setting ("SIM_SEED", 1);
-    const uint64_t n = setting ("SIM_SEEDS", getenv ("DFS_LONG") ? LONG_SEEDS : SEEDS);
     static tally_t tally;
 
     (void)state;
     assert_true (n_operations <= ROWS_MAX);
-    namespace_planted = (int)setting ("SIM_BUG", HISTORY_BUG_NONE);
-    for (uint64_t seed = first; seed < first + n; seed++) {
+    namespace_planted = (int)seeds_setting ("SIM_BUG", HISTORY_BUG_NONE);
+    FOR_SEEDS_LONG (SEEDS, LONG_SEEDS)
+    {
         assert_string_equal (run (seed, &tally)->failure, "");
         world_destroy (&running);
     }
-    if (n >= SEEDS)
+    if (seeds_are_default ())
         assert_coverage (&tally);
 }
 
-/* The search for a rare bug begins at a seed that is known to reveal it. */
-static uint64_t first_seed (int bug)
-{
-    if (bug == LOCK_BUG_LOSES_REPLICAS)
-        return 484;
-    if (bug == LOCK_BUG_VERSIONS_LOSE_REPLICAS)
-        return 311;
-    if (bug == LOCK_BUG_ERASES_PATH)
-        return 96;
-    if (bug == LOCK_BUG_TRUSTS_CLOCK)
-        return 61;
-    return bug >= LOCK_BUG_TRUSTS_CLOCK ? 1 : 2;
-}
+typedef struct hunt {
+    const char *name;
+    int bug;
+    uint64_t seed; /* reveals the bug */
+} hunt_t;
 
-/* Runs the seeds with the bug *STATE, until one of them breaks a promise. Only the odd
- * seeds have locked versions. */
-static void the_planted_bug_is_found (void **state)
+static bool breaks_a_promise (uint64_t seed)
 {
     static tally_t tally;
-    bool found = false;
+    const bool found = strstr (run (seed, &tally)->failure, "broken promise") != NULL;
 
-    if (getenv ("SIM_SEED"))
-        skip_because ("SIM_SEED selects the seeds");
-    namespace_planted = *(const int *)*state;
-    const uint64_t first = first_seed (namespace_planted);
-    for (uint64_t seed = first; !found && seed < first + HUNTED_SEEDS; seed += 2) {
-        found = strstr (run (seed, &tally)->failure, "broken promise") != NULL;
-        if (found)
-            print_message ("# seed %" PRIu64 ": %s\n", seed, running->failure);
-        world_destroy (&running);
-    }
-    assert_true (found);
+    if (found)
+        print_message ("# %s\n", running->failure);
+    world_destroy (&running);
+    return found;
+}
+
+/* Only the odd seeds have locked versions. A search skips the seeds whose parity
+ * differs from that of the recorded one. */
+static void the_planted_bug_is_found (void **state)
+{
+    const hunt_t *hunt = *state;
+
+    namespace_planted = hunt->bug;
+    assert_revealed (hunt->name, hunt->seed, HUNTED_SEEDS,
+                     seed % 2 == hunt->seed % 2 && breaks_a_promise (seed));
 }
 
 static int report_failure (void **state)
@@ -374,11 +359,11 @@ static int report_failure (void **state)
     return 0;
 }
 
-#define PLANTED(bug)                                                                   \
+#define PLANTED(bug, seed)                                                             \
     {                                                                                  \
-        "finds " #bug, the_planted_bug_is_found, NULL, report_failure, &(int)          \
+        "finds " #bug, the_planted_bug_is_found, NULL, report_failure, &(hunt_t)       \
         {                                                                              \
-            bug                                                                        \
+#bug, bug, seed                                                            \
         }                                                                              \
     }
 
@@ -386,15 +371,15 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown (promises_hold, report_failure),
-        PLANTED (LOCK_BUG_ERASES_PATH),
-        PLANTED (LOCK_BUG_EXPIRES_PATH),
-        PLANTED (LOCK_BUG_SHORTENS_AT_ONCE),
-        PLANTED (LOCK_BUG_LOSES_REPLICAS),
-        PLANTED (LOCK_BUG_KEEPS_NAMELESS),
-        PLANTED (LOCK_BUG_TRUSTS_CLOCK),
-        PLANTED (LOCK_BUG_BYPASSES_COMPLIANCE),
-        PLANTED (LOCK_BUG_SHREDS_VERSIONS),
-        PLANTED (LOCK_BUG_VERSIONS_LOSE_REPLICAS),
+        PLANTED (LOCK_BUG_ERASES_PATH, 142),
+        PLANTED (LOCK_BUG_EXPIRES_PATH, 2),
+        PLANTED (LOCK_BUG_SHORTENS_AT_ONCE, 2),
+        PLANTED (LOCK_BUG_LOSES_REPLICAS, 484),
+        PLANTED (LOCK_BUG_KEEPS_NAMELESS, 4),
+        PLANTED (LOCK_BUG_TRUSTS_CLOCK, 61),
+        PLANTED (LOCK_BUG_BYPASSES_COMPLIANCE, 1),
+        PLANTED (LOCK_BUG_SHREDS_VERSIONS, 19),
+        PLANTED (LOCK_BUG_VERSIONS_LOSE_REPLICAS, 311),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -188,7 +188,7 @@ void world_print_trace (const world_t *w)
         any_print (stdout, &step->op->base);
         putchar ('\n');
     }
-    printf ("# %s\n# replay with SIM_SEED=%" PRIu64 " SIM_SEEDS=1\n", w->failure,
+    printf ("# %s\n# replay with DFS_SEED=%" PRIu64 " DFS_SEEDS=1\n", w->failure,
             w->seed);
     fflush (stdout);
 }

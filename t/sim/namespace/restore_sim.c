@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Restores random paths of random histories, between crashes, leader steps and other
  * clients' changes. The result must equal the restore point, the history must show one
- * atomic change, and directories must keep their quotas. NS_SEED repeats one run. */
+ * atomic change, and directories must keep their quotas. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
 #include "msgs/check.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 #include "t/unit/broker/namespace/ns_rollback.h"
 
@@ -183,7 +184,6 @@ static void run (uint64_t seed)
 {
     world_t *w = calloc (1, sizeof *w);
 
-    print_message ("# NS_SEED=%llu\n", (unsigned long long)seed);
     rng_seed (&w->rng, seed);
     w->prunes = seed % 4 == 0;
     ns_make (&w->fx);
@@ -204,20 +204,17 @@ static void run (uint64_t seed)
 
 static void restores_are_exact_and_atomic (void **state)
 {
-    const char *seed = getenv ("NS_SEED");
-
     (void)state;
-    if (seed) {
-        run (strtoull (seed, NULL, 10));
-        return;
+    FOR_SEEDS_LONG (6, 300)
+    {
+        run (seed);
     }
-    for (uint64_t i = getenv ("DFS_LONG") ? 300 : 6; i > 0; i--)
-        run (i);
     print_message ("# %u restored, %u large, %u finished by the leader, %u partial; %u "
                    "changes waited\n",
                    seen.restored, seen.large, seen.finished_by_leader, seen.skipped,
                    seen.waited);
-    assert_true (seen.large > 0 && seen.finished_by_leader > 0 && seen.waited > 0);
+    if (seeds_are_default ())
+        assert_true (seen.large > 0 && seen.finished_by_leader > 0 && seen.waited > 0);
 }
 
 int main (void)

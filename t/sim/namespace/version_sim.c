@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies random operations of gateways, mounts and importers to a versioned bucket,
  * and compares all versions with a model of S3 after each one. The keys overlap, so
- * files move between `a` and `a/%=`. NS_SEED repeats one run. */
+ * files move between `a` and `a/%=`. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +11,7 @@
 #include "broker/namespace/records/inode.h"
 #include "common/rng.h"
 
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_versioning.h"
 
 static const char *const paths[] = {"/b//a",     "/b//a/%~", "/b//a/b",
@@ -394,7 +395,6 @@ static void run (uint64_t seed)
     size_t key = 0;
 
     assert_non_null (w);
-    print_message ("# NS_SEED=%" PRIu64 "\n", seed);
     rng_seed (&w->rng, seed);
     begin (w);
     for (int i = 1; i <= STEPS; i++) {
@@ -407,7 +407,7 @@ static void run (uint64_t seed)
             before < w->fx.ns->counters[C_TIME])
             w->fx.time += SECOND;
         compare (w);
-        if (i % FSCK_EVERY == 0 || getenv ("NS_SEED"))
+        if (i % FSCK_EVERY == 0 || seeds_setting ("DFS_SEEDS", 0) == 1)
             assert_int_equal (ns_faults (&w->fx), 0);
     }
     finish (w);
@@ -416,17 +416,14 @@ static void run (uint64_t seed)
 
 static void versions_follow_the_model (void **state)
 {
-    const char *seed = getenv ("NS_SEED");
-
     (void)state;
-    if (seed) {
-        run (strtoull (seed, NULL, 10));
-        return;
+    FOR_SEEDS_LONG (6, 200)
+    {
+        run (seed);
     }
-    for (uint64_t i = getenv ("DFS_LONG") ? 200 : 6; i > 0; i--)
-        run (i);
-    assert_true (seen.promoted && seen.renamed && seen.exchanged &&
-                 seen.drafts_replaced && seen.nulls_replaced && seen.inserted);
+    if (seeds_are_default ())
+        assert_true (seen.promoted && seen.renamed && seen.exchanged &&
+                     seen.drafts_replaced && seen.nulls_replaced && seen.inserted);
 }
 
 int main (void)

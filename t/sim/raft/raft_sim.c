@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The replicated log under everything that can go wrong, on virtual time. A failing
- * seed is printed with the command that plays it again; DFS_SEEDS=N plays more. */
+/* Runs the replicated log on virtual time, with every kind of fault. SIM_CASE is a
+ * pattern that selects cases by name. */
 #include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,15 +9,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "t/lib/seeds.h"
 #include "t/sim/raft/raft_world.h"
 
 #include <cmocka.h>
 
-static uint64_t number (const char *name, uint64_t usual)
-{
-    const char *text = getenv (name);
-    return text ? strtoull (text, NULL, 10) : usual;
-}
+enum { LONG_FACTOR = 10, HUNTED_SEEDS = 4000 };
 
 static void report (const char *what, uint64_t seeds, const world_count_t *c)
 {
@@ -44,16 +41,15 @@ static uint64_t play (const char *what, world_config_t config, uint64_t seeds)
 {
     world_count_t count = {0};
     char why[400] = "";
-    const char *only = getenv ("DFS_SEED");
-    uint64_t first = number ("DFS_SEED", 1), n = only ? 1 : number ("DFS_SEEDS", seeds);
+    const uint64_t n = seeds_count (seeds, LONG_FACTOR * seeds);
     uint64_t stalls = 0;
-    for (config.seed = first; config.seed < first + n; config.seed++) {
+    FOR_SEEDS_LONG (n, n)
+    {
+        config.seed = seed;
         config.restored = config.seed % 2 == 0;
         int rc = world_run (&config, &count, why);
         if (rc < 0)
-            print_error ("%s: %s\nreplay: DFS_SEED=%" PRIu64
-                         " setarch -R t/sim/raft/raft_sim\n",
-                         what, why, config.seed);
+            print_error ("%s: %s\n", what, why);
         assert_true (rc >= 0);
         stalls += (uint64_t)rc;
         if (rc)
@@ -64,7 +60,7 @@ static uint64_t play (const char *what, world_config_t config, uint64_t seeds)
     if (config.early)
         printf ("#   tentative=%" PRIu64 " survived=%" PRIu64 " reopened=%" PRIu64 "\n",
                 count.tentative, count.survived, count.reopened);
-    if (!only && n >= 20) {
+    if (seeds_are_default ()) {
         assert_true (count.crashes && count.cuts && count.lost && count.doubled);
         assert_true (count.late && count.replaced && count.snapshots && count.reads);
         assert_true (!config.follower_reads || count.follower_reads > 10 * n);
@@ -105,9 +101,13 @@ static void test_one (void **state)
     world_config_t config = {.brokers = 1, .voters = 1, .commits = 400};
     world_count_t count = {0};
     char why[400] = "";
-    for (config.seed = 1; config.seed <= 20; config.seed++)
+    FOR_SEEDS (20)
+    {
+        config.seed = seed;
         assert_int_equal (world_run (&config, &count, why), 0);
-    assert_true (count.commits > 20 * 100);
+    }
+    if (seeds_are_default ())
+        assert_true (count.commits > (uint64_t)20 * 100);
 }
 
 /* The same with disks, clocks and processes that do all they can do. */
@@ -163,7 +163,7 @@ static void test_churn (void **state)
     (void)state;
     world_config_t config = {.brokers = 6, .voters = 4, .commits = 400, .churn = true};
     uint64_t stalls = play ("churn", config, 80);
-    assert_true (stalls <= 2 + number ("DFS_SEEDS", 80) / 50);
+    assert_true (stalls <= 2 + seeds_count (80, LONG_FACTOR * 80) / 50);
 }
 
 /* With five voters, and with changing ones, the leader needs pings for a read index. */
@@ -190,26 +190,31 @@ static void test_growth (void **state)
     (void)state;
     world_config_t config = {.brokers = 4, .voters = 1, .commits = 1500, .churn = true};
     uint64_t stalls = play ("growth", config, 200);
-    assert_true (stalls <= 2 + number ("DFS_SEEDS", 200) / 50);
+    assert_true (stalls <= 2 + seeds_count (200, LONG_FACTOR * 200) / 50);
 }
 
-/* The checks find what they are there for. */
-static void expect_violation (world_config_t config)
+static bool is_unsafe (world_config_t config, uint64_t seed, char why[400])
 {
-    world_count_t count = {0};
+    config.seed = seed;
+    return world_run (&config, &(world_count_t){0}, why) < 0;
+}
+
+/* Checks that the simulation finds the bug in CONFIG, which the seed RECORDED reveals.
+ */
+static void expect_violation (const char *bug, uint64_t recorded, world_config_t config)
+{
     char why[400] = "";
-    int rc = 0;
-    for (config.seed = 1; config.seed < 4000 && rc >= 0; config.seed++)
-        rc = world_run (&config, &count, why);
-    printf ("# found: %s\n", why);
-    assert_int_equal (rc, -1);
+    assert_revealed (bug, recorded, HUNTED_SEEDS, is_unsafe (config, seed, why));
+    printf ("#   %s\n", why);
 }
 
 static void test_finds_a_lying_disk (void **state)
 {
     (void)state;
-    expect_violation ((world_config_t){
-        .brokers = 3, .voters = 3, .commits = 400, .lying_disk = true});
+    expect_violation (
+        "a lying disk", 8,
+        (world_config_t){
+            .brokers = 3, .voters = 3, .commits = 400, .lying_disk = true});
 }
 
 /* A broker without a state stores entries and votes, but applies nothing. */
@@ -219,7 +224,7 @@ static void test_lost_states (void **state)
     world_config_t config = {.brokers = 3, .voters = 3, .commits = 400, .states = true};
     assert_int_equal (play ("lost states", config, 60), 0);
     config.hides_loss = true;
-    expect_violation (config);
+    expect_violation ("a hidden loss of state", 4, config);
 }
 
 static void test_early_replies (void **state)
@@ -246,31 +251,38 @@ static void test_finds_unsafe_early_replies (void **state)
     world_config_t config = {
         .brokers = 3, .voters = 3, .commits = 400, .disks = true, .early = true};
     config.plant = PLANT_PLAIN_QUORUM;
-    expect_violation (config);
+    expect_violation ("early replies with a plain quorum", 4, config);
     config.plant = PLANT_SYNCED_VOTES;
-    expect_violation (config);
+    expect_violation ("votes that ignore unsynced entries", 25, config);
 }
 
 static void test_finds_forgotten_votes (void **state)
 {
     (void)state;
-    expect_violation ((world_config_t){
-        .brokers = 3, .voters = 3, .commits = 400, .lost_votes = true});
+    expect_violation (
+        "forgotten votes", 4,
+        (world_config_t){
+            .brokers = 3, .voters = 3, .commits = 400, .lost_votes = true});
 }
 
 static void test_finds_planted (void **state)
 {
     (void)state;
-    const char *names[] = {"",
-                           "acknowledged before it is durable",
-                           "applied before it is committed",
-                           "old terms committed by counting",
-                           "terms not compared",
-                           "writes of replaced entries counted",
-                           "a sole voter's term used twice",
-                           "reads without a majority",
-                           "reads on a follower without the leader",
-                           "votes that ignore lost entries"};
+    static const struct {
+        const char *name;
+        uint64_t seed;
+    } bugs[] = {
+        {0},
+        {"acknowledged before it is durable", 1},
+        {"applied before it is committed", 1},
+        {"old terms committed by counting", 78},
+        {"terms not compared", 4},
+        {"writes of replaced entries counted", 1701},
+        {"a sole voter's term used twice", 39},
+        {"reads without a majority", 2},
+        {"reads on a follower without the leader", 1},
+        {"votes that ignore lost entries", 69},
+    };
     for (enum plant plant = PLANT_EARLY_ACK; plant <= PLANT_NO_FLOOR; plant++) {
         world_config_t config = {.brokers = 3,
                                  .voters = 3,
@@ -286,8 +298,7 @@ static void test_finds_planted (void **state)
                                       .commits = 1500,
                                       .churn = true,
                                       .plant = plant};
-        printf ("# planted: %s\n", names[plant]);
-        expect_violation (config);
+        expect_violation (bugs[plant].name, bugs[plant].seed, config);
     }
 }
 

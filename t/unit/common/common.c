@@ -29,6 +29,7 @@
 #include "common/rng.h"
 #include "common/timer.h"
 #include "common/units.h"
+#include "t/lib/seeds.h"
 
 static void test_error (void **state)
 {
@@ -347,7 +348,7 @@ static void test_timer (void **state)
     (void)state;
     timer_heap_t *h = timer_heap_new ();
     rng_t rng;
-    rng_seed (&rng, 7);
+    rng_seed (&rng, seeds_single (7));
     uint64_t due[500] = {0};
     for (uint64_t i = 0; i < 1000; i++) {
         uint64_t when = rng_below (&rng, 500);

@@ -14,6 +14,7 @@
 
 #include "common/hash/hash_batch.h"
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 
 #include <cmocka.h>
 
@@ -47,6 +48,8 @@ static void run_all (void *(*main_of) (void *), size_t n)
 
 /* --- SHA-256 --- */
 
+static uint64_t first_seed;
+
 /* Repeatedly hashes data in pieces of random length, and checks the sum. */
 static void *hash_much (void *arg)
 {
@@ -54,7 +57,7 @@ static void *hash_much (void *arg)
     uint8_t *data = malloc (LEN), sum[DIGEST_LEN], due[DIGEST_LEN];
     digest_t *digest = digest_new ();
     rng_t rng;
-    rng_seed (&rng, self->number);
+    rng_seed (&rng, first_seed + self->number);
     self->right = data != NULL;
     for (int round = 0; round < 20 && self->right; round++) {
         for (size_t i = 0; i < LEN; i++)
@@ -77,6 +80,7 @@ static void *hash_much (void *arg)
 static void each_has_its_own_sum (void **state)
 {
     (void)state;
+    first_seed = seeds_single (0);
     run_all (hash_much, 1);
     run_all (hash_much, 7);
 }

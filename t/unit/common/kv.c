@@ -19,6 +19,7 @@
 #include "common/kv_private.h"
 #include "common/rng.h"
 #include "common/units.h"
+#include "t/lib/seeds.h"
 #include "t/lib/skip.h"
 
 #define MAP GIB
@@ -239,7 +240,7 @@ static void keys_sort_as_lmdb_sorts_them (void **state)
     assert_non_null (kv);
     kv_txn_t *txn = kv_begin (kv, false, &err);
     assert_int_equal (mdb_dbi_open (txn->mdb, NULL, 0, &plain), 0);
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seeds_single (1));
     for (int i = 0; i < 100000; i++) {
         uint8_t one[20], other[sizeof one];
         size_t same = rng_below (&rng, sizeof one + 1);

@@ -20,6 +20,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 #include "t/lib/remove_tree.h"
+#include "t/lib/seeds.h"
 #include "t/lib/skip.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
@@ -51,7 +52,7 @@ static int setup (void **state)
     assert_non_null (mkdtemp (root));
     assert_int_equal (mkdir (path_of ("copy"), 0700), 0);
     kv = kv_open (path_of ("live"), tables, TABLES, GIB, KV_NOSYNC, NULL);
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seeds_single (1));
     return kv == NULL;
 }
 

@@ -16,6 +16,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 #include "t/lib/remove_tree.h"
+#include "t/lib/seeds.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
 
@@ -34,7 +35,7 @@ static rng_t rng;
 static uint32_t model[TABLES][KEYS]; /* the version of each record; 0: absent */
 static unsigned wrong;
 
-static unsigned seeds (unsigned n)
+static unsigned rounds (unsigned n)
 {
     return getenv ("DFS_LONG") ? 20 * n : n;
 }
@@ -145,7 +146,7 @@ static bool read_all (void)
     return kv_damage (kv, NULL) == DFS_OK;
 }
 
-static void create (unsigned seed)
+static void create (uint64_t seed)
 {
     kv_close (&kv);
     remove_tree (dir);
@@ -201,9 +202,9 @@ static void inflict (const char *path, enum fault fault, image_t old)
 
 /* Returns true if no damage was reported. The fault meets a closed database, an idle
  * one or a transaction. PLANTED discards the checksums. */
-static bool run_fault (unsigned seed, const char *path, bool planted)
+static bool run_fault (uint64_t seed, const char *path, bool planted)
 {
-    const unsigned when = seed / FAULTS % 3;
+    const uint64_t when = seed / FAULTS % 3;
 
     create (seed);
     const image_t old = take (path);
@@ -231,30 +232,37 @@ static void damaged_pages_give_no_wrong_answer (void **state)
     unsigned found[FAULTS] = {0};
 
     (void)state;
-    for (unsigned seed = 0; seed < seeds (360); seed++) {
-        found[seed % FAULTS] += !run_fault (seed, data_path, false);
-        if (wrong)
-            fail_msg ("seed %u has %u wrong answers", seed, wrong);
+    FOR_SEEDS_LONG (360, 7200)
+    {
+        const bool noticed = !run_fault (seed, data_path, false);
+
+        assert_int_equal (wrong, 0);
+        assert_true (noticed || (seed % FAULTS != OLDER && seed % FAULTS != DELETE));
+        found[seed % FAULTS] += noticed;
     }
-    for (int fault = 0; fault < FAULTS; fault++)
+    for (int fault = 0; fault < FAULTS && seeds_are_default (); fault++)
         assert_true (found[fault] > 0);
-    assert_int_equal (found[OLDER] + found[DELETE], 2 * seeds (360) / FAULTS);
+}
+
+static bool gives_wrong_answers (uint64_t seed)
+{
+    run_fault (seed * 3 * FAULTS, data_path, true);
+    return wrong > 0;
 }
 
 static void the_model_notices_missing_checksums (void **state)
 {
     (void)state;
-    wrong = 0;
-    for (unsigned seed = 0; seed < 200 && !wrong; seed++)
-        run_fault (seed * 3 * FAULTS, data_path, true);
-    assert_true (wrong > 0);
+    assert_revealed ("missing checksums", 3, 200, gives_wrong_answers (seed));
 }
 
 static void damaged_checksums_condemn_nothing (void **state)
 {
     (void)state;
-    for (unsigned seed = 0; seed < seeds (36); seed++)
+    FOR_SEEDS_LONG (36, 720)
+    {
         assert_true (run_fault (seed, sums_path, false) && !wrong);
+    }
 }
 
 /* LMDB syncs the pages and then the meta page. Of the checksums, a crash or a full disk
@@ -264,8 +272,8 @@ static void a_crash_is_no_damage (void **state)
     uint32_t committed[TABLES][KEYS];
 
     (void)state;
-    create (1);
-    for (unsigned round = 0; round < seeds (90); round++) {
+    create (seeds_single (1));
+    for (unsigned round = 0; round < rounds (90); round++) {
         const image_t data = take (data_path), sums = take (sums_path);
         const bool before_meta = round % 3 == 0, torn = round % 3 == 1;
         const size_t metas = DB_META_PAGES * kv->page_size;
@@ -411,7 +419,7 @@ static void readers_see_no_damage_during_commits (void **state)
     (void)state;
     create (1);
     assert_int_equal (pthread_create (&thread, NULL, check_until_stopped, &stop), 0);
-    for (unsigned i = 0; i < seeds (1000) && kv_size (kv) < 64 * MIB; i++)
+    for (unsigned i = 0; i < rounds (1000) && kv_size (kv) < 64 * MIB; i++)
         change (2);
     stop = true;
     pthread_join (thread, NULL);

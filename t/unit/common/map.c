@@ -7,6 +7,7 @@
 
 #include "common/map.h"
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
@@ -29,7 +30,7 @@ static void test_keys (void **state)
 
     (void)state;
     memset (there, 0, sizeof there);
-    rng_seed (&rng, 5);
+    rng_seed (&rng, seeds_single (5));
     for (uint64_t i = 0; i < KEYS; i++)
         numbers[i] = i;
     for (int round = 0; round < 60000; round++) {
@@ -79,12 +80,13 @@ static void test_numbers (void **state)
 {
     static int items[512];
     bool there[512] = {false};
-    map_t *map = map_new (rng_secret_u64 ());
+    const uint64_t seed = seeds_single (1);
+    map_t *map = map_new (seed);
     rng_t rng;
     size_t count = 0;
 
     (void)state;
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seed);
     for (int i = 0; i < 200000; i++) {
         uint64_t id = rng_below (&rng, 512);
         if (rng_below (&rng, 2)) {

@@ -12,6 +12,7 @@
 #include "common/hash/digest.h"
 #include "common/hash/sha256_lanes.h"
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 #include "t/lib/skip.h"
 
 /* Returns exactly LEN + 1 random bytes, so that a message can start at an odd address
@@ -37,7 +38,7 @@ static void agrees (enum sha256_instructions instructions)
         return;
     }
     assert_in_range (way->lanes, way->min_lanes, DIGEST_LANES);
-    rng_seed (&rng, 256);
+    rng_seed (&rng, seeds_single (256));
     for (size_t i = 0; i < way->lanes; i++) {
         SHA256_Init (&got[i]);
         SHA256_Init (&due[i]);
@@ -70,7 +71,7 @@ static void each_has_its_own_sum (void **state)
     rng_t rng;
 
     (void)state;
-    rng_seed (&rng, 8);
+    rng_seed (&rng, seeds_single (8));
     for (size_t i = 0; i < MOST; i++)
         data[i] = message (LEN, &rng);
     for (size_t n = 0; n <= MOST; n++) {

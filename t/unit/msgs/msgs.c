@@ -20,6 +20,7 @@
 #include "msgs/frames/frame.h"
 #include "msgs/mark.h"
 #include "msgs/path.h"
+#include "t/lib/seeds.h"
 
 static frame_t sample_frame (void)
 {
@@ -97,7 +98,7 @@ static void test_frame_refused (void **state)
         free (copy);
     }
     rng_t rng;
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seeds_single (1));
     unsigned accepted = 0;
     for (int i = 0; i < 100000; i++) {
         uint8_t *copy = malloc (len);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The window of a session's grants follows its speed, and busy workers get even shares.
  */
+#include "t/lib/seeds.h"
 #include "t/unit/broker/core/core_cluster.h"
 
 #define ALL     0xfffffffeULL
@@ -97,7 +98,8 @@ static void test_slow_session_does_not_time_out (void **state)
 static void test_busy_workers_get_even_shares (void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 20; seed++) {
+    FOR_SEEDS (20)
+    {
         size_t targets[WORKERS + 1] = {0};
         uploader_t up;
 
@@ -115,7 +117,8 @@ static void test_busy_workers_get_even_shares (void **state)
 static void test_first_targets_are_spread (void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 20; seed++) {
+    FOR_SEEDS (20)
+    {
         size_t firsts[WORKERS + 1] = {0};
         uploader_t up;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies one seeded fault to one file of a journal with a random history, and checks
- * the repair against a model. DFS_SEEDS=N runs more seeds, and DFS_SEED=N runs one. */
+ * the repair against a model. */
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -19,6 +19,7 @@
 #include "common/memory.h"
 #include "common/rng.h"
 #include "t/lib/remove_tree.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/journal/journal_dir.h"
 #include "t/unit/broker/journal/journal_trio.h"
 
@@ -58,7 +59,7 @@ static unsigned repairs, floors, refusals, interruptions;
 static void check (bool holds, const char *text)
 {
     if (!holds)
-        fail_msg ("DFS_SEED=%" PRIu64 ": %s (%s)", model.seed, text, err.text);
+        fail_msg ("seed %" PRIu64 ": %s (%s)", model.seed, text, err.text);
 }
 #define CHECK(condition) check (condition, #condition)
 
@@ -308,16 +309,15 @@ static void run_seed (uint64_t seed)
 
 static void test_search (void **state)
 {
-    const char *only = getenv ("DFS_SEED"), *count = getenv ("DFS_SEEDS");
-    const uint64_t first = only ? strtoull (only, NULL, 10) : 1;
-    const uint64_t n = only ? 1 : count ? strtoull (count, NULL, 10) : 500;
-
     (void)state;
-    for (uint64_t seed = first; seed < first + n; seed++)
+    FOR_SEEDS (500)
+    {
         run_seed (seed);
+    }
     printf ("# repairs=%u floors=%u refusals=%u interruptions=%u\n", repairs, floors,
             refusals, interruptions);
-    assert_true (n < 500 || (repairs && floors && refusals && interruptions));
+    if (seeds_are_default ())
+        assert_true (repairs && floors && refusals && interruptions);
 }
 
 /* A power cut leaves an old witness and a torn write. Neither sets a floor, even if the
@@ -328,7 +328,8 @@ static void test_power_cut (void **state)
     log_survey_t survey;
 
     (void)state;
-    for (uint64_t seed = 1; seed <= 40; seed++) {
+    FOR_SEEDS (40)
+    {
         begin (seed);
         witness_edit (model.witness)->boot = 0;
         CHECK (witness_save (model.witness, true, &err) == 0);
@@ -361,7 +362,8 @@ static void test_after_release_4 (void **state)
     uint64_t epoch;
 
     (void)state;
-    for (uint64_t seed = 1; seed <= 400; seed++) {
+    FOR_SEEDS (400)
+    {
         begin (seed);
         stop (false);
         witness_destroy (&model.witness);
@@ -392,7 +394,8 @@ static void test_after_release_4 (void **state)
         finish ();
     }
     printf ("# rebuilt=%u,%u\n", rebuilt[0], rebuilt[1]);
-    assert_true (rebuilt[0] && rebuilt[1]);
+    if (seeds_are_default ())
+        assert_true (rebuilt[0] && rebuilt[1]);
 }
 
 /* Only two brokers have the last entries, and one of them loses its journal. */

@@ -12,6 +12,7 @@
 #include "broker/journal/log/wal_private.h"
 #include "common/page_cache.h"
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 #include "t/lib/skip.h"
 #include "t/unit/broker/journal/journal_dir.h"
 
@@ -72,7 +73,7 @@ static void random_operations_keep_the_log (void **state)
     wal_t *wal = open_wal (*state);
     rng_t rng;
 
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seeds_single (1));
     for (int step = 0; step < 600 && wal_last (wal) < ENTRIES - 1000; step++) {
         const uint64_t last = wal_last (wal), choice = rng_below (&rng, 100);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Power cuts at any moment: what was acknowledged is there afterwards, what was not may
- * be, and nothing else ever is. DFS_SEEDS=N runs more, DFS_SEED=N one. */
+ * be, and nothing else ever is. */
 #include <errno.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -15,6 +15,7 @@
 #include "broker/journal/log/wal.h"
 #include "common/rng.h"
 
+#include "t/lib/seeds.h"
 #include "t/unit/broker/journal/journal_dir.h"
 #include "t/unit/broker/journal/journal_power.h"
 
@@ -199,25 +200,14 @@ static const char *live (uint64_t seed)
     return bad;
 }
 
-static uint64_t number (const char *name, uint64_t usual)
-{
-    const char *text = getenv (name);
-    return text ? strtoull (text, NULL, 10) : usual;
-}
-
 static void test_power_cuts (void **state)
 {
     (void)state;
-    uint64_t first = number ("DFS_SEED", 1);
-    uint64_t n = getenv ("DFS_SEED") ? 1 : number ("DFS_SEEDS", 150);
     power_ignored_op = -1;
-    for (uint64_t seed = first; seed < first + n; seed++) {
+    FOR_SEEDS (150)
+    {
         const char *bad = live (seed);
-        if (bad)
-            print_error ("%s\nreplay: DFS_SEED=%" PRIu64
-                         " t/unit/broker/journal/wal_power\n",
-                         bad, seed);
-        assert_null (bad);
+        assert_string_equal (bad ? bad : "", "");
     }
 }
 
@@ -225,17 +215,12 @@ static void test_power_cuts (void **state)
 static void test_each_sync_is_needed (void **state)
 {
     (void)state;
-    const enum io_op ops[] = {IO_FDATASYNC, IO_FSYNC, IO_SYNC_DIR};
-    for (int i = 0; i < 3; i++) {
-        power_ignored_op = (int)ops[i];
-        const char *bad = NULL;
-        for (uint64_t seed = 1; seed < 400 && !bad; seed++)
-            bad = live (seed);
-        power_ignored_op = -1;
-        if (!bad)
-            print_error ("nothing noticed that sync %d is missing\n", (int)ops[i]);
-        assert_non_null (bad);
-    }
+    power_ignored_op = IO_FDATASYNC;
+    assert_revealed ("a missing fdatasync", 1, 400, live (seed));
+    power_ignored_op = IO_FSYNC;
+    assert_revealed ("a missing fsync", 4, 400, live (seed));
+    power_ignored_op = IO_SYNC_DIR;
+    assert_revealed ("a missing directory sync", 1, 400, live (seed));
 }
 
 /* A log without syncs that is synced now and then: what was there at the last of these
@@ -280,23 +265,21 @@ static const char *live_unsynced (uint64_t seed, bool synced)
 static void test_unsynced (void **state)
 {
     (void)state;
-    const char *bad = NULL;
     power_ignored_op = -1;
-    for (uint64_t seed = 1; seed < 40 && !bad; seed++)
-        bad = live_unsynced (seed, true);
-    if (bad)
-        print_error ("seed %" PRIu64 ": %s\n", seed_now, bad);
-    assert_null (bad);
-    for (uint64_t seed = 1; seed < 40 && !bad; seed++)
-        bad = live_unsynced (seed, false);
-    assert_non_null (bad);
+    FOR_SEEDS (39)
+    {
+        const char *bad = live_unsynced (seed, true);
+        assert_string_equal (bad ? bad : "", "");
+    }
+    assert_revealed ("a missing wal_sync", 1, 40, live_unsynced (seed, false));
 }
 
 /* Term and vote: the old or the new ones, never others, the new ones once saved. */
 static void test_vote (void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed < 60; seed++) {
+    FOR_SEEDS (59)
+    {
         rng_t rng;
         rng_seed (&rng, seed);
         char *dir = dir_make ();

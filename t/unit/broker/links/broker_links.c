@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/rng.h"
 #include "common/units.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/broker_rig.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
@@ -187,20 +188,28 @@ static void kill_keeps (void **state)
     rig_destroy (&rig);
 }
 
+static void fill_randomly (rng_t *rng, uint8_t *data, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        data[i] = (uint8_t)rng_next (rng);
+}
+
 /* Bytes from nobody, on every port, change nothing. */
 static void garbage (void **state)
 {
     rig_t *rig = rig_new (false, 1, 1);
     uint8_t noise[4096];
+    rng_t rng;
 
     (void)state;
+    rng_seed (&rng, seeds_single (1));
     rig_start (rig);
     peer_t *peer = peer_new (rig, "user", "admin");
     peer_hello (peer, 0);
     assert_int_equal (peer_mkdir (peer, 1, "/a", NULL), 0);
     for (int port = 0; port < 4; port++) {
         for (int i = 0; i < 8; i++) {
-            rng_secret (noise, sizeof noise);
+            fill_randomly (&rng, noise, sizeof noise);
             rig_throw (rig->ready.ports[port], noise, sizeof noise);
         }
     }
@@ -217,7 +226,7 @@ static void garbage (void **state)
                   rig->ready.ports[port]);
         assert_int_equal (zmq_connect (dealer, endpoint), 0);
         for (int i = 0; i < 100; i++) {
-            rng_secret (noise, sizeof noise);
+            fill_randomly (&rng, noise, sizeof noise);
             zmq_send (dealer, noise, 1 + noise[0], 0);
         }
         zmq_send (dealer, "", 0, 0);

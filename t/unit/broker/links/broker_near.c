@@ -14,6 +14,7 @@
 
 #include "broker/links/transport/locality.h"
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 
 static void common_places (void **state)
 {
@@ -61,7 +62,8 @@ static void who_is_near (void **state)
                              .sin_addr.s_addr = htonl (INADDR_LOOPBACK)};
     socklen_t len = sizeof at;
     int listener = socket (AF_INET, SOCK_STREAM, 0), others[CONNS];
-    map_t *map = map_new (rng_secret_u64 ());
+    const uint64_t seed = seeds_single (3);
+    map_t *map = map_new (seed);
     bool there[CONNS] = {false};
     conn_t nowhere = {.fd = -1};
     rng_t rng;
@@ -74,7 +76,7 @@ static void who_is_near (void **state)
         conns[i].fd = connected (listener, &at, (uint8_t)(1 + i % HOSTS), &others[i]);
     assert_false (locality_peer_address (nowhere.fd, nowhere.address));
     map_put (map, CONNS, &nowhere);
-    rng_seed (&rng, 3);
+    rng_seed (&rng, seed);
     for (int step = 0; step < 2000; step++) {
         size_t i = rng_below (&rng, CONNS), host = rng_below (&rng, HOSTS), n = 0;
         uint8_t address[16];

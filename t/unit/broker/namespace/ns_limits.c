@@ -10,6 +10,7 @@
 
 #include "broker/namespace/db/state.h"
 #include "broker/namespace/records/dir_path.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 #include "t/unit/broker/namespace/ns_users.h"
 
@@ -228,7 +229,7 @@ static void users_in_memory_are_those_of_the_table (void **state)
         DFS__USER_STEP__USER_DISABLE, DFS__USER_STEP__USER_ENABLE,
         DFS__USER_STEP__USER_REMOVE};
     ns_fixture_t *fx = *state;
-    unsigned dice = 1;
+    unsigned dice = (unsigned)seeds_single (1);
 
     for (int i = 0; i < 2000; i++) {
         char name[16], group[16];
@@ -242,7 +243,8 @@ static void users_in_memory_are_those_of_the_table (void **state)
         same_users (fx);
         arena_reset (fx->arena);
     }
-    assert_true (fx->ns->catalog.n_users > 50);
+    if (seeds_are_default ())
+        assert_true (fx->ns->catalog.n_users > 50);
 }
 
 /* The name of a user that was removed is free for who comes after them. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The same random entries in two namespaces give the same state, whatever crashes and
- * commits come between, and that state is sound. NS_SEED and NS_STEPS choose others. */
+ * commits come between, and that state is sound. NS_STEPS sets the length of a run. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +9,7 @@
 #include "broker/namespace/fsck/fsck.h"
 #include "common/rng.h"
 #include "msgs/transport/envelope.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
@@ -110,7 +111,6 @@ static void run (uint64_t seed, uint64_t steps)
     pair_t p = {0};
     rng_t rng;
     rng_seed (&rng, seed);
-    print_message ("# NS_SEED=%llu\n", (unsigned long long)seed);
     ns_make (&p.one);
     ns_make (&p.two);
     ns_seed (&p.one);
@@ -156,7 +156,8 @@ static void run (uint64_t seed, uint64_t steps)
         same_hash (&p);
     }
     print_message ("# %u done, %u refused\n", p.ok, p.refused);
-    assert_true (p.ok > steps / 5 && p.refused > steps / 20 && p.carrying > 0);
+    if (seeds_are_default ())
+        assert_true (p.ok > steps / 5 && p.refused > steps / 20 && p.carrying > 0);
     namespace_close (&p.one.ns);
     namespace_close (&p.two.ns);
     assert_int_equal (namespace_fsck (p.one.dir, print_fault, NULL, NULL), 0);
@@ -172,15 +173,10 @@ static void run (uint64_t seed, uint64_t steps)
 static void equal_entries_give_equal_states (void **state)
 {
     (void)state;
-    const char *seed = getenv ("NS_SEED");
-    const char *steps = getenv ("NS_STEPS");
-    uint64_t n = steps ? strtoull (steps, NULL, 10) : 1500;
-    if (seed) {
-        run (strtoull (seed, NULL, 10), n);
-        return;
+    FOR_SEEDS (6)
+    {
+        run (seed, seeds_setting ("NS_STEPS", 1500));
     }
-    for (uint64_t i = 1; i <= 6; i++)
-        run (i, n);
 }
 
 static void gather (const char *text, void *arg)

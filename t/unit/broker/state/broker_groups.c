@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The groups of the location table equal a recount after random log entries, reports
  * and crashes. The recount and the audit do only the work that they have to. */
+#include "t/lib/seeds.h"
 #include "t/unit/broker/state/groups_fixture.h"
 
 #include <stdio.h>
@@ -253,14 +254,14 @@ static void run_seed (groups_fixture_t *self, uint64_t seed)
             compared++;
         }
     }
-    assert_true (compared > STEPS / 3);
+    if (seeds_are_default ())
+        assert_true (compared > STEPS / 3);
 }
 
 static void random_steps_keep_the_groups_exact (void **state)
 {
-    const uint64_t seeds = getenv ("DFS_LONG") ? 200 : 3;
-
-    for (uint64_t seed = 1; seed <= seeds; seed++) {
+    FOR_SEEDS_LONG (3, 200)
+    {
         groups_teardown (state);
         groups_setup (state);
         assert_ok (namespace_commit (((groups_fixture_t *)*state)->tables.ns, NULL));

@@ -14,6 +14,7 @@
 #include "client/cluster/remote.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
+#include "t/lib/seeds.h"
 #include "t/lib/skip.h"
 
 enum { SEEDS = 6, WORDS = 100, WORD_MAX = 8 };
@@ -41,7 +42,6 @@ static void check_seed (const char *shell, unsigned seed)
         script = remote_sh (script);
     setenv ("SCRIPT", script, 1);
     remote_here (memory_printf ("%s -c \"$SCRIPT\" 2>&1", shell), 0, &out, NULL);
-    print_message ("# %s, seed %u\n", shell, seed);
     assert_string_equal (out, expected);
     free (script);
     free (out);
@@ -53,8 +53,10 @@ static void check_shell (void **state)
 
     if (remote_here (memory_printf ("command -v %s", shell), 0, NULL, NULL) < 0)
         skip_because ("this shell is not installed");
-    for (unsigned seed = 0; seed < SEEDS; seed++)
-        check_seed (shell, seed);
+    FOR_SEEDS (SEEDS)
+    {
+        check_seed (shell, (unsigned)seed);
+    }
 }
 
 #define SHELL(name)                                                                    \

@@ -12,6 +12,7 @@
 #include "client/gateway/s3/protocol/checksum.h"
 #include "client/gateway/s3/protocol/md5.h"
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 
 #include <cmocka.h>
 
@@ -45,15 +46,20 @@ static void checksums_are_those_that_all_compute (void **state)
 
 #define BODY ((size_t)300 * 1000)
 
-/* Hashes a body in pieces of random length, and sets *ARG if all sums equal
- * OpenSSL's. */
+typedef struct body {
+    uint64_t seed;
+    bool right; /* all sums equal those of OpenSSL */
+} body_t;
+
+/* Hashes the body_t at ARG in pieces of random length. */
 static void *hash_body (void *arg)
 {
     static const enum checksum_kind kinds[] = {CHECKSUM_MD5, CHECKSUM_SHA256};
-    bool *right = arg;
+    body_t *body = arg;
+    bool *right = &body->right;
     uint8_t *data = malloc (BODY), raw[CHECKSUM_MAX], due[EVP_MAX_MD_SIZE];
     rng_t rng;
-    rng_seed (&rng, (uintptr_t)arg);
+    rng_seed (&rng, body->seed);
     *right = data != NULL;
     for (size_t i = 0; i < BODY && data; i++)
         data[i] = (uint8_t)rng_next (&rng);
@@ -78,14 +84,17 @@ static void *hash_body (void *arg)
 static void bodies_that_come_at_once_have_their_own_sums (void **state)
 {
     pthread_t threads[5];
-    bool right[5];
+    const uint64_t seed = seeds_single (1);
+    body_t bodies[5];
     (void)state;
-    for (int i = 0; i < 5; i++)
-        assert_int_equal (pthread_create (&threads[i], NULL, hash_body, &right[i]), 0);
+    for (int i = 0; i < 5; i++) {
+        bodies[i].seed = 5 * seed + (uint64_t)i;
+        assert_int_equal (pthread_create (&threads[i], NULL, hash_body, &bodies[i]), 0);
+    }
     for (int i = 0; i < 5; i++)
         pthread_join (threads[i], NULL);
     for (int i = 0; i < 5; i++)
-        assert_true (right[i]);
+        assert_true (bodies[i].right);
 }
 
 /* Hashes N messages in a batch, with random lengths before, in and after the batch, and
@@ -125,7 +134,7 @@ static void md5_of_several_at_once_is_that_of_each (void **state)
 {
     rng_t rng;
     (void)state;
-    rng_seed (&rng, 1321);
+    rng_seed (&rng, seeds_single (1321));
     for (size_t round = 0; round < 500; round++)
         md5_of_so_many (1 + round % MD5_LANES, &rng);
 }

@@ -21,6 +21,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/auth/token.h"
+#include "t/lib/seeds.h"
 
 #include <cmocka.h>
 
@@ -112,7 +113,7 @@ static void ring_keeps_the_order (void **state)
     ring_t ring = {.cap = 37};
     rng_t rng;
     uint8_t in = 0, out = 0, buf[64];
-    rng_seed (&rng, 7);
+    rng_seed (&rng, seeds_single (7));
     for (int i = 0; i < 20000; i++) {
         size_t n = rng_below (&rng, sizeof buf);
         for (size_t k = 0; k < n; k++)

@@ -19,6 +19,7 @@
 #include "common/hash/digest.h"
 #include "common/rng.h"
 #include "msgs/key_path.h"
+#include "t/lib/seeds.h"
 
 #include <cmocka.h>
 
@@ -442,7 +443,7 @@ static void every_key_has_a_path_and_back (void **state)
     char key[OBJECT_KEY_MAX + 600];
     rng_t rng;
     (void)state;
-    rng_seed (&rng, 3);
+    rng_seed (&rng, seeds_single (3));
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         there_and_back (keys[i]);
     for (int i = 0; i < 20000; i++) {

@@ -13,6 +13,7 @@
 #include "client/lib/file/file.h"
 #include "client/lib/session/client.h"
 #include "common/units.h"
+#include "t/lib/seeds.h"
 #include "t/unit/client/lib/fake/lib_world.h"
 #include "t/unit/client/lib/lib_model.h"
 
@@ -85,15 +86,12 @@ static void misbehave (void *arg, uint64_t choice)
 static void test_random (void **state)
 {
     world_t *world = *state;
-    const char *seed = getenv ("DFS_SEED");
-    int seeds = seed ? 1 : getenv ("DFS_LONG") ? 20 : 3;
 
     set_inline (world, 4096);
     model_t model = {world->dfs, "/r", misbehave, world};
-    for (int i = 1; i <= seeds; i++) {
-        uint64_t number = seed ? strtoull (seed, NULL, 10) : (uint64_t)i;
-        print_message ("# seed %llu\n", (unsigned long long)number);
-        model_run (&model, number, 400);
+    FOR_SEEDS_LONG (3, 20)
+    {
+        model_run (&model, seed, 400);
     }
 }
 

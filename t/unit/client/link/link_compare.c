@@ -12,11 +12,12 @@
 
 #include "client/link/change_tracker.h"
 #include "msgs/path.h"
+#include "t/lib/seeds.h"
 #include "t/unit/client/link/link_model.h"
 
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
-#define SEEDS (getenv ("DFS_LONG") ? 20000u : 4000u)
+enum { SEEDS = 4000, LONG_SEEDS = 20000 };
 
 static void a_copy_becomes_like_its_source (void **state)
 {
@@ -25,8 +26,9 @@ static void a_copy_becomes_like_its_source (void **state)
     size_t changes = 0;
 
     (void)state;
-    for (unsigned i = 0; i < SEEDS; i++) {
-        model_seed (i);
+    FOR_SEEDS_LONG (SEEDS, LONG_SEEDS)
+    {
+        model_seed (seed);
         model_plant (&from, true);
         model_plant (&to, model_pick (8) > 0);
         tree_options_t options = model_options (&from, &to);
@@ -37,15 +39,16 @@ static void a_copy_becomes_like_its_source (void **state)
         changes += model_count (plan);
         if (from.n != to.n ||
             memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
-            fail_msg ("seed %u", i);
+            fail_msg ("the trees differ");
         assert_true (tree_result (plan)->deletions <= before);
         tree_job_destroy (&plan);
         plan = model_plan (options);
         if (model_count (plan))
-            fail_msg ("seed %u: a second comparison finds something", i);
+            fail_msg ("a second comparison finds something");
         tree_job_destroy (&plan);
     }
-    assert_true (changes > SEEDS);
+    if (seeds_are_default ())
+        assert_true (changes > seeds_count (SEEDS, LONG_SEEDS));
 }
 
 /* The plan continues in a temporary file, whose failure must not shorten it silently.
@@ -199,11 +202,12 @@ static void what_changed_is_enough (bool names)
     dfs_t from, to;
     tree_job_t *plan;
 
-    for (unsigned i = 0; i < (names ? SEEDS / 10 : SEEDS); i++) {
+    FOR_SEEDS_LONG (SEEDS / (names ? 10 : 1), LONG_SEEDS / (names ? 10 : 1))
+    {
         told_t told[CHANGES];
         size_t n = 0, found;
         memset (told, 0, sizeof told);
-        model_seed (i);
+        model_seed (seed);
         model_plant (&from, true);
         to = from;
         for (unsigned k = model_pick (6) + 1; k > 0; k--)
@@ -219,7 +223,7 @@ static void what_changed_is_enough (bool names)
         assert_true (model_apply (&from, &to, plan));
         if (from.n != to.n ||
             memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
-            fail_msg ("seed %u", i);
+            fail_msg ("the trees differ");
         tree_job_destroy (&plan);
         link_dirs_free (dirs, found);
     }

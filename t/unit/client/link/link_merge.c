@@ -14,11 +14,12 @@
 
 #include "client/link/merge.h"
 #include "client/link/precondition.h"
+#include "t/lib/seeds.h"
 #include "t/unit/client/link/link_model.h"
 
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
-#define SEEDS (getenv ("DFS_LONG") ? 6000u : 2000u)
+enum { SEEDS = 2000, LONG_SEEDS = 6000 };
 
 static uint64_t last_content;
 
@@ -82,13 +83,13 @@ static size_t has (const dfs_t *dfs, uint64_t content)
 /* Checks that RESULT has each content of SIDE that is new since BASE, or that neither
  * site deleted. */
 static void check (const dfs_t *base, const dfs_t *side, const dfs_t *other,
-                   const dfs_t *result, unsigned number)
+                   const dfs_t *result)
 {
     for (size_t i = 0; i < side->n; i++) {
         const node_t *node = &side->nodes[i];
         if (node->type == DFS_FILE && !has (result, node->content) &&
             (!has (base, node->content) || has (other, node->content)))
-            fail_msg ("seed %u: %s with content %llu is gone", number, node->path,
+            fail_msg ("%s with content %llu is gone", node->path,
                       (unsigned long long)node->content);
     }
 }
@@ -103,8 +104,7 @@ static bool is_conflict (const node_t *was, const node_t *a, const node_t *b)
 
 /* Checks that RESULT has each mode that only SIDE changed, whatever else OTHER
  * changed. */
-static void check_modes (dfs_t *base, dfs_t *side, dfs_t *other, dfs_t *result,
-                         unsigned number)
+static void check_modes (dfs_t *base, dfs_t *side, dfs_t *other, dfs_t *result)
 {
     for (size_t i = 0; i < base->n; i++) {
         const node_t *was = &base->nodes[i], *a = model_find (side, was->path);
@@ -114,7 +114,7 @@ static void check_modes (dfs_t *base, dfs_t *side, dfs_t *other, dfs_t *result,
                    now->type == was->type;
         if (all && a->mode != was->mode && b->mode == was->mode &&
             now->mode != a->mode && !is_conflict (was, a, b))
-            fail_msg ("seed %u: the mode of '%s' is as it was", number, was->path);
+            fail_msg ("the mode of '%s' is as it was", was->path);
     }
 }
 
@@ -139,7 +139,7 @@ static bool same (const dfs_t *a, const dfs_t *b)
 
 /* Generates a partition from seed NUMBER. Both sites start with BASE; site "a" ends
  * with MINE, and the primary with THEIRS. */
-static void lose_sight (unsigned number, dfs_t *base, dfs_t *mine, dfs_t *theirs)
+static void lose_sight (uint64_t number, dfs_t *base, dfs_t *mine, dfs_t *theirs)
 {
     model_seed (number);
     last_content = 100;
@@ -159,16 +159,17 @@ static void nothing_is_lost_in_a_return (void **state)
     size_t beside = 0;
 
     (void)state;
-    for (unsigned i = 0; i < SEEDS; i++) {
-        lose_sight (i, &base, &mine, &theirs);
+    FOR_SEEDS_LONG (SEEDS, LONG_SEEDS)
+    {
+        lose_sight (seed, &base, &mine, &theirs);
         beside += plan_return (&base, &mine, &theirs, &out);
         result = theirs;
         if (!model_apply (&mine, &result, out))
-            fail_msg ("seed %u: it cannot be done", i);
-        check (&base, &mine, &theirs, &result, i);
-        check (&base, &theirs, &mine, &result, i);
-        check_modes (&base, &mine, &theirs, &result, i);
-        check_modes (&base, &theirs, &mine, &result, i);
+            fail_msg ("it cannot be done");
+        check (&base, &mine, &theirs, &result);
+        check (&base, &theirs, &mine, &result);
+        check_modes (&base, &mine, &theirs, &result);
+        check_modes (&base, &theirs, &mine, &result);
         tree_job_destroy (&out);
 
         /* The site is a mirror from now on, and receives the merged tree. */
@@ -176,9 +177,10 @@ static void nothing_is_lost_in_a_return (void **state)
         model_apply (&result, &mine, out);
         tree_job_destroy (&out);
         if (!same (&result, &mine))
-            fail_msg ("seed %u: the sides are not equal", i);
+            fail_msg ("the sides are not equal");
     }
-    assert_true (beside > SEEDS / 100);
+    if (seeds_are_default ())
+        assert_true (beside > seeds_count (SEEDS, LONG_SEEDS) / 100);
 }
 
 typedef struct sites {
@@ -205,8 +207,9 @@ static void a_return_that_broke_off_is_repeated (void **state)
     tree_job_t *out;
 
     (void)state;
-    for (unsigned i = 0; i < SEEDS; i++) {
-        lose_sight (i, &base, &mine, &theirs);
+    FOR_SEEDS_LONG (SEEDS, LONG_SEEDS)
+    {
+        lose_sight (seed, &base, &mine, &theirs);
         plan_return (&base, &mine, &theirs, &out);
         once = again = theirs;
         model_apply (&mine, &once, out);
@@ -217,15 +220,15 @@ static void a_return_that_broke_off_is_repeated (void **state)
         plan_return (&base, &mine, &again, &out);
         model_apply (&mine, &again, out);
         tree_job_destroy (&out);
-        check (&base, &mine, &theirs, &again, i);
-        check (&base, &theirs, &mine, &again, i);
+        check (&base, &mine, &theirs, &again);
+        check (&base, &theirs, &mine, &again);
 
         again = once;
         plan_return (&base, &mine, &again, &out);
         model_apply (&mine, &again, out);
         tree_job_destroy (&out);
         if (!same (&once, &again))
-            fail_msg ("seed %u: a second return changes something", i);
+            fail_msg ("a second return changes something");
     }
 }
 
@@ -289,14 +292,14 @@ static bool carry_out (const dfs_t *mine, dfs_t *then, dfs_t *now,
 
 /* Like check, but also permits the loss of contents that concurrent users deleted. */
 static void check_kept (const dfs_t *base, const dfs_t *side, const dfs_t *other,
-                        const dfs_t *result, unsigned number)
+                        const dfs_t *result)
 {
     for (size_t i = 0; i < side->n; i++) {
         const node_t *node = &side->nodes[i];
         if (node->type == DFS_FILE && !dropped[node->content] &&
             !has (result, node->content) &&
             (!has (base, node->content) || has (other, node->content)))
-            fail_msg ("seed %u: %s with content %llu is gone", number, node->path,
+            fail_msg ("%s with content %llu is gone", node->path,
                       (unsigned long long)node->content);
     }
 }
@@ -308,9 +311,10 @@ static void what_others_do_meanwhile_stays (void **state)
     size_t again = 0;
 
     (void)state;
-    for (unsigned i = 0; i < SEEDS / 20; i++) {
+    FOR_SEEDS_LONG (SEEDS / 20, LONG_SEEDS / 20)
+    {
         bool done = false;
-        lose_sight (i, &base, &mine, &theirs);
+        lose_sight (seed, &base, &mine, &theirs);
         memset (dropped, 0, sizeof dropped);
         memset (made, 0, sizeof made);
         now = theirs;
@@ -322,13 +326,14 @@ static void what_others_do_meanwhile_stays (void **state)
             again += !done;
             tree_job_destroy (&out);
         }
-        check_kept (&base, &mine, &theirs, &now, i);
-        check_kept (&base, &theirs, &mine, &now, i);
+        check_kept (&base, &mine, &theirs, &now);
+        check_kept (&base, &theirs, &mine, &now);
         for (size_t k = 0; k < CONTENTS; k++)
             if (made[k] && !dropped[k] && !has (&now, k))
-                fail_msg ("seed %u: %zu, which is new, is gone", i, k);
+                fail_msg ("%zu, which is new, is gone", k);
     }
-    assert_true (again > SEEDS / 200);
+    if (seeds_are_default ())
+        assert_true (again > seeds_count (SEEDS, LONG_SEEDS) / 200);
 }
 
 /* Each site deletes half of 200,000 names individually. The merge must not take

@@ -2,6 +2,7 @@
 /* Interrupts a bucket store at every write of its index and spool, by a power loss and
  * by SIGKILL, and checks that each acknowledged step has lasted. The main thread runs
  * the steps one after the other. For a kill, it runs them in a new process. */
+#include "t/lib/seeds.h"
 #include "t/unit/worker/bucket/bucket_fixture.h"
 
 #include <errno.h>
@@ -140,7 +141,7 @@ static int lose_power (fixture_t *f, int step, uint64_t k)
     done = run_steps (f, done, STEPS, -1);
     storetest_close (&f->t);
     assert_true (done == STEPS || iofault_fired ());
-    iofault_lose (k * STEPS + (uint64_t)step);
+    iofault_lose (seeds_single (0) + k * STEPS + (uint64_t)step);
     iofault_stop ();
     return done;
 }

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 #include "worker/flow/hasher.h"
 
 enum { CHUNKS = 11, LEN = 300032, LANES = 4 };
@@ -60,7 +61,7 @@ static void mixed_frames (size_t lanes)
     uint64_t now = SEC;
     rng_t rng;
 
-    rng_seed (&rng, lanes);
+    rng_seed (&rng, seeds_single (0) + lanes);
     for (size_t i = 0; i < sizeof bytes; i++)
         bytes[i] = (uint8_t)rng_next (&rng);
     for (size_t i = 0; i < CHUNKS; i++)

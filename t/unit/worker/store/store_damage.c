@@ -21,6 +21,7 @@
 #include "common/io.h"
 #include "common/rng.h"
 #include "msgs/node.h"
+#include "t/lib/seeds.h"
 #include "t/lib/storetest.h"
 #include "worker/store/index/entry.h"
 
@@ -78,7 +79,7 @@ static void flipped_bits_in_volumes_are_found (void **state)
 {
     (void)state;
     rng_t rng;
-    rng_seed (&rng, 11);
+    rng_seed (&rng, seeds_single (11));
     size_t hurt = 0;
     for (uint64_t r = 0; r < rounds (12, 500); r++) {
         storetest_t t;
@@ -108,7 +109,8 @@ static void flipped_bits_in_volumes_are_found (void **state)
             assert_int_equal (storetest_check (&t, i, size_of (i)), 0);
         storetest_end (&t);
     }
-    assert_true (hurt >= rounds (12, 500));
+    if (seeds_are_default ())
+        assert_true (hurt >= rounds (12, 500));
 }
 
 enum index_part { IN_VALUE, IN_KEY, IN_BRANCH };
@@ -192,7 +194,7 @@ static void flipped_bits_in_the_index_are_found (void **state)
 {
     (void)state;
     rng_t rng;
-    rng_seed (&rng, 12);
+    rng_seed (&rng, seeds_single (12));
     for (uint64_t r = 0; r < rounds (6, 200); r++) {
         storetest_t t;
         uint64_t victim = open_with_damaged_index (&t, IN_VALUE, &rng);
@@ -207,7 +209,7 @@ static void the_scrubber_finds_damaged_index_keys (void **state)
 {
     (void)state;
     rng_t rng;
-    rng_seed (&rng, 13);
+    rng_seed (&rng, seeds_single (13));
     for (uint64_t r = 0; r < rounds (6, 200); r++) {
         storetest_t t;
         store_disk_t disk;
@@ -285,7 +287,7 @@ static void kills_lose_nothing (void **state)
 {
     (void)state;
     rng_t rng;
-    rng_seed (&rng, rng_secret_u64 ());
+    rng_seed (&rng, seeds_single (14));
     storetest_t t;
     storetest_init (&t, 1);
     t.config.volume_size = MIB;

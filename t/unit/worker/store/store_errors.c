@@ -23,6 +23,7 @@
 #include "common/io.h"
 #include "msgs/node.h"
 #include "t/lib/iofault.h"
+#include "t/lib/seeds.h"
 #include "t/lib/skip.h"
 #include "t/lib/storetest.h"
 
@@ -290,7 +291,7 @@ static void a_chunk_found_after_a_failed_sync_stays (void **state)
         bool there = storetest_check (&t, 2, len) == 0;
         assert_true (there || !told);
         storetest_close (&t);
-        iofault_lose (round);
+        iofault_lose (seeds_single (0) + round);
         storetest_open (&t);
         assert_int_equal (storetest_check (&t, 1, len), 0);
         int rc = storetest_check (&t, 2, len);

@@ -19,6 +19,7 @@
 #include "common/rng.h"
 #include "msgs/node.h"
 #include "t/lib/iofault.h"
+#include "t/lib/seeds.h"
 #include "t/lib/skip.h"
 #include "t/lib/storetest.h"
 
@@ -353,12 +354,14 @@ static void loop_load (void (*load) (load_t *l), enum kind kind, uint64_t way,
     rounds = is_long () ? n : rounds;
     uint64_t repeats = is_long () && kind >= POWER ? 3 : 1;
     uint64_t fired = 0;
+    /* The seed shifts the sample of operations, and decides what a power loss keeps. */
+    const uint64_t first = seeds_single (1);
     for (uint64_t r = 0; r < rounds * repeats; r++) {
-        uint64_t k = 1 + (r % rounds) * n / rounds;
+        uint64_t k = 1 + ((r % rounds) * n / rounds + first - 1) % n;
         char why[200];
-        fired += run_round (load, kind, k, r + 1, way, 0, why, sizeof why);
+        fired += run_round (load, kind, k, first + r, way, 0, why, sizeof why);
         if (why[0])
-            print_error ("# %s at operation %llu of %llu (way %llu, seed %llu): %s\n",
+            print_error ("# %s at operation %llu of %llu (way %llu, round %llu): %s\n",
                          kind_names[kind], (unsigned long long)k, (unsigned long long)n,
                          (unsigned long long)way, (unsigned long long)(r + 1), why);
         assert_string_equal (why, "");

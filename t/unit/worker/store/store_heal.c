@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A seeded search that applies one fault to one file of a running or closed store. The
  * files come from a listing. The disk must return to service, list only replicas that
- * it has, report each loss, and keep all that it acknowledges afterwards. HEAL_SEED
- * repeats one run. */
+ * it has, report each loss, and keep all that it acknowledges afterwards. */
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -22,6 +21,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/node.h"
+#include "t/lib/seeds.h"
 #include "t/lib/storetest.h"
 #include "worker/store/disk/store_private.h"
 
@@ -224,7 +224,7 @@ static const char *run (uint64_t seed)
     const uint64_t incarnation = wait_for_health (&t).incarnation;
 
     if (!planted)
-        print_message ("# seed %d: fault %d, running %d, %s\n", (int)seed, fault,
+        print_message ("# seed %" PRIu64 ": fault %d, running %d, %s\n", seed, fault,
                        running, old.path + strlen (t.dirs[0]));
     if (!running)
         storetest_close (&t);
@@ -250,12 +250,9 @@ static const char *run (uint64_t seed)
 
 static void every_fault_heals (void **state)
 {
-    const char *given = getenv ("HEAL_SEED");
-    const uint64_t first = given ? strtoull (given, NULL, 10) : 0;
-    const uint64_t count = given ? 1 : getenv ("DFS_LONG") ? 2000 : 120;
-
     (void)state;
-    for (uint64_t seed = first; seed < first + count; seed++) {
+    FOR_SEEDS_LONG (120, 2000)
+    {
         const char *broken = run (seed);
 
         if (broken)
@@ -267,8 +264,8 @@ static void the_search_finds_unchecked_volumes (void **state)
 {
     (void)state;
     planted = true;
-    for (uint64_t i = 0; !run (i * FAULTS + TRUNCATE); i++)
-        assert_true (i < 100);
+    assert_revealed ("unchecked volumes", 27, 100 * FAULTS,
+                     seed % FAULTS == TRUNCATE && run (seed));
     planted = false;
 }
 

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 #include "worker/store/index/entry.h"
 #include "worker/store/records/record.h"
 
@@ -153,7 +154,7 @@ static void table_keeps_what_it_is_given (void **state)
     (void)state;
     entry_table_t *table = entry_table_new ();
     rng_t rng;
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seeds_single (1));
     enum { N = 3000 };
     static copykey_t keys[N];
     static bool in[N];

@@ -7,6 +7,7 @@
 
 #include "common/hash/digest.h"
 #include "t/lib/iofault.h"
+#include "t/lib/seeds.h"
 #include "t/unit/worker/store/tier_fixture.h"
 #include "worker/store/disk/store_private.h"
 
@@ -214,7 +215,7 @@ static void a_power_loss_leaves_one_of_the_stripes (void **state)
         int rc = put (&t, EXTENT, 8, 11);
         storetest_close (&t);
         fired = iofault_fired ();
-        iofault_lose (k);
+        iofault_lose (seeds_single (0) + k);
         storetest_open (&t);
         bool replaced = rc == 0 || find (&t, EXTENT).stripe.id == 8;
         expect (&t, EXTENT, replaced ? 8 : 7, replaced ? 11 : 10);

@@ -9,6 +9,7 @@
 #include "common/io.h"
 #include "msgs/config/disk_guard.h"
 #include "t/lib/iofault.h"
+#include "t/lib/seeds.h"
 #include "t/unit/worker/store/tier_fixture.h"
 
 enum fault { FAULT_EIO, FAULT_ENOSPC, FAULT_KILL, FAULT_POWER };
@@ -107,17 +108,28 @@ static bool run_round (enum fault fault, enum cause cause, uint64_t k, uint64_t 
     return fired;
 }
 
-static void fail_each_operation (void **state)
+static void fail_each_cause (enum fault fault, uint64_t seed)
 {
-    enum fault fault = *(const enum fault *)*state;
-    uint64_t seeds = fault != FAULT_POWER ? 1 : getenv ("DFS_LONG") ? 30 : 3;
-
-    for (uint64_t round = 0; round < CAUSES * seeds; round++) {
+    for (uint64_t cause = 0; cause < CAUSES; cause++) {
         uint64_t k = 1;
 
-        while (run_round (fault, round % CAUSES, k, 1000 * round + k))
+        while (run_round (fault, cause, k, 1000 * ((seed - 1) * CAUSES + cause) + k))
             k++;
         assert_true (k > 10);
+    }
+}
+
+static void fail_each_operation (void **state)
+{
+    const enum fault fault = *(const enum fault *)*state;
+
+    if (fault != FAULT_POWER) { /* only a power loss has a random outcome */
+        fail_each_cause (fault, 1);
+        return;
+    }
+    FOR_SEEDS (3)
+    {
+        fail_each_cause (fault, seed);
     }
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tests permissions. Random trees, access lists, groups and moves are compared with a
- * simple model; NS_SEED and NS_STEPS set the seed and the length of that run. Further
+ * simple model; NS_STEPS sets the length of that run. Further
  * cases cover program keys, gateways, access to content by digest, mirrors and remote
  * links. */
 #include <stdio.h>
@@ -12,6 +12,7 @@
 #include "common/rng.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/public_grant.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_users.h"
 
 enum { USERS = 3, GROUPS = 2, PEOPLE = USERS + GROUPS + 1, DIRS = 24, ROUNDS = 400 };
@@ -185,19 +186,18 @@ static void compare (ns_fixture_t *fx, const model_t *m, const uint32_t *ids,
 static void as_a_plain_model (void **state)
 {
     ns_fixture_t *fx = *state;
-    const char *seed = getenv ("NS_SEED"), *steps = getenv ("NS_STEPS");
     model_t m = {.n = 1, .dirs = {{.parent = -1}}};
     uint32_t ids[USERS];
     rng_t rng;
 
-    rng_seed (&rng, seed ? strtoull (seed, NULL, 10) : 7);
+    rng_seed (&rng, seeds_single (7));
     for (int u = 0; u < USERS; u++)
         ids[u] = add_user (fx, names[1 + u]);
     for (int g = 0; g < GROUPS; g++) {
         m.in[g][g] = true;
         assert_ok (group (fx, names[1 + USERS + g], names[1 + g], false));
     }
-    for (int i = steps ? atoi (steps) : ROUNDS; i > 0; i--) {
+    for (uint64_t i = seeds_setting ("NS_STEPS", ROUNDS); i > 0; i--) {
         change (fx, &m, &rng);
         if (i % 4 == 0)
             compare (fx, &m, ids, &rng);

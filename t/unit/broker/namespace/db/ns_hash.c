@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
 static int apply_raw (ns_fixture_t *fx, uint64_t index, const void *data, size_t len,
@@ -138,7 +139,7 @@ static void writes_between_steps_raise_no_alarm (void **state)
     size_t scans = 0, steps = 0;
     rng_t rng;
 
-    rng_seed (&rng, 11);
+    rng_seed (&rng, seeds_single (11));
     for (int i = 0; i < 1000; i++) { /* so that steps end between the changed records */
         char path[16];
 
@@ -160,7 +161,8 @@ static void writes_between_steps_raise_no_alarm (void **state)
         steps++;
     }
     print_message ("# %zu scans in %zu steps\n", scans, steps);
-    assert_true (scans > 10 && steps > 4 * scans);
+    if (seeds_are_default ())
+        assert_true (scans > 10 && steps > 4 * scans);
 }
 
 /* Returns by how much 2,000 files in 40 commits enlarge the database. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 #include "t/unit/broker/namespace/ns_users.h"
 
@@ -67,7 +68,7 @@ static void readers_say_what_the_owner_says (void **state)
     size_t found = 0, behind = 0;
     rng_t rng;
 
-    rng_seed (&rng, 7);
+    rng_seed (&rng, seeds_single (7));
     for (size_t i = 0; i < STEPS; i++) {
         Dfs__Op op = DFS__OP__INIT;
         arena_reset (fx->arena);
@@ -94,7 +95,8 @@ static void readers_say_what_the_owner_says (void **state)
     }
     namespace_reader_destroy (&reader);
     print_message ("# %zu found, %zu asked before a commit\n", found, behind);
-    assert_true (found > STEPS / 10 && behind > STEPS / 10);
+    if (seeds_are_default ())
+        assert_true (found > STEPS / 10 && behind > STEPS / 10);
 }
 
 static int erase (ns_fixture_t *fx, const char *path)
@@ -176,7 +178,7 @@ static void a_commit_changes_no_listing_that_was_declared_committed (void **stat
     size_t spared = 0;
     rng_t rng;
 
-    rng_seed (&rng, 8);
+    rng_seed (&rng, seeds_single (8));
     for (size_t i = 0; i < STEPS / 8; i++) {
         ProtobufCBinaryData before[LISTINGS] = {0};
         Dfs__List asked[LISTINGS];
@@ -222,7 +224,7 @@ static void a_small_listing_equals_the_listing_after_a_commit (void **state)
     namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
     rng_t rng;
 
-    rng_seed (&rng, 9);
+    rng_seed (&rng, seeds_single (9));
     for (size_t i = 0; i < STEPS / 8; i++) {
         Dfs__List asked = DFS__LIST__INIT;
         Dfs__Op op = DFS__OP__INIT;

@@ -11,6 +11,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/db/verify.h"
 #include "common/log.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
 enum { PAGE = 4096 };
@@ -55,7 +56,7 @@ static void a_late_refusal_changes_nothing (void **state)
     rng_t rng;
 
     log_set_level (LOG_ERROR);
-    rng_seed (&rng, 5);
+    rng_seed (&rng, seeds_single (5));
     for (int i = 0; i < 3000; i++) {
         Dfs__Op op = DFS__OP__INIT;
 
@@ -169,7 +170,7 @@ static void damage_is_found_or_harmless (void **state)
     dfs_error_t err;
     rng_t rng;
 
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seeds_single (1));
     for (off_t at = 0; at < size; at += PAGE) {
         assert_int_equal (pread (fd, old, PAGE, at), PAGE);
         for (int round = 0; round < rounds; round++) {

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tests reads at every point in time of a random history. Each read must return the
  * tree as it was then, or fail as pruned. A point in time that has a snapshot must be
- * readable. NS_SEED and NS_STEPS set the seed and the length of the run. */
+ * readable. NS_STEPS sets the length of a run. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
 #include "broker/namespace/history/planted.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
@@ -205,13 +206,15 @@ static void run (uint64_t seed, uint64_t steps)
         if (i % 100 == 99)
             compare (&fx, trees, kept, namespace_applied (fx.ns) - base, &counts);
     }
-    print_message ("# NS_SEED=%llu: %u moments equal, %u pruned, %u of snapshots\n",
+    print_message ("# seed %llu: %u moments equal, %u pruned, %u of snapshots\n",
                    (unsigned long long)seed, counts.equal, counts.pruned, counts.kept);
     let_all_go (&fx, kept, namespace_applied (fx.ns) - base);
     if (planted)
         found += (unsigned)ns_faults (&fx);
     else {
-        assert_true (counts.equal > steps / 4 && counts.pruned > 0 && counts.kept > 0);
+        if (seeds_are_default ())
+            assert_true (counts.equal > steps / 4 && counts.pruned > 0 &&
+                         counts.kept > 0);
         assert_int_equal (ns_faults (&fx), 0);
     }
     for (uint64_t i = 0; i < 2 * steps + 2; i++)
@@ -224,29 +227,33 @@ static void run (uint64_t seed, uint64_t steps)
 static void every_moment_is_as_it_was (void **state)
 {
     (void)state;
-    const char *seed = getenv ("NS_SEED");
-    const char *steps = getenv ("NS_STEPS");
-    uint64_t n = steps ? strtoull (steps, NULL, 10) : 400;
-    if (seed) {
-        run (strtoull (seed, NULL, 10), n);
-        return;
+    FOR_SEEDS (3)
+    {
+        run (seed, seeds_setting ("NS_STEPS", 400));
     }
-    for (uint64_t i = 1; i <= 3; i++)
-        run (i, n);
 }
 
 #ifdef NS_PLANT
+static bool reveals (enum planted_history bug, uint64_t seed)
+{
+    namespace_planted = bug;
+    found = 0;
+    run (seed, 200);
+    return found > 0;
+}
+
+#define assert_found(bug, recorded)                                                    \
+    assert_revealed (#bug, recorded, 20, reveals (bug, seed))
+
 static void planted_bugs_are_found (void **state)
 {
+    _Static_assert(HISTORY_BUGS == 5, "each bug needs a line below");
     (void)state;
     planted = true;
-    for (namespace_planted = 1; namespace_planted < HISTORY_BUGS; namespace_planted++) {
-        found = 0;
-        for (uint64_t seed = 1; seed <= 5 && !found; seed++)
-            run (seed, 200);
-        print_message ("# planted bug %d: %u differences\n", namespace_planted, found);
-        assert_true (found > 0);
-    }
+    assert_found (HISTORY_BUG_RETAINS_TOO_FEW, 1);
+    assert_found (HISTORY_BUG_RETAINS_TOO_MANY, 1);
+    assert_found (HISTORY_BUG_SILENT_PRUNE, 1);
+    assert_found (HISTORY_BUG_SHORT_INDEX, 4);
     namespace_planted = HISTORY_BUG_NONE;
     planted = false;
 }

@@ -8,6 +8,7 @@
 #include "broker/namespace/db/state.h"
 #include "common/rng.h"
 #include "msgs/path.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
 #define BUCKET "/photos"
@@ -210,7 +211,7 @@ static void at_random_as_a_list_says (void **state)
     rng_t rng;
     char have[N][4] = {{0}};
     bool there[N] = {false};
-    rng_seed (&rng, 5);
+    rng_seed (&rng, seeds_single (5));
     assert_ok (ns_mkdir (fx, BUCKET));
     for (int step = 0; step < 3000; step++) {
         arena_reset (fx->arena);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Compares random writes, truncations, appends and copies with plain arrays, for both
- * current files and old versions. NS_SEED and NS_STEPS set the seed and the length of
- * the run. */
+ * current files and old versions. NS_STEPS sets the length of a run. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
 enum { FILES = 3, VERSIONS = 24, SIZE_MAX_ = 40000, CHUNK = 1000 };
@@ -228,7 +228,6 @@ static void run (uint64_t seed, uint64_t steps)
     world_t *w = calloc (1, sizeof *w);
     w->fx = &fx;
     rng_seed (&w->rng, seed);
-    print_message ("# NS_SEED=%llu\n", (unsigned long long)seed);
     ns_make (&fx);
     ns_seed (&fx);
     for (char tag = 'A'; tag <= 'Z'; tag++)
@@ -281,15 +280,10 @@ static void run (uint64_t seed, uint64_t steps)
 static void random_writes_are_as_in_an_array (void **state)
 {
     (void)state;
-    const char *seed = getenv ("NS_SEED");
-    const char *steps = getenv ("NS_STEPS");
-    uint64_t n = steps ? strtoull (steps, NULL, 10) : 1200;
-    if (seed) {
-        run (strtoull (seed, NULL, 10), n);
-        return;
+    FOR_SEEDS (4)
+    {
+        run (seed, seeds_setting ("NS_STEPS", 1200));
     }
-    for (uint64_t i = 1; i <= 4; i++)
-        run (i, n);
 }
 
 int main (void)

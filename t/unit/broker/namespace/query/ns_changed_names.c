@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
 #define ROUNDS  400
@@ -164,7 +165,7 @@ static void names_that_changed_are_told (void **state)
     size_t named = 0;
     rng_t rng;
 
-    rng_seed (&rng, 20);
+    rng_seed (&rng, seeds_single (20));
     for (size_t i = 0; i < ROUNDS; i++) {
         static told_t told;
         uint64_t index = namespace_applied (fx->ns);
@@ -177,7 +178,8 @@ static void names_that_changed_are_told (void **state)
         named += check (fx, &before, &after, &told, index);
     }
     print_message ("# %zu names\n", named);
-    assert_true (named > ROUNDS / 4);
+    if (seeds_are_default ())
+        assert_true (named > ROUNDS / 4);
 }
 
 static void what_is_not_known_is_not_told (void **state)

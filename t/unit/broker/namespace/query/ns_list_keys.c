@@ -7,6 +7,7 @@
 
 #include "broker/namespace/db/state.h"
 #include "common/rng.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
 enum { KEYS_MAX = 400, KEY_LEN = 40 };
@@ -108,7 +109,7 @@ static void keys_come_in_order_from_anywhere (void **state)
     ns_fixture_t *fx = *state;
     keys_t *keys = calloc (1, sizeof *keys);
     rng_t rng;
-    rng_seed (&rng, 3);
+    rng_seed (&rng, seeds_single (3));
     fill (fx, &rng, keys);
     namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
     for (int i = 0; i < 600; i++) {

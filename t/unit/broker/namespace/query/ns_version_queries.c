@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "msgs/public_grant.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_rollback.h"
 #include "t/unit/broker/namespace/ns_users.h"
 #include "t/unit/broker/namespace/ns_version_text.h"
@@ -72,7 +73,7 @@ static void listing_matches_the_model (void **state)
                             "%=", "%=/x", "%x", "/lead", "c/d/e", "c/../f", long_part,
                             long_key}};
     model_t earlier;
-    unsigned seed = 7;
+    unsigned seed = (unsigned)seeds_single (7);
     uint64_t at = 0;
 
     memset (long_part, 'x', 300);

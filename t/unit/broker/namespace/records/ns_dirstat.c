@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Compares the stored totals of each directory with a direct count of its tree, and
- * tests directory quotas. NS_SEED and NS_STEPS set the seed and the length of the
- * run. */
+ * tests directory quotas. NS_STEPS sets the length of a run. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "common/rng.h"
 #include "msgs/level.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
@@ -201,22 +201,21 @@ static void run (uint64_t seed, uint64_t steps)
     }
     end_jobs (&fx);
     assert_int_equal (wrong (&fx, &directories), 0);
-    print_message ("# NS_SEED=%llu: %u done, %u directories compared\n",
+    print_message ("# seed %llu: %u done, %u directories compared\n",
                    (unsigned long long)seed, done, directories);
-    assert_true (done > steps / 5 && directories > steps / 10);
+    if (seeds_are_default ())
+        assert_true (done > steps / 5 && directories > steps / 10);
     assert_int_equal (ns_faults (&fx), 0);
     ns_unmake (&fx);
 }
 
 static void rows_are_what_a_count_gives (void **state)
 {
-    const char *seed = getenv ("NS_SEED"), *steps = getenv ("NS_STEPS");
-    uint64_t n = steps ? strtoull (steps, NULL, 10) : 1500;
     (void)state;
-    for (uint64_t i = 1; !seed && i <= 8; i++)
-        run (i, n);
-    if (seed)
-        run (strtoull (seed, NULL, 10), n);
+    FOR_SEEDS (8)
+    {
+        run (seed, seeds_setting ("NS_STEPS", 1500));
+    }
 }
 
 static void raise_level (ns_fixture_t *fx)
@@ -252,7 +251,8 @@ static void older_trees_are_counted (void **state)
 {
     unsigned between = 0;
     (void)state;
-    for (uint64_t seed = 1; seed <= 12; seed++) {
+    FOR_SEEDS (12)
+    {
         ns_fixture_t fx;
         rng_t rng;
         unsigned done = 0;
@@ -283,7 +283,8 @@ static void older_trees_are_counted (void **state)
         ns_unmake (&fx);
     }
     print_message ("# %u operations while it was counted\n", between);
-    assert_true (between > 200);
+    if (seeds_are_default ())
+        assert_true (between > 200);
 }
 
 static void gather (const char *text, void *arg)

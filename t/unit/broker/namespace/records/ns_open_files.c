@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
 enum {
@@ -203,7 +204,7 @@ static void locks_are_as_in_an_array (void **state)
     enum { OWNERS = 3, PLACES = 40 };
     ns_fixture_t *fx = *state;
     char held[OWNERS][PLACES];
-    unsigned random = 7, granted = 0;
+    unsigned random = (unsigned)seeds_single (7), granted = 0;
     memset (held, 0, sizeof held);
     assert_ok (ns_put (fx, "cp", "/f", "A"));
     uint64_t f = ns_stat (fx, "/f")->inode;
@@ -226,7 +227,8 @@ static void locks_are_as_in_an_array (void **state)
             memset (held[owner] + from, type == NONE ? 0 : type, n);
         granted += free;
     }
-    assert_true (granted > 500 && granted < 2900);
+    if (seeds_are_default ())
+        assert_true (granted > 500 && granted < 2900);
     assert_int_equal (ns_faults (fx), 0);
 }
 

@@ -13,6 +13,7 @@
 #include "common/rng.h"
 #include "msgs/control.pb-c.h"
 #include "t/lib/remove_tree.h"
+#include "t/lib/seeds.h"
 
 enum {
     STORED = DFS__LOCATION_KIND__LOCATION_STORED,
@@ -327,7 +328,7 @@ static void many_stores (void **state)
     rng_t rng;
 
     memset (model, 0, sizeof model);
-    rng_seed (&rng, 7);
+    rng_seed (&rng, seeds_single (7));
     for (int i = 0; i < 6000; i++) {
         uint32_t w = (uint32_t)rng_below (&rng, WORKERS);
         uint32_t s = (uint32_t)rng_below (&rng, STORES);

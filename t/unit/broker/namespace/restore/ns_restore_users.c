@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "msgs/posix_acl.h"
+#include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_rollback.h"
 #include "t/unit/broker/namespace/ns_users.h"
 
@@ -194,7 +195,7 @@ static bool reads (posix_file_t file, uint32_t uid, unsigned groups)
 
 static void an_intersection_of_acls_has_no_new_reader (void **state)
 {
-    unsigned seed = 1;
+    unsigned seed = (unsigned)seeds_single (1);
 
     (void)state;
     for (int i = 0; i < 20000; i++) {
