@@ -25,6 +25,7 @@ enum planted_bug {
     BUG_FORGET_EARLY,      /* records go while a dead worker's replicas are unknown */
     BUG_MARK_ALONE,        /* equal sequence numbers count as equal histories */
     BUG_TABLE_TRUSTED,     /* an emptied location table counts as complete */
+    BUG_PINS_IGNORED,      /* reclaim marks chunks that an upload has pinned */
     BUGS_OF_REPLICAS,      /* stripe_sim finds the following bugs */
     BUG_DROP_UNCHECKED = BUGS_OF_REPLICAS, /* replicas are dropped before the check */
     BUG_STRIPES_MIXED,  /* shards of different stripes are combined */

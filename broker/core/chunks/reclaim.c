@@ -115,7 +115,8 @@ static bool in_use (const core_t *core, const copykey_t *key)
 {
     const chunk_t *chunk = chunks_find (core, key);
 
-    return chunk && (!list_empty (&chunk->pins) || repair_in_flight (chunk));
+    return chunk && ((!list_empty (&chunk->pins) && !PLANTED (BUG_PINS_IGNORED)) ||
+                     repair_in_flight (chunk));
 }
 
 /* The progress of a marked chunk. */

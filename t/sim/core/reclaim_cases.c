@@ -129,6 +129,34 @@ void test_left_over (void **state)
     }
 }
 
+/* A client uploads the content of a deleted file, and takes much longer than the upload
+ * timeout and the grace period. Its pins keep reclaim from marking the chunks again, so
+ * only a mark that was already in flight can refuse its commit. */
+void test_slow_upload (void **state)
+{
+    (void)state;
+    FOR_SEEDS (20)
+    {
+        world_config_t config = reclaim_config (seed);
+
+        config.clients = 2;
+        config.length = 4 * MIB;
+        config.capacity = 0;
+        config.shared = config.remove = 100;
+        config.think = 30 * SEC;
+        config.core.upload_timeout_ns = 2 * SEC;
+        config.core.reclaim_grace_ns = SEC;
+        world_t *world = world_new (&config);
+
+        for (size_t w = 0; w < config.workers; w++)
+            world_slow (world, w, 300);
+        world_finish (world, 120 * SEC);
+        EXPECT (world_stats (world)->missing <= 1);
+        reclaim_settle (world, config.replicas);
+        world_destroy (&world);
+    }
+}
+
 /* A worker is dead during an election, and the new leader's table may lack some of its
  * replicas. The others are reclaimed and trimmed, but all records stay until it
  * returns. */

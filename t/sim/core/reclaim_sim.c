@@ -31,6 +31,7 @@ static void test_planted (void **state)
         REVEALED (BUG_FORGET_EARLY, test_dead_worker, 1),
         REVEALED (BUG_MARK_ALONE, test_rollbacks, 1),
         REVEALED (BUG_TABLE_TRUSTED, test_discarded_table, 1),
+        REVEALED (BUG_PINS_IGNORED, test_slow_upload, 5),
     };
 
     (void)state;
@@ -55,6 +56,7 @@ int main (void)
         cmocka_unit_test (test_rollbacks),
         cmocka_unit_test (test_discarded_table),
         cmocka_unit_test (test_diverged_leader),
+        cmocka_unit_test (test_slow_upload),
         cmocka_unit_test (test_planted),
     };
 

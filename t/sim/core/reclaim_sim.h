@@ -37,6 +37,7 @@ void reclaim_fault (world_t *world, const world_config_t *config);
 void test_reclaim (void **state);
 void test_diverged_leader (void **state);
 void test_left_over (void **state);
+void test_slow_upload (void **state);
 void test_dead_worker (void **state);
 void test_trim (void **state);
 void test_policy (void **state);
