@@ -40,12 +40,56 @@ static bool heir_has_returned (const review_t *r, const heirs_t *heirs)
     return false;
 }
 
-/* Keys and links follow a restored directory. Its shares cover its versions again, and
- * a file that the actor can read gets the present modes of its directories. */
+/* Returns the directory that decides the access to SOURCE after the step. */
+static const node_t *place_of (const review_t *r, const source_t *source)
+{
+    const node_t *node = &r->after->nodes[source->inode];
+
+    return model_dir (r->after,
+                      source->dir ? source->dir
+                                  : model_deepest (r->after, node->parent, node->name));
+}
+
+/* Returns true if the restore has brought DIR back, or has made it a successor. */
+static bool has_returned (const review_t *r, const node_t *dir)
+{
+    const unsigned inode = (unsigned)(dir - r->after->nodes);
+
+    for (unsigned i = ROOT; i < r->before->n_nodes; i++)
+        if (r->after->nodes[i].successor == inode &&
+            old_node (r, i)->successor != inode)
+            return true;
+    return dir->exists && !old_node (r, inode)->exists;
+}
+
+/* Returns the keys, links and public grants that work again after a restore in place.
+ * Either their own directory has returned, or they read only current files, and the
+ * restore has made SOURCE current. */
+static set_t resumed_credentials (const review_t *r, const source_t *source)
+{
+    const node_t *old = old_node (r, source->inode),
+                 *new = &r->after->nodes[source->inode], *dir = place_of (r, source);
+    set_t resumed = 0;
+
+    if (source->state == r->after && new->kind != VERSION &&
+        (!old->exists || old->kind == VERSION || old->content != new->content))
+        resumed = ~(dir->verbs[GETS] & dir->verbs[LISTS]);
+    for (const node_t *parent; dir->parent; dir = parent) {
+        parent = model_dir (r->after, dir->parent);
+        if (has_returned (r, dir))
+            resumed |= (dir->verbs[GETS] & ~parent->verbs[GETS]) |
+                       (dir->verbs[LISTS] & ~parent->verbs[LISTS]) |
+                       (dir->browsers & ~parent->browsers);
+    }
+    return resumed & ~(PEOPLE | CALLERS);
+}
+
+/* The shares of a restored directory cover its versions again, and a file that the
+ * actor can read gets the present modes of its directories. */
 static set_t resumed_content (const review_t *r, const source_t *source, set_t known)
 {
     const node_t *node = &r->after->nodes[source->inode];
-    set_t allowed = ~PEOPLE;
+    set_t allowed = resumed_credentials (r, source);
 
     if (node->kind == VERSION && known & r->actor)
         return allowed |
@@ -123,10 +167,12 @@ static void check_source (const review_t *r, const source_t *source,
 
     EACH (content, source->state->nodes[source->inode].content) {
         const set_t known = r->w->readers[content];
-        set_t gain =
-            known ? source->readers & ~(known | readers[content] | CALLERS) : 0;
+        set_t gain = known ? source->readers & ~(known | readers[content]) : 0;
 
         readers[content] |= source->readers;
+        /* Without enforced modes, every caller of a mount has the access of its key. */
+        if (gain && !place_of (r, source)->enforced)
+            gain &= ~CALLERS;
         if (gain)
             gain &= ~unhidden_owners (r, source->inode);
         if (gain && r->in_place)
@@ -137,8 +183,8 @@ static void check_source (const review_t *r, const source_t *source,
                       old_node (r, source->dir)->shared[READ]);
         if (copies && IS (r, VERSION_DELETE)) /* it undoes the actor's own overwrite */
             gain &= PEOPLE & ~version_holders (r, content);
-        if (copies && known & r->actor)
-            gain &= r->rolls_back && r->in_place ? PEOPLE : 0;
+        if (copies && known & r->actor && !(r->rolls_back && r->in_place))
+            gain = 0;
         if (gain && (gain &= barred | ~entitled_to_source (r, source)))
             world_fail (r->w,
                         "unentitled gain: %s can now read #%u in %s (%u) as of %u",
