@@ -60,8 +60,8 @@ test_expect_success 'a backup is scheduled with a password file from Windows, an
 '
 
 test_expect_success 'a night without changes needs no worker, and no request for each file' '
-    dfs-cluster stop old w1 && used=$(requests dfs-client backup run) && echo "$used requests" &&
-    test $used -gt 10 && test $used -lt 300 && dfs-cluster start old w1
+    dfs-cluster stop old w1 && used=$(requests dfs-client backup run) && dfs-cluster start old w1 &&
+    echo "$used requests" && test $used -gt 10 && test $used -lt 300
 '
 
 test_expect_success 'new content with the old size and time is backed up, and old backups expire' '
