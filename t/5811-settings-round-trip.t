@@ -7,7 +7,8 @@ test_description="Random settings survive an interrupted import, which never giv
 round_trip () {
     injected env PYTHONPATH="$srcdir/t/sweep" python3 -B "$srcdir/t/settings/round_trip.py" "$@"
 }
-seed=$DFS_SEED
+# The script derives user IDs from ten times the seed, and the planted fault uses the names of seed 0.
+seed=$(((DFS_SEED + 99999999) % 100000000 + 1))
 
 test_expect_success 'two clusters start' '
     cluster_up a --workers 1 --replicas 1 --master-key && cluster_up b --workers 1 --replicas 1 --master-key
