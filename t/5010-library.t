@@ -68,7 +68,7 @@ test_expect_success 'functions have the version of the release that showed them 
         test_cmp introduced-$n versioned || return 1
     done &&
     test $(wc -l <introduced-1) -eq 43 && test $(wc -l <introduced-2) -eq 95 && test $(wc -l <introduced-3) -eq 38 &&
-    test $(wc -l <introduced-4) -eq 61
+    test $(wc -l <introduced-4) -eq 61 && test $(wc -l <introduced-5) -eq 54
 '
 
 test_expect_success 'the header has the version of the library' '
@@ -146,7 +146,7 @@ with_library () {
 test_expect_success 'programs of each release compile, and run with this library' '
     build_examples 1 backup tree && readelf -V release-1/tree >needs && ! grep DFS_ needs &&
     build_examples 2 backup tree store patch "then" sizes && readelf -V release-2/patch >needs && grep DFS_1 needs &&
-    build_examples 3 backup tree && build_examples 4 backup tree &&
+    build_examples 3 backup tree && build_examples 4 backup tree && build_examples 5 backup tree &&
     cluster_up c --brokers 1 --workers 1 --replicas 1 &&
     for n in $releases; do
         random_file f 5000000 $n && with_library release-$n/backup f /d/f$n back$n && cmp f back$n &&

@@ -53,5 +53,6 @@ test_expect_success 'admin upgrade has listed the features of the skipped level 
 '
 
 cases_downgrade_refused
+cases_aged
 
 test_done

@@ -26,7 +26,7 @@ extern "C" {
 /* Of this header; dfs_version tells that of the library. A newer library runs programs
  * that were made with an older header. */
 #define DFS_VERSION(major, minor, patch) ((major) << 16 | (minor) << 8 | (patch))
-#define DFS_VERSION_NUMBER               DFS_VERSION (0, 5, 0)
+#define DFS_VERSION_NUMBER               DFS_VERSION (0, 6, 0)
 
 typedef struct dfs dfs_t;
 

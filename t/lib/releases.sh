@@ -3,9 +3,9 @@
 # after cluster.sh. Release N has version 0.N.0 and supports format level N. The programs were built
 # on Debian 12 for x86-64, so a case that runs them needs the prerequisite OLD.
 
-releases="1 2 3 4"
+releases="1 2 3 4 5"
 # The highest format level of the programs under test.
-new_level=5
+new_level=6
 
 # release_prefix N: prints the directory that has bin/, lib/ and include/ of release N.
 release_prefix () {

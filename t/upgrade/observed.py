@@ -17,7 +17,6 @@ import os
 import stat
 import subprocess
 import sys
-from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any, Iterator
 from xml.etree import ElementTree
@@ -26,6 +25,7 @@ DATA = Path(__file__).resolve().parent.parent / "data"
 OBSERVED: dict[str, Any] = {}
 REPLIES: dict[str, Any] = {}
 SNAPSHOT = "m/.at/before"
+GRANTED = ("photos/cat", "inbox/letter")
 
 # Each comparison is a name, the recorded value, and the current value.
 Comparisons = Iterator[tuple[str, Any, Any]]
@@ -54,16 +54,15 @@ def without_new_keys(now: Any, recorded: Any) -> Any:
 def without_rounding(row: dict[str, Any], recorded: dict[str, Any]) -> dict[str, Any]:
     """After a week, a row of `history` may have the time of an earlier change in the same minute."""
     then, minute = recorded["time"], recorded["time"][:len("YYYY-MM-DDThh:mm")]
-    week_ago = (datetime.now(timezone.utc) - timedelta(weeks=1)).isoformat()
-    if then < week_ago and minute <= row["time"] <= then:
+    if minute <= row["time"] <= then:
         return row | {"time": then}
     return row
 
 
-def replies(group: str) -> Comparisons:
+def replies(group: str, aged: bool = False) -> Comparisons:
     for line, recorded in REPLIES[group].items():
         now = without_new_keys(json.loads(client(line)), recorded)
-        if line.startswith("history ") and len(now) == len(recorded):
+        if aged and line.startswith("history ") and len(now) == len(recorded):
             now = list(map(without_rounding, now, recorded))
         yield line, recorded, now
 
@@ -85,10 +84,10 @@ def files() -> Comparisons:
     yield from replies("files")
 
 
-def history() -> Comparisons:
+def history(aged: bool) -> Comparisons:
     yield from contents(f"{SNAPSHOT}/t", "cat --at before /t")
     yield from contents("m/.at/encrypted", "cat --at encrypted ")
-    yield from replies("history")
+    yield from replies("history", aged)
 
 
 def access() -> Comparisons:
@@ -102,6 +101,9 @@ def access() -> Comparisons:
     if "removing locked versions" in OBSERVED:
         seen["removing locked versions"] = exit_status("version remove --all /locked/dump")
         seen |= {f"anna reads {name}": exit_status(f"cat --user anna /office/{name}") for name in ("closed", "granted")}
+    if "the renamed user reads through the group" in OBSERVED:
+        seen["the renamed user reads through the group"] = "jürgen@example.com" in client("share --who /photos/cat").decode()
+        seen |= {f"the key with two grants reads {path}": exit_status(f"cat --user app /{path}") for path in GRANTED}
     for name, now in seen.items():
         yield name, OBSERVED[name], now
     yield from replies("access")
@@ -128,10 +130,13 @@ def mount() -> Comparisons:
         yield name, OBSERVED.get(name), seen.get(name)
 
 
+def signed_by(key_id: str, secret: str) -> list[str]:
+    return ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{key_id}:{secret}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
+
+
 def s3_get(url: str) -> bytes:
-    user = f"{os.environ['AWS_ACCESS_KEY_ID']}:{os.environ['AWS_SECRET_ACCESS_KEY']}"
-    return output("curl", "-sSi", "--fail", "--path-as-is", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", user,
-                  "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", url)
+    signature = signed_by(os.environ["AWS_ACCESS_KEY_ID"], os.environ["AWS_SECRET_ACCESS_KEY"])
+    return output("curl", "-sSi", "--fail", "--path-as-is", *signature, url)
 
 
 def s3_body(url: str) -> bytes:
@@ -156,7 +161,27 @@ def passwords(endpoint: str) -> Comparisons:
         yield name, OBSERVED[name], http_status(f"{endpoint}/api/1/login/password", "-H", "X-Dfs: 1", "-d", form)
 
 
+def links(endpoint: str) -> Comparisons:
+    stored = json.loads(Path("c/links.json").read_text())
+    content = output("curl", "-fsSL", f"{endpoint}/{stored['file']}")
+    yield "the file link", OBSERVED["the file link"], hashlib.sha256(content).hexdigest()
+    for kind in ("folder", "upload"):
+        query = stored[kind].split("#")[1]
+        statuses = [http_status(f"{endpoint}/api/1/shared/{route}") for route in (f"about?{query}", f"file?{query}&path=/offer")]
+        yield f"the {kind} link", OBSERVED[f"the {kind} link"], statuses
+
+
+def key_policy(endpoint: str) -> Comparisons:
+    key = json.loads(Path("c/policy-key.json").read_text())
+    for path in GRANTED:
+        name = f"the key with a policy is denied {path}"
+        yield name, 403 if OBSERVED[name] else 200, http_status(f"{endpoint}/{path}", *signed_by(key["id"], key["secret"]))
+
+
 def s3(endpoint: str) -> Comparisons:
+    if "the notification rule exists" in OBSERVED:
+        yield "the notification rule exists", True, b"PRIMARY" in s3_body(f"{endpoint}/events?notification=")
+        yield from key_policy(endpoint)
     if "versions null" in OBSERVED:
         yield from versions(endpoint, "versions", "plan")
         yield from versions(endpoint, "locked", "dump")
@@ -174,15 +199,16 @@ def s3(endpoint: str) -> Comparisons:
 
 
 def main() -> int:
-    groups = {"files": files, "history": history, "access": access, "mount": mount, "s3": lambda: s3(args.endpoint),
-              "passwords": lambda: passwords(args.endpoint)}
+    groups = {"files": files, "history": lambda: history(args.aged), "access": access, "mount": mount,
+              "s3": lambda: s3(args.endpoint), "passwords": lambda: passwords(args.endpoint), "links": lambda: links(args.endpoint)}
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--aged", action="store_true", help="the cluster is older than a week")
     parser.add_argument("--endpoint", help="send HTTP requests to this URL")
     parser.add_argument("release", type=int)
     parser.add_argument("group", nargs="+", choices=groups)
     args = parser.parse_args()
-    if {"s3", "passwords"} & {*args.group} and not args.endpoint:
-        parser.error("the groups s3 and passwords need --endpoint")
+    if {"s3", "passwords", "links"} & {*args.group} and not args.endpoint:
+        parser.error("the groups s3, passwords and links need --endpoint")
     OBSERVED.update(json.loads((DATA / f"release-{args.release}.json").read_text()))
     REPLIES.update(json.loads((DATA / f"release-{args.release}-replies.json").read_text()))
     comparisons = [comparison for group in args.group for comparison in groups[group]()]

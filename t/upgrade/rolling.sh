@@ -8,7 +8,7 @@ test "$old_release" = "${releases##* }" || skip_all_without LONG
 skip_all_without OLD
 DFS_CONFIG=$PWD/c/cluster.cfg
 export DFS_CONFIG
-seed=${UPGRADE_SEED:-$$}
+seed=$DFS_SEED
 next_level=$((old_release + 1))
 
 # begin_load THREADS: the load runs until load/stop exists. It consists of the old client, as ben,
@@ -72,7 +72,7 @@ dumped () {
 
 # Leaves a new broker $l as the leader of two old ones, and a new worker $w.
 cases_mixed_cluster () {
-    test_expect_success "the leader and a worker are the first to get the new programs (UPGRADE_SEED=$seed repeats the choices)" '
+    test_expect_success 'the leader and a worker are the first to get the new programs' '
         l=$(who_leads) && swap new $l && pick 3 && w=w$((picked + 1)) && swap new $w && undisturbed
     '
 

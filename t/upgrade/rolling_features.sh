@@ -6,7 +6,7 @@ fuse_prereq
 # use_features old|new NAME: that client uses features whose log entries the next level interprets
 # differently. Old and new brokers must reach the same state, which the last case checks.
 use_features () {
-    use_keys "$@" && use_users "$@" && use_orphan && use_versions "$@" && load_goes_on && undisturbed
+    use_keys "$@" && use_users "$@" && use_orphan && use_versions "$@" && use_grants "$@" && load_goes_on && undisturbed
 }
 use_keys () {
     random_file first 100000 "$2" && $1 dfs-client mkdir --encrypt managed "/$2" "/$2-shredded" &&
@@ -33,6 +33,14 @@ use_versions () {
         test_expect_code 5 $1 dfs-client version remove --all "/$2-bucket/b/f" || return 1
     test_have_prereq FUSE || return 0
     (log=mnt/m/$2-bucket/log && exec >"$log" && echo line && sync "$log" && perl -e 'truncate STDOUT, 0 or die')
+}
+# Renames a user to a real name, and confines a key to its grants.
+use_grants () {
+    test "$old_release" -ge 5 || return 0
+    $1 dfs-client admin user rename "$2" "$2@example.com" &&
+        $1 dfs-client key add "$2-app" --grant "read:/$2" --grant "upload:/$2-bucket" &&
+        $1 dfs-client --user "$2-app" put first "/$2-bucket/granted" &&
+        test_expect_code 5 $1 dfs-client --user "$2-app" cat "/$2-bucket/granted"
 }
 # Reads a file through the old mount after its last name is gone.
 use_orphan () {

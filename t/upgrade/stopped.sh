@@ -3,7 +3,9 @@
 # old_release, sources this file after releases.sh, and calls the cases_* functions in order, with its
 # own cases in between. It also defines two checks of the stored data:
 #   files_intact old|new    Those clients read back the files.
-#   history_intact          The new client reads back the old versions.
+#   history_intact [aged]   The new client reads back the old versions.
+# The cluster is one hour old in all cases except cases_aged.
+. "$srcdir/t/upgrade/age.sh"
 
 DFS_CONFIG=$PWD/c/cluster.cfg
 export DFS_CONFIG
@@ -25,11 +27,18 @@ linked_program_works () {
     old ./linked more /linked >out && cat out && grep -q "^linked 200000" out && grep -q "ok 3 workers" out
 }
 
+# From release 5 on, the cluster has a queued event. Its webhook gets a receiver that writes ./event.
+receive_event () {
+    test "$old_release" -ge 5 || return 0
+    { python3 "$srcdir/t/lib/alarm_sink.py" http port >event & } && wait_until 60 test -s port &&
+        sed -i "s|//127.0.0.1:9/|//127.0.0.1:$(cat port)/|" "$DFS_CONFIG"
+}
+
 # cases_before_upgrade NAME: NAME is the name of a file or directory in the stored cluster.
 cases_before_upgrade () {
     stored_name=$1
     test_expect_success 'the namespaces are consistent before a new program has opened them for writing' '
-        tar -xJf "$srcdir/t/data/release-$old_release.tar.xz" && each_broker --fsck && each_broker --dump &&
+        unpack_at_age release-$old_release.tar.xz $hour && receive_event && each_broker --fsck && each_broker --dump &&
         grep -q "$stored_name" b1.out
     '
 
@@ -93,5 +102,14 @@ cases_downgrade_refused () {
         test_must_fail old dfs-broker --config "$DFS_CONFIG" --node b1 2>err && cat err && grep -qE "(format|level) $new_level" err &&
         test_must_fail old dfs-worker --config "$DFS_CONFIG" --node w1 2>err && cat err && grep -qE "(format|level) $new_level" err &&
         find c/data -type f ! -name "*lock*" -exec cksum {} + | sort -k 3 >after && diff before after
+    '
+}
+
+# This case replaces the cluster, so it comes last.
+cases_aged () {
+    test_expect_success 'after 400 days without power, the stored files and their history are intact' '
+        cluster_down c && unpack_at_age release-$old_release.tar.xz $((400 * 24 * hour)) && patient &&
+        dfs-cluster start "$PWD/c" b1 b2 b3 w1 w2 w3 && wait_until 60 level $old_release $new_level &&
+        files_intact new && history_intact aged && cluster_down c
     '
 }

@@ -11,7 +11,7 @@ files_intact () {
     $1 stored files
 }
 history_intact () {
-    stored history
+    stored ${1:+--aged} history
 }
 # mount_intact old|new: that dfs-mount shows the stored attributes and content.
 mount_intact () {
@@ -22,6 +22,15 @@ objects_intact () {
     s3=http://127.0.0.1:$(gateway_port c g1 s3) && AWS_ACCESS_KEY_ID=$(json id c/s3-key.json) &&
         AWS_SECRET_ACCESS_KEY=$(json secret c/s3-key.json) && stored --endpoint "$s3" s3
 }
+queue_is_empty () {
+    dfs-client admin webhook list --json >queues.json && test "$(json 0.queued queues.json)" = 0
+}
+# old_python ARGUMENT…: runs the Python module of the old release with the new libdfs.
+# AddressSanitizer must be loaded before all other libraries.
+old_python () (
+    export DFS_LIBRARY="$builddir/client/.libs/libdfs.so.0" PYTHONPATH="$PWD/module" ASAN_OPTIONS=detect_leaks=0
+    LD_PRELOAD="$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p') $LD_PRELOAD" python3 -B "$@"
+)
 case_failed () {
     mounts_down
 }
@@ -43,12 +52,21 @@ cases_features () {
     test "$old_release" -lt 4 || test_expect_success "$1, only the stored password opens the web interface" '
         stored --endpoint "http://127.0.0.1:$(gateway_port c g1 web)" passwords
     '
+
+    test "$old_release" -lt 5 || test_expect_success "$1, the stored links work, and allow only their own kind of access" '
+        stored --endpoint "http://127.0.0.1:$(gateway_port c g1 web)" links
+    '
 }
 
 cases_before_upgrade hard-link
+
+test "$old_release" -lt 5 || test_expect_success 'the queued event is delivered' '
+    wait_until 60 grep "s3:ObjectCreated:Put.*events/queued" event && wait_until 60 queue_is_empty
+'
+
 cases_features "at level $old_release"
 
-test_expect_success 'AssumeRole asks for the upgrade' '
+test "$old_release" -ge 5 || test_expect_success 'AssumeRole asks for the upgrade' '
     curl -sS --aws-sigv4 aws:amz:us-east-1:sts --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" \
         -d Action=AssumeRole "$s3/" >out && grep -q "<ErrorResponse.*admin upgrade" out
 '
@@ -80,6 +98,11 @@ test_expect_success OLD 'dfs-gateway of the old release reads and writes in the 
     s3_curl -T twice "$s3/bucket/twice" && dfs-client cat /bucket/twice >out && cmp twice out
 '
 
+test "$old_release" -lt 4 || test_expect_success 'the Python module of the old release works with the new library' '
+    mkdir module && tar -C module -xf "$srcdir/t/data/release-$old_release-python.tar.xz" &&
+    old_python "$srcdir/t/upgrade/module.py" "$srcdir/t/data/release-$old_release-replies.json"
+'
+
 # Release 1 rejects a cluster.cfg that has a section for gateways.
 test_expect_success OLD 'the clients of all releases read a file that was written at the new level' '
     random_file latest 300000 latest && dfs-client put latest /latest &&
@@ -98,3 +121,4 @@ test_expect_success 'the comparison with the old release notices these changes' 
 '
 
 cases_downgrade_refused
+cases_aged

@@ -33,6 +33,7 @@ static const ProtobufCMessageDescriptor *const roots[] = {
     &dfs__rec_locks__descriptor,  &dfs__rec_acl__descriptor,
     &dfs__rec_audit__descriptor,  &dfs__rec_snapshot__descriptor,
     &dfs__invitation__descriptor, &dfs__rec_file_link__descriptor,
+    &dfs__rec_bucket__descriptor, &dfs__vault_token__descriptor,
 };
 
 #define TYPES_MAX 512
@@ -82,7 +83,7 @@ static void each_of_all (each_f *each)
 
 /* --- comparing with the fields of each release --- */
 
-#define RELEASED 4 /* the last level that is frozen */
+#define RELEASED 5 /* the last level that is frozen */
 
 static char *released; /* lines of "TYPE.NAME NUMBER" */
 static size_t n_without;
