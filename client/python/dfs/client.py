@@ -334,6 +334,9 @@ class Client:
         try:
             connection.transfer(function, _encode(source), _encode(target), byref(options), path=source)
         except OSError as error:
+            # The error repeats the text of one failure. An unreadable directory can precede that failure.
+            reason = str(error.strerror)
+            failures.sort(key=lambda one: str(one.strerror) not in reason)
             error.filename = failures[0].filename if failures else error.filename
             if others := "; ".join(f"{one.filename!r}: {one.strerror}" for one in failures[1:]):
                 error.strerror = f"{error.strerror} (further omissions include {others})"
