@@ -7,15 +7,12 @@ test_description="Every setting has its stated outcome in every operation (the t
 . "$srcdir/t/lib/gateway.sh"
 fuse_prereq
 DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0 PYTHONPATH=$srcdir/client/python
-ASAN_LIBRARY=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
+sanitizer=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 STRIPES=$(realpath "$srcdir/t/lib/stripes.sh")
-export DFS_LIBRARY PYTHONPATH ASAN_LIBRARY STRIPES
+export DFS_LIBRARY PYTHONPATH STRIPES
 
 table () {
-    python3 -B "$srcdir/t/settings/table.py" "$1"
-}
-moves () {
-    /usr/bin/python3 -B "$srcdir/t/settings/moves.py" "$1"
+    LD_PRELOAD=$sanitizer ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 python3 -B "$srcdir/t/settings/table.py" "$1"
 }
 # The tests tell policies apart by their replica counts. Only the policy "packed" compresses.
 policies () {
@@ -37,18 +34,8 @@ for operation in ${operations-}; do
     test_expect_success "the settings after: $operation" "table $operation"
 done
 
-test_expect_success FUSE,python3,curl,FSSPEC 'an ordinary user has a mount and a web session too' '
-    dfs-client admin user add mover --here --write / && dfs-client admin policy create held --replicas 1 --history 1d --lock 1d &&
-    mkdir mnt-mover && mount_at mnt-mover user=mover,cache=0s && ln -s mnt mnt-admin &&
-    mv cookies cookies-admin && (login mover) && mv cookies cookies-mover && boundaries=$(moves --list)
-'
-
-for boundary in ${boundaries-}; do
-    test_expect_success "the settings after a move: $boundary" "moves $boundary"
-done
-
 test_expect_success FUSE,python3,curl 'both clusters stop cleanly, and the metadata is consistent' '
-    kill $link && wait $link && umount mnt locks mnt-home ${boundaries:+mnt-mover} && cluster_down home && cluster_down away &&
+    kill $link && wait $link && umount mnt locks mnt-home && cluster_down home && cluster_down away &&
     dfs-broker --config away/cluster.cfg --node b1 --fsck
 '
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
-test_description="Every operation has its stated outcome across a key boundary (the table is t/settings/boundaries.py)"
+test_description="ETags, special files and restores in place at a key boundary (t/copies/keys.py has the other operations)"
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/two_clusters.sh"
@@ -8,9 +8,6 @@ test_description="Every operation has its stated outcome across a key boundary (
 . "$srcdir/t/lib/keys.sh"
 fuse_prereq
 
-boundaries () {
-    python3 -B "$srcdir/t/settings/boundaries.py" "$1"
-}
 # mark: sets $at to the current version.
 mark () {
     echo | dfs-client put --json - /mark >put.json && at=$(json 0.version put.json)
@@ -21,24 +18,15 @@ is_encrypted () {
 }
 
 test_expect_success 'two clusters have master keys' '
-    cluster_up home --workers 1 --replicas 1 --master-key >/dev/null && dfs-client admin user add boss --here --admin &&
+    cluster_up home --workers 1 --replicas 1 --master-key >/dev/null &&
     cluster_up away --workers 1 --replicas 1 --gateways 1 --master-key --base-port $away_port >/dev/null &&
-    dfs-client admin user add boss --here --admin && dfs-client admin user add anna --here --write / &&
+    dfs-client admin user add anna --here --write / && dfs-client admin cluster card --admin >card &&
+    dfs-client --config home/cluster.cfg admin cluster add card && dfs-client --config home/cluster.cfg admin cluster card --admin >/dev/null &&
     random_file data 100000 D && echo other >other
 '
 
-test_expect_success FUSE,python3,curl 'both are mounted, and one can follow the other' '
-    mkdir mnt mnt-home && mount_at mnt cache=0s && (DFS_CONFIG=$PWD/home/cluster.cfg && mount_at mnt-home cache=0s) &&
-    s3_key all && export S3=$s3 && dfs-client admin cluster card --admin >card && dfs-client --config home/cluster.cfg admin cluster add card &&
-    dfs-client --config home/cluster.cfg admin cluster card --admin >/dev/null && link_up && operations=$(boundaries --list)
-'
-
-for operation in ${operations-}; do
-    test_expect_success "across a key boundary: $operation" "boundaries $operation"
-done
-
-test_expect_success FUSE,python3,curl 'the ETag of an object survives every kind of key, also in another cluster' '
-    home () { dfs-client --config home/cluster.cfg "$@"; } && etag=$(md5sum <data | cut -c1-32) &&
+test_expect_success curl 'the ETag of an object survives every kind of key, also in another cluster' '
+    s3_key all && home () { dfs-client --config home/cluster.cfg "$@"; } && etag=$(md5sum <data | cut -c1-32) &&
     has_etag () { s3_curl -I "$s3$1" >head && grep -i "^etag: .$etag" head; } &&
     dfs-client mkdir /etag && dfs-client mkdir --encrypt managed /etag/m && dfs-client mkdir --encrypt end-to-end /etag/v >/dev/null &&
     s3_curl -T data "$s3/etag/f" && has_etag /etag/f && dfs-client chown admin /etag/f &&
@@ -47,11 +35,12 @@ test_expect_success FUSE,python3,curl 'the ETag of an object survives every kind
     dfs-client cp /returned/v/f /returned/f && has_etag /returned/f && files_lack $etag home
 '
 
-test_expect_success FUSE,python3,curl 'a user can move special files, hard links and files with numeric owners' '
-    mkdir mnt/odd && mkfifo mnt/odd/pipe && cp data mnt/odd/one && ln mnt/odd/one mnt/odd/two && ln -s one mnt/odd/link &&
+test_expect_success FUSE,curl 'a user can move special files, hard links and files with numeric owners' '
+    mkdir mnt && mount_at mnt cache=0s && mkdir mnt/odd && mkfifo mnt/odd/pipe && cp data mnt/odd/one && ln mnt/odd/one mnt/odd/two && ln -s one mnt/odd/link &&
     { ! test_have_prereq OTHER_USER || chown -hR 1234:1234 mnt/odd; } && dfs-client chown -R anna /odd &&
     dfs-client --user anna mv /odd /etag/m/odd && test ! -e mnt/odd &&
-    test -p mnt/etag/m/odd/pipe && is_encrypted /etag/m/odd/two && cmp data mnt/etag/m/odd/link && test "$(stat -c %h mnt/etag/m/odd/one)" = 2
+    test -p mnt/etag/m/odd/pipe && is_encrypted /etag/m/odd/two && cmp data mnt/etag/m/odd/link && test "$(stat -c %h mnt/etag/m/odd/one)" = 2 &&
+    umount mnt
 '
 
 for kind in managed end-to-end; do
@@ -112,7 +101,7 @@ test_expect_success 'a plain tree with a key root in it cannot be restored into 
 '
 
 test_expect_success 'both clusters stop cleanly, and the metadata is consistent' '
-    if test -n "${link-}"; then kill $link && wait $link && umount mnt mnt-home; fi && cluster_down home && cluster_down away &&
+    cluster_down home && cluster_down away &&
     dfs-broker --config away/cluster.cfg --node b1 --fsck && dfs-broker --config home/cluster.cfg --node b1 --fsck
 '
 

@@ -7,7 +7,6 @@ test_description="Copies of random trees keep or report each property, and the s
 
 seeds=17
 test -z "${DFS_LONG-}" || seeds=2000
-test -z "${COPY_SEED-}" || seeds=1
 
 # planted SCRIPT ARGUMENT…: the search fails with a dfs-client that runs the shell SCRIPT, in which $real is the true program.
 # The commands that build the trees begin with --user, and still work.
@@ -18,8 +17,11 @@ planted () (
 )
 
 test_expect_success 'random trees, existing destinations and interruptions' '
-    search seeds ${COPY_SEED:-1} ${COPY_SEEDS:-$seeds}
+    search seeds ${DFS_SEEDS:-$seeds}
 '
+
+# The planted faults do not depend on the seed of the search.
+DFS_SEED=1
 
 test_expect_success 'a command that refuses everything, or does nothing, is found' '
     planted "echo d00 is private >&2; exit 5" table cp user:none:none && grep "missing: d00/open" found &&
@@ -29,6 +31,22 @@ test_expect_success 'a command that refuses everything, or does nothing, is foun
 
 test_expect_success 'a download that widens the modes is found' '
     planted "\"\$real\" \"\$@\"; chmod -R go+rX \"\$4\"" table get admin:none:none && grep "exposed: ben .*private" found
+'
+
+test_expect_success 'neither a mention of a property nor an injected failure counts as the report of its loss' '
+    for edit in "/cannot keep the owner/d" "/cannot keep the owner/s/\$/: injected failure/"; do
+        planted "\"\$real\" \"\$@\" 2>&1 | sed \"$edit\" >&2" table archive-up user:none:none && grep "lost silently: owner" found || return 1
+    done
+'
+
+test_expect_success 'a refusal needs its reason, even where a boundary allows it' '
+    planted "echo unknown error >&2; exit 1" table cp user:enforced:none && grep "refused without a reason" found &&
+    planted "echo unknown error >&2; exit 1" table mv admin:vault:none && grep "refused without a reason" found
+'
+
+test_expect_success 'a move that ignores a setting is found' '
+    planted "\"\$real\" cp -r \"\$2\" \"\$3\" && \"\$real\" rm -r \"\$2\"" moves "^mv .*:none:managed-key ..quota" &&
+    grep "not refused: the move of quota" found && grep "lost: quota" found
 '
 
 test_expect_success OLD 'the faults of release 4 are found' '

@@ -11,7 +11,6 @@ import warnings
 from typing import Callable
 from urllib.parse import unquote
 
-from dfs.spec import DfsFileSystem
 from faults import BrokerFaults
 from interfaces import Port, Refused, Web, command
 from stores import CALLERS, IDS, Cluster, Disk, Store
@@ -90,23 +89,26 @@ def session(user: str) -> Web:
 
 
 def web(route: str) -> Run:
+    """The text has one line for each error and warning. A list of losses is a warning."""
     def run(call: Call) -> Result:
-        browser, result, after = session(call.user), Result(False, ""), ""
+        browser, notes, after = session(call.user), [], ""
+        errors: list[str] = []
         call.begin()
         while True:
             try:
                 reply = browser.post(route, path=call.source, to=call.dest, **({"after": after} if after else {}))
             except (Refused, RuntimeError) as error:
-                return Result(True, result.text + error.args[-1].decode() + " ".join(browser.port.headers.get_all("X-Dfs-Warning", [])))
-            result.failed |= bool(reply.get("problems"))
-            result.text += json.dumps(reply) + " ".join(browser.port.headers.get_all("X-Dfs-Warning", []))
+                reply = {"problems": [error.args[-1].decode()]}
+            errors += map(str, reply.get("problems", []))
+            notes += [json.dumps({"lost": reply.get("lost", {})}), *browser.port.headers.get_all("X-Dfs-Warning", [])]
             if not (after := unquote(reply.get("next", ""))):
-                return result
+                return Result(bool(errors), "\n".join(errors + [f"warning: {note}" for note in notes]))
     return run
 
 
 def fsspec(method: str) -> Run:
     def run(call: Call) -> Result:
+        from dfs.spec import DfsFileSystem  # The import is slow, and most commands do not need it.
         function, result = getattr(DfsFileSystem(HOME.config, call.user), method), Result(False, "")
         source, dest = call.source, call.dest
         if call.exists:  # These operands merge in all versions of fsspec.
@@ -118,8 +120,8 @@ def fsspec(method: str) -> Run:
             try:
                 function(source, dest, recursive=True)
             except OSError as error:
-                result = Result(True, str(error))
-        result.text += "".join(f"\n{note.message}" for note in notes)
+                result = Result(True, f"{error.filename!r}: {error.strerror}")
+        result.text += "".join(f"\nwarning: {note.message}" for note in notes)
         return result
     return run
 

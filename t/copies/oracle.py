@@ -13,6 +13,7 @@ from typing import Iterator
 from commands import DISK, FAULTS, HOME, Call, Result, remove_mirrors
 from interfaces import NO_ID, encode_acl
 from properties import DIRECTORY, FILE, KEYS, MANAGE, PROPERTIES, PROTECTIONS, TOKENS
+from reports import ERRNO, LOSSES, STAYS, messages
 from stores import DEFAULT_ACL, Entry, Store, scan
 from table import Case, Directory
 
@@ -26,6 +27,10 @@ def is_within(name: str, directory: str) -> bool:
     return (name + "/").startswith(directory + "/")
 
 
+def listing(entries: dict[str, Entry]) -> dict[str, object]:
+    return {name: (entry.content, entry.attr.inode, entry.attr.mode, entry.attr.uid, entry.attr.mtime_ns) for name, entry in entries.items()}
+
+
 class Trial:
     """Names are relative to the parent of the source, or to that of the destination."""
 
@@ -35,11 +40,14 @@ class Trial:
         self.directories = itertools.count(1)
         self.requests = 0
         self.was_interrupted = False
-        self.result = Result(False, "")
-        top = self.make_boundary(self.source, case.leaves)
+        self.result = Result(False, "")  # of the last run
+        self.messages: list[str] = []  # of all runs
+        top = self.make_boundary(self.source, "none" if case.is_plain else case.leaves)
         self.old = self.make_parent(self.source, top + "/from")
         self.new = self.make_parent(self.dest, (top if case.enters == "same" else self.make_boundary(self.dest, case.enters)) + "/to")
         self.build(case.tree, TOP)
+        if case.is_plain and case.leaves != "none":
+            PROPERTIES[case.leaves].plant(self.source, top, case.user)
         self.before = scan(self.source, self.old)
         self.values = {(what, name): PROPERTIES[what].probe(self.source, f"{self.old}/{name}") for what, name in self.planted}
         assert all(self.values.values()), f"a probe does not see its property: {self.values}"
@@ -80,7 +88,7 @@ class Trial:
         for what in directory.properties & KEYS:
             plant(what, name)
         store.make(user, path + "/open", FILE, f"{path}/open".encode())
-        if name == TOP or directory.properties & {"enforced", "default-acl"}:
+        if not self.case.is_plain and (name == TOP or directory.properties & {"enforced", "default-acl"}):
             store.make(user, path + "/team", FILE, f"{path}/team".encode())
             store.change(path + "/team", "mode", 0o640)
         for child in directory.children:
@@ -101,12 +109,12 @@ class Trial:
     def run(self, fault: tuple[str, int, int], exists: bool) -> None:
         call = Call(self.case.user, f"{self.old}/{TOP}", f"{self.new}/{TOP}", exists, DISK in (self.source, self.dest), lambda: FAULTS.start(*fault))
         try:
-            result = self.case.command.run(call)
+            self.result = self.case.command.run(call)
         finally:
             FAULTS.stop()
         self.requests = FAULTS.count()
         self.was_interrupted |= bool(FAULTS.failed_request())
-        self.result = Result(result.failed, self.result.text + result.text)
+        self.messages += messages(self.result.text)
         if self.dest is HOME and TOKENS:
             self.collect_vault_keys()
         self.after = scan(self.dest, self.new)
@@ -123,8 +131,17 @@ class Trial:
                         HOME.admin.import_vault(token, path)
                         break
 
-    def says(self, pattern: str) -> bool:
-        return bool(re.search(pattern, self.result.text, re.IGNORECASE))
+    def says(self, pattern: str, naming: str = "") -> bool:
+        return any(re.search(pattern, message) and naming in message for message in self.messages)
+
+    def reports(self, what: str, naming: str = "") -> bool:
+        """Returns true if one message reports the loss of the property WHAT, and contains NAMING."""
+        return self.says(LOSSES[PROPERTIES[what].row], naming)
+
+    def fails_for(self, reasons: list[str]) -> bool:
+        """Returns true if the last run has failed, and an error gives one of the REASONS."""
+        errors = [message for message in messages(self.result.text) if not re.search(r"(^|: )warning: ", message)]
+        return self.result.failed and any(re.search(ERRNO if self.case.name == "mount-mv" else reason, error) for reason in reasons for error in errors)
 
     # The rules.
 
@@ -150,25 +167,26 @@ class Trial:
         return self.dest is DISK or user in copy.by_mode or denied and self.source is not DISK
 
     def warns_of_wider_modes(self) -> bool:
-        return self.case.keeps_old_modes and (self.says(r"(keep|lacks) the mode\b") or self.was_interrupted and self.result.failed)
+        return self.case.keeps_old_modes and (self.reports("dir-mode") or self.was_interrupted and self.result.failed)
 
     def may_decrypt(self, inner: set[str]) -> bool:
         """A download decrypts. So may a copy of some of the entries of an encrypted directory, if it says so."""
-        return self.dest is DISK or self.case.command.column == "cp" and not inner & KEYS and (self.says("encrypt") or self.was_interrupted)
+        is_known = self.was_interrupted and self.result.failed or self.case.leaves in KEYS and self.reports(self.case.leaves)
+        return self.dest is DISK or self.case.command.column == "cp" and not inner & KEYS and is_known
 
     def destroyed(self) -> Iterator[str]:
         present = {entry.content for entry in (*self.after.values(), *self.left.values())}
         return (f"destroyed: {name}" for content, name in self.origins.items() if content not in present)
 
     def may_omit(self, name: str) -> bool:
-        """The command must fail for a protected directory, and name it or a directory above it."""
+        """The command must fail for a protected directory, and name it and its protection."""
         for what, place in self.above(name):
-            if self.case.duty(what) == "kept":
+            if self.case.duty(what) in ("kept", "refused"):
                 continue
-            if what in ("fifo", "device", "remote-link") and (self.says(place.split("/")[-1]) or self.says(PROPERTIES[what].word)):
+            if what in ("fifo", "device", "remote-link") and self.reports(what):
                 return True
             protects = what in PROTECTIONS and (self.dest is not DISK or what == "closed" and self.case.role != "admin")
-            if protects and self.result.failed and (place == TOP or self.says(place.split("/")[-1])):
+            if protects and self.result.failed and self.reports(what, "" if place == TOP else os.path.basename(place)):
                 return True
         return False
 
@@ -185,7 +203,9 @@ class Trial:
             if duty == "-" or name not in self.after or row.kind != FILE and self.may_omit(name) or self.is_narrowed(what, name):
                 continue
             found = row.probe(self.dest, self.after[name].path)
-            if found != value and (duty == "kept" or not self.says(row.word)):
+            if duty == "refused":
+                yield f"not refused: the move of {what} of {name}"
+            elif found != value and (duty == "kept" or not self.reports(what)):
                 yield f"{'lost' if duty == 'kept' else 'lost silently'}: {what} of {name} is {found!r} instead of {value!r}"
 
     def is_narrowed(self, what: str, name: str) -> bool:
@@ -196,30 +216,38 @@ class Trial:
         return what in ("dir-mode", "dir-acl") and bool(others & {"private", "closed", "dir-acl"})
 
     def refusal(self) -> Iterator[str]:
-        """A refused move changes nothing, and has a reason. A mount can give only an error number."""
-        reasons = [PROPERTIES[what].word for what, _ in self.planted if self.case.duty(what) == "told"]
-        if not (self.case.may_refuse() or any(self.case.name == "mount-mv" or self.says(word) for word in reasons)):
-            yield "refused without a reason"
-        if self.after or self.left.keys() != self.before.keys():
+        """A refused move changes nothing."""
+        if self.after or listing(self.left) != listing(self.before):
             yield "the failed move has changed the trees"
             return
         for (what, name), value in self.values.items():
             if PROPERTIES[what].probe(self.source, self.before[name].path) != value:
                 yield f"the failed move has changed {what} of {name}"
 
+    def remains(self) -> Iterator[str]:
+        """A move removes its source, except for the directories that protect old versions. A key root keeps its key."""
+        guards = [name for what, name in self.planted if what in PROTECTIONS and self.case.leaves == "versioning"]
+        yield from (f"no longer protects its old versions: {name}" for name in guards if name not in self.left)
+        for name, entry in self.left.items():
+            if not (stat.S_ISDIR(entry.attr.mode) and any(is_within(guard, name) for guard in guards) and self.says(STAYS)):
+                yield f"not removed: {name}"
+        for name in (name for what, name in self.planted if what in KEYS and name in self.after and self.case.above_dest != "vault"):
+            if self.after[name].attr.key_id != self.before[name].attr.key_id:
+                yield f"has another key: {name}"
+
     def outcome(self) -> Iterator[str]:
         """Each entry and property is kept, or reported where the table allows that."""
         case, failed = self.case, self.result.failed
+        refusals = list(case.refusals())
+        if failed and not self.fails_for(refusals + [LOSSES[PROPERTIES[what].row] for what, _ in self.planted if case.duty(what) == "told"]):
+            yield "refused without a reason"
         if failed and case.command.moves:
             yield from self.refusal()
-        elif not (failed and case.may_refuse()):
+        elif not self.fails_for(refusals):
             yield from self.omissions()
             yield from self.losses()
-            if failed and all(case.duty(what) != "told" for what, _ in self.planted):
-                yield "failed without a reason"
-            if case.command.moves:  # An empty directory may stay, because it protects old versions.
-                yield from (f"not removed: {name}" for name, entry in self.left.items()
-                            if not (stat.S_ISDIR(entry.attr.mode) and case.leaves == "versioning" and self.says("versions")))
+            if case.command.moves:
+                yield from self.remains()
 
     def violations(self) -> list[str]:
         case = self.case
@@ -233,8 +261,13 @@ class Trial:
             found = [*self.exposures(), *self.destroyed()]
         return found + list(self.outcome())
 
-    def close(self) -> None:
-        """Every client reads all vault keys and mirrors, so those of earlier cases would slow the test down."""
+
+@contextlib.contextmanager
+def cleanup() -> Iterator[None]:
+    """Every client reads all vault keys and mirrors, so those of earlier cases would slow the test down."""
+    try:
+        yield
+    finally:
         remove_mirrors()
         TOKENS.clear()
         for path in glob.glob("home/keys/vault-*") + glob.glob("away/keys/vault-*"):

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
 """Chooses the cases of t/6590-copy-properties.t and t/6591-copy-search.t.
 
-usage: search.py list | rows HEADER | table COMMAND [PATTERN] | seeds FIRST COUNT"""
-import contextlib
+usage: search.py rows HEADER | table COMMAND [PATTERN] | moves [PATTERN] | keys [PATTERN] | seeds COUNT
+The action "rows" checks the tables, and lists the commands. A PATTERN replaces the sample by all cases that match it."""
 import dataclasses
 import itertools
 import os
@@ -11,13 +11,16 @@ import re
 import sys
 from typing import Iterator, Optional
 
+import keys
+import moves
 from commands import COMMANDS, DISK, FAULTS
 from interfaces import Refused
-from oracle import Trial
+from oracle import Trial, cleanup
 from properties import DIRECTORY, KEYS, PROPERTIES
 from table import BOUNDARIES, CELLS, NOT_IN_BUCKETS, ROLES, Case, Directory
 
 LONG = bool(os.environ.get("DFS_LONG"))
+SEED = int(os.environ.get("DFS_SEED", 1))
 STRIDE = 5  # of the sample; an odd number makes the roles alternate
 # These keep nobody out, so they can share a directory without hiding each other's loss.
 HARMLESS = {"dir-xattr", "dir-time", "shares", "public", "quota", "policy"}
@@ -48,19 +51,23 @@ def flat_tree(names: set[str]) -> Directory:
     return Directory(names - own - HARMLESS, [Directory(names & HARMLESS), *(Directory({name}) for name in sorted(own))])
 
 
+def first_turn(name: str) -> int:
+    return list(COMMANDS).index(name) + SEED - 1
+
+
 def sample(name: str) -> list[Case]:
     """The commands take turns with the cases that have one boundary. Some also merge trees, or move in a bucket and across keys."""
     simple = [Case(name, role, *route) for route in routes(name) if "none" in route for role in roles(name) if role != "manager"]
     merges = [Case(name, "user", "none", "default-acl", existing="directories")] * (name in ("get", "cp"))
     moves = [Case(name, "user", "versioning", "same"), Case(name, "user", "none", "managed-key")] * COMMANDS[name].moves
-    return merges + simple[list(COMMANDS).index(name) % STRIDE::STRIDE] + moves
+    return merges + simple[first_turn(name) % STRIDE::STRIDE] + moves
 
 
 def table_cases(name: str, pattern: str) -> Iterator[Case]:
     """One tree has all properties. Each property that may stop a move or a mirror, or makes a move copy, gets its own tree."""
     cases = [Case(name, role, *route) for route in routes(name) for role in roles(name) if re.search(pattern, ":".join((role, *route)))]
-    for turn, case in enumerate(cases if LONG or pattern else sample(name), list(COMMANDS).index(name)):
-        names = {what for what in PROPERTIES if fits(what, case, {case.leaves})}
+    for turn, case in enumerate(cases if LONG or pattern else sample(name), first_turn(name)):
+        names = {what for what in CELLS if fits(what, case, {case.leaves})}
         apart = sorted(what for what in names if (case.command.moves or name == "mirror")
                        and (case.duty(what) == "told" or (what, case.enters) == ("hard-link", "versioning")))
         yield dataclasses.replace(case, tree=flat_tree(names - set(apart)))
@@ -80,7 +87,7 @@ def random_case(draw: random.Random, name: str) -> Case:
     case = Case(name, draw.choice(roles(name)), *draw.choice(routes(name)))
     case.existing = draw.choice(["", "", "directories", "files"]) if case.command.merges else ""
     # Most moves would be refused if every property were equally likely.
-    names = [what for what in PROPERTIES if not case.command.moves or case.duty(what) != "told" or draw.random() < 0.1]
+    names = [what for what in CELLS if not case.command.moves or case.duty(what) != "told" or draw.random() < 0.1]
     case.tree = random_tree(draw, case, names, {case.leaves}, 2)
     return case
 
@@ -89,13 +96,14 @@ def check(case: Case, label: str) -> Optional[Trial]:
     """Runs a case. If it has violations, prints them and returns None."""
     title = f"{label} {case.name} {case.role}:{case.leaves}:{case.enters} {case.existing} {case.fault if case.fault[0] else ''}"
     try:
-        with contextlib.closing(Trial(case)) as trial:
+        with cleanup():
+            trial = Trial(case)
             found = trial.violations()
     except (OSError, Refused) as error:
         print(f"VIOLATION: {title}", f"cannot build or read the trees: {error}", f"tree: {case.tree}", sep="\n    ", flush=True)
         return None
     if found:
-        print(f"VIOLATION: {title}", *found, f"tree: {case.tree}", f"output: {trial.result}", sep="\n    ", flush=True)
+        print(f"VIOLATION: {title}", *found, f"tree: {case.tree}", f"failed: {trial.result.failed}", *trial.messages, sep="\n    ", flush=True)
     return None if found else trial
 
 
@@ -105,11 +113,11 @@ def search(seeds: range) -> bool:
     for seed in seeds:
         draw = random.Random(seed)
         case = random_case(draw, list(COMMANDS)[seed % len(COMMANDS)])
-        trial = check(case, f"COPY_SEED={seed}")
+        trial = check(case, f"DFS_SEED={seed}")
         if trial:
             first = 1 + int(draw.random() * trial.requests)
             case.fault = draw.choice(sorted(FAULTS.failures)), first, first + draw.choice([0, 10])
-            trial = check(case, f"COPY_SEED={seed}")
+            trial = check(case, f"DFS_SEED={seed}")
         failures += not trial
         interruptions += bool(trial and trial.was_interrupted)
     print(f"{len(seeds)} seeds, {interruptions} interrupted, {failures} with violations")
@@ -120,21 +128,27 @@ def has_all_rows(header: str) -> bool:
     with open(header) as file:
         rows = set(re.findall(r"^ *X \((\w+),", file.read(), re.MULTILINE))
     probed = {row.row for row in PROPERTIES.values() if row.row}
-    print("rows without a probe:", *sorted(rows - probed), "\nprobes without a row:", *sorted(probed - rows))
-    return rows == probed and list(CELLS) == list(PROPERTIES)
+    print("rows without a probe:", *sorted(rows - probed), "\nprobes without a row:", *sorted(probed - rows), file=sys.stderr)
+    # moves.py covers the omitted settings through "managed-key", "closed" and "file-policy". No move keeps a remote link.
+    settings = {what for what, row in PROPERTIES.items() if row.is_setting} - {"vault", "remote-link", "private", "policy"}
+    return rows == probed and CELLS.keys() | moves.CELLS.keys() == PROPERTIES.keys() and settings <= moves.CELLS.keys()
 
 
 def main(action: str, first: str = "", second: str = "") -> bool:
     os.umask(0o022)
-    if action == "list":
-        print(*COMMANDS)
-        return True
     if action == "rows":
+        print(*COMMANDS)
         return has_all_rows(first)
     if action == "seeds":
-        return search(range(int(first), int(first) + int(second)))
-    results = [bool(check(case, "table")) for case in table_cases(first, second)]
-    print(f"{first}: {len(results)} cases, {results.count(False)} with violations")
+        return search(range(SEED, SEED + int(first)))
+    if action == "keys":
+        results = [keys.check(*cell) for cell in keys.cells(SEED - 1, LONG or bool(first)) if re.search(first, ":".join(cell))]
+    elif action == "moves":
+        results = [bool(check(case, action)) for case in moves.cases(SEED - 1, LONG or bool(first))
+                   if re.search(first, f"{case.name} {case.role}:{case.leaves}:{case.enters} {case.tree}")]
+    else:
+        results = [bool(check(case, action)) for case in table_cases(first, second)]
+    print(f"{action} {first}: {len(results)} cases, {results.count(False)} with violations")
     return bool(results) and all(results)
 
 

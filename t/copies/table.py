@@ -5,6 +5,7 @@ from typing import Iterator
 
 from commands import AWAY, COMMANDS, DISK, Command
 from properties import KEYS, PROTECTIONS
+from reports import CANNOT_ENCRYPT, LOSSES, NO_VAULT_KEY, OTHER_VAULT, VAULT_NEEDS_ADMIN, WEAKER_KEY
 
 # all, manager, admin: the property is kept for these users. For the others, the cell means "told".
 # told: it is kept, or the command reports the loss. A move is then refused, unless it loses only a group that the
@@ -77,6 +78,7 @@ class Case:
     tree: Directory = dataclasses.field(default_factory=lambda: Directory(set()))
     existing: str = ""  # the destination has the "directories" of the tree, or also older "files", without any property
     fault: tuple[str, int, int] = ("", 0, 0)  # the arguments of BrokerFaults.start
+    is_plain: bool = False  # the tree has no narrow mode of its own, and is older than the boundary above it
     is_repeated: bool = False  # the command merges into the directories that its failed run has created
 
     @property
@@ -112,29 +114,30 @@ class Case:
     def splits_links(self) -> bool:
         return self.enters == "versioning" and self.has({"hard-link"})
 
-    def may_refuse(self) -> bool:
-        """Returns true if the boundary alone lets the command fail."""
-        if self.name.startswith("web") and self.crosses("vault") or self.name == "mirror" and self.enters == "vault":
-            return True  # Servers have no vault keys.
+    def refusals(self) -> Iterator[str]:
+        """Yields each reason for which the boundary alone lets the command fail."""
+        if self.name.startswith("web") and self.crosses("vault"):
+            yield NO_VAULT_KEY  # Servers have no vault keys.
+        if self.name == "mirror" and self.enters == "vault":
+            yield OTHER_VAULT
         if self.command.source is AWAY and self.enters == "versioning" and self.leaves in KEYS:
-            return True  # The copy would need its own key.
+            yield CANNOT_ENCRYPT  # The copy would need its own key.
         if self.command.source is AWAY and self.existing and self.leaves in KEYS and self.enters not in (self.leaves, "vault"):
-            return True  # Only an empty directory can get a key.
+            yield CANNOT_ENCRYPT  # Only an empty directory can get a key.
         if self.name == "mirror" and self.enters == "versioning" and self.has(NOT_IN_BUCKETS - {"hard-link"}):
-            return True  # A stuck mirror shows only its first error.
-        if self.name == "cp-remote" and self.leaves == "vault":
-            return self.role != "admin" or self.enters == "vault"
+            yield f"{CANNOT_ENCRYPT}|{LOSSES['BUCKET']}"  # A stuck mirror shows only its first error.
+        if self.name == "cp-remote" and self.leaves == "vault" and (self.role != "admin" or self.enters == "vault"):
+            yield NO_VAULT_KEY if self.enters == "vault" else VAULT_NEEDS_ADMIN
         if self.name == "mount-mv" and self.splits_links:
-            return True
+            yield "has hard links"
         if self.name == "fsspec-copy" and self.leaves == "vault" != self.above_dest:
-            return True
-        if self.command.dest is DISK:
-            return False
-        if self.leaves == "enforced" != self.above_dest and (self.role != "admin" or self.name == "mount-mv"):
-            return True
+            yield LOSSES["VAULT"]
+        if self.command.dest is not DISK and self.leaves == "enforced" != self.above_dest and (self.role != "admin" or self.name == "mount-mv"):
+            yield LOSSES["ENFORCED_MODES"]
         if self.command.moves and self.leaves == "enforced" != self.above_dest != "vault" and self.tree.properties & KEYS:
-            return True  # The copy would lose the key of the source itself.
-        return self.command.moves and self.leaves in KEYS and self.above_dest not in (self.leaves, "vault")
+            yield LOSSES["KEY"]  # The copy would lose the key of the source itself.
+        if self.command.moves and self.leaves in KEYS and self.above_dest not in (self.leaves, "vault"):
+            yield WEAKER_KEY
 
     def duty(self, name: str) -> str:
         """Returns "kept", "told" or "-" for a property."""
@@ -155,6 +158,7 @@ class Case:
                 or name in NOT_IN_BUCKETS and self.above_dest == "versioning"
                 or name in ("dir-acl", "default-acl", "dir-xattr") and column == "cp" and (self.existing or self.is_repeated)
                 or name == "dir-mode" and self.keeps_old_modes
+                or (name, column) == ("hard-link", "up-a") and self.fault[0] in ("denial", "no-space")  # A refused link becomes a file.
                 or name in KEYS and self.existing):
             return "told"
         if name in PROTECTIONS and self.command.moves and self.leaves == "versioning" and (column != "by-name" or self.name == "mount-mv"):

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: MPL-2.0
 """The rows of table.py: everything that belongs to a directory or file, or refers to one."""
+import ctypes
 import hashlib
 import os
 import re
+import struct
 import subprocess
 
-from cell import HOME, LARGE, client, query, run, wait_for
-from operations import python
+from cell import HOME, LARGE, client, module, query, read, run, wait_for, write
 
 
 class Attachment:
@@ -58,10 +59,12 @@ class BucketPolicy(Attachment):
     """The directory is no bucket of the gateway, so libdfs sets the grant. The column `rename` moves its parent."""
 
     def set_current(self):
-        python("from ctypes import *; import os, struct; lib = CDLL(os.environ['DFS_LIBRARY']); lib.dfs_open.restype = c_void_p; "
-               "grant = create_string_buffer(struct.pack('PI?', 0, 1, True)); "
-               "policy = create_string_buffer(struct.pack('PN', addressof(grant), 1), 64); "
-               f"assert lib.dfs_public_set(c_void_p(lib.dfs_open(None, None)), {self.cell.dir.encode()}, policy, None) == 0")
+        library = ctypes.CDLL(os.environ["DFS_LIBRARY"])
+        library.dfs_open.restype = ctypes.c_void_p
+        handle, grant = ctypes.c_void_p(library.dfs_open(None, None)), ctypes.create_string_buffer(struct.pack("PI?", 0, 1, True))
+        policy = ctypes.create_string_buffer(struct.pack("PN", ctypes.addressof(grant), 1), 64)
+        assert library.dfs_public_set(handle, self.cell.dir.encode(), policy, None) == 0
+        library.dfs_close(ctypes.byref(handle))
 
     def observe(self):
         return kept_if("public" in self.cell.query("share", self.dir))
@@ -79,7 +82,8 @@ class EnforcedModes(Attachment):
     variants = ("enforcing",)
 
     def set_old(self):
-        client("chmod", "-R", "a+w", self.cell.dir)
+        module().chmod(self.cell.dir, 0o777)
+        module().chmod(self.cell.file, 0o666)
 
     def set_current(self):
         client("share", self.cell.dir, "--enforce-modes")
@@ -124,7 +128,7 @@ class Policy(Attachment):
         client("admin", "policy", "assign", "two", self.cell.dir)
 
     def observe(self):
-        return outcome(self.cell.query("stat", self.dir)["replicas"], 4, 2)
+        return outcome(self.cell.stat(self.dir).replicas, 4, 2)
 
 
 class AccessKey(Attachment):
@@ -192,9 +196,9 @@ class Mirror(Attachment):
     def observe(self):
         if client("put", "-", self.cell.dir + "/later", check=False).returncode != 0:
             return wait_for(lambda: self.state() == "stuck" and "stuck")
-        wait_for(lambda: client(*HOME, "cat", self.path + "/later", check=False).returncode == 0)
-        wanted = client("cat", self.cell.file).stdout
-        return wait_for(lambda: client(*HOME, "cat", self.path + "/f", check=False).stdout == wanted and "kept")
+        wait_for(lambda: read(self.path + "/later", HOME) is not None)
+        wanted = read(self.cell.file)
+        return wait_for(lambda: read(self.path + "/f", HOME) == wanted and "kept")
 
     def release(self):
         client(*HOME, "admin", "tree", "forget", self.path, check=False)
@@ -208,12 +212,12 @@ class FileReplicas(Attachment):
         client("put", "--replicas", "3", "-", self.cell.file, data=b"old")
 
     def observe(self):
-        return outcome(self.cell.query("stat", self.file)["replicas"], 4, 3)
+        return outcome(self.cell.stat(self.file).replicas, 4, 3)
 
 
 class FileOwner(Attachment):
     def observe(self):
-        return kept_if(self.cell.query("stat", self.file)["owner"] == "owner")
+        return kept_if(self.cell.stat(self.file).owner == "owner")
 
 
 class FileLock(Attachment):
@@ -265,10 +269,10 @@ class Content(Attachment):
     variants = ("small", "keyed")
 
     def set_current(self):
-        client("put", "-", self.cell.file, data=b"current")
+        write(self.cell.file, b"current")
 
     def observe(self):
-        return outcome(self.cell.ask("cat", self.file).stdout, b"old", b"current")
+        return outcome(read(self.file, self.cell.cluster), b"old", b"current")
 
 
 class StoredForm(Attachment):
@@ -292,7 +296,7 @@ class Code(StoredForm):
     """The directory and the file have the policy `packed`, which compresses and codes. No other policy does either."""
 
     def store(self, word):
-        client("put", "-", self.cell.file, data=self.cell.content(word))
+        write(self.cell.file, self.cell.content(word))
 
     def set_old(self):
         client("admin", "policy", "assign", "-r", "packed", self.cell.dir)
@@ -318,7 +322,7 @@ class Compression(StoredForm):
 
 class CodedContent(StoredForm):
     def observe(self):
-        content = self.cell.ask("cat", self.file).stdout
+        content = read(self.file, self.cell.cluster)
         result = outcome(content, self.cell.content("old"), self.cell.content("current"))
         assert result != "none" or content == self.cell.content("new")
         return result
@@ -330,9 +334,10 @@ class Key(Attachment):
 
     def probe(self, directory):
         content = self.cell.name.encode() * 2000
-        client(*self.cell.cluster, "put", "-", directory + "/key-probe", data=content)
+        write(directory + "/key-probe", content, self.cell.cluster)
         chunks = re.findall(rb"[0-9a-f]{64}", self.cell.ask("explain", "--json", directory + "/key-probe").stdout)
-        assert chunks and self.cell.ask("rm", directory + "/key-probe").returncode == 0
+        assert chunks
+        module(self.cell.cluster).remove(directory + "/key-probe")
         return None if hashlib.sha256(content).hexdigest().encode() in chunks else set(chunks)
 
     def set_old(self):
@@ -352,7 +357,7 @@ class Versioning(Attachment):
         client("bucket", "set", "--versioning", "enabled", self.cell.dir)
 
     def set_current(self):
-        client("put", "-", self.cell.file, data=b"current")
+        write(self.cell.file, b"current")
 
     def observe(self):
         if self.cell.query("bucket", "show", self.dir)["versioning"] == "off":

@@ -3,7 +3,7 @@
 import os
 import sys
 
-from cell import HOME, Cell, client, run
+from cell import HOME, Cell, client, module, python, run, write
 
 
 def s3(method, path, data=b"", *options):
@@ -12,14 +12,9 @@ def s3(method, path, data=b"", *options):
         "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *options, "--data-binary", "@-", os.environ["S3"] + path, data=data)
 
 
-def web(method, request, data=b"", cookies="cookies"):
-    run("curl", "-sS", "--fail-with-body", "-b", cookies, "-H", "X-Dfs: 1", "-X", method, "--data-binary", "@-",
+def web(method, request, data=b""):
+    run("curl", "-sS", "--fail-with-body", "-b", "cookies", "-H", "X-Dfs: 1", "-X", method, "--data-binary", "@-",
         os.environ["WEB"] + "/api/1/" + request, data=data)
-
-
-def python(statement, data=b""):
-    run("env", "LD_PRELOAD=" + os.environ["ASAN_LIBRARY"], "ASAN_OPTIONS=detect_leaks=0", sys.executable, "-B", "-c",
-        "import dfs, sys; c = dfs.Client(); " + statement, data=data)
 
 
 def one_by_one(remove_file, remove_directory):
@@ -35,13 +30,13 @@ REMOVE = {
     "mount": lambda cell: run("rm", "-rf", "mnt" + cell.tree),
     # S3 removes no directory with settings, as the column "empty" shows.
     "s3": one_by_one(lambda path: s3("DELETE", path), lambda path: client("rmdir", path)),
-    "python": one_by_one(lambda path: python(f"c.remove({path!r})"), lambda path: python(f"c.rmtree({path!r})")),
+    "python": one_by_one(lambda path: python(module().remove, path), lambda path: python(module().rmtree, path)),
     "web": one_by_one(*[lambda path: web("POST", "remove?path=" + path)] * 2),
 }
 RENAME = {
     "client": lambda old, new: client("mv", old, new),
     "mount": lambda old, new: run("mv", "mnt" + old, "mnt" + new),
-    "python": lambda old, new: python(f"c.rename({old!r}, {new!r})"),
+    "python": lambda old, new: python(module().rename, old, new),
     "web": lambda old, new: web("POST", f"rename?path={old}&to={new}"),
 }
 WRITE = {
@@ -49,7 +44,7 @@ WRITE = {
     "mount": lambda path, data: run("tee", "mnt" + path, data=data),
     "s3": lambda path, data: s3("PUT", path, data),
     "s3-copy": lambda path, data: (s3("PUT", path + "2", data), s3("PUT", path, b"", "-H", f"x-amz-copy-source: {path}2")),
-    "python": lambda path, data: python(f"f = c.open({path!r}, 'wb'); f.write(sys.stdin.buffer.read()); f.close()", data),
+    "python": lambda path, data: python(write, path, data),
     "web": lambda path, data: web("PUT", "file?replace=1&path=" + path, data),
 }
 
@@ -74,7 +69,7 @@ def undelete(interface, cell):
 def recreate(interface, cell):
     """Restores into a new directory of the same name."""
     REMOVE[interface](cell)
-    client("mkdir", "-p", cell.dir)
+    module().makedirs(cell.dir, exist_ok=True)
     restore(cell)
 
 
@@ -107,7 +102,7 @@ def rename_over(interface, cell):
 def delete(interface, cell):
     """Deletes the tree, and creates the same names again."""
     REMOVE[interface](cell)
-    client("mkdir", "-p", cell.dir)
+    module().makedirs(cell.dir, exist_ok=True)
     WRITE[interface](cell.file, cell.content("new"))
 
 

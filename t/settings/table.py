@@ -46,6 +46,7 @@ EXPECTED = {row[0]: dict(zip(HEADER, row[1:], strict=True)) for row in ROWS}
 VARIANTS = ("small", "keyed", "large")
 BUCKETS = ("versioned", "locked", "expiring")  # further variants, in which the directory is a bucket with one setting
 # Without DFS_LONG, an operation with several interfaces uses one for each variant. That still checks every cell of the table.
+# DFS_SEED rotates the interfaces.
 SAMPLE = {
     "undelete": ("web", "mount", "client"),
     "recreate": ("client", "s3", "mount"),
@@ -90,7 +91,9 @@ def main(operation):
         return
     runs = [(interface, variant) for interface in OPERATIONS[operation] for variant in VARIANTS + BUCKETS]
     if operation in SAMPLE and not os.environ.get("DFS_LONG"):
-        runs = list(zip(SAMPLE[operation] * 2, VARIANTS + BUCKETS, strict=True))
+        names, turn = list(OPERATIONS[operation]), int(os.environ.get("DFS_SEED", 1)) - 1
+        chosen = [names[(names.index(name) + turn) % len(names)] for name in SAMPLE[operation]]
+        runs = list(zip(chosen * 2, VARIANTS + BUCKETS, strict=True))
     runs += [(interface, "enforcing") for interface in OPERATIONS[operation]]
     with concurrent.futures.ThreadPoolExecutor() as pool:
         results = [pool.submit(check, operation, interface, variant) for interface, variant in runs]
