@@ -98,7 +98,7 @@ for level in $(seq 2 $new_level); do
         '
     }
 
-    test "$level" -lt 5 || test_expect_success "level $level: --partial restores the readable rest" '
+    test "$level" -lt 5 || test_expect_success "$needs" "level $level: --partial restores the readable rest" '
         office /rest && test_must_fail ben restore --partial --at $at --to /rest/ben /rest/team &&
         test "$(ben ls /rest/ben)" = plan
     '

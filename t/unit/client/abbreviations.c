@@ -131,7 +131,7 @@ static void released_abbreviations_keep_their_meaning (void **state)
     snprintf (pattern, sizeof pattern, "%s/t/data/release-*.options",
               srcdir ? srcdir : ".");
     assert_int_equal (glob (pattern, 0, NULL, &files), 0);
-    assert_true (files.gl_pathc >= 4);
+    assert_true (files.gl_pathc >= 5);
     for (size_t i = 0; i < files.gl_pathc; i++)
         check_release (files.gl_pathv[i]);
     globfree (&files);

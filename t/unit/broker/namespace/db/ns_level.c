@@ -182,7 +182,7 @@ static void higher_levels_are_refused (void **state)
     namespace_close (&fx->ns);
     assert_null (namespace_open (fx->dir, &err));
     assert_int_equal (err.code, DFS_EVERSION);
-    assert_non_null (strstr (err.text, "is at format level 6"));
+    assert_non_null (strstr (err.text, "is at format level 7"));
     assert_code (namespace_fsck (fx->dir, NULL, NULL, &err), DFS_EVERSION);
 }
 
