@@ -5,7 +5,7 @@
 Each run has a new cluster, and its output goes to stderr. The last line on stdout has every result as JSON.
 
 benchmarks and their rows:
-  three-servers   the rows of rack/three-servers; the default is those of the performance page
+  three-servers   the rows of rack/three-servers; the default is most of them
   scale-out       numbers of workers; the default is 3 6 12
   put             MBxREPLICAS, on loopback; the default is 10x1 10x2 400x2
 
@@ -69,8 +69,10 @@ def scale_out(system: System, rows: list[str], percent: int) -> dict[str, float]
     for workers in map(int, rows):
         output = system.run("rack/scale-out", workers, report_tables.link_mbit(workers), max(1, 80 * percent // 100), system.kind)
         put, get, sent = find(output, ".* put #, get # of .* byte read: #")
-        for title, value in zip(report_tables.SCALE_ROWS, (put, get, *find(output, ".* plain TCP # of"), sent)):
-            results[f"{title}, {workers} workers"] = value
+        values = {"Upload": put, "Download": get, "Bytes sent for each byte read": sent}
+        if "plain TCP" in output:
+            values["Plain TCP"] = find(output, ".* plain TCP # of")[0]
+        results.update({f"{title}, {workers} workers": value for title, value in values.items()})
     return results
 
 
@@ -108,7 +110,7 @@ def choose_systems(parser: argparse.ArgumentParser, args: argparse.Namespace) ->
         version = subprocess.check_output([args.earlier / "client/dfs-client", "--version"], text=True).split()[1]
         known["earlier"] = System(f"dfs {version}", args.earlier)
     if args.benchmark != "put":
-        known["moosefs"] = System("MooseFS, without syncs", args.build, kind="moosefs", metadata="ssd")
+        known["moosefs"] = System(report_tables.MOOSEFS, args.build, kind="moosefs", metadata="ssd")
     names = args.systems.split(",") if args.systems else [name for name in BENCHMARKS[args.benchmark][1].split() if name in known]
     if not known.keys() >= set(names):
         parser.error(f"with these arguments, the systems are {', '.join(known)}")

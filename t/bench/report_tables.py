@@ -5,13 +5,17 @@ from __future__ import annotations
 import json
 import re
 import sys
+import time
+from dataclasses import dataclass
 from statistics import median
+from typing import Any
 
 import report_chart
 
 Results = dict[str, dict[str, list[float]]]  # the value of each run, by system and row
 
-TIE = 1.3  # repeated runs on one machine differ by about this factor
+CHART = "network-faults.svg"
+MOOSEFS = "MooseFS, without syncs"
 
 OFFICE_ROWS = {
     "tar x, files/s": "Unpack small files with `tar x`, files/s",
@@ -33,29 +37,33 @@ OFFICE_ROWS = {
     "other client reads during tar, /s": "The second client rereads during `tar x`, files/s",
     "other client appends during tar, /s": "The second client appends during `tar x`, per second",
 }
-SCALE_ROWS = ["Upload", "Download", "Plain TCP", "Bytes sent for each byte read"]
 FAULTS = {
     "none": "No fault",
     "slow-port": "One port at 100 Mbit/s",
-    "very-slow-port": "One port at 10 Mbit/s",
     "slow-leader-port": "The leader's port at 100 Mbit/s",
     "lossy-cable": "One cable loses 5% of the packets",
-    "wrong-mtu": "One host drops large packets",
-    "client-misses-host": "The client cannot reach one host",
     "client-misses-leader": "The client cannot reach the leader",
-    "two-hosts-apart": "Two hosts cannot reach each other",
     "leader-misses-host": "The leader cannot reach one host",
 }
-OPTIONS = {
-    "put of random data, with compression": "Upload of random data, with compression",
-    "put of text, with compression": "Upload of text, with compression",
-    "put of text over 1 Gbit/s, with compression": "The same over a link of 1 Gbit/s",
-    "put until coded, with --code-after 0": "Upload until all chunks have a 4+2 code, with `--code-after 0`",
-    "get of coded chunks": "Download of coded chunks",
-    "get of coded chunks with two shards lost": "The same with two workers lost",
-    "put of random data, managed": "Upload to an encrypted directory",
-    "get of random data, managed": "Download from an encrypted directory",
+MILLIONS_ROWS = {
+    "bytes of the broker's databases per file": "Size of the broker's databases, in bytes for each file",
+    "pages read: start after kill -9": "Pages read for a start after `kill -9`, besides the log",
+    "pages read: restart of a worker": "Pages read for the restart of a worker",
+    "pages read: status": "Pages read for `status`",
+    "pages read: policy for one file": "Pages read for a new policy of one file",
+    "pages read: first get": "Pages read for the download of one file",
 }
+STORES = {"dfs": "dfs", "seaweedfs": "SeaweedFS", "minio": "MinIO"}
+
+
+@dataclass
+class Setup:
+    version: str
+    processor: str
+    sha: bool
+    virtual: bool
+    kernel: str
+    peers: dict[str, str]  # the version of each other system
 
 
 def find(output: str, pattern: str) -> list[float]:
@@ -91,60 +99,81 @@ def link_mbit(workers: int) -> int:
     return 50 if workers <= 6 else 20
 
 
-def background(output: str) -> str:
-    idle = find(output, "read one file, MB/s +#")[0]
-    scrub, coding, repair = (find(output, f"read one file during {work}, MB/s +#")[0] / idle for work in ("scrub", "coding", "repair"))
-    return (f"A large read keeps {scrub:.0%} of its speed during a scrub, {coding:.0%} during erasure coding, and {repair:.0%}\n"
-            "during the repair of a lost server.")
+def last_json(output: str) -> Any:
+    return json.loads(re.findall(r"^[{].*", output, re.M)[-1])
 
 
-def local(outputs: dict[str, str]) -> list[list[str]]:
-    def one(name: str, pattern: str, divisor: float = 1) -> str:
-        return number(find(outputs[name], pattern)[0] / divisor)
+def spread(results: Results) -> str:
+    factor = max(max(values) / min(values) for rows in results.values() for values in rows.values())
+    return f"The runs behind one cell differed by up to a factor of {factor:.1f}."
 
-    def commits(system: str, clients: int) -> str:
-        rate, latency = find(outputs["commits"], rf"{system}: \w+ clients={clients} depth=1 \S+ #/s p50=#us")
-        return f"{number(latency / 1000)} ms" if clients == 1 else f"{number(rate)} per second"
+
+def loopback(files: str, commits: str, repair: str) -> dict[str, list[str]]:
+    """Returns the rows of the table by short names."""
+    def rate(title: str, system: str = "curve") -> str:
+        return number(find(files, f"{title} +{system} +#")[0])
+
+    def changes(system: str, clients: int) -> str:
+        per_second, latency = find(commits, rf"{system}: \w+ clients={clients} depth=1 \S+ #/s p50=#us")
+        return f"{number(latency / 1000)} ms" if clients == 1 else f"{number(per_second)} per second"
 
     ours, etcd = "dfs, 3 brokers", "etcd, 3 members"
-    return [
-        ["Upload of 512 MiB", f"{one('files', 'dfs put, fsynced +curve +#')} MB/s", f"MooseFS: {one('files', 'MooseFS put, .* mfs +#')} MB/s"],
-        ["Download of 512 MiB", f"{one('files', 'dfs get to /dev/null +curve +#')} MB/s",
-         f"MooseFS: {one('files', 'MooseFS get .* mfs +#')} MB/s"],
-        ["Uploads of 4 KiB by eight clients", f"{one('files', '8 clients put .* curve +#')} files/s", ""],
-        ["Downloads of 4 KiB by eight clients", f"{one('files', '8 clients get .* curve +#')} files/s", ""],
-        ["One metadata change, with three brokers", commits(ours, 1), f"etcd: {commits(etcd, 1)}"],
-        ["Metadata changes by 64 clients", commits(ours, 64), f"etcd: {commits(etcd, 64)}"],
-        ["Pause when the leader is killed", f"{one('commits', 'leader killed .* median # ms', 1000)} s", ""],
-        ["Repair after a worker with 1 GiB is killed", f"{one('repair', 'large chunks +median # s')} s", ""],
-        ["Repair after a worker with 12,000 small chunks is killed", f"{one('repair', 'small chunks +median # s')} s", ""],
-        ["CPU use of three idle brokers, three workers and a gateway", f"{one('idle', 'all .* # % of a core')}% of one core", ""],
-    ]
-
-
-def verdict(rates: dict[str, float]) -> str:
-    ratio = rates["dfs"] / max(rate for name, rate in rates.items() if name != "dfs")
-    return "faster" if ratio > TIE else "slower" if ratio < 1 / TIE else "a tie"
-
-
-def render(outputs: dict[str, str]) -> tuple[dict[str, str], dict[str, str]]:
-    """Returns the generated blocks of the pages, and the charts."""
-    faults = {title: find(outputs["faults"], f"{name}: put #, get #, small #") for name, title in FAULTS.items()}
-    s3: dict[str, dict[str, float]] = json.loads(outputs["s3"].splitlines()[-1])
-    stores = {"dfs": "dfs", "seaweedfs": "SeaweedFS", "minio": "MinIO", "garage": "Garage"}
-    rows = local(outputs)
-    blocks = {
-        **{name: medians(json.loads(outputs[name].splitlines()[-1])) for name in ("office", "scale-out", "put")},
-        "background": background(outputs["background"]),
-        "local": table(["Measurement", "dfs", "For comparison"], rows),
-        "options": table(["Measurement", "Relative speed"],
-                         [[title, f"{find(outputs['space'] + outputs['encryption'], f'{key} +#')[0]:.2f}"] for key, title in OPTIONS.items()]),
-        "s3": table(["Workload", *stores.values(), "dfs against the best other"],
-                    [[work, *(number(rates[name]) if name in rates else "–" for name in stores), verdict(rates)] for work, rates in s3.items()]),
-        "headline": table(["Measurement", "Result"], [rows[i][:2] for i in (0, 1, 2, 4, 6, 7)]),
+    return {
+        "put": ["Upload of 512 MiB", f"{rate('dfs put, fsynced')} MB/s", f"MooseFS, with syncs: {rate('MooseFS put, fsynced', 'mfs')} MB/s"],
+        "get": ["Download of 512 MiB", f"{rate('dfs get to /dev/null')} MB/s", f"MooseFS: {rate('MooseFS get to /dev/null', 'mfs')} MB/s"],
+        "small puts": ["Uploads of 4 KiB by eight clients", f"{rate('8 clients put .* each')} files/s", ""],
+        "small gets": ["Downloads of 4 KiB by eight clients", f"{rate('8 clients get .* each')} files/s", ""],
+        "change": ["One metadata change", changes(ours, 1), f"etcd: {changes(etcd, 1)}"],
+        "changes": ["Metadata changes by 64 clients", changes(ours, 64), f"etcd: {changes(etcd, 64)}"],
+        "pause": ["Pause when the leader is killed", f"{number(find(commits, 'leader killed .* median # ms')[0] / 1000)} s", ""],
+        "repair": ["Repair after a worker with 1 GiB is killed", f"{number(find(repair, 'large chunks +median # s')[0])} s", ""],
     }
-    charts = {
-        "network-faults": report_chart.draw("Seconds with one network fault (shorter is better)",
-                                            ["Upload, 200 MB", "Download, 200 MB", "Ten small uploads"], faults),
+
+
+def headline(office: Results, local: dict[str, list[str]]) -> str:
+    def on_hard_disks(title: str, row: str, unit: str, peer: str) -> list[str]:
+        ours, theirs = (number(median(rows[OFFICE_ROWS[row]])) for rows in (office["dfs"], office[MOOSEFS]))
+        return [title, f"{ours} {unit}", f"{peer}: {theirs} {unit}"]
+
+    return table(["Measurement", "dfs", "For comparison"], [
+        *(local[name] for name in ("put", "get", "small puts", "changes", "pause", "repair")),
+        on_hard_disks("Hard disks: read a large file", "read one file, MB/s", "MB/s", "MooseFS"),
+        on_hard_disks("Hard disks: unpack small files", "tar x, files/s", "files/s", "MooseFS, which does not sync"),
+    ])
+
+
+def millions(output: str) -> str:
+    def cells(title: str) -> list[str]:
+        return [f"{value:,.0f}" for value in find(output, f"{title} +# +#")]
+
+    return table(["Measurement", *(f"{count} files" for count in cells("files"))],
+                 [[title, *cells(row)] for row, title in MILLIONS_ROWS.items()])
+
+
+def machine(setup: Setup) -> str:
+    peers = [f"{name} {version}" for name, version in setup.peers.items()]
+    return (f"One run in {time.strftime('%B %Y')} measured dfs {setup.version} on a {'virtual ' * setup.virtual}machine with Linux {setup.kernel} and\n"
+            f"{setup.processor}, {'with' if setup.sha else 'without'} SHA instructions.\n"
+            f"The other systems were {', '.join(peers[:-1])} and {peers[-1]}.")
+
+
+def render(outputs: dict[str, str], setup: Setup) -> tuple[dict[str, str], str]:
+    """Returns the generated blocks of the pages, and the chart. t/lint/performance.py checks their versions."""
+    office = last_json(outputs["office"])
+    office = {"dfs": office["dfs"], **last_json(outputs["remedies"]), MOOSEFS: office[MOOSEFS]}
+    local = loopback(outputs["files"], outputs["commits"], outputs["repair"])
+    results = {
+        "office": f"{medians(office)}\n\n{spread(office)}",
+        "faults": f"![The duration of uploads and downloads with each network fault](../images/{CHART})",
+        "scale-out": medians(last_json(outputs["scale-out"])),
+        "local": table(["Measurement", "dfs", "For comparison"], list(local.values())),
+        "s3": table(["Workload", *STORES.values()],
+                    [[work, *(number(rates[name]) for name in STORES)] for work, rates in last_json(outputs["s3"]).items()]),
+        "millions": millions(outputs["millions"]),
+        "headline": headline(office, local),
     }
-    return blocks, charts
+    source = f"dfs {setup.version} on {setup.processor}"
+    chart = report_chart.draw(f"Seconds with one network fault, dfs {setup.version} (shorter is better)",
+                              ["Upload, 200 MB", "Download, 200 MB", "Ten small uploads"],
+                              {title: find(outputs["faults"], f"{name}: put #, get #, small #") for name, title in FAULTS.items()})
+    return {"machine": machine(setup), **{name: f"Results of {source}:\n\n{text}" for name, text in results.items()}}, chart

@@ -27,7 +27,8 @@ from typing import Any
 
 from scale_cluster import Cluster, repeating, run, succeeds, wait_until
 
-DISK_BYTES_PER_FILE = 3800  # two brokers, a copy of the namespace, three backups, one check of a backup, and two replicas
+# By the number of brokers. Each file is also in a copy of the namespace, three backups and two replicas.
+DISK_BYTES_PER_FILE = {1: 3300, 2: 3800}
 COMMIT_SECONDS = 5.5
 OPERATIONS = 200
 WARM_UP_SECONDS = 300
@@ -42,6 +43,7 @@ ROWS: dict[str, tuple[str, str, float]] = {
     "worker": ("pages read: restart of a worker", "growth", 1.5),
     "status": ("pages read: status", "growth", 1.5),
     "policy": ("pages read: policy for one file", "growth", 1.5),
+    "cold": ("pages read: first get", "", 0),
     "own": ("pages read by that worker itself", "", 0),
     "put": ("pages read: one put", "growth", 1.5),
     "written": ("pages written: one put", "growth", 1.5),
@@ -133,6 +135,7 @@ class Benchmark:
         self.event("status", cluster.status)
         self.event("worker", self.restart_worker)
         self.event("policy", self.assign_policy)
+        self.event("cold", lambda: run("dfs-client", "get", "-q", cluster.random_file(), os.devnull))
         cluster.control("kill", "b1")
         wait_until(lambda: succeeds("flock", "-n", cluster.broker / "lock", "true"), "the broker has ended")
         cluster.evict("b1", running=False)
@@ -261,12 +264,13 @@ class Benchmark:
         wait_until(repairs, "repair has started")
         self.latency("repair", client, damaged)
 
-    def measure(self, events_only: bool) -> None:
+    def measure(self, events_only: bool, one_broker: bool) -> None:
         cluster = self.cluster
         self.begin()
         if events_only:
             self.events()
-            self.follower()
+            if not one_broker:
+                self.follower()
             return
         self.damage()
         self.events()
@@ -299,10 +303,22 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("small", type=int, nargs="?", default=2_000_000, help="the smaller number of files (2,000,000)")
     parser.add_argument("large", type=int, nargs="?", default=20_000_000, help="the larger number of files (20,000,000)")
     parser.add_argument("--events", action="store_true", help="count only the pages of events, with four workers")
+    parser.add_argument("--one-broker", action="store_true", help="with --events, omit the new broker and the election")
     parser.add_argument("--settle", type=float, default=10, help="count pages for so many seconds after an event (10)")
     parser.add_argument("--seconds", type=float, default=30, help="measure each latency for at most so many seconds (30)")
     parser.add_argument("--cgroup", type=Path, help="move the broker to this existing cgroup, whose limit should be 2 GiB")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.one_broker and not options.events:
+        parser.error("--one-broker needs --events")
+    return options
+
+
+def check_disk(files: int, brokers: int) -> None:
+    directory, needed = tempfile.gettempdir(), files * DISK_BYTES_PER_FILE[brokers]
+    if os.geteuid() != 0 or run("stat", "-f", "-c", "%T", directory).strip() == "tmpfs":
+        sys.exit("the benchmark needs root, and a $TMPDIR on a disk")
+    if shutil.disk_usage(directory).free < needed:
+        sys.exit(f"{files:,} files need {needed / 1e9:.0f} GB of free space in {directory}")
 
 
 def main() -> None:
@@ -311,11 +327,7 @@ def main() -> None:
     os.environ["PATH"] = f"{build}/client:{build}/broker:{build}/worker:{os.environ['PATH']}"
     os.environ["DFS_LIBRARY"] = f"{build}/client/.libs/libdfs.so.0"
     sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "client/python"))
-    if os.geteuid() != 0 or run("stat", "-f", "-c", "%T", tempfile.gettempdir()).strip() == "tmpfs":
-        sys.exit("the benchmark needs root, and a $TMPDIR on a disk")
-    fitting = shutil.disk_usage(tempfile.gettempdir()).free // DISK_BYTES_PER_FILE
-    if max(sizes) > fitting:
-        sys.exit(f"{tempfile.gettempdir()} has space for only {fitting} files")
+    check_disk(max(sizes), 1 if options.one_broker else 2)
     results = []
     for files in sizes:
         with tempfile.TemporaryDirectory(prefix="dfs-bench-") as work:
@@ -323,7 +335,7 @@ def main() -> None:
             benchmark = Benchmark(cluster, options.settle, options.seconds)
             try:
                 cluster.create(build / "t/bench/fill", 4 if options.events else 8)
-                benchmark.measure(options.events)
+                benchmark.measure(options.events, options.one_broker)
             finally:
                 succeeds("dfs-cluster", "stop", cluster.directory)
         results.append(benchmark.results)
