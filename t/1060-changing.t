@@ -4,7 +4,8 @@ test_description="Files that are written while they are stored: a state that the
 . "${srcdir:-.}/t/lib/cluster.sh"
 
 test_expect_success 'a cluster, and a log that grows all the time' '
-    cluster_up c --workers 1 --replicas 1 && mkdir logs && random_file logs/app.log 20000000 log &&
+    cluster_up c --workers 1 --replicas 1 && dfs-client admin user add anna --here --write / && export DFS_USER=anna &&
+    mkdir logs && random_file logs/app.log 20000000 log &&
     { perl -e "use IO::Handle; open my \$f, q(>>), q(logs/app.log) or die; \$f->autoflush(1);
         while (! -e q(enough)) { print \$f q(a line that follows the others) . qq(\n); select undef, undef, undef, 0.001 }" & } &&
     wait_until 60 eval "test \$(stat -c %s logs/app.log) -gt 20000000"
@@ -31,7 +32,19 @@ test_expect_success 'put, put -r, standard input and append store it as it was, 
     dfs-client append logs/app.log /new 2>err && is_start /new && : >enough && wait
 '
 
-test_expect_success 'a file that is cut and written anew is stored whole' '
+# The upload waits in the middle of the file, so it reads a part of each content.
+for size in 3000000 3500000 2500000; do
+    test_expect_success "a file of 3000000 bytes that is rewritten with $size during the upload is stored with its new content" '
+        random_file doc 3000000 "old $size" && touch -d "1 hour ago" doc && random_file new $size "new $size" &&
+        rm -f waiting && echo read hang >says && test_when_finished "rm -f says" && {
+            BADDISK=$PWD/doc BADDISK_SAYS=$PWD/says BADDISK_WAITING=$PWD/waiting LD_PRELOAD=$builddir/t/lib/baddisk.so \
+                dfs-client put doc /doc 2>err &
+        } && wait_until 60 test -e waiting && cat new >doc && rm says && wait_job $! err && dfs-client cat /doc | cmp - new
+    '
+done
+
+# The file is empty or incomplete at times, so an upload may store the start of a version.
+test_expect_success 'a file that is rewritten all the time is refused, or stored without a mixture' '
     for i in $(seq 9); do perl -e "print q($i) x (1000000 + 40000 * $i)" >v$i || return 1; done && cp v1 busy && rm -f enough &&
     { perl -e "while (! -e q(enough)) { for (1 .. 9) { system qq(cat v\$_ >busy); select undef, undef, undef, 0.03 } }" & } &&
     for try in 1 2 3 4 5 6 7 8 9 10; do

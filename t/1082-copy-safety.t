@@ -35,6 +35,12 @@ sync_around () {
     { anna sync -v --delete "$2" "$3" 2>err && echo 0 >status || echo $? >status; } |
         { read -r _ && eval "$1" && cat >out; }
 }
+# listing_fails DIRECTORY ENTRIES ARGUMENT…: the command must report that it can read only so many entries.
+listing_fails () (
+    export BADDISK="$PWD/$1" BADDISK_ENTRIES="$2" BADDISK_SAYS="$PWD/says" && directory=$1 && shift 2 && echo list EIO >says &&
+        test_expect_code 1 env LD_PRELOAD="$builddir/t/lib/baddisk.so" dfs-client --user anna "$@" 2>err &&
+        grep "$directory.*Input/output error" err
+)
 
 test_expect_success 'a cluster with an ordinary user' '
     cluster_up c --workers 1 --replicas 1 && dfs-client mkdir /u && dfs-client admin user add anna --here --write /u
@@ -89,6 +95,17 @@ test_expect_success 'a file that vanishes is skipped, and the deletions are made
 
 test_expect_success 'a source that vanishes entirely deletes nothing' '
     store /u/w/extra && sync_around "mv v gone && mkdir v" v/ :/u/w && grep -x 1 status && anna stat /u/w/extra
+'
+
+test_expect_success 'a source directory whose listing fails deletes nothing' '
+    mkdir -p flaky/d && touch flaky/d/1 flaky/d/2 flaky/d/3 flaky/d/4 && anna sync flaky/ :/u/flaky && for entries in 0 3; do
+        listing_fails flaky $entries sync --delete flaky/ :/u/flaky && listing_fails flaky/d $entries sync --delete flaky/ :/u/flaky &&
+        test "$(anna ls /u/flaky/d | xargs)" = "1 2 3 4" || return 1
+    done
+'
+
+test_expect_success 'a destination directory whose listing fails is not taken for an empty one' '
+    echo mine >flaky/d/1 && listing_fails flaky/d 0 sync --ignore-existing :/u/flaky/ flaky && grep mine flaky/d/1
 '
 
 test_expect_success 'a plan that cannot be stored deletes nothing' '
@@ -177,6 +194,10 @@ test_expect_success 'put -r visits each name of a directory that exceeds a batch
     mkdir wide && (cd wide && mkfifo $(seq 8200) && mkdir -p $(seq -f d%g/e 20)) &&
     test_expect_code 1 anna put -r wide /u/wide 2>err && test "$(grep FIFO err | sort | uniq -u | wc -l)" = 8200 &&
     anna stat $(seq -f /u/wide/d%g/e 20) >out
+'
+
+test_expect_success 'put -r reports a listing that fails after the first batch' '
+    listing_fails wide 5000 put -r wide /u/wide2
 '
 
 test_expect_success 'get keeps a replaced file private, and sync lists the change of its mode' '

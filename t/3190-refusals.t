@@ -44,7 +44,8 @@ test_expect_success 'a quota is met: no space left, for who writes; the worker i
 
 test_expect_success 'the list of volumes cannot be read to its end: none is taken for a free one, and written over' '
     dfs-cluster stop "$PWD/c" && echo list EIO >says && { (BADDISK=/volumes && start --wait 5); random_file over 9000000 over; } &&
-    { dfs-client put --timeout 3 over /over; dfs-cluster stop "$PWD/c"; } && rm says && start &&
+    { dfs-client put --timeout 3 over /over; dfs-cluster stop "$PWD/c"; } &&
+    grep "read the directory: Input/output error" c/logs/w1.log && rm says && start &&
     wait_until 30 worker_is w1 up && all_there && all_verified
 '
 

@@ -8,7 +8,8 @@
  * - "sync EAGAIN": syncs take 1.5 seconds.
  * - "sync EBUSY": syncs take 200 ms.
  * - "read ERROR", such as EIO: reads fail, except through a memory mapping.
- * - "list ERROR": reading a directory fails.
+ * - "read hang": reads after the start of a file wait, and create $BADDISK_WAITING.
+ * - "list ERROR": reading a directory fails, after $BADDISK_ENTRIES successful reads.
  * - "grow ERROR", such as EDQUOT: no file can allocate more space.
  * - "write ERROR": all writes fail, as on a full copy-on-write file system.
  * - "any ERROR": reads, writes and syncs fail.
@@ -115,6 +116,12 @@ int fsync (int fd)
 
 ssize_t pread (int fd, void *buf, size_t len, off_t offset)
 {
+    const char *waiting = getenv ("BADDISK_WAITING");
+
+    while (waiting && offset > 0 && said_of ("read", fd) < 0) {
+        mknod (waiting, S_IFREG | 0600, 0);
+        usleep (20000);
+    }
     return fails (said_of ("read any", fd))
                ? -1
                : syscall (SYS_pread64, fd, buf, len, offset);
@@ -137,10 +144,15 @@ int io_uring_queue_init (unsigned entries, void *ring, unsigned flags)
 struct dirent *readdir (DIR *dir)
 {
     static struct dirent *(*real) (DIR *);
+    static _Atomic long reads;
+    const char *entries = getenv ("BADDISK_ENTRIES");
+    const int error = said_of ("list", dirfd (dir));
 
     if (!real)
         *(void **)&real = dlsym (RTLD_NEXT, "readdir");
-    return fails (said_of ("list", dirfd (dir))) ? NULL : real (dir);
+    if (error && entries && reads++ < strtol (entries, NULL, 10))
+        return real (dir);
+    return fails (error) ? NULL : real (dir);
 }
 
 /* With "grow", a write within the space that the file has allocated succeeds. */
