@@ -50,9 +50,9 @@ lose () {
     lose_status=$?
     echo >go && wait $! && return $lose_status
 }
-close_beyond_quota () { # FILE
+close_beyond_quota () { # FILE [OPTIONS THAT SELECT THE QUOTA]
     perl -e 'open F, ">>", shift; syswrite F, "late" or exit; open W, ">written"; close W; open G, "<go"; <G>; close F or die $!' "$1" &
-    cat written && dfs-client quota -q "$top" 1
+    cat written && dfs-client quota -q ${2:-"$top"} 1
     echo >go && wait $!
 }
 sync_writable () {
@@ -187,6 +187,27 @@ test_expect_success 'what belongs to somebody can be limited, wherever it is' '
     grep "400.* KiB .*anna$" out && test_expect_code 5 dfs-client --user anna quota --owner anna none &&
     test_expect_code 3 dfs-client quota --owner anan && dfs-client put tree/a/b/one /team/two && dfs-client --user anna rm /team/one &&
     dfs-client --user anna put tree/a/b/one /team/a/two && dfs-client quota --owner anna none
+'
+
+gina () {
+    dfs-client --user gina "$@"
+}
+# grows_within_quota COMMAND: the command extends a file to 1002 bytes, but only if the quota of its owner allows that.
+grows_within_quota () {
+    gina put short /team/grows && dfs-client quota --owner gina 1001 && ! eval "$1" 2>err && cat err && grep -i quota err &&
+        gina cat /team/grows | cmp - short && dfs-client quota --owner gina 1002 && eval "$1" && gina cat /team/grows | cmp - longer
+}
+test_expect_success 'append, put and update grow no file beyond the quota of its owner' '
+    dfs-client admin user add gina --here --write /team && printf %1000s x >short && printf %1002s xyz >longer &&
+    grows_within_quota "printf yz | gina append - /team/grows" && grows_within_quota "cat longer | gina put - /team/grows" &&
+    grows_within_quota "gina update longer /team/grows"
+'
+
+# The mount has accepted the write before the quota shrinks, so only the brokers can refuse it.
+test_expect_success FUSE 'the commit of an open file checks the quota of its owner too' '
+    gina put short /team/grows && dfs-client quota --owner gina none && dfs-mount --user gina /team "$PWD/s" &&
+    test_when_finished "umount s" && rm -f go written && mkfifo go written && refused close_beyond_quota s/grows "--owner gina" &&
+    gina cat /team/grows | cmp - short
 '
 
 owner_of () { stat -c %u:%g "$1"; }
