@@ -114,6 +114,26 @@ test_expect_success 'DeleteBucket removes no encrypted or private directory' '
     s3_curl -X DELETE "$s3/bkt" && test_must_fail dfs-client stat /bkt
 '
 
+# stream URL FILE [ALTERATION]: uploads FILE in signed chunks, and prints the status and the reply.
+stream () {
+    python3 -BS "$srcdir/t/s3/signed_stream.py" "$@"
+}
+test_expect_success 'a signed stream that was altered replaces no object and no part' '
+    dfs-client mkdir /signed && random_file first 30000 1 && random_file second 30000 2 && upload_part /signed/parts &&
+    for url in "$s3/signed/object" "$s3/signed/parts?partNumber=1&uploadId=$id"; do
+        stream "$url" first | grep "^200" && stream "$url" first trailer | grep "^200" &&
+        for alteration in data order end trailer-checksum; do
+            stream "$url" second $alteration | grep "^403 .*SignatureDoesNotMatch" || return 1
+        done || return 1
+    done && dfs-client cat /signed/object | cmp - first && dfs-client cat /.dfs/uploads/$id/00001 | cmp - first
+'
+
+test_expect_success 'a body that differs from its signed hash replaces no object' '
+    curl -sS --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -T second \
+        -H "x-amz-content-sha256: $(sha256sum <first | cut -c 1-64)" "$s3/signed/object" | grep XAmzContentSHA256Mismatch &&
+    dfs-client cat /signed/object | cmp - first
+'
+
 credential () { # KEY [OPTION…]
     s3_key "$@" >&2 && echo "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY"
 }
