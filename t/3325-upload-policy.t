@@ -4,6 +4,7 @@ test_description="Every interface stores a file under the complete policy of its
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/two_clusters.sh"
+. "$srcdir/t/lib/carried.sh"
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/stripes.sh"
 . "$srcdir/t/lib/forms.sh"
@@ -276,6 +277,21 @@ test_expect_success OLD 'the client of the last release still uploads' '
 '
 
 test_expect_success 'the clusters stop cleanly' 'cluster_down home && away cluster_down away'
+
+# write_around PATH COMMAND…: commits two small writes through one descriptor, and runs COMMAND between them.
+write_around () {
+    perl -MIO::Handle -e 'my $path = shift; open F, ">", $path or die $!;
+        syswrite F, "1$path" x 1000 and F->sync and system(@ARGV) == 0 and syswrite F, "2$path" x 1000 and close F or die $!' "$@"
+}
+# The mount still knows the old policy, so only the leader can refuse to carry the second chunk.
+test_expect_success FUSE 'a quorum of two brokers carries no chunk of an open file that now needs three replicas' '
+    cluster_make trio --brokers 3 --workers 3 --replicas 2 && slow_heartbeats && carry_delay 1h && dfs-cluster start trio &&
+    wait_until 60 health_is ok && policy_dir rising --replicas 2 && mount_key && mount_at m &&
+    carries 2 write_around m/rising/unchanged true &&
+    carries 1 write_around m/rising/raised dfs-client admin policy set rising --replicas 3 &&
+    dfs-client cat /rising/raised >raised && perl -e "print map { qq(\${_}m/rising/raised) x 1000 } 1, 2" | cmp - raised &&
+    umount m && cluster_down trio
+'
 
 for n in 2 3; do
     test_expect_success OLD "the chunk size also applies with the brokers of release $n" '
