@@ -139,6 +139,12 @@ t_unit_broker_journal_journal_damage_SOURCES = t/unit/broker/journal/journal_dam
 	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_trio.c
 t_unit_broker_journal_journal_damage_LDADD = $(journal_test_libs)
 
+UNIT_TESTS += t/unit/broker/journal/journal_install
+t_unit_broker_journal_journal_install_SOURCES = t/unit/broker/journal/journal_install.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_power.c \
+	t/unit/broker/journal/journal_trio.c
+t_unit_broker_journal_journal_install_LDADD = $(journal_test_libs)
+
 UNIT_TESTS += t/unit/broker/journal/wal_archive
 t_unit_broker_journal_wal_archive_SOURCES = t/unit/broker/journal/wal_archive.c \
 	t/unit/broker/journal/journal_dir.c

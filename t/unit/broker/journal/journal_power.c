@@ -154,12 +154,23 @@ static bool inside (power_t *self, const char *path)
     return strncmp (path, self->dir, strlen (self->dir)) == 0;
 }
 
+/* Returns true if FD belongs to another directory, such as that of another broker. */
+static bool is_foreign (power_t *self, int fd)
+{
+    char link[64], path[PATH_MAX] = "", dir[PATH_MAX];
+
+    snprintf (link, sizeof link, "/proc/self/fd/%d", fd);
+    return readlink (link, path, sizeof path - 1) > 0 && realpath (self->dir, dir) &&
+           strncmp (path, dir, strlen (dir)) != 0;
+}
+
 static int before (enum io_op op, int fd, const char *path, const char *path2,
                    uint64_t offset, uint64_t len, const struct iovec *iov, int iovcnt,
                    void *arg)
 {
     power_t *self = arg;
-    if (op == IO_PREAD || (op == IO_OPEN && !((int)len & O_CREAT)))
+    if (op == IO_PREAD || (op == IO_OPEN && !((int)len & O_CREAT)) ||
+        (op == IO_PWRITE && is_foreign (self, fd)))
         return 0;
     pthread_mutex_lock (&self->lock);
     bool last = self->left > 0 && --self->left == 0;
@@ -219,6 +230,8 @@ static void after (enum io_op op, int fd, const char *path, uint64_t offset,
             sync_file (&self->files[i]);
         break;
     case IO_FALLOCATE:
+        if (is_foreign (self, fd))
+            break;
         i = find_file (self, fd);
         add_change (&self->files[i], offset, NULL, len);
         break;

@@ -127,7 +127,6 @@ static int address (const char *name, char *host, size_t cap, uint16_t *port, vo
 static int copy_state (const char *path, uint64_t *index, void *arg, dfs_error_t *err)
 {
     node_t *node = arg;
-    static const char filling[700000]; /* so that it takes several pieces */
     (void)err;
     pthread_mutex_lock (&trio.lock);
     state_t state = node->state;
@@ -140,8 +139,8 @@ static int copy_state (const char *path, uint64_t *index, void *arg, dfs_error_t
     FILE *f = fopen (path, "w");
     assert_non_null (f);
     fwrite (&state, sizeof state, 1, f);
-    fwrite (filling, sizeof filling, 1, f);
-    fwrite (filling, sizeof filling, 1, f);
+    /* The file takes several pieces, and a lost sector changes its content. */
+    fprintf (f, "%1400000s", "");
     assert_int_equal (fclose (f), 0);
     return DFS_OK;
 }
@@ -171,6 +170,8 @@ static int take_state (const char *path, uint64_t index, void *arg, dfs_error_t 
     assert_int_equal (fread (&state, sizeof state, 1, f), 1);
     fclose (f);
     assert_int_equal (state.index, index);
+    if (trio.keep_state)
+        trio.keep_state (path);
     pthread_mutex_lock (&trio.lock);
     node->state = state;
     node->taken++;

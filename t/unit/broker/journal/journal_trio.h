@@ -69,6 +69,7 @@ typedef struct trio {
     size_t window_bytes;
     uint64_t log_bytes;
     bool holds_copy; /* a state that is being made does not get finished */
+    void (*keep_state) (const char *path); /* receives each installed file, or NULL */
 } trio_t;
 
 extern trio_t trio;
