@@ -327,6 +327,11 @@ void client_limit_bandwidth (dfs_t *dfs, uint64_t rate)
     atomic_store (&dfs->bandwidth.rate, rate);
 }
 
+void client_watch_replies (dfs_t *dfs, atomic_ullong *since)
+{
+    dfs->waiting_since = since;
+}
+
 const struct sock_identity *client_identity (const dfs_t *dfs)
 {
     return &dfs->id;

@@ -68,6 +68,20 @@ static void reap_ended (supervisor_t *self)
     self->n = kept;
 }
 
+/* Records whether the primary responds. A round can last for hours, so this error must
+ * end before the round does. Any other error stays. */
+static void record_outage (dfs_t *dfs, mirror_record_t *record, bool is_waiting)
+{
+    char *text = memory_printf ("cluster %s does not respond", record->cluster);
+
+    if (is_waiting ? !record->error
+                   : record->error && strcmp (record->error, text) == 0) {
+        mirror_record_set_text (&record->error, is_waiting ? text : NULL);
+        mirror_record_save (dfs, record, NULL);
+    }
+    free (text);
+}
+
 /* Records the facts that the brokers need, and that no mirror's thread can record in
  * time. After a failure, the next scan tries again. */
 static void update_record (const supervisor_t *self, dfs_t *dfs,
@@ -78,10 +92,8 @@ static void update_record (const supervisor_t *self, dfs_t *dfs,
     if (record->is_primary || record->fenced) {
         if (!record->summarized)
             mirror_record_save (dfs, record, NULL);
-    } else if (thread && mirror_sync_is_waiting (thread) && !record->error) {
-        record->error = memory_printf ("cluster %s does not respond", record->cluster);
-        mirror_record_save (dfs, record, NULL);
-    }
+    } else if (thread && mirror_sync_is_active (thread))
+        record_outage (dfs, record, mirror_sync_is_waiting (thread));
 }
 
 static void scan_records (supervisor_t *self, dfs_t **dfs)

@@ -20,7 +20,7 @@
 #include "common/memory.h"
 
 #define POLL_INTERVAL (1 * SEC) /* between checks for changes at the primary */
-#define POLL_OVERDUE  (5 * SEC)
+#define REPLY_OVERDUE (5 * SEC)
 /* after a failure, pause this many times as long as the comparison took */
 #define BACKOFF_FACTOR 5
 #define PAUSE_MAX      (60 * SEC)
@@ -63,9 +63,11 @@ static int open_remote (mirror_sync_t *self, dfs_error_t *err)
     if (rc < 0 || self->remote)
         return rc;
     mirror_record_set_text (&self->cluster, self->record.cluster);
+    self->waiting_since = clock_mono ();
     self->remote = remote_clusters_open (self->config, self->cluster, &options, err);
     if (!self->remote)
         return err->code;
+    client_watch_replies (self->remote, &self->waiting_since);
     /* Remote links are mirrored as links, and are not followed. */
     dfs_confine (self->remote);
     self->tracker = change_tracker_new (self->remote);
@@ -251,8 +253,12 @@ static void *run (void *arg)
 {
     mirror_sync_t *self = arg;
 
-    while (!atomic_load (&self->stop) && !self->obsolete)
-        sleep_unless_stopped (self, mirror_sync_step (self));
+    while (!atomic_load (&self->stop) && !self->obsolete) {
+        const uint64_t pause = mirror_sync_step (self);
+
+        self->waiting_since = 0; /* the step has recorded any timeout */
+        sleep_unless_stopped (self, pause);
+    }
     link_settings_destroy (&self->settings);
     close_remote (self);
     dfs_close (&self->local);
@@ -306,9 +312,14 @@ const char *mirror_sync_path (const mirror_sync_t *self)
 
 bool mirror_sync_is_waiting (const mirror_sync_t *self)
 {
-    const uint64_t polled_at = self->polled_at;
+    const uint64_t since = self->waiting_since;
 
-    return polled_at && clock_mono () > polled_at + POLL_OVERDUE;
+    return since && clock_mono () > since + REPLY_OVERDUE;
+}
+
+bool mirror_sync_is_active (const mirror_sync_t *self)
+{
+    return self->active;
 }
 
 bool mirror_sync_has_ended (const mirror_sync_t *self)

@@ -23,7 +23,9 @@ void mirror_sync_destroy (mirror_sync_t **self_p);
 const char *mirror_sync_path (const mirror_sync_t *self);
 /* Returns true if the thread has ended, for example because its record was removed. */
 bool mirror_sync_has_ended (const mirror_sync_t *self);
-/* Returns true if the thread has waited for seconds for the reply to a poll. */
+/* Returns true if the thread has waited for seconds for any reply of the primary. */
 bool mirror_sync_is_waiting (const mirror_sync_t *self);
+/* Returns true if this daemon is the one that updates the mirror. */
+bool mirror_sync_is_active (const mirror_sync_t *self);
 
 #endif

@@ -23,7 +23,8 @@ struct mirror_sync {
     char quoted_path[300]; /* PATH, quoted for the log */
     pthread_t thread;
     atomic_bool stop, ended;
-    atomic_ullong polled_at; /* start of the pending poll of the primary, or 0 */
+    atomic_bool active;          /* this daemon holds the lock of the mirror */
+    atomic_ullong waiting_since; /* for the primary; see client_watch_replies */
     atomic_ullong
         requested; /* the bytes that the round has requested from the primary */
     throttle_t throttle;
@@ -44,7 +45,6 @@ struct mirror_sync {
     uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */
     uint64_t served_check;    /* check_ns when the last full comparison began */
     bool partial;             /* the last plan was incomplete */
-    bool active;              /* this daemon holds the lock of the mirror */
     uint64_t inode;           /* the mirror's directory, which carries that lock */
     uint64_t locked_at;       /* when the lock was last renewed */
     mirror_record_t record;   /* as last loaded */

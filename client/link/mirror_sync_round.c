@@ -457,9 +457,7 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
     dfs_moment_t moment = {0}, local = {0};
     uint64_t now = clock_wall ();
 
-    self->polled_at = clock_mono ();
     int rc = dfs_moment (self->remote, "0s", &moment, err);
-    self->polled_at = 0;
     if (rc < 0)
         return rc;
     bool changed =

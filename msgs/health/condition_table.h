@@ -316,7 +316,7 @@ X (MIRROR_UNATTENDED, WARNING, DEGRADES, 15,
    "A mirror is not updated, because no dfs-link runs.",
    "List a daemon in the links section of cluster.cfg, and run 'dfs-cluster start "
    "DIR'.")
-X (MIRROR_STUCK, WARNING, DEGRADES, 15, "A mirror or a takeover makes no progress.",
+X (MIRROR_STUCK, WARNING, DEGRADES, 10, "A mirror or a takeover makes no progress.",
    "Resolve the error that 'dfs-client mirror list' or the log of dfs-link shows. The "
    "daemon "
    "then continues.")

@@ -72,6 +72,14 @@ mirror () {
 mirror_is () {
     dfs-client trees --json | grep "\"here\": *\"$1\""
 }
+# A bandwidth limit keeps the mirror in one round for more than five minutes.
+long_round () {
+    mirror && dfs-client mirror create --bandwidth 100KiB away:/secret /secret && dfs-cluster stop c l1 && random_file large 40000000 2 &&
+        away dfs-client put --chunk-size 64KiB large /secret && dfs-cluster start c l1 && wait_until 30 is_copying
+}
+is_copying () {
+    dfs-client mirror list --json >mirrors.json && test "$(json 0.bytes_left mirrors.json)" -gt 0
+}
 # The mirror is a bucket with so many files that their deletion needs a confirmation.
 mirrored_bucket () {
     mirror && away dfs-client bucket set -q --versioning enabled /secret && mkdir many && (cd many && seq 1001 | xargs touch) &&

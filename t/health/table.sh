@@ -186,6 +186,8 @@ row MIRROR_UNATTENDED 'mirror' 'dfs-cluster stop c l1' 'path_is_restricted && pr
 row MIRROR_STUCK 'mirror' 'away dfs-client mv /secret /moved' \
     'path_is_restricted && ! grep "no progress" c/logs/l1.log && printed list && away dfs-client mv /moved /secret' object=/secret
 row MIRROR_STUCK.outage 'mirror' 'dfs-cluster kill away b1 STOP' 'printed list && dfs-cluster kill away b1 CONT' object=/secret
+row MIRROR_STUCK.round 'long_round' 'dfs-cluster kill away b1 STOP' \
+    'printed list | grep "does not respond" && dfs-cluster kill away b1 CONT' object=/secret
 row MIRROR_STUCK.deletions 'mirrored_bucket' 'empty_primary' \
     'printed list | grep "mirror confirm-deletes /secret" && dfs-client mirror confirm-deletes /secret' object=/secret
 row MIRROR_OLD_PRIMARY 'primary' 'take_over' 'path_is_restricted && printed create CLUSTER=away PATH=/secret' object=/secret

@@ -97,6 +97,7 @@ struct dfs {
     atomic_bool stalled, fail_fast; /* see dfs_was_stalled and dfs_fail_fast */
     atomic_bool caches_xattrs, hides_mapped_ids; /* see dfs_fs.h */
     atomic_uint_fast64_t at;                     /* version that is read; 0: now */
+    atomic_ullong *waiting_since;                /* see client_watch_replies */
     pthread_mutex_t lock; /* guards the members that calls and operations share */
 
     /* the I/O thread's */

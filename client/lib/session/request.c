@@ -268,6 +268,8 @@ uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
     request->arg = arg;
     *self->tail = request;
     self->tail = &request->next;
+    if (op->dfs->waiting_since && !*op->dfs->waiting_since)
+        *op->dfs->waiting_since = request->asked_at;
     send_now (self, request, clock_mono ());
     return request->seq;
 }
@@ -301,6 +303,8 @@ bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now)
         return true;
     }
     request_t *request = unlink_at (self, at);
+    if (request->op->dfs->waiting_since)
+        *request->op->dfs->waiting_since = self->head ? now : 0;
     if (request->way == REQUEST_COMPARED && now > request->asked_at)
         follower_compare (self->follower, now - request->asked_at);
     if (env->read_from)
