@@ -6,6 +6,7 @@
 
 test "$old_release" = "${releases##* }" || skip_all_without LONG
 skip_all_without OLD
+. "$srcdir/t/upgrade/same_state.sh"
 DFS_CONFIG=$PWD/c/cluster.cfg
 export DFS_CONFIG
 seed=$DFS_SEED
@@ -37,10 +38,6 @@ case_failed () {
 swap () {
     dfs-cluster stop "$PWD/c" $2 && $1 dfs-cluster start "$PWD/c" $2 && wait_until 60 health_is ok && load_goes_on
 }
-# No broker has diverged from the others, and no node has had a fatal error.
-undisturbed () {
-    ! grep -hE " (namespace_differs|namespace_altered|hash_differs|fatal) " c/logs/*.log
-}
 level_is () {
     dfs-client status --json >s.json && test "$(json level s.json)" = "$1"
 }
@@ -56,18 +53,6 @@ kill_in_raise () {
     killed=$?
     for b in $others; do kill -CONT $(cluster_pid c $b); done
     wait $raise; raise=$?; cat raised; return $killed
-}
-# Succeeds once the log has not grown for three seconds. The leader logs a hash of its state up to two
-# seconds after a change, and followers that stop at that moment have not applied this entry.
-log_is_idle () {
-    dfs-client status --json >idle.json && idle_now=$(json brokers.b1.log_index idle.json) || return 1
-    test "$idle_now" = "${idle_index-}" || { idle_index=$idle_now && idle_since=$(date +%s); }
-    test $(($(date +%s) - idle_since)) -gt 3
-}
-# Each leader that stops may start a new term, which does not change the namespace.
-dumped () {
-    dfs-broker --config "$DFS_CONFIG" --node $1 --dump >$1.raw &&
-        sed "/^meta \"state\":/ s/ applied=[0-9]* term=[0-9]*//" $1.raw >$1.dump && grep -q "^meta \"state\":.* hash=" $1.dump
 }
 
 # Leaves a new broker $l as the leader of two old ones, and a new worker $w.
@@ -118,9 +103,5 @@ cases_end_load () {
         all_verified && undisturbed
     '
 
-    test_expect_success 'the namespaces of all brokers are consistent and identical' '
-        wait_until 60 log_is_idle && cluster_down c && for b in b1 b2 b3; do
-            dfs-broker --config "$DFS_CONFIG" --node $b --fsck && dumped $b || return 1
-        done && diff b1.dump b2.dump && diff b2.dump b3.dump
-    '
+    cases_same_state
 }
