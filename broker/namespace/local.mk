@@ -302,7 +302,7 @@ UNIT_TESTS += t/unit/broker/namespace/ops/ns_files
 t_unit_broker_namespace_ops_ns_files_SOURCES = t/unit/broker/namespace/ops/ns_files.c $(ns_fixture)
 t_unit_broker_namespace_ops_ns_files_LDADD = $(ns_libs)
 
-UNIT_TESTS += t/unit/broker/namespace/ns_limits
+EXTENDED_SIMULATIONS += t/unit/broker/namespace/ns_limits
 t_unit_broker_namespace_ns_limits_SOURCES = t/unit/broker/namespace/ns_limits.c \
 	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_ns_limits_LDADD = $(ns_libs)

@@ -185,7 +185,7 @@ cli_client = t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h $(cli
 cli_client_flags = $(AM_LDFLAGS) -Wl,--wrap=dfs_open
 cli_status = t/unit/client/cli_status.c t/unit/client/cli_status.h
 cli_status_flags = $(AM_LDFLAGS) -Wl,--wrap=dfs_open,--wrap=dfs_close,--wrap=dfs_status,--wrap=dfs_programs
-UNIT_TESTS += t/unit/client/cli/cli_help
+EXTENDED_SIMULATIONS += t/unit/client/cli/cli_help
 t_unit_client_cli_cli_help_SOURCES = t/unit/client/cli/cli_help.c $(cli_client)
 t_unit_client_cli_cli_help_LDFLAGS = $(cli_client_flags)
 t_unit_client_cli_cli_help_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)

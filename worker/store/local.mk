@@ -64,9 +64,9 @@ UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic \
 	t/unit/worker/store/store_full t/unit/worker/store/store_trouble \
 	t/unit/worker/store/store_errors t/unit/worker/store/store_read \
 	t/unit/worker/store/store_usage t/unit/worker/store/store_tiers \
-	t/unit/worker/store/store_tier_faults t/unit/worker/store/store_shards \
-	t/unit/worker/store/store_index_place t/unit/worker/store/store_scale \
+	t/unit/worker/store/store_shards t/unit/worker/store/store_index_place \
 	t/unit/worker/store/store_flushes t/unit/worker/store/store_heal t/fuzz/record
+EXTENDED_SIMULATIONS += t/unit/worker/store/store_tier_faults t/unit/worker/store/store_scale
 t_unit_worker_store_store_record_SOURCES = t/unit/worker/store/store_record.c
 t_unit_worker_store_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_basic_SOURCES = t/unit/worker/store/store_basic.c $(store_test_common)
