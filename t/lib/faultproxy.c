@@ -30,6 +30,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "t/lib/seeds.h"
+
 #define PORTS_MAX 512
 #define LINKS_MAX 1024
 #define PIECE     (64 * 1024)
@@ -343,7 +345,7 @@ int main (int argc, char **argv)
     }
     struct sigaction action = {.sa_handler = on_term};
     sigaction (SIGTERM, &action, NULL);
-    srandom ((unsigned)getpid ());
+    srandom ((unsigned)seeds_setting ("DFS_SEED", 1));
     look (now_ms ());
     printf ("ready\n");
     fflush (stdout);

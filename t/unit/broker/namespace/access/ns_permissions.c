@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tests permissions. Random trees, access lists, groups and moves are compared with a
- * simple model; NS_STEPS sets the length of that run. Further
- * cases cover program keys, gateways, access to content by digest, mirrors and remote
- * links. */
+ * simple model, and NS_STEPS sets the length of that run. Further cases cover program
+ * keys, gateways, access to content by digest, mirrors and remote links. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
