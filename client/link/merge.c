@@ -184,6 +184,23 @@ static char *free_conflict_name (merge_t *self, const tree_entry_t *entry)
     return NULL;
 }
 
+/* Returns the first conflict name for the directory ENTRY that is free, or that a
+ * directory has, which an earlier merge may have created. */
+static char *directory_conflict_name (const merge_t *self, const tree_entry_t *entry)
+{
+    for (int number = 1;; number++) {
+        char *name = conflict_name (self, entry, number);
+        tree_step_t their = {0};
+        const bool taken = lookup (self, THEIR_ENTRIES, name, &their) &&
+                           their.to.type != DFS_DIRECTORY;
+
+        tree_step_clear (&their);
+        if (!taken)
+            return name;
+        free (name);
+    }
+}
+
 /* --- the merged plan --- */
 
 /* Plans the copy of the entry of MY step to DEST. A directory that was in the base
@@ -239,7 +256,7 @@ static char *place_directory (merge_t *self, const char *path)
         if (lookup (self, THEIR_CHANGES, path, &their) && !in_bucket (self, path) &&
             (their.phase == TREE_FILE || their.phase == TREE_NODE)) {
             free (dest);
-            dest = conflict_name (self, &my.from, 1);
+            dest = directory_conflict_name (self, &my.from);
         }
         my.phase = TREE_DIRECTORY;
         add_copy (self, &my, dest);

@@ -304,33 +304,48 @@ static void check_kept (const dfs_t *base, const dfs_t *side, const dfs_t *other
     }
 }
 
-static void what_others_do_meanwhile_stays (void **state)
+/* Merges while users work at the new primary. Returns the number of repetitions. */
+static size_t return_under_work (uint64_t seed)
 {
     dfs_t base, mine, theirs, then, now;
     tree_job_t *out;
+    size_t again = 0;
+    bool done = false;
+    lose_sight (seed, &base, &mine, &theirs);
+    memset (dropped, 0, sizeof dropped);
+    memset (made, 0, sizeof made);
+    now = theirs;
+    for (int tries = 0; !done; tries++) {
+        assert_true (tries < 5);
+        then = now;
+        plan_return (&base, &mine, &then, &out);
+        done = carry_out (&mine, &then, &now, out, tries < 2 ? model_pick (16) : 0);
+        again += !done;
+        tree_job_destroy (&out);
+    }
+    check_kept (&base, &mine, &theirs, &now);
+    check_kept (&base, &theirs, &mine, &now);
+    for (size_t k = 0; k < CONTENTS; k++)
+        if (made[k] && !dropped[k] && !has (&now, k))
+            fail_msg ("%zu, which is new, is gone", k);
+    return again;
+}
+
+/* With this seed, a user replaces the conflict copy of a directory with a file. */
+static void a_file_may_have_the_conflict_name_of_a_directory (void **state)
+{
+    (void)state;
+    return_under_work (2147000038);
+}
+
+static void what_others_do_meanwhile_stays (void **state)
+{
     size_t again = 0;
 
     (void)state;
     FOR_SEEDS_LONG (SEEDS / 20, LONG_SEEDS / 20)
     {
-        bool done = false;
-        lose_sight (seed, &base, &mine, &theirs);
-        memset (dropped, 0, sizeof dropped);
-        memset (made, 0, sizeof made);
-        now = theirs;
-        for (int tries = 0; !done; tries++) {
-            assert_true (tries < 5);
-            then = now;
-            plan_return (&base, &mine, &then, &out);
-            done = carry_out (&mine, &then, &now, out, tries < 2 ? model_pick (16) : 0);
-            again += !done;
-            tree_job_destroy (&out);
-        }
-        check_kept (&base, &mine, &theirs, &now);
-        check_kept (&base, &theirs, &mine, &now);
-        for (size_t k = 0; k < CONTENTS; k++)
-            if (made[k] && !dropped[k] && !has (&now, k))
-                fail_msg ("%zu, which is new, is gone", k);
+        again += return_under_work (seed);
     }
     if (seeds_are_default ())
         assert_true (again > seeds_count (SEEDS, LONG_SEEDS) / 200);
@@ -397,6 +412,7 @@ int main (void)
         cmocka_unit_test (nothing_is_lost_in_a_return),
         cmocka_unit_test (a_return_that_broke_off_is_repeated),
         cmocka_unit_test (what_others_do_meanwhile_stays),
+        cmocka_unit_test (a_file_may_have_the_conflict_name_of_a_directory),
         cmocka_unit_test (a_large_tree_takes_no_longer_for_each_name),
         cmocka_unit_test (each_row_of_the_table),
     };
