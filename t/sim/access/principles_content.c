@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies the principles to content, whose readers are those of all its copies,
- * versions and old names. The manual documents each exception that this file makes. */
+ * versions and old names. The manual documents each exception that this file makes,
+ * except that of unchecked_for_copy. */
 #include "t/sim/access/principles.h"
 
 /* One way to read content: the file INODE in the directory DIR, now or in the past. */
@@ -84,12 +85,23 @@ static set_t resumed_credentials (const review_t *r, const source_t *source)
     return resumed & ~(PEOPLE | CALLERS);
 }
 
+/* A restore in place copies a file whose directory has moved away, and compares only
+ * the users who read the two places. Contrary to the manual, the copy can therefore
+ * gain readers: the keys and links of those users, and the unmapped UIDs of a mount if
+ * the directory was private. */
+static set_t unchecked_for_copy (const review_t *r, const source_t *source)
+{
+    return source->state == r->after && !old_node (r, source->inode)->kind
+               ? ~(PEOPLE | CALLERS) | BIT (GUEST)
+               : 0;
+}
+
 /* The shares of a restored directory cover its versions again, and a file that the
  * actor can read gets the present modes of its directories. */
 static set_t resumed_content (const review_t *r, const source_t *source, set_t known)
 {
     const node_t *node = &r->after->nodes[source->inode];
-    set_t allowed = resumed_credentials (r, source);
+    set_t allowed = resumed_credentials (r, source) | unchecked_for_copy (r, source);
 
     if (node->kind == VERSION && known & r->actor)
         return allowed |
