@@ -10,7 +10,8 @@ CANNOT_ENCRYPT = ("the source is (encrypted|in a vault), but the destination (ca
                   "|inside a bucket with versioning or rules cannot have its own encryption key")
 WEAKER_KEY = "the source is (end-to-end )?encrypted, but the destination is not|(item|move) would lose (its|the) encryption"
 HIDDEN_BY_MODE = "its mode hides it from other users|its permissions hide it from other users"
-UNREADABLE = 'no permission to read this directory|directories that you may not read|may not be listed by you|/d00: permission denied("|$)'
+UNREADABLE = ("no permission to read this directory|directories that you may not read|may not be listed by you"
+              '|(/d00: |"text":")permission denied("|$)')  # The last form is for the top of the tree.
 STAYS = "(empty directories stay here|an empty folder stays behind).* protect (the )?old versions"
 
 
