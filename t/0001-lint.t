@@ -29,10 +29,26 @@ test_expect_success 'no test negates a recursive grep, which also fails on a van
 
 test_expect_success 'each shell test belongs to exactly one target of t/suites.mk' '
     ls t/*.t >"$SHARNESS_TRASH_DIRECTORY/tests" &&
-    env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -s -f t/sweep/local.mk -f t/suites.mk list \
-        --eval "list: ; @echo \$(SHELL_TESTS) \$(extended_tests) \$(LINT_TESTS) \$(PACKAGE_TESTS) \$(FAULT_TESTS)" |
-        tr " " "\n" | grep "[.]t$" | sort | diff "$SHARNESS_TRASH_DIRECTORY/tests" - &&
-    grep -rE "(SHELL|EXTENDED)_TESTS [+]=" --include=*.mk --exclude=suites.mk broker client common doc etc msgs t worker | none
+    env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -s -f t/sweep/local.mk -f t/suites.mk top_srcdir=. list \
+        --eval "list: ; @echo \$(QUICK_TESTS) \$(extended_tests) \$(LINT_TESTS) \$(PACKAGE_TESTS) \$(FAULT_TESTS)" |
+        tr " " "\n" | grep "[.]t$" | sort | diff "$SHARNESS_TRASH_DIRECTORY/tests" -
+'
+
+# Prints the lines that read another seed variable, or that draw without a seed.
+other_seeds () { # FILE…
+    variables='(\$\{?|environ\W+(get\W+)?|getenv \("|env\.)(?!DFS_SEEDS?\b)\w*SEEDS?\b'
+    shell='(?i:seed)\w*=\S*\$\$|\$\{?RANDOM|\bshuf (?!--random-source)|sort -R'
+    libraries='Math\.random|\bsrand *(\( *\)|;)|Random\(\)|(?<![.\w])random\.(?!Random\(|randbytes\()\w+\('
+    grep -InP "$variables|$shell|$libraries" "$@"
+}
+
+test_expect_success GIT 'searches take their seeds only from DFS_SEED and DFS_SEEDS' '
+    other_seeds $(git ls-files t ":!t/bench" ":!t/hosts" ":!t/data" ":!t/local.mk" ":!t/0001-lint.t") | none
+'
+
+test_expect_success 'that check finds another variable, a process ID and a generator without a seed' '
+    printf "%s\n" "\$MODEL_SEED" "seed=\${DFS_SEED:-\$\$}" "random.choice(all)" "\$DFS_SEEDS" >"$SHARNESS_TRASH_DIRECTORY/seeds" &&
+    test "$(other_seeds "$SHARNESS_TRASH_DIRECTORY/seeds" | cut -d: -f1 | xargs)" = "1 2 3"
 '
 
 test_expect_success 'each prerequisite that has a probe also has a reason' '

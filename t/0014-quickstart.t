@@ -17,7 +17,7 @@ new_machine () {
     rm -rf "$machine" && mkdir -p "$machine"/{bin,pc,source/{etc,scripts}} && : >"$calls" &&
         cp "$srcdir"/{quickstart,configure.ac} "$machine/source" &&
         cp "$srcdir"/scripts/{dependencies,steps.sh,debian-mirror} "$machine/source/scripts" &&
-        ln -s $(type -P awk chmod cmp cut df dirname env grep head mkdir mktemp nproc pkg-config rm sed sort tail tr uname) \
+        ln -s $(type -P awk chmod cmp cut df dirname env grep head mkdir mktemp nice nproc pkg-config rm sed sort tail tr uname) \
             "$machine/bin" || return
     for program in make cc autoreconf automake protoc-c perl demo raft-backport; do
         stand_in $program "echo $program \"\$@\" >>$calls" || return

@@ -71,6 +71,7 @@ class Cluster:
         self.cgroup = cgroup
         self.broker = directory / "data/b1"
         self.databases = [self.broker / "namespace/data.mdb", self.broker / "locations/data.mdb"]
+        self.random = random.Random(files)
         self.filled: dict[str, Any] = {}
 
     def control(self, command: str, *arguments: str) -> None:
@@ -132,7 +133,7 @@ class Cluster:
         self.wait_until_healthy()
 
     def random_file(self) -> str:
-        number = random.randrange(self.files)
+        number = self.random.randrange(self.files)
         return f"/data/{number // 1000}/IMG_{number:08}.jpg"
 
     def workers(self, with_backup: bool) -> list[str]:
