@@ -184,18 +184,26 @@ static char *free_conflict_name (merge_t *self, const tree_entry_t *entry)
     return NULL;
 }
 
-/* Returns the first conflict name for the directory ENTRY that is free, or that a
- * directory has, which an earlier merge may have created. */
-static char *directory_conflict_name (const merge_t *self, const tree_entry_t *entry)
+static bool they_have_a_file (const merge_t *self, const char *path)
 {
-    for (int number = 1;; number++) {
-        char *name = conflict_name (self, entry, number);
-        tree_step_t their = {0};
-        const bool taken = lookup (self, THEIR_ENTRIES, name, &their) &&
-                           their.to.type != DFS_DIRECTORY;
+    tree_step_t their = {0};
+    const bool found =
+        lookup (self, THEIR_ENTRIES, path, &their) && their.to.type != DFS_DIRECTORY;
 
-        tree_step_clear (&their);
-        if (!taken)
+    tree_step_clear (&their);
+    return found;
+}
+
+/* Returns the first conflict name for the directory ENTRY at DEST that no file has. A
+ * directory of that name may be from an earlier merge, and is used again. */
+static char *directory_conflict_name (const merge_t *self, tree_entry_t entry,
+                                      const char *dest)
+{
+    entry.path = dest;
+    for (int number = 1;; number++) {
+        char *name = conflict_name (self, &entry, number);
+
+        if (!they_have_a_file (self, name))
             return name;
         free (name);
     }
@@ -253,10 +261,15 @@ static char *place_directory (merge_t *self, const char *path)
 
     if (!dest && lookup (self, MY_DIRECTORIES, path, &my)) {
         dest = place_entry (self, path);
-        if (lookup (self, THEIR_CHANGES, path, &their) && !in_bucket (self, path) &&
-            (their.phase == TREE_FILE || their.phase == TREE_NODE)) {
-            free (dest);
-            dest = directory_conflict_name (self, &my.from);
+        if (strcmp (dest, path) != 0
+                ? they_have_a_file (self, dest)
+                : lookup (self, THEIR_CHANGES, path, &their) &&
+                      !in_bucket (self, path) &&
+                      (their.phase == TREE_FILE || their.phase == TREE_NODE)) {
+            char *taken = dest;
+
+            dest = directory_conflict_name (self, my.from, taken);
+            free (taken);
         }
         my.phase = TREE_DIRECTORY;
         add_copy (self, &my, dest);

@@ -331,11 +331,13 @@ static size_t return_under_work (uint64_t seed)
     return again;
 }
 
-/* With this seed, a user replaces the conflict copy of a directory with a file. */
+/* With these seeds, a user replaces the conflict copy of a directory, or a directory in
+ * that copy, with a file. */
 static void a_file_may_have_the_conflict_name_of_a_directory (void **state)
 {
     (void)state;
     return_under_work (2147000038);
+    return_under_work (77002368);
 }
 
 static void what_others_do_meanwhile_stays (void **state)
