@@ -163,16 +163,19 @@ static bool same_content (merge_t *self, const tree_entry_t *my,
     return item.same_content;
 }
 
-/* Returns the first free conflict name for ENTRY, or NULL if an earlier merge has
- * already stored the same content. A conflict copy with other content is kept, because
- * a user may have edited it. */
-static char *free_conflict_name (merge_t *self, const tree_entry_t *entry)
+/* Returns the first free conflict name for ENTRY at DEST, or NULL if an earlier merge
+ * has already stored the same content. A conflict copy with other content is kept,
+ * because a user may have edited it. */
+static char *free_conflict_name (merge_t *self, const tree_entry_t *entry,
+                                 const char *dest)
 {
+    tree_entry_t placed = *entry;
     tree_step_t their = {0};
     bool stored = false;
 
+    placed.path = dest;
     for (int number = 1; !stored; number++) {
-        char *name = conflict_name (self, entry, number);
+        char *name = conflict_name (self, &placed, number);
         if (!lookup (self, THEIR_ENTRIES, name, &their) &&
             !lookup (self, THEIR_DELETIONS, name, NULL))
             return name;
@@ -324,13 +327,31 @@ static void merge_attributes (merge_t *self, const tree_step_t *my,
     tree_step_clear (&now);
 }
 
+/* Plans the copy of MY file to DEST in the conflict copy of a directory. An earlier
+ * merge may have created that directory, and a user may have stored DEST since. */
+static void merge_displaced (merge_t *self, const tree_step_t *my, const char *dest)
+{
+    tree_step_t their = {0};
+    char *other = NULL;
+
+    if (!lookup (self, THEIR_ENTRIES, dest, &their) ||
+        same_content (self, &my->from, &their.to))
+        add_copy (self, my, dest);
+    else if ((other = free_conflict_name (self, &my->from, dest)))
+        add_copy (self, my, other);
+    tree_step_clear (&their);
+    free (other);
+}
+
 static void merge_content (merge_t *self, const tree_step_t *my,
                            const tree_step_t *their)
 {
     const char *path = my->from.path;
     char *dest = place_entry (self, path), *other = NULL;
 
-    if (strcmp (dest, path) != 0 || !lookup (self, THEY_TOUCHED, path, NULL))
+    if (strcmp (dest, path) != 0)
+        merge_displaced (self, my, dest);
+    else if (!lookup (self, THEY_TOUCHED, path, NULL))
         add_copy (self, my, dest);
     else if (their->phase == TREE_ATTRIBUTES && their->from.type != DFS_DIRECTORY) {
         add_copy (self, my, dest);
@@ -338,7 +359,7 @@ static void merge_content (merge_t *self, const tree_step_t *my,
                         claimed (their) & ~(claimed (my) | KEEP_TIME), true);
     } else if (same_content (self, &my->from, &their->from))
         merge_attributes (self, my, their);
-    else if ((other = free_conflict_name (self, &my->from)))
+    else if ((other = free_conflict_name (self, &my->from, dest)))
         add_copy (self, my, other);
     free (other);
     free (dest);

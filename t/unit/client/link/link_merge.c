@@ -340,6 +340,14 @@ static void a_file_may_have_the_conflict_name_of_a_directory (void **state)
     return_under_work (77002368);
 }
 
+/* With these seeds, a user writes a file in the conflict copy of a directory. */
+static void a_repeated_merge_keeps_edits_in_a_conflict_directory (void **state)
+{
+    (void)state;
+    return_under_work (5002478);
+    return_under_work (6000901);
+}
+
 static void what_others_do_meanwhile_stays (void **state)
 {
     size_t again = 0;
@@ -415,6 +423,7 @@ int main (void)
         cmocka_unit_test (a_return_that_broke_off_is_repeated),
         cmocka_unit_test (what_others_do_meanwhile_stays),
         cmocka_unit_test (a_file_may_have_the_conflict_name_of_a_directory),
+        cmocka_unit_test (a_repeated_merge_keeps_edits_in_a_conflict_directory),
         cmocka_unit_test (a_large_tree_takes_no_longer_for_each_name),
         cmocka_unit_test (each_row_of_the_table),
     };
