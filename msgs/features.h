@@ -91,6 +91,8 @@ enum {
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */
     FEATURE_MOUNT_PINGS = 5,     /* of a program: an idle mount pings the leader */
     FEATURE_SPENT_LOGINS = 5,    /* the brokers record the use of a login link */
+
+    FEATURE_RESTORE_EXPOSURE = 6, /* a restore checks keys, guests and new owners */
 };
 
 #endif

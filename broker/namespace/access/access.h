@@ -178,6 +178,14 @@ static inline int access_transfer_op (op_t *op, enum transfer_effect kind,
  * those of FROM do not, else 0 or a negative code. Both may be deleted. */
 int access_exposes (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
                     dfs_error_t *err);
+/* Works likewise, but also for the unmapped UIDs whom a private directory excludes.
+ * They count from FEATURE_RESTORE_EXPOSURE on. */
+int access_exposes_with_guests (view_t *view, arena_t *arena, uint64_t from,
+                                uint64_t to, dfs_error_t *err);
+/* Works like access_exposes for the keys and folder links that reach TO, but not FROM.
+ */
+int access_exposes_to_keys (op_t *op, arena_t *arena, uint64_t from, uint64_t to,
+                            dfs_error_t *err);
 int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err);
 int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err);
 

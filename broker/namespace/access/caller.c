@@ -95,6 +95,24 @@ int caller_any_guest_enters (view_t *view, arena_t *arena, uint64_t dir,
     return rc;
 }
 
+int caller_any_guest_gains (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
+                            dfs_error_t *err)
+{
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < view->catalog->n_users; i++) {
+        const Dfs__User *key = view->catalog->users[i];
+
+        if (!key->mount || key->removed)
+            continue;
+        const subject_t guest = guest_of (view, key->id);
+        if ((rc = may_enter (view, arena, guest, to, NULL, err)) > 0 &&
+            (rc = may_enter (view, arena, guest, from, NULL, err)) >= 0)
+            rc = !rc;
+    }
+    return rc;
+}
+
 int access_describe_caller (view_t *view, arena_t *arena, subject_t subject,
                             const place_t *at, Dfs__Attr *attr, dfs_error_t *err)
 {

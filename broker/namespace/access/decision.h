@@ -72,6 +72,9 @@ int caller_admit_guest (const decision_t *d, access_verdict_t *out);
 /* Does any mount key let an unmapped local user into DIR? */
 int caller_any_guest_enters (view_t *view, arena_t *arena, uint64_t dir,
                              dfs_error_t *err);
+/* Returns 1 if the unmapped UIDs of a mount may enter TO, but not FROM. */
+int caller_any_guest_gains (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
+                            dfs_error_t *err);
 
 /* --- credential.c --- */
 

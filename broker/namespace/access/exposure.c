@@ -6,6 +6,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "msgs/auth/key_grant.h"
 
 enum { SHARES_COMPARED = 1024, LINKS_EXAMINED = 10000 };
 
@@ -100,6 +101,57 @@ int access_exposes (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
     const int rc = exposure_compare (view, arena, from, to, &boundary, err);
 
     return rc < 0 ? rc : boundary.exposes;
+}
+
+int access_exposes_with_guests (view_t *view, arena_t *arena, uint64_t from,
+                                uint64_t to, dfs_error_t *err)
+{
+    view_t latest = *view;
+    boundary_t boundary;
+    int rc = exposure_compare (view, arena, from, to, &boundary, err);
+
+    if (rc < 0 || boundary.exposes || !boundary.leaves_private ||
+        view->level < FEATURE_RESTORE_EXPOSURE)
+        return rc < 0 ? rc : boundary.exposes;
+    latest.at = INT64_MAX; /* includes deleted directories */
+    if ((rc = acl_enforces (view, arena, from, err)) > 0)
+        rc = caller_any_guest_gains (&latest, arena, from, to, err);
+    view->broken |= latest.broken;
+    return rc;
+}
+
+/* Returns 1 if the grants of KEY allow more reading in TO than in FROM. */
+static int reaches_further (view_t *view, arena_t *arena, const Dfs__User *key,
+                            uint64_t from, uint64_t to, dfs_error_t *err)
+{
+    const decision_t d =
+        decision_begin (view, arena, SUBJECT (key->id), NULL, ACCESS_READ_IN, err);
+    const int there = credential_actions (&d, to);
+    const int here = there <= 0 ? there : credential_actions (&d, from);
+
+    return here < 0 ? here : (there & ~here & (KEY_GET | KEY_LIST)) != 0;
+}
+
+int access_exposes_to_keys (op_t *op, arena_t *arena, uint64_t from, uint64_t to,
+                            dfs_error_t *err)
+{
+    view_t latest = *op->view;
+
+    latest.at = INT64_MAX; /* includes deleted directories */
+    int rc = acl_is_below (&latest, arena, from, to, err);
+    const bool inside = rc > 0; /* each key that reaches TO also reaches FROM */
+    for (size_t i = 0; rc == 0 && i < latest.catalog->n_users; i++) {
+        const Dfs__User *key = latest.catalog->users[i];
+
+        if (!key->owner || key->removed || key->anonymous ||
+            (key->expires_ns && key->expires_ns <= op->time) ||
+            (key->has_linked_ns && (!key->link || key->link->kind != LINK_FOLDER)))
+            continue;
+        op->records += op->records < op->limit;
+        rc = reaches_further (&latest, arena, key, from, to, err);
+    }
+    op->view->broken |= latest.broken;
+    return inside ? 0 : rc;
 }
 
 int exposure_by_links (view_t *view, arena_t *arena, uint64_t top, dfs_error_t *err)

@@ -11,6 +11,7 @@
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/restore/restore_private.h"
@@ -96,18 +97,48 @@ static bool loses_reader (const view_t *view, const pair_t *pair)
     return lost != 0;
 }
 
-/* Returns 1 if the owner of the target may read the source, as far as modes decide. */
-static int owner_may_read (restore_t *r, const pair_t *pair, dfs_error_t *err)
+/* Returns the user whom enforced modes treat as the owner of REC. */
+static uint32_t owner_by_mode (const restore_t *r, const Dfs__RecInode *rec)
 {
-    const catalog_t *catalog = r->then.catalog;
-    const uint32_t uid = inode_ids (catalog, pair->have.rec).uid;
-    const Dfs__User *mapped = catalog_by_posix_id (catalog, false, uid);
-    const uint32_t owner = uid == UINT32_MAX ? inode_owner (pair->have.rec)
-                           : mapped          ? mapped->id
-                                             : PRINCIPAL_ANYONE;
+    const uint32_t uid = inode_ids (r->then.catalog, rec).uid;
+    const Dfs__User *mapped = catalog_by_posix_id (r->then.catalog, false, uid);
 
-    return access_decide (&r->then, r->arena, SUBJECT (owner), SOURCE_OF (pair),
-                          ACCESS_READ | ACCESS_ONLY_MODES, NULL, err);
+    return uid == UINT32_MAX ? inode_owner (rec)
+           : mapped          ? mapped->id
+                             : PRINCIPAL_ANYONE;
+}
+
+/* Returns 1 if the owner of REC may read the source, as far as modes decide. */
+static int owner_may_read (restore_t *r, const pair_t *pair, const Dfs__RecInode *rec,
+                           dfs_error_t *err)
+{
+    return access_decide (&r->then, r->arena, SUBJECT (owner_by_mode (r, rec)),
+                          SOURCE_OF (pair), ACCESS_READ | ACCESS_ONLY_MODES, NULL, err);
+}
+
+/* No mode restricts an owner. Returns 1 if the chosen owner may not read the content of
+ * the file OLD, or may not enter a directory that stays and has a history. */
+static int owner_gains (restore_t *r, const pair_t *pair, bool keep,
+                        const Dfs__RecInode *old, const Dfs__RecInode *latest,
+                        dfs_error_t *err)
+{
+    const uint32_t owner = owner_by_mode (r, pair->want.rec);
+    history_names_t names;
+    int rc;
+
+    if (!side_is_directory (&pair->want)) {
+        if (owner == owner_by_mode (r, old) ||
+            (owner == owner_by_mode (r, latest) && old->root == latest->root))
+            return 0;
+        rc = owner_may_read (r, pair, pair->want.rec, err);
+        return rc < 0 ? rc : !rc;
+    }
+    if (!keep || owner == owner_by_mode (r, pair->have.rec))
+        return 0;
+    rc = access_decide (r->op->view, r->arena, SUBJECT (owner), INSIDE (pair->have.id),
+                        ACCESS_READ_IN | ACCESS_ONLY_MODES, NULL, err);
+    history_names_init (&names, pair->have.id, "", 0);
+    return rc == 0 ? history_names_step (r->op->view, &names, err) : rc < 0 ? rc : 0;
 }
 
 /* A user who may not set owners gets an own copy, as from cp(1). */
@@ -140,7 +171,7 @@ static int keep_current (restore_t *r, pair_t *pair, bool keep,
     const bool unchanged = keep && !directory && restore_same_content (r, pair);
     Dfs__RecInode *want = pair->want.rec;
     int rc = keep && !unchanged && r->state->in_place && pair->have.id != pair->want.id
-                 ? owner_may_read (r, pair, err)
+                 ? owner_may_read (r, pair, pair->have.rec, err)
                  : keep;
     const Dfs__RecInode *base = rc > 0 ? pair->have.rec : latest;
 
@@ -207,7 +238,7 @@ int restore_needs_own_inode (restore_t *r, const pair_t *pair, dfs_error_t *err)
         return 0;
     if (r->state->permissions)
         return 1;
-    rc = restore_same_content (r, pair) ? 1 : owner_may_read (r, pair, err);
+    rc = restore_same_content (r, pair) ? 1 : owner_may_read (r, pair, have, err);
     return rc < 0 ? rc : !rc;
 }
 
@@ -235,6 +266,12 @@ int restore_choose_permissions (restore_t *r, pair_t *pair, bool keep, dfs_error
     const Dfs__RecInode rolled_back = *want;
     if ((rc = keep_current (r, pair, keep, &old, latest, err)) < 0)
         return rc;
+    if (r->then.level >= FEATURE_RESTORE_EXPOSURE && r->state->in_place &&
+        !r->state->index) {
+        if ((rc = owner_gains (r, pair, keep, &old, latest, err)) < 0)
+            return rc;
+        pair->owner_gains = rc > 0;
+    }
     pair->permissions = !restore_same_access (r->op->view, want, &rolled_back) ||
                         want->user != rolled_back.user;
     if (r->state->permissions)

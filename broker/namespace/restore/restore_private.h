@@ -67,6 +67,7 @@ typedef struct pair {
     bool incomplete; /* the source directory has lost names, but the others come back */
     bool permissions;  /* the outcome depends on OpRestore.permissions */
     bool new_owner;    /* the inode that stays gets the source's owner */
+    bool owner_gains;  /* without that option, the owner could read further content */
     bool drops_shares; /* the copy of the directory gets no shares */
     dfs_error_t why;   /* the reason for that, DECISION_EXEMPT or DECISION_FAIL */
 } pair_t;

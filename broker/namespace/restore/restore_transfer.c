@@ -104,7 +104,8 @@ static int exposes (restore_t *r, const pair_t *pair, uint64_t from, dfs_error_t
 
     if (!from || !to || from == to || (from == r->safe_from && to == r->safe_to))
         return 0;
-    int rc = pair->private ? 0 : access_exposes (now, r->arena, from, to, err);
+    int rc =
+        pair->private ? 0 : access_exposes_with_guests (now, r->arena, from, to, err);
     if (rc == 0 && (rc = acl_enforces (now, r->arena, from, err)) > 0) {
         /* Only a directory takes the setting along. */
         rc = file ? acl_enforces (now, r->arena, to, err) : 1;
@@ -151,10 +152,13 @@ static int merge_exposes (restore_t *r, const pair_t *pair, uint64_t source,
 
     if (rc != 0 || !pair->private)
         return rc <= 0 ? rc
-                       : access_exposes (now, r->arena, source, pair->have.id, err);
+                       : access_exposes_with_guests (now, r->arena, source,
+                                                     pair->have.id, err);
     history_names_init (&names, pair->have.id, "", 0);
     rc = history_names_step (now, &names, err);
-    return rc <= 0 ? rc : access_exposes (now, r->arena, pair->have.id, source, err);
+    return rc <= 0
+               ? rc
+               : access_exposes_with_guests (now, r->arena, pair->have.id, source, err);
 }
 
 /* Returns 1 if a restore in place would undo the protection that the inode *BY gives
@@ -182,6 +186,37 @@ static int is_protected (restore_t *r, pair_t *pair, uint64_t *by, dfs_error_t *
                : rc;
 }
 
+/* Returns 1 if a restore in place would bring the source of PAIR within the reach of a
+ * key or a folder link. That needs a directory that has moved or was replaced, because
+ * a key reads the history of a file at its old place. */
+static int reaches_key (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    uint64_t from = pair->source_dir, to = restore_destination (r);
+    bool inherits = r->job->n_made > 0; /* its parent has passed this check */
+
+    if (r->then.level < FEATURE_RESTORE_EXPOSURE || !r->state->in_place)
+        return 0;
+    if (side_is_directory (&pair->want)) {
+        Dfs__RecInode *latest;
+
+        from = pair->want.id;
+        int rc = dir_settings_latest (r->op->view, r->arena, &from, &latest, err);
+        if (rc <= 0)
+            return rc;
+        inherits &= latest->parent == pair->source_dir;
+        if (pair->decision == DECISION_KEEP &&
+            (rc = restore_returns (r, pair, err)) == 0) {
+            to = pair->have.id; /* it does not become the successor of the source */
+            inherits = false;
+        }
+        if (rc < 0)
+            return rc;
+    }
+    return inherits || !from || !to
+               ? 0
+               : access_exposes_to_keys (r->op, r->arena, from, to, err);
+}
+
 /* --- the settings of directories --- */
 
 int restore_drops_shares (restore_t *r, const pair_t *pair, dfs_error_t *err)
@@ -197,7 +232,7 @@ int restore_drops_shares (restore_t *r, const pair_t *pair, dfs_error_t *err)
                                    err)) != DFS_EPERM)
         return rc;
     if ((rc = dir_settings_is_private (r->op->view, r->arena, dir, err)) > 0 && !keep)
-        rc = access_exposes (r->op->view, r->arena, dir, to, err);
+        rc = access_exposes_with_guests (r->op->view, r->arena, dir, to, err);
     return rc > 0   ? fail_reason (err, DFS_EPERM, REASON_RESTORE_PRIVATE_COPY)
            : rc < 0 ? rc
                     : 1;
@@ -271,19 +306,25 @@ static int check_source (restore_t *r, pair_t *pair, dfs_error_t *err)
                                     restore_same_attributes (pair))))
         return rc;
     const int exposed = is_protected (r, pair, &by, err);
-    if (exposed < 0)
-        return exposed;
-    pair->permissions |= exposed;
+    const int gains = exposed != 0        ? exposed
+                      : pair->owner_gains ? 1
+                                          : reaches_key (r, pair, err);
+    if (gains < 0)
+        return gains;
+    pair->permissions |= gains;
     /* Content that gains no reader may return to a directory that the user cannot read.
      */
     const unsigned action =
-        ACCESS_READ | (r->state->in_place && !exposed ? ACCESS_ONLY_MODES : 0);
+        ACCESS_READ | (r->state->in_place && !gains ? ACCESS_ONLY_MODES : 0);
     if (!r->reads_all &&
         (rc = access_require (&r->then, r->arena, SUBJECT (r->state->user),
                               SOURCE_OF (pair), action, err)) < 0)
         return rc;
     if (exposed && !r->state->permissions)
         return fail_reason (err, DFS_EPERM, REASON_RESTORE_EXPOSES);
+    if (gains && !r->state->permissions)
+        return fail_reason (err, DFS_EPERM, REASON_RESTORE_NEW_READER,
+                            pair->owner_gains);
     if (pair->top && !r->state->in_place &&
         (rc = access_transfer (
              r->op, r->arena, SUBJECT (r->state->user),

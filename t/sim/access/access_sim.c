@@ -176,7 +176,8 @@ static int print_script (uint64_t seed)
 int main (int argc, char **argv)
 {
     struct CMUnitTest tests[] = {
-        [SEQUENCES] = cmocka_unit_test_teardown (each_gain_is_entitled, report_failure),
+        [SEQUENCES + READER_SEQUENCES] =
+            cmocka_unit_test_teardown (each_gain_is_entitled, report_failure),
         PLANTED (ACCESS_BUG_RESTORES_UNREADABLE, 9, "the actor can now read"),
         PLANTED (ACCESS_BUG_RESTORES_MODES, 122, "may now read"),
         PLANTED (ACCESS_BUG_MATCHES_NAME, 269, "identity of another"),
@@ -191,10 +192,13 @@ int main (int argc, char **argv)
 
     if (argc == 3 && strcmp (argv[1], "--script") == 0)
         return print_script (strtoull (argv[2], NULL, 10));
-    for (int i = 0; i < SEQUENCES; i++)
-        tests[i] =
-            (struct CMUnitTest){sequences[i].name, the_sequence_passes, NULL,
-                                report_failure, (void *)(uintptr_t)&sequences[i]};
+    for (int i = 0; i < SEQUENCES + READER_SEQUENCES; i++) {
+        const sequence_t *sequence =
+            i < SEQUENCES ? &sequences[i] : &reader_sequences[i - SEQUENCES];
+
+        tests[i] = (struct CMUnitTest){sequence->name, the_sequence_passes, NULL,
+                                       report_failure, (void *)(uintptr_t)sequence};
+    }
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("access_sim", tests, NULL, NULL);
 }

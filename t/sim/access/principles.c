@@ -64,9 +64,13 @@ static set_t granted_by_restore (const review_t *r, unsigned inode)
 {
     for (unsigned at = ROOT; at < r->before->n_nodes; at++) {
         const node_t *old = old_node (r, at), *new = &r->after->nodes[at];
-        const bool modes =
-            r->op->restore->permissions && old->hash != new->hash &&
-            r->actor &(old->sets_mode | (old->may[REMOVE] & new->sets_mode));
+        /* The owner of a deleted file could also upload it again with any mode. */
+        const set_t uploaders = old->kind == REGULAR && !old->exists
+                                    ? old->may[READ] & model_owners (r->before, old)
+                                    : 0;
+        const bool modes = r->op->restore->permissions && old->hash != new->hash &&
+                           r->actor &(old->sets_mode | uploaders |
+                                      (old->may[REMOVE] & new->sets_mode));
         const bool shares =
             is_private (new) && !is_private (old) &&
             r->actor & old->shared[r->op->restore->permissions ? CHANGE : MANAGE];

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies the principles to content, whose readers are those of all its copies,
- * versions and old names. The manual documents each exception that this file makes,
- * except that of unchecked_readers. */
+ * versions and old names. The manual documents each exception that this file makes. */
 #include "t/sim/access/principles.h"
 
 /* One way to read content: the file INODE in the directory DIR, now or in the past. */
@@ -85,29 +84,12 @@ static set_t resumed_credentials (const review_t *r, const source_t *source)
     return resumed & ~(PEOPLE | CALLERS);
 }
 
-/* A restore in place compares only the users who read the old and the new place of a
- * file whose directory has moved away. Contrary to the manual, the content can
- * therefore gain readers: the keys and links of those users and, for a copy from a
- * private directory, the unmapped UIDs of a mount. */
-static set_t unchecked_readers (const review_t *r, const source_t *source)
-{
-    const node_t *old = old_node (r, source->inode);
-
-    if (source->state != r->after)
-        return 0;
-    if (!old->kind)
-        return ~(PEOPLE | CALLERS) | BIT (GUEST);
-    return old->content != r->after->nodes[source->inode].content
-               ? old->may[READ] & ~(PEOPLE | CALLERS)
-               : 0;
-}
-
 /* The shares of a restored directory cover its versions again, and a file that the
  * actor can read gets the present modes of its directories. */
 static set_t resumed_content (const review_t *r, const source_t *source, set_t known)
 {
     const node_t *node = &r->after->nodes[source->inode];
-    set_t allowed = resumed_credentials (r, source) | unchecked_readers (r, source);
+    set_t allowed = resumed_credentials (r, source);
 
     if (node->kind == VERSION && known & r->actor)
         return allowed |

@@ -1,75 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Short sequences for rare faults that the search has found. They run in an exhaustive
  * world, so its checks decide. Anna and ben may write /p and /o, and cleo may add. */
-#include "t/sim/access/draw.h"
-
-/* --- steps --- */
-
-#define FROM_TO(kind, actor, source, target)                                           \
-    do {                                                                               \
-        __typeof__ (((Dfs__Op *)NULL)->kind) pair = NEW (op_##kind);                   \
-        ns_text (&pair->from, source);                                                 \
-        ns_text (&pair->to, target);                                                   \
-        must (w, actor, pair);                                                         \
-    } while (0)
-
-static void make_dir (world_t *w, const char *path)
-{
-    Dfs__OpMkdir *body = NEW (op_mkdir);
-
-    ns_text (&body->path, path);
-    must (w, ADMIN, body);
-}
-
-static void make_private (world_t *w, const char *path, unsigned writer)
-{
-    Dfs__OpShare *body = new_share (w, path, writer, CAN_WRITE);
-
-    make_dir (w, path);
-    message_set (body, closed, true);
-    must (w, ADMIN, body);
-}
-
-static void set_mode (world_t *w, const char *path, uint32_t mode)
-{
-    Dfs__OpSetattr *body = NEW (op_setattr);
-
-    ns_text (&body->path, path);
-    message_set (body, mode, mode);
-    must (w, ADMIN, body);
-}
-
-static void remove_tree (world_t *w, const char *path)
-{
-    Dfs__OpUnlink *body = NEW (op_unlink);
-
-    ns_text (&body->path, path);
-    message_set (body, recursive, true);
-    must (w, ADMIN, body);
-}
-
-static void enable_versions (world_t *w, const char *path)
-{
-    Dfs__OpBucket *body = NEW (op_bucket);
-
-    ns_text (&body->path, path);
-    message_set (body, versioning, DFS__VERSIONING__VERSIONING_ENABLED);
-    must (w, ADMIN, body);
-}
-
-/* Returns a restore in place to the present state. */
-static Dfs__OpRestore *restore_point (world_t *w, const char *path)
-{
-    Dfs__OpRestore *body = NEW (op_restore);
-
-    ns_text (&body->path, path);
-    body->to = body->path;
-    body->max_records = 4096;
-    message_set (body, at, w->index);
-    return body;
-}
-
-/* --- sequences --- */
+#include "t/sim/access/sequences.h"
 
 static void restore_with_two_audit_reasons (world_t *w)
 {
@@ -486,10 +418,6 @@ static void read_a_version_below_a_missing_prefix (world_t *w)
     remove_tree (w, "/p/c");
 }
 
-#define SEQUENCE(run)                                                                  \
-    {                                                                                  \
-#run, run                                                                      \
-    }
 const sequence_t sequences[SEQUENCES] = {
     SEQUENCE (restore_with_two_audit_reasons),
     SEQUENCE (restore_relative_to_an_inode),

@@ -122,15 +122,15 @@ void tokens_probe (world_t *w);
 /* Returns true if OP, which wraps BODY, would succeed with a random token of ACTOR. */
 bool tokens_try (world_t *w, unsigned actor, const Dfs__Op *op, void *body);
 
-/* --- sequences.c --- */
+/* --- sequences.c and sequences_readers.c --- */
 
 typedef struct sequence {
     const char *name;
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 30 };
-extern const sequence_t sequences[SEQUENCES];
+enum { SEQUENCES = 30, READER_SEQUENCES = 9 };
+extern const sequence_t sequences[SEQUENCES], reader_sequences[READER_SEQUENCES];
 
 /* --- script.c --- */
 
