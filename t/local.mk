@@ -148,9 +148,9 @@ EXTRA_DIST += t/faults
 check-faults:
 	@$(fresh_seed); DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(FAULT_TESTS)' TEST_SUITE_LOG=faults.log
 # These tests limit counts that a busy machine raises, so each runs alone.
-IDLE_TESTS = t/8028-flush-waits.t t/5176-samba.t t/8026-cold-events.t t/8027-flushes.t t/8050-copy-scale.t
+IDLE_TESTS = t/8028-flush-waits.t t/5176-samba.t t/6245-limited-primary.t t/8026-cold-events.t t/8027-flushes.t t/8050-copy-scale.t
 check-flush-waits:
-	DFS_TEST_IDLE=1 $(MAKE) $(AM_MAKEFLAGS) check TEST_JOBS=1 TESTS='$(IDLE_TESTS)' TEST_SUITE_LOG=flush-waits.log
+	@$(fresh_seed); DFS_TEST_IDLE=1 $(MAKE) $(AM_MAKEFLAGS) check TEST_JOBS=1 TESTS='$(IDLE_TESTS)' TEST_SUITE_LOG=flush-waits.log
 # The suites of the mount and of the gateway, in clusters whose root directory is encrypted.
 ENCRYPTED_TESTS = t/5100-mount.t t/5110-programs.t t/5140-promises.t t/5150-sharing.t t/5160-mount-model.t \
 	t/5200-s3.t t/5205-s3-load.t t/5210-s3-clients.t t/5220-s3-features.t t/5300-web.t

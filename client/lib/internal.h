@@ -103,8 +103,8 @@ const char *client_user (const dfs_t *dfs);
 void client_limit_bandwidth (dfs_t *dfs, uint64_t rate);
 /* Lets another thread see that the brokers do not reply. A request sets *SINCE to the
  * monotonic time if it is 0. A reply renews it, or resets it to 0 if no other request
- * is pending. A timeout leaves it unchanged. Call this function before the first
- * request. SINCE must outlive the handle. */
+ * is pending. The notice of a rate limit also renews it, but a timeout does not. Call
+ * this function before the first request. SINCE must outlive the handle. */
 void client_watch_replies (dfs_t *dfs, atomic_ullong *since);
 /* Reads the numbers of hourly to yearly snapshots of POLICY. Any user may call it. */
 int client_policy_schedule (dfs_t *dfs, uint32_t policy, uint32_t counts[5],

@@ -296,6 +296,8 @@ bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now)
         }
         if (code == DFS_EAGAIN && env->status->held) { /* the reply will follow */
             request->due = now + request->retry_ns;
+            if (request->op->dfs->waiting_since)
+                *request->op->dfs->waiting_since = now;
             return true;
         }
         request->due = now + request->busy;
