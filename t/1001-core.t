@@ -68,9 +68,16 @@ test_expect_success 'another broker takes over from a killed leader' '
     on 4 dfs-cluster start "$S" $killed && wait_until 30 all_up
 '
 
-test_expect_success 'bit rot never reaches the reader, and is repaired' '
-    on 4 dfs-cluster stop "$S" w1 && ln -s h1 c && flip_bits w1 && on 4 dfs-cluster start "$S" w1 && wait_until 30 all_up &&
-    tree_is_intact && client admin scrub w1 && wait_until 30 grep chunk_damaged h1/logs/w1.log &&
+read_meets_damage () {
+    ! client get --user anna --timeout 2 /home/tree/without-w2 rotten && grep chunk_damaged h1/logs/w1.log
+}
+test_expect_success 'a read fails if the only reachable replica has bit rot' '
+    on 4 dfs-cluster stop "$S" w1 w2 w3 && ln -s h1 c && flip_bits w1 && on 4 dfs-cluster start "$S" w1 &&
+    wait_until 30 read_meets_damage && test ! -e rotten
+'
+
+test_expect_success 'the other replicas then serve the files, and replace the damaged ones' '
+    on 4 dfs-cluster start "$S" w2 w3 && wait_until 30 status_is workers.w2.state up workers.w3.state up && tree_is_intact &&
     { client verify; wait_until 30 all_verified; } && wait_until 30 status_is chunks_under_replicated 0 chunks_lost 0
 '
 

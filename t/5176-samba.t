@@ -98,7 +98,7 @@ test_expect_success SAMBA,SMB 'with acl_xattr, Samba also stores Windows ACLs' '
 '
 
 # Expired caches and elections add requests. The faults add one for each of the 500 files, or a listing for each new file.
-test_expect_success SAMBA,SMB 'a listing of 500 files takes at most 20 requests' '
+test_expect_success SAMBA,SMB 'a listing of 500 files takes no request for each file' '
     mkdir many && for i in $(seq 499); do cp -a $share/many/0 many/$i || return 1; done && dfs-client sync -a many/ :/office/files/many &&
     getfattr -n security.NTACL $share/many/499 && getfattr -n user.DOSATTRIB $share/many/499 &&
     for round in cold warm; do

@@ -16,6 +16,7 @@
 #include "msgs/backup/backup_block.h"
 #include "msgs/backup/backup_cipher.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 /* Each block of an input starts with one byte for each of these fields. */
 enum { KIND, ENCRYPT, INDEX, LENGTH, FIELDS };
@@ -163,7 +164,7 @@ int main (int argc, char **argv)
     uint8_t data[INPUT_MAX];
     rng_t rng;
 
-    rng_seed (&rng, 29);
+    rng_seed (&rng, seeds_single (29));
     for (uint64_t i = 0; i < n; i++) {
         size_t size = good_input (data, &rng);
         for (uint64_t flips = rng_below (&rng, 3); flips > 0; flips--)

@@ -12,6 +12,7 @@
 #include "common/rng.h"
 #include "msgs/frames/cells.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 #define INPUT_MAX 4096
 
@@ -77,7 +78,7 @@ int main (int argc, char **argv)
     uint8_t data[INPUT_MAX];
     rng_t rng;
 
-    rng_seed (&rng, 19);
+    rng_seed (&rng, seeds_single (19));
     for (uint64_t i = 0; i < n; i++) {
         size_t size = good_chunk (data, &rng);
         for (uint64_t flips = rng_below (&rng, 3); flips > 0; flips--)

@@ -14,6 +14,7 @@
 #include "client/gateway/s3/protocol/notification.h"
 #include "common/rng.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 #define E(name, text) "<" #name ">" text "</" #name ">"
 #define INPUT_MAX     4096
@@ -135,7 +136,7 @@ int main (int argc, char **argv)
     bool all = true;
     rng_t rng;
 
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seeds_single (1));
     for (long i = 0; i < rounds; i++) {
         const size_t len = good_input (data, &rng);
         for (uint64_t n = rng_below (&rng, 3); n > 0; n--)

@@ -16,6 +16,7 @@
 #include "msgs/crypto/chunk_crypto.h"
 #include "msgs/frames/cells.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 /* The header has the plaintext length, the range, the number of parts, and the parts.
  */
@@ -137,7 +138,7 @@ int main (int argc, char **argv)
     uint8_t data[INPUT_MAX];
     rng_t rng;
 
-    rng_seed (&rng, 23);
+    rng_seed (&rng, seeds_single (23));
     for (uint64_t i = 0; i < n; i++) {
         size_t size = good_input (data, &rng);
         for (uint64_t flips = rng_below (&rng, 3); flips > 0; flips--)

@@ -13,6 +13,7 @@
 #include "msgs/frames/aead.h"
 #include "msgs/frames/bundle.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 #define INPUT_MAX 4096
 
@@ -141,7 +142,7 @@ int main (int argc, char **argv)
     uint8_t data[INPUT_MAX];
     rng_t rng;
 
-    rng_seed (&rng, 17);
+    rng_seed (&rng, seeds_single (17));
     for (uint64_t i = 0; i < n; i++) {
         size_t size = mutate (data, good_message (data, &rng), &rng);
         /* An allocation of the exact size exposes reads past the end of the input. */

@@ -28,6 +28,7 @@
 #include "msgs/key_path.h"
 #include "msgs/public_grant.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 #define NOW     1369353600
 #define RUN_MAX 2000
@@ -494,7 +495,7 @@ int main (int argc, char **argv)
     long rounds = argc > 1 ? atol (argv[1]) : 20000;
     uint8_t data[600 + RUN_MAX];
     rng_t rng;
-    rng_seed (&rng, 1);
+    rng_seed (&rng, seeds_single (1));
     for (long i = 0; i < rounds; i++) {
         size_t len = good_input (data, &rng) - 1;
         for (uint64_t n = rng_below (&rng, 4); n > 0; n--) {

@@ -10,6 +10,7 @@
 #include "client/cli/import/iam.h"
 #include "common/rng.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 #define POLICY                                                                         \
     "{'Statement':[{'Effect':'Allow','Action':['s3:*Object','s3:Get*'],"               \
@@ -92,7 +93,7 @@ int main (int argc, char **argv)
     uint8_t data[INPUT_MAX];
     rng_t rng;
 
-    rng_seed (&rng, 5);
+    rng_seed (&rng, seeds_single (5));
     for (uint64_t i = 0; i < n; i++) {
         const size_t size = good_one (data, &rng), at = rng_below (&rng, size);
         const size_t more = i % 2 ? 0 : rng_below (&rng, 1200);

@@ -13,6 +13,7 @@
 #include "msgs/s3/s3_client.h"
 #include "msgs/s3/s3_xml.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 #define TIME "<LastModified>2026-01-02T03:04:05.678Z</LastModified>"
 #define DATA "<ETag>&#34;9dd4e461268c8034f5c8564e155c67a6-2&#34;</ETag><Size>17</Size>"
@@ -135,7 +136,7 @@ int main (int argc, char **argv)
     uint8_t data[INPUT_MAX];
     rng_t rng;
 
-    rng_seed (&rng, 5);
+    rng_seed (&rng, seeds_single (5));
     for (uint64_t i = 0; i < n; i++) {
         size_t size = good_one (data, &rng);
 

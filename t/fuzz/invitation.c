@@ -13,6 +13,7 @@
 #include "common/rng.h"
 #include "msgs/auth/invitation.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 enum { PACKED_MAX = 1024, TEXT_MAX = 2 * PACKED_MAX };
 
@@ -105,7 +106,7 @@ int main (int argc, char **argv)
     uint8_t data[PACKED_MAX];
     rng_t rng;
 
-    rng_seed (&rng, 5);
+    rng_seed (&rng, seeds_single (5));
     for (uint64_t i = 0; i < n; i++) {
         size_t size = good_one (data, &rng);
         for (uint64_t k = rng_below (&rng, 4); k > 0; k--)

@@ -15,6 +15,7 @@
 #include "worker/store/index/entry.h"
 #include "worker/store/records/batch.h"
 #include "worker/store/records/scan.h"
+#include "t/lib/seeds.h"
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 
@@ -191,7 +192,7 @@ int main (int argc, char **argv)
     uint8_t *data = malloc (INPUT_MAX);
     assert (data);
     rng_t rng;
-    rng_seed (&rng, 77);
+    rng_seed (&rng, seeds_single (77));
     for (uint64_t i = 0; i < n; i++) {
         size_t size = good_volume (data, &rng);
         size = mutate (data, size, &rng);

@@ -12,6 +12,7 @@
 #include "common/rng.h"
 #include "msgs/auth/session_token.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 enum { FORM, TEXT, MESSAGE, KINDS, NOW = 1800000000 };
 
@@ -106,7 +107,7 @@ int main (int argc, char **argv)
     bool reached = true;
     rng_t rng;
 
-    rng_seed (&rng, 5);
+    rng_seed (&rng, seeds_single (5));
     for (uint64_t i = 0; i < n; i++) {
         const size_t size = good_input (data, &rng);
 

@@ -12,6 +12,7 @@
 #include "msgs/record.pb-c.h"
 #include "msgs/unpack.h"
 #include "t/fuzz/good.h"
+#include "t/lib/seeds.h"
 
 enum { PACKED_MAX = 2048, REPEATS_MAX = 3 };
 
@@ -133,7 +134,7 @@ int main (int argc, char **argv)
     uint8_t data[PACKED_MAX];
     rng_t rng;
 
-    rng_seed (&rng, 5);
+    rng_seed (&rng, seeds_single (5));
     for (uint64_t i = 0; i < n; i++) {
         size_t size = good_one (data, &rng);
 
