@@ -93,6 +93,7 @@ enum {
     FEATURE_SPENT_LOGINS = 5,    /* the brokers record the use of a login link */
 
     FEATURE_RESTORE_EXPOSURE = 6, /* a restore checks keys, guests and new owners */
+    FEATURE_RECENT_OWNER = 6, /* the one-day rule of a key needs its owner's entry */
 };
 
 #endif

@@ -176,6 +176,10 @@ static int is_recent_own (decision_t *d)
     if (rc <= 0 || !rec->has_born_ns || now >= rec->born_ns + RECENT_NS ||
         (now && rec->born_ns > now + RECENT_NS))
         return rc < 0 ? rc : 0;
+    /* A mount creates entries for other users. */
+    if (d->key && !d->key->mount && inode_owner (rec) != d->person &&
+        d->view->level >= FEATURE_RECENT_OWNER)
+        return 0;
     d->verdict.grant.cause = CAUSE_RECENT;
     return d->key ? (rec->via ? rec->via : rec->by) == d->key->id
                   : inode_owner (rec) == d->person;

@@ -176,10 +176,13 @@ static set_t recent_authors (const state_t *s, const node_t *node)
     const set_t caller = node->owner >= ANNA && node->owner <= CLEO
                              ? BIT (node->owner - ANNA + CALLER_ANNA)
                              : 0;
+    const bool own_key =
+        node->writer == MOUNT || s->principals[node->writer].owner == node->owner;
 
     return s->time - node->born >= 24 * HOUR
                ? 0
-               : BIT (node->owner) | caller | (BIT (node->writer) & ~PEOPLE);
+               : BIT (node->owner) | caller |
+                     (own_key ? BIT (node->writer) & ~PEOPLE : 0);
 }
 
 /* Returns the subjects that may change or delete NODE in DIR, apart from modes. */

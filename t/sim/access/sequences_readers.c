@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Sequences in which a restore in place would add a reader whom no share names: an
+/* Sequences in which a step would give access to a subject whom no share names: an
  * owner, a key or the unmapped UIDs of a mount. They run like those of sequences.c. */
 #include "t/sim/access/sequences.h"
 
-static void add_key (world_t *w, const char *path)
+/* Returns the subject of a new key of anna. */
+static unsigned add_key (world_t *w, const char *path, int permission)
 {
     Dfs__OpKeyEdit *key = NEW (op_key_edit);
     Dfs__KeyGrant *grant = message_add (w->arena, key, grants, NEW (key_grant));
@@ -11,8 +12,10 @@ static void add_key (world_t *w, const char *path)
     key->name = world_text (w, "reader");
     message_set (key, key, pick_bytes (w, 32));
     grant->path = world_text (w, "%s", path);
-    grant->actions = BIT (GETS) | BIT (LISTS);
+    grant->actions = verbs_of (permission);
+    const set_t before = w->now->subjects;
     must (w, ANNA, key);
+    return pick_member (w, w->now->subjects & ~before);
 }
 
 static void set_owner (world_t *w, const char *path, unsigned owner)
@@ -24,9 +27,9 @@ static void set_owner (world_t *w, const char *path, unsigned owner)
     must (w, ADMIN, body);
 }
 
-static void must_refuse (world_t *w, unsigned actor, Dfs__OpRestore *restore)
+static void must_refuse (world_t *w, unsigned actor, void *body)
 {
-    const int code = world_apply (w, actor, restore);
+    const int code = world_apply (w, actor, body);
 
     assert_string_equal (w->failure, "");
     assert_code (code, DFS_EPERM);
@@ -113,7 +116,7 @@ static void copy_a_moved_directory_to_a_key (world_t *w)
 {
     Dfs__OpRestore *restore = leave_a_key (w, "/p/a");
 
-    add_key (w, "/p/a");
+    add_key (w, "/p/a", CAN_READ);
     needs_permissions (w, restore);
 }
 
@@ -121,7 +124,7 @@ static void copy_a_moved_parent_to_a_key (world_t *w)
 {
     Dfs__OpRestore *restore = leave_a_key (w, "/p/a/b/f");
 
-    add_key (w, "/p/a");
+    add_key (w, "/p/a", CAN_READ);
     needs_permissions (w, restore);
 }
 
@@ -130,12 +133,26 @@ static void fill_the_newer_directory_of_a_key (world_t *w)
     Dfs__OpRestore *restore = leave_a_key (w, "/p/a/b");
 
     make_dir (w, "/p/a/b");
-    add_key (w, "/p/a/b");
+    add_key (w, "/p/a/b", CAN_READ);
     needs_permissions (w, restore);
     ns_text (&restore->path, "/p/a/b/f");
     restore->to = restore->path;
     message_set (restore, permissions, false);
     needs_permissions (w, restore);
+}
+
+/* The one-day rule must not let a key do more than its owner. */
+static void change_the_new_file_of_another_user (world_t *w)
+{
+    const unsigned key = add_key (w, "/p", CAN_WRITE);
+    Dfs__OpSetattr *change = NEW (op_setattr);
+
+    must (w, BEN, new_file (w, "/p/f"));
+    ns_text (&change->path, "/p/f");
+    message_set (change, mode, 0640);
+    must (w, key, change);
+    must (w, ADMIN, new_share (w, "/p", ANNA, CAN_ADD));
+    must_refuse (w, key, change);
 }
 
 /* --- unmapped UIDs --- */
@@ -176,6 +193,7 @@ const sequence_t reader_sequences[READER_SEQUENCES] = {
     SEQUENCE (copy_a_moved_directory_to_a_key),
     SEQUENCE (copy_a_moved_parent_to_a_key),
     SEQUENCE (fill_the_newer_directory_of_a_key),
+    SEQUENCE (change_the_new_file_of_another_user),
     SEQUENCE (copy_a_private_directory_without_its_flag),
     SEQUENCE (copy_a_file_out_of_a_private_directory),
 };
