@@ -179,8 +179,12 @@ static int is_protected (restore_t *r, pair_t *pair, uint64_t *by, dfs_error_t *
         return rc < 0 ? rc : !rc;
     }
     *by = pair->want.id;
-    if ((rc = dir_settings_latest (now, r->arena, by, &latest, err)) > 0)
-        rc = exposes (r, pair, latest->parent, err);
+    if ((rc = dir_settings_latest (now, r->arena, by, &latest, err)) > 0 &&
+        (rc = exposes (r, pair, latest->parent, err)) == 0 &&
+        r->then.level >= FEATURE_RESTORE_EXPOSURE && !pair->private &&
+        new_parent (pair) && latest->parent != new_parent (pair))
+        /* Enforced modes, which keep unmapped UIDs out, may begin at the source. */
+        rc = access_exposes_with_guests (now, r->arena, *by, new_parent (pair), err);
     return rc == 0 && pair->decision == DECISION_KEEP
                ? merge_exposes (r, pair, *by, err)
                : rc;

@@ -185,6 +185,15 @@ static void copy_a_file_out_of_a_private_directory (world_t *w)
     needs_permissions (w, restore);
 }
 
+static void copy_enforced_modes_out_of_a_private_directory (world_t *w)
+{
+    close_to_guests (w, "/p/a");
+    must (w, ANNA, new_file (w, "/o/f"));
+    Dfs__OpRestore *restore = restore_point (w, "/o/f");
+    FROM_TO (rename, ADMIN, "/o", "/p/a/b");
+    needs_permissions (w, restore);
+}
+
 const sequence_t reader_sequences[READER_SEQUENCES] = {
     SEQUENCE (revert_a_file_of_a_new_owner),
     SEQUENCE (copy_a_moved_file_of_a_new_owner),
@@ -194,6 +203,7 @@ const sequence_t reader_sequences[READER_SEQUENCES] = {
     SEQUENCE (copy_a_moved_parent_to_a_key),
     SEQUENCE (fill_the_newer_directory_of_a_key),
     SEQUENCE (change_the_new_file_of_another_user),
+    SEQUENCE (copy_enforced_modes_out_of_a_private_directory),
     SEQUENCE (copy_a_private_directory_without_its_flag),
     SEQUENCE (copy_a_file_out_of_a_private_directory),
 };
