@@ -37,3 +37,8 @@ include doc/html/local.mk
 include etc/local.mk
 include etc/systemd/local.mk
 include scripts/compile.mk
+
+# Automake copies a directory in EXTRA_DIST from the build directory too, with all that was built there.
+dist-hook:
+	cd $(distdir) && rm -f $(check_PROGRAMS) $(noinst_PROGRAMS) $(EXTRA_PROGRAMS) && \
+	find . \( -name '*.[od]' -o -name .dirstamp -o -name __pycache__ \) -prune -exec rm -rf {} +

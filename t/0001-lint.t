@@ -364,6 +364,10 @@ test_expect_success GIT 'a tarball would have every file of the tree' '
     git ls-files | grep -vx .gitignore | sort | comm -13 "$dist.files" - | none
 '
 
+test_expect_success GIT 'the tarball has no other files than those and the output of Autotools' '
+    git ls-files | sort | comm -23 "$dist.files" - | grep -vxE "configure|Makefile.in|config.h.in|aclocal.m4|build-aux/.*" | none
+'
+
 test_expect_success GIT 't/lint/old gets shorter with each file that goes' '
     LC_ALL=C sort -c t/lint/old &&
     git ls-files | LC_ALL=C sort | LC_ALL=C comm -13 - t/lint/old | sed "s,$, is gone: take its line out of t/lint/old," | none
