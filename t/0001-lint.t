@@ -390,4 +390,8 @@ test_expect_success man 'man shows pages without quotes that stay open' '
     done | none
 '
 
+test_expect_success 'the published benchmark results are those of this version' '
+    python3 t/lint/performance.py
+'
+
 test_done

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Measures the results of the performance page, and writes its tables, its chart and the table in the README.
 
-The run needs root, an idle machine and about 40 minutes. It first names the programs and the disk space that are missing.
+The run needs root, an idle machine and about 45 minutes. It first names the programs and the disk space that are missing.
 
 The output of each part is kept below BUILD/report, so a second run repeats only the parts that failed or were interrupted. An
 output is reused only with the same command, the same programs, and on the same machine since its last boot. Remove that
