@@ -3,6 +3,7 @@
 test_description="Programs that people have, on a mount: each finds what it expects of a file system"
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/mount/fio.sh"
 fuse_prereq
 stress_ops=4
 test -z "${DFS_LONG-}" || stress_ops=20
@@ -52,6 +53,21 @@ test_expect_success FUSE,fio 'what is written anywhere, in any order, is read ag
         fio --name=$engine --directory=a --size=1m --bs=4k --rw=randrw --verify=crc32c --ioengine=$engine >out || { cat out; false; } || return
     done
 '
+
+test_expect_success FUSE 'a direct append of several requests keeps its order' '
+    random_file pieces 8388608 1 && dd if=pieces of=a/pieces bs=8M oflag=direct,append conv=notrunc && cmp pieces b/pieces &&
+    : >a/pieces && perl -MFcntl -e "sysopen F, q(a/pieces), O_WRONLY | O_DIRECT or die; fcntl F, F_SETFL, O_APPEND | O_DIRECT or die;
+        sysread STDIN, \$_, 1 << 23; syswrite F, \$_ or die; close F or die" <pieces && cmp pieces b/pieces
+'
+
+for engine in psync libaio io_uring; do
+    test $engine = io_uring && needs=FUSE,FIO_URING || needs=FUSE,fio
+    test_expect_success $needs "a synchronous write with $engine is stored when it completes" '
+        fio_stores a /synchronous --ioengine=$engine --direct=1 --sync=dsync &&
+        fio_stores a /synchronous --ioengine=$engine --direct=1 --sync=sync &&
+        fio_stores a /synchronous --ioengine=$engine --direct=0 --sync=dsync
+    '
+done
 
 test_expect_success FUSE,stress-ng 'what stress-ng does to files and names comes out right' '
     mkdir a/stress && for what in access chmod chown dentry dir flock fstat getdent hdd lockf lockofd mknod open rename \

@@ -9,6 +9,7 @@ fi
 . "$srcdir/t/lib/office.sh"
 . "$srcdir/t/lib/releases.sh"
 . "$srcdir/t/lib/samba.sh"
+. "$srcdir/t/mount/fio.sh"
 skip_all_without FUSE,OTHER_USER
 fuse_prereq
 test -z "${NETWORK_READY-}" || ip link set lo up
@@ -105,6 +106,13 @@ test_expect_success OLD 'a mount of release 4 is named, and that release cannot 
     test_expect_code 1 dfs-mount --upgrade >out 2>err && test "$(wc -l <out)" = 2 &&
     grep "/old one: not upgraded: .*mount it again" err && umount "old one" && wait_until 60 runs_installed a &&
     install_program "$(release_prefix 4)/bin/dfs-mount" && refused "failed to start" && install_program
+'
+
+# The kernel keeps the capabilities that release 5 has chosen.
+test_expect_success OLD,fio 'after an upgrade from release 5, an asynchronous write with O_DSYNC is stored' '
+    install_program "$(release_prefix 5)/bin/dfs-mount" && mkdir five && bin/dfs-mount -u server /office "$PWD/five" &&
+    test_when_finished "umount five" && install_program && dfs-mount --upgrade five && dfs-mount --upgrade a &&
+    fio_stores five /office/synchronous --ioengine=libaio --direct=1 --sync=dsync
 '
 
 test_expect_success 'an ordinary user cannot upgrade the mount of root' '

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <sys/uio.h>
 
+#include "client/mount/capabilities.h"
 #include "client/mount/early_requests.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/statx.h"
 #include "client/mount/request_gate.h"
 
-#define WANTED     (FUSE_HANDLE_KILLPRIV_V2 | FUSE_PARALLEL_DIROPS)
 #define SAVED_SIZE (sizeof (saved_request_t) - sizeof (shared_record_t))
 /* libfuse cancels its threads while they read. AddressSanitizer would leave the guards
  * of such a frame on the stack, and report them when the thread ends. */
@@ -29,21 +29,31 @@ static void track (saved_request_t *saved)
     pthread_mutex_unlock (&lock);
 }
 
-static ssize_t write_reply (int fd, struct iovec *parts, int n, void *arg)
+/* The kernel refuses the reply if it has received one from a previous server. */
+static ssize_t reply_to_init (mount_t *mount, saved_request_t *init, int fd,
+                              struct iovec *parts, int n)
+{
+    const uint64_t flags =
+        n == 2 ? capabilities_choose (mount, (void *)init->body, parts[1].iov_base) : 0;
+    const ssize_t written = writev (fd, parts, n);
+
+    if (written >= 0)
+        init->header.nodeid = flags;
+    capabilities_record (mount, init->header.nodeid);
+    return written;
+}
+
+static ssize_t write_reply (int fd, struct iovec *parts, int n, void *mount)
 {
     const struct fuse_out_header *header = parts[0].iov_base;
 
-    (void)arg;
     pthread_mutex_lock (&lock);
     saved_request_t *saved = map_remove (unanswered, header->unique);
     pthread_mutex_unlock (&lock);
-    const bool init = saved && saved->header.opcode == FUSE_INIT;
-    if (init && n == 2 && parts[1].iov_len >= FUSE_COMPAT_22_INIT_OUT_SIZE) {
-        const struct fuse_init_in *offer = (const void *)saved->body;
-        ((struct fuse_init_out *)parts[1].iov_base)->flags |= offer->flags & WANTED;
-    }
+    if (saved && saved->header.opcode == FUSE_INIT)
+        return reply_to_init (mount, saved, fd, parts, n);
     const ssize_t written = statx_write_reply (fd, parts, n);
-    if (saved && !init) {
+    if (saved) {
         /* In this order, no recorded release can name a handle that was reused. */
         void *handle =
             device_is_release (&saved->header) ? handles_get (saved->body[0]) : NULL;

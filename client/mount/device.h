@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Wraps the reads and writes of libfuse on the FUSE device. The wrappers keep each
- * unanswered request in shared memory, and refuse the requests for lost handles.
- *
- * They also enable two kernel features that libfuse 3.14 does not negotiate. With
- * FUSE_HANDLE_KILLPRIV_V2, the mount clears the set-user-ID bit itself
- * (request/setid.h). Without FUSE_PARALLEL_DIROPS, the lookups in one directory wait
- * for each other in the kernel, where no signal can end the wait. */
+ * unanswered request in shared memory, and refuse the requests for lost handles. They
+ * also negotiate the capabilities, of which libfuse 3.14 does not know all. */
 #ifndef CLIENT_MOUNT_DEVICE_H
 #define CLIENT_MOUNT_DEVICE_H
 
@@ -13,7 +9,8 @@
 
 #include "client/mount/mount.h"
 
-/* The start of a request. The record of INIT is never freed. */
+/* The start of a request. The record of INIT is never freed, and its unused node ID
+ * holds the capabilities that the kernel has accepted. */
 typedef struct saved_request {
     shared_record_t record;
     struct fuse_in_header header; /* zeroed until a request arrives */

@@ -67,6 +67,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/upgrade_state.c client/mount/upgrade_state.h \
 	client/mount/connector.c client/mount/connector.h \
 	client/mount/early_requests.c client/mount/early_requests.h \
+	client/mount/capabilities.c client/mount/capabilities.h \
 	client/mount/device.c client/mount/device.h \
 	client/mount/main.c \
 	client/mount/mount.h \

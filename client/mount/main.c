@@ -64,22 +64,12 @@ static void write_log (int level, const char *line, void *arg)
 
 static void do_init (void *arg, struct fuse_conn_info *conn)
 {
-    const mount_t *mount = arg;
-
+    (void)arg;
     conn->max_write = 1024 * 1024;
     conn->max_readahead = 1024 * 1024;
     conn->max_background = THREADS;
-    /* Other machines write too, so the kernel must not trust its cached file size. */
-    conn->want &= ~(unsigned)FUSE_CAP_WRITEBACK_CACHE;
-    /* The kernel enforces ACLs, and the brokers apply default ACLs or the umask. */
-    conn->want |= conn->capable & (FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK);
-    conn->want |= conn->capable & (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_POSIX_LOCKS |
-                                   FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_READDIRPLUS |
-                                   FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_EXPORT_SUPPORT |
-                                   FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_AUTO_INVAL_DATA);
-    /* A backup reads every file, and needs the attributes of every listed name. */
-    if (mount->backup)
-        conn->want &= ~(unsigned)(FUSE_CAP_POSIX_ACL | FUSE_CAP_READDIRPLUS_AUTO);
+    /* Only libfuse reads this flag. capabilities.c chooses those of the kernel. */
+    conn->want = conn->capable & FUSE_CAP_IOCTL_DIR;
 }
 
 /* A task that drops pages waits in the kernel until the reads in flight have their

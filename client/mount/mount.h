@@ -51,6 +51,9 @@ typedef struct mount {
     bool gmt_names;    /* .at lists the snapshots by their times */
     _Atomic bool
         ganesha; /* a server acts as root, and checks only the reported modes */
+    /* See capabilities.h. */
+    atomic_bool syncs_direct; /* an fsync follows each O_DIRECT write with O_DSYNC */
+    atomic_bool maps_direct;  /* a handle with direct_io allows a shared mapping */
     node_table_t *nodes;
     offset_names_t *offset_names; /* NULL if offsets must fit into 32 bits */
     walk_retry_t *walk_retry;

@@ -69,6 +69,7 @@ have_NFTABLES () {
 has_python_modules () { # NAME…
     /usr/bin/python3 -c 'import importlib.util, sys; sys.exit(not all(map(importlib.util.find_spec, sys.argv[1:])))' "$@"
 }
+have_FIO_URING () { test_have_prereq fio && fio --name=probe --filename=/dev/zero --size=4k --ioengine=io_uring; }
 have_FSSPEC () { has_python_modules fsspec; }
 have_SYSTEM_BOTO3 () { has_python_modules boto3; }
 have_BOTO3 () { test -f "$srcdir/build-tools/python/installed"; }

@@ -92,6 +92,40 @@ static bool begin_change (request_t *request, const struct fuse_file_info *fi)
     return rc == 0;
 }
 
+int file_io_commit (request_t *request, handle_t *handle)
+{
+    bool wrote = atomic_exchange (&handle->wrote, false);
+    int rc = open_files_commit (handle->file, &request->err);
+
+    if (rc < 0)
+        handle->file->error_reported = true;
+    if (rc == DFS_EQUOTA)
+        quota_forget (request, handle->file);
+    if (rc < 0 && wrote)
+        handle->wrote = true;
+    return rc;
+}
+
+/* Makes the file of HANDLE durable, as fsync(2) does. */
+static int sync_file (request_t *request, handle_t *handle)
+{
+    int rc = handle->error ? handle->error : file_io_commit (request, handle);
+
+    if (rc == 0)
+        rc = dfs_settle (request->mount->dfs, &request->err);
+    if (rc == 0)
+        rc = incomplete_files_check (
+            request->mount->incomplete, request->node->inode,
+            handle->writable ? FILE_USE_WRITER_SYNC : FILE_USE_SYNC, &request->err);
+    return rc;
+}
+
+/* Returns true for a synchronous write after which the kernel may send no fsync. */
+static bool needs_sync (const mount_t *mount, const struct fuse_file_info *fi)
+{
+    return fi->flags & O_DSYNC && fi->flags & O_DIRECT && !mount->syncs_direct;
+}
+
 /* A mapping can outlive its descriptor, so the next fsync must report a lost page. */
 static void refuse_lost_write (request_t *request, const struct fuse_file_info *fi)
 {
@@ -146,22 +180,13 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
                              size);
     note_change (req, fi, (uint64_t)offset + size);
     request.mount->counters.written += size;
+    if (needs_sync (request.mount, fi) &&
+        (rc = sync_file (&request, handle_of (fi->fh))) < 0) {
+        request_reply (&request, rc);
+        return;
+    }
     request_end (&request);
     fuse_reply_write (req, size);
-}
-
-int file_io_commit (request_t *request, handle_t *handle)
-{
-    bool wrote = atomic_exchange (&handle->wrote, false);
-    int rc = open_files_commit (handle->file, &request->err);
-
-    if (rc < 0)
-        handle->file->error_reported = true;
-    if (rc == DFS_EQUOTA)
-        quota_forget (request, handle->file);
-    if (rc < 0 && wrote)
-        handle->wrote = true;
-    return rc;
 }
 
 /* Commits for a close, and keeps the resulting attributes for the next getattr. */
@@ -250,14 +275,7 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
     handle_t *handle = handle_of (fi->fh);
     if (!handle_rewrites (handle))
         rewrite_settle (request.mount, handle->file, false);
-    int rc = handle->error ? handle->error : file_io_commit (&request, handle);
-    if (rc == 0)
-        rc = dfs_settle (request.mount->dfs, &request.err);
-    if (rc == 0)
-        rc = incomplete_files_check (
-            request.mount->incomplete, request.node->inode,
-            handle->writable ? FILE_USE_WRITER_SYNC : FILE_USE_SYNC, &request.err);
-    request_reply (&request, rc);
+    request_reply (&request, sync_file (&request, handle));
 }
 
 /* A directory entry is durable on a quorum of the brokers when the call that created it
