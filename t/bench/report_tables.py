@@ -123,8 +123,8 @@ def loopback(files: str, commits: str, repair: str) -> dict[str, list[str]]:
         "get": ["Download of 512 MiB", f"{rate('dfs get to /dev/null')} MB/s", f"MooseFS: {rate('MooseFS get to /dev/null', 'mfs')} MB/s"],
         "small puts": ["Uploads of 4 KiB by eight clients", f"{rate('8 clients put .* each')} files/s", ""],
         "small gets": ["Downloads of 4 KiB by eight clients", f"{rate('8 clients get .* each')} files/s", ""],
-        "change": ["One metadata change", changes(ours, 1), f"etcd: {changes(etcd, 1)}"],
-        "changes": ["Metadata changes by 64 clients", changes(ours, 64), f"etcd: {changes(etcd, 64)}"],
+        "change": ["One metadata change", changes(ours, 1), f"etcd, through its JSON gateway: {changes(etcd, 1)}"],
+        "changes": ["Metadata changes by 64 clients", changes(ours, 64), f"etcd, through its JSON gateway: {changes(etcd, 64)}"],
         "pause": ["Pause when the leader is killed", f"{number(find(commits, 'leader killed .* median # ms')[0] / 1000)} s", ""],
         "repair": ["Repair after a worker with 1 GiB is killed", f"{number(find(repair, 'large chunks +median # s')[0])} s", ""],
     }
