@@ -93,7 +93,9 @@ enum {
     FEATURE_SPENT_LOGINS = 5,    /* the brokers record the use of a login link */
 
     FEATURE_RESTORE_EXPOSURE = 6, /* a restore checks keys, guests and new owners */
-    FEATURE_RECENT_OWNER = 6, /* the one-day rule of a key needs its owner's entry */
+    FEATURE_RECENT_OWNER = 6,  /* the one-day rule of a key needs its owner's entry */
+    FEATURE_TERM_TABLE = 6,    /* a log position settles an early reply */
+    FEATURE_MOUNT_RESULTS = 6, /* the expired session of a mount keeps its results */
 };
 
 #endif

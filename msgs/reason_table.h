@@ -65,6 +65,8 @@
     X (21, RESULT_FORGOTTEN, (), \
        "the request was already answered, and its result is no longer stored", \
        "request was answered before") \
+    X (390, EXPIRED_BEFORE, (), \
+       "the session expired before the request was applied", NOT_FROZEN) \
     /* Paths and names. */ \
     X (22, NAME_EMPTY, (), "the name is empty", "empty name") \
     X (23, NAME_LENGTH, (NUMBER), \

@@ -42,6 +42,7 @@
 #include "broker/namespace/retention/prune.h"
 #include "broker/namespace/retention/retention.h"
 #include "broker/namespace/retention/snapshot.h"
+#include "broker/namespace/terms.h"
 #include "broker/namespace/users/program_keys.h"
 #include "broker/namespace/users/users.h"
 #include "common/log.h"
@@ -310,7 +311,9 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     ns->touched.all = false;
     const Dfs__Op *checked = NULL;
     bool attr = false;
-    if (len > 0) { /* an empty entry only moves the index */
+    if (term != ns->term)
+        rc = terms_end_epoch (&op, err);
+    if (rc == 0 && len > 0) { /* an empty entry only moves the index */
         Dfs__Entry *entry =
             dfs__entry__unpack (arena_allocator (ns->scratch), len, data);
         if (!entry)

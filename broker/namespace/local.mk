@@ -159,6 +159,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/restore/restore_modes.c \
 	broker/namespace/restore/restore_permissions.c \
 	broker/namespace/restore/restore_transfer.c \
+	broker/namespace/terms.c broker/namespace/terms.h \
 	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
 	broker/namespace/ops/tree_walk.c \
 	broker/namespace/ops/tree_walk.h \
@@ -353,6 +354,9 @@ t_unit_broker_namespace_ops_ns_generation_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ns_life
 t_unit_broker_namespace_ns_life_SOURCES = t/unit/broker/namespace/ns_life.c $(ns_fixture)
 t_unit_broker_namespace_ns_life_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/broker/namespace/ns_terms
+t_unit_broker_namespace_ns_terms_SOURCES = t/unit/broker/namespace/ns_terms.c $(ns_fixture)
+t_unit_broker_namespace_ns_terms_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/history/ns_past
 t_unit_broker_namespace_history_ns_past_SOURCES = t/unit/broker/namespace/history/ns_past.c \
 	$(ns_fixture)

@@ -497,6 +497,16 @@ int namespace_test_lock (namespace_t *self, const Dfs__Entry *entry,
  * none, negative. */
 int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,
                           arena_t *arena, Dfs__OpResult **result, dfs_error_t *err);
+/* Returns 1 if SESSION has no record at the log time NOW, or may lose it within an
+ * hour. Returns 0 otherwise, or a negative code. */
+int namespace_forgot_session (namespace_t *self, uint64_t session, uint64_t now,
+                              dfs_error_t *err);
+/* Returns the tag of the last entry's incarnation and term, or 0 if the format level
+ * cannot settle by it. */
+uint32_t namespace_epoch_tag (const namespace_t *self);
+/* Returns 1 if the entry INDEX was applied and had that TAG, 0, or a negative code. */
+int namespace_has_entry (namespace_t *self, uint32_t tag, uint64_t index,
+                         dfs_error_t *err);
 /* Work the leader should propose at log time NOW: an open job (id > 0) or 0. */
 uint64_t namespace_next_job (namespace_t *self, uint64_t now);
 /* Answers the JobState request of USER for the job ID. */

@@ -8,6 +8,7 @@
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/terms.h"
 #include "common/memory.h"
 
 int namespace_inspect (const char *dir, namespace_summary_t *out, dfs_error_t *err)
@@ -51,8 +52,8 @@ static void skip_lost_inodes (namespace_t *ns, uint32_t incarnation)
         ns->counters[C_NEXT_INODE] = seconds * INODES_PER_SECOND;
 }
 
-/* Stores the new incarnation and pauses reclaim. No other record may differ from the
- * state that the old log produced. */
+/* Ends the epoch, stores the new incarnation and pauses reclaim. No other record may
+ * differ from the state that the old log produced. */
 static int write_changes (op_t *op, uint32_t incarnation, dfs_error_t *err)
 {
     namespace_t *ns = op->ns;
@@ -61,7 +62,9 @@ static int write_changes (op_t *op, uint32_t incarnation, dfs_error_t *err)
     dfs_error_t why;
 
     seed.incarnation = incarnation;
-    int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
+    int rc = terms_end_epoch (op, err);
+    if (rc == 0)
+        rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
     if (rc == 0)
         rc = state_load_seed (ns, err);
     hold.held = true;

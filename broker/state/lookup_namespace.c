@@ -45,14 +45,19 @@ void lookup_limit_handle (const tables_t *tables, handle_t *handle)
 
 int lookup_settle (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
+    const Dfs__LogPosition *at = job->env->settle->position;
     Dfs__Settle *reply = out;
     Dfs__OpResult *result;
 
     reply->request = job->env->settle->request;
-    const int found = namespace_remembered (tables->ns, job->session, reply->request,
-                                            job->out, &result, err);
-    message_set (reply, committed, found > 0);
-    return found < 0 ? found : DFS_OK;
+    int rc = at ? namespace_has_entry (tables->ns, at->epoch_tag, at->index, err)
+                : namespace_remembered (tables->ns, job->session, reply->request,
+                                        job->out, &result, err);
+    message_set (reply, committed, rc > 0);
+    if (rc >= 0)
+        rc = namespace_forgot_session (tables->ns, job->session, job->log_time, err);
+    message_tell (reply, forgotten, rc > 0);
+    return rc < 0 ? rc : DFS_OK;
 }
 
 int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)

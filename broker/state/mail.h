@@ -65,6 +65,7 @@ typedef struct applied_row {
     uint64_t index;
     Dfs__OpResult *result;
     bool early; /* the result may be sent before the entry is settled */
+    uint32_t epoch_tag; /* as in LogPosition, or 0 */
 } applied_row_t;
 
 typedef struct touched_row {

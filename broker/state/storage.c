@@ -158,7 +158,8 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
         }
         if (namespace_directory_asked (self->tables.ns))
             *changed |= CHANGED_BY_CLIENTS;
-        out->rows[out->n++] = (applied_row_t){e->cookie, e->index, result, early};
+        out->rows[out->n++] = (applied_row_t){e->cookie, e->index, result, early,
+                                              namespace_epoch_tag (self->tables.ns)};
     }
     return DFS_OK;
 }

@@ -203,9 +203,11 @@ int archive_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
 typedef struct session_state {
     atomic_ullong cluster, session;
     atomic_ullong request; /* the last number that a change has used */
-    atomic_ullong
-        tentative;    /* the last early reply while a change is unsettled, or 0 */
-    atomic_bool lost; /* as in early_t */
+    /* The last early reply while a change is unsettled, or 0. It is a log index if
+     * EPOCH_TAG is set, and otherwise a request number. */
+    atomic_ullong tentative;
+    atomic_bool lost;      /* as in early_t */
+    atomic_uint epoch_tag; /* in the shared memory of release 5, this is padding */
 } session_state_t;
 
 /* Works like dfs_open, but continues the session of STATE unless that is 0. The handle

@@ -204,6 +204,7 @@ void change_propose (links_t *links, pending_change_t *change)
         message_set (&entry, request, change->request);
         message_tell (&entry, done_below, change->done_below);
         message_tell (&entry, attr, change->attr);
+        message_tell (&entry, mount, change->mount);
     }
     entry.has_user = change->session || change->user;
     entry.user = change->user;
@@ -303,6 +304,8 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->done_below = done_below;
     change->attr = request->attr;
     change->early = request->early && results_may_be_early (links);
+    change->mount =
+        links->level >= FEATURE_MOUNT_RESULTS && session->conn && session->conn->mount;
     change->caller_uid = request->caller_uid;
     change->caller_gids = request->caller_gids;
     change->n_caller_gids = MIN (request->n_caller_gids, CALLER_GIDS_MAX);
@@ -433,7 +436,8 @@ bool pending_applied (links_t *links, const mail_applied_t *mail)
         Dfs__OpResult *result = mail->rows[i].result;
         if (!change || (tentative && !mail->rows[i].early))
             continue;
-        change->tentative = tentative;
+        change->tentative = tentative ? mail->rows[i].index : 0;
+        change->epoch_tag = mail->rows[i].epoch_tag;
         bool refused = result->has_code && result->code < 0;
         more_work |= result->job;
         if (change->session) {

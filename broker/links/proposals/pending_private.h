@@ -36,7 +36,9 @@ typedef struct pending_change {
     bool directory;            /* the registry must be refreshed afterward */
     bool member;               /* changes members, users or policies */
     bool early;                /* the client accepts a reply before the commit */
-    bool tentative;            /* it gets such a reply */
+    uint64_t tentative;        /* the index of its entry if it gets such a reply */
+    uint32_t epoch_tag;        /* of that entry, or 0 */
+    bool mount;                /* as in Entry */
     bool attr;                 /* the client wants the resulting attributes */
     enum preview preview;      /* see pending_flush */
     bool submitted;            /* counts in pending_t.submitted */

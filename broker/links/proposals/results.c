@@ -15,6 +15,7 @@ static void send_results (links_t *links, session_t *session)
     Dfs__Envelope env;
     Dfs__Changed changed;
     Dfs__ChangeResult rows[SESSION_RESULTS];
+    Dfs__LogPosition positions[SESSION_RESULTS];
     Dfs__ChangeResult *list[SESSION_RESULTS];
 
     dfs__changed__init (&changed);
@@ -23,7 +24,12 @@ static void send_results (links_t *links, session_t *session)
         dfs__change_result__init (&rows[i]);
         rows[i].request = session->results[i].request;
         rows[i].result = session->results[i].result;
-        message_tell (&rows[i], tentative, session->results[i].tentative);
+        message_tell (&rows[i], tentative, session->results[i].tentative != 0);
+        if (rows[i].tentative && session->results[i].epoch_tag) {
+            dfs__log_position__init (rows[i].position = &positions[i]);
+            positions[i].epoch_tag = session->results[i].epoch_tag;
+            positions[i].index = session->results[i].tentative;
+        }
         list[changed.n_results++] = &rows[i];
     }
     session->n_results = 0;
@@ -55,6 +61,7 @@ void results_add (links_t *links, const pending_change_t *change, Dfs__OpResult 
     session->results[session->n_results].request = change->request;
     session->results[session->n_results].result = result;
     session->results[session->n_results].tentative = change->tentative;
+    session->results[session->n_results].epoch_tag = change->epoch_tag;
     session->n_results++;
     session->results_bytes += bytes;
 }

@@ -116,7 +116,8 @@ struct session {
     struct {
         uint64_t request;
         Dfs__OpResult *result;
-        bool tentative;
+        uint64_t tentative; /* as in pending_change_t, like the next member */
+        uint32_t epoch_tag;
     } results[SESSION_RESULTS];
     size_t n_results;
     size_t results_bytes;

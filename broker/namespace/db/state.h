@@ -73,6 +73,7 @@ enum table {
     T_CARRIED,      /* packed copy key */
     T_EVENT_QUEUE,  /* name of a target */
     T_EVENT,        /* ID of a queue, sequence number */
+    T_TERM,         /* last log index, incarnation, term */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];

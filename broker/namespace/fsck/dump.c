@@ -230,6 +230,7 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
     case T_LOCKED:
     case T_FILE_LINK:
     case T_EXPIRY:
+    case T_TERM:
         for (size_t at = 0; at + 8 <= len; at += 8)
             fprintf (file, "%s%" PRIu64, at ? " " : "", get_be64 (key + at));
         return;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/ops/requests.h"
@@ -44,19 +45,19 @@ int request_begin (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
         return rc;
     if (rc > 0) {
         *session = *old;
-        if (old->expired)
+        if (old->expired && !old->mount)
             return too_old (op, result, DFS_EEXPIRED, REASON (REASON_SESSION_EXPIRED));
         if (old->user && old->user != entry->user)
             return too_old (op, result, DFS_EEXPIRED, REASON (REASON_SESSION_OF_OTHER));
     } else
         op->ns->counters[C_SESSIONS]++;
     uint64_t request = entry->request;
-    if (rc == 0 || request == 0)
+    if (rc == 0)
         return 0;
     const void *value;
     size_t len;
     uint8_t key[KEY_MAX];
-    if (request <= session->last_request) {
+    if (request && request <= session->last_request) {
         rc = table_fetch (op->view, T_REQUEST, key,
                           key_pair (key, entry->session, request), &value, &len, err);
         if (rc < 0)
@@ -70,8 +71,10 @@ int request_begin (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
                                      request);
         }
     }
-    if (request < session->done_below)
+    if (request && request < session->done_below)
         return too_old (op, result, DFS_ESTALE, REASON (REASON_RESULT_FORGOTTEN));
+    if (session->expired)
+        return too_old (op, result, DFS_EEXPIRED, REASON (REASON_EXPIRED_BEFORE));
     return 0;
 }
 
@@ -134,7 +137,21 @@ int request_end (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
         set_field (session, last_request, last);
     if (op->asker)
         set_field (session, user, op->asker);
+    if (entry->mount)
+        set_field (session, mount, true);
     return write_session (op, id, session, err);
+}
+
+/* Deletes the record of an expired session, together with the results that it kept. */
+static int forget_session (op_t *op, uint64_t id, const Dfs__RecSession *rec,
+                           dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+
+    if (rec->mount && op->records + REQUESTS_KEPT + FORGET_MAX > op->limit)
+        return 0; /* a later entry does it */
+    const int rc = forget_below (op, id, UINT64_MAX, REQUESTS_KEPT + 1, err);
+    return rc ? MIN (rc, 0) : table_del (op, T_SESSION, key, key_id (key, id), err);
 }
 
 static int expire_one (op_t *op, uint64_t id, dfs_error_t *err)
@@ -149,12 +166,8 @@ static int expire_one (op_t *op, uint64_t id, dfs_error_t *err)
         return write_session (op, id, rec, err);
     }
     uint64_t silent = op->time - rec->seen_ns;
-    if (rec->expired) {
-        uint8_t key[KEY_MAX];
-        return silent < TOMBSTONE_NS
-                   ? 0
-                   : table_del (op, T_SESSION, key, key_id (key, id), err);
-    }
+    if (rec->expired)
+        return silent < session_retention (rec) ? 0 : forget_session (op, id, rec, err);
     if (silent < SESSION_GUARD_NS)
         return 0;
     unsigned used = op->records + REQUESTS_KEPT + FORGET_MAX;
@@ -166,7 +179,8 @@ static int expire_one (op_t *op, uint64_t id, dfs_error_t *err)
         rc = open_files_drop_session (op, id, version_finish_draft, err);
     op->limit += REQUESTS_KEPT + FORGET_MAX;
     if (rc == 0)
-        rc = forget_below (op, id, UINT64_MAX, op->limit - op->records, err);
+        rc = forget_below (op, id, rec->mount ? rec->done_below : UINT64_MAX,
+                           op->limit - op->records, err);
     if (rc != 0)
         return rc < 0 ? rc : 0; /* more than one entry may drop: next time */
     set_field (rec, expired, true);

@@ -6,6 +6,13 @@
 
 #include "broker/namespace/db/state.h"
 
+/* Returns how long the record of SESSION lasts after its last entry. A mount may sleep
+ * with its machine, and there are few of them. */
+static inline uint64_t session_retention (const Dfs__RecSession *session)
+{
+    return session->mount ? 30 * TOMBSTONE_NS : TOMBSTONE_NS;
+}
+
 /* Before the operation: 1 when *RESULT is the answer already (remembered, or the
  * request is too old to be known: DFS_ESTALE), 0 to go on, negative when broken. */
 int request_begin (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,

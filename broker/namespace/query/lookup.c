@@ -15,6 +15,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/time_index.h"
+#include "broker/namespace/ops/requests.h"
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/query/version_lookup.h"
 #include "broker/namespace/quota/quota.h"
@@ -24,6 +25,7 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/restore/restore.h"
+#include "common/units.h"
 
 static int ready (namespace_t *ns, dfs_error_t *err)
 {
@@ -381,6 +383,23 @@ int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,
     return 1;
 }
 
+/* The leader spares connected sessions, but it may have proposed the deletion already.
+ */
+int namespace_forgot_session (namespace_t *self, uint64_t session, uint64_t now,
+                              dfs_error_t *err)
+{
+    Dfs__RecSession *rec;
+    uint8_t key[KEY_MAX];
+    int rc = ready (self, err);
+
+    if (rc == 0)
+        rc = table_read (&self->view, T_SESSION, key, key_id (key, session),
+                         &dfs__rec_session__descriptor, self->scratch, &rec, err);
+    if (rc <= 0)
+        return rc < 0 ? rc : 1;
+    return rec->expired && rec->seen_ns + session_retention (rec) < now + 3600 * SEC;
+}
+
 size_t namespace_idle_sessions (namespace_t *self, uint64_t time_ns, uint64_t *from,
                                 uint64_t *out, size_t max)
 {
@@ -392,15 +411,15 @@ size_t namespace_idle_sessions (namespace_t *self, uint64_t time_ns, uint64_t *f
     if (!cursor)
         return 0;
     MDB_val k = {.mv_size = key_id (key, *from), .mv_data = key}, v;
-    uint64_t tombstone =
-        time_ns > TOMBSTONE_NS ? namespace_confirmed (self, time_ns - TOMBSTONE_NS) : 0;
+    const uint64_t confirmed = namespace_confirmed (self, time_ns);
     int rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     for (; rc == 0 && n < max && looked < SESSIONS_LOOKED; looked++) {
         if (looked % 256 == 0)
             arena_reset (self->scratch);
         Dfs__RecSession *rec = dfs__rec_session__unpack (
             arena_allocator (self->scratch), v.mv_size, v.mv_data);
-        if (rec && (rec->seen_ns < (rec->expired ? tombstone : time_ns) ||
+        if (rec && ((rec->expired ? rec->seen_ns + session_retention (rec) < confirmed
+                                  : rec->seen_ns < time_ns) ||
                     rec->seen_ns > self->counters[C_TIME]))
             out[n++] = get_be64 (k.mv_data);
         rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);

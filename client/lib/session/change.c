@@ -12,6 +12,7 @@
 #include "common/map.h"
 #include "common/units.h"
 #include "msgs/level.h"
+#include "msgs/reason.h"
 #include "msgs/transport/envelope.h"
 
 #define MESSAGE_OPS  256
@@ -23,6 +24,7 @@
 #define BUSY_MIN     (20 * MS)
 #define BUSY_MAX     (1 * SEC)
 #define ADVANCE_STEP (100 * MS)
+#define OVERDUE      (12 * 3600 * SEC) /* half of the time for which a session is known */
 
 TAILQ_HEAD (change_queue, change);
 
@@ -47,6 +49,7 @@ struct changes {
     uint64_t not_before; /* the broker was busy */
     uint64_t busy;
     uint64_t advanced_at; /* when the unsent changes last counted a reply as progress */
+    bool expired; /* the session ends when the sent changes have their replies */
 };
 
 changes_t *changes_new (conn_t *conn, requests_t *requests, early_t *early)
@@ -135,6 +138,18 @@ bool changes_unsure (const changes_t *self, const op_t *op)
     return false;
 }
 
+bool changes_are_overdue (const changes_t *self)
+{
+    const uint64_t now = clock_mono () + conn_facts (self->conn)->log_offset;
+    const change_t *change;
+
+    TAILQ_FOREACH (change, &self->live, live)
+    if (change->sent &&
+        MAX (now, change->sent_ns) - MIN (now, change->sent_ns) > OVERDUE)
+        return true;
+    return false;
+}
+
 /* Puts CHANGE back among those that wait, in order of ids. */
 static void again (changes_t *self, change_t *change)
 {
@@ -172,6 +187,7 @@ void changes_resend (changes_t *self)
     TAILQ_FOREACH (change, &self->live, live)
     again (self, change);
     self->not_before = 0;
+    self->expired = false;
 }
 
 static void finish (changes_t *self, change_t *change, int code,
@@ -220,6 +236,8 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
     {
         if (n == MESSAGE_OPS || change->id >= oldest + WINDOW)
             break;
+        if (self->expired && !change->sent)
+            continue;
         Dfs__Request *request = arena_alloc (self->arena, sizeof *request);
         Dfs__Op *op = arena_alloc (self->arena, sizeof *op);
         assert (request && op);
@@ -287,8 +305,10 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
     for (size_t i = 0; i < n; i++) {
         TAILQ_REMOVE (&self->wait, took[i], wait);
         took[i]->message = env.seq;
-        if (!took[i]->sent)
+        if (!took[i]->sent) {
             took[i]->welcome = conn_welcomes (self->conn);
+            took[i]->sent_ns = now + conn_facts (self->conn)->log_offset;
+        }
         took[i]->sent = true;
     }
     self->n_wait -= n;
@@ -303,6 +323,10 @@ uint64_t changes_flush (changes_t *self, uint64_t now)
 
     if (!conn_up (self->conn))
         return UINT64_MAX;
+    if (self->expired && !changes_unsure (self, NULL)) {
+        conn_renew (self->conn);
+        return now;
+    }
     for (size_t i = 0; i < MESSAGES; i++)
         if (self->messages[i].seq && self->messages[i].due <= now)
             message_again (self, self->messages[i].seq, false);
@@ -349,16 +373,13 @@ static void wait_a_little (changes_t *self, uint64_t now)
     self->busy = self->busy * 2 < BUSY_MAX ? self->busy * 2 : BUSY_MAX;
 }
 
-/* Everything in flight was first sent in this session as it is now, expired: none of it
- * is done, and all can be asked for in another. */
-static bool nothing_done (const changes_t *self)
+/* Returns true if the refusal of an expired session shows that CHANGE was never
+ * applied. A session does not expire while it has a connection. */
+static bool was_not_applied (const changes_t *self, const change_t *change,
+                             const Dfs__OpResult *refusal)
 {
-    const change_t *change;
-
-    TAILQ_FOREACH (change, &self->live, live)
-    if (change->sent && change->welcome != conn_welcomes (self->conn))
-        return false;
-    return true;
+    return !change->sent || change->welcome == conn_welcomes (self->conn) ||
+           (refusal->reason && refusal->reason->number == REASON_EXPIRED_BEFORE);
 }
 
 /* Changes of several calls travel together: the first that wants to know gets it. */
@@ -398,15 +419,15 @@ static void message_held (changes_t *self, message_t *message, uint64_t now)
 }
 
 /* CHANGE is NULL if its caller has given up. The session still sees its effect. */
-static void note_tentative (changes_t *self, uint64_t id, change_t *change,
-                            uint64_t now)
+static void note_tentative (changes_t *self, const Dfs__ChangeResult *result,
+                            change_t *change, uint64_t now)
 {
     Dfs__Op op = DFS__OP__INIT;
 
     arena_reset (self->arena);
     if (change)
         change->build (change, self->arena, &op);
-    early_note (self->early, id, &op, now);
+    early_note (self->early, result, &op, now);
 }
 
 bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
@@ -432,7 +453,7 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
             change_t *change = map_get (self->by_id, r->request);
             code = r->result->has_code ? r->result->code : 0;
             if (r->tentative && code == 0)
-                note_tentative (self, r->request, change, now);
+                note_tentative (self, r, change, now);
             if (!change || code > 0)
                 continue;
             if (transient (code)) {
@@ -442,9 +463,10 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
                 wait_a_little (self, now);
                 continue;
             }
-            if (code == DFS_EEXPIRED && nothing_done (self)) {
+            if (code == DFS_EEXPIRED && was_not_applied (self, change, r->result)) {
                 again (self, change);
-                conn_renew (self->conn);
+                change->sent = false; /* it waits for the next session */
+                self->expired = true;
                 continue;
             }
             self->busy = BUSY_MIN;

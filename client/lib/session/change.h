@@ -35,6 +35,7 @@ typedef struct change {
     uint64_t id;           /* 0: not added */
     uint64_t message;      /* seq it went with; 0: waits */
     uint64_t welcome;      /* the connection it was first sent on */
+    uint64_t sent_ns;      /* the estimated log time of that attempt */
     bool sent;             /* once at least: it may be done */
     TAILQ_ENTRY (change) live, wait;
 } change_t;
@@ -57,5 +58,8 @@ void changes_expire (changes_t *self);
 /* Something of OP (NULL: of anybody) was sent and not answered: it may be done, or will
  * be. */
 bool changes_unsure (const changes_t *self, const op_t *op);
+/* Returns true if a change has had no reply for so long that the brokers may have
+ * forgotten its session since. The client's own clocks may have stood still. */
+bool changes_are_overdue (const changes_t *self);
 
 #endif

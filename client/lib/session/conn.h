@@ -35,6 +35,7 @@ typedef struct conn_facts {
      * over; what the level in force lacks it refuses itself. */
     uint32_t level_max;
     uint32_t level; /* in force when the connection was made; it can only rise */
+    uint64_t log_offset; /* the log time minus clock_mono, modulo 2^64 */
 } conn_facts_t;
 
 enum conn_news {

@@ -11,9 +11,13 @@
 #include "client/lib/session/client.h"
 #include "common/clock.h"
 #include "common/memory.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 #define CHECK_DELAY (100 * MS) /* one check covers all results of this period */
+#define NO_REQUEST                                                                     \
+    UINT64_MAX /* of a mark that has only a position, or not even that                 \
+                */
 
 int early_resume (dfs_t *dfs, dfs_error_t *err)
 {
@@ -27,9 +31,20 @@ int early_resume (dfs_t *dfs, dfs_error_t *err)
     dfs->session = self->state->session;
     self->lost = self->state->lost;
     self->changes = self->lost || self->state->tentative;
-    self->latest =
-        (early_mark_t){self->lost ? 0 : self->state->tentative, self->changes};
+    const uint64_t last = self->lost ? 0 : self->state->tentative;
+    const uint32_t tag = last ? self->state->epoch_tag : 0;
+    self->latest = (early_mark_t){tag ? NO_REQUEST : last, self->changes, tag, last};
     return 0;
+}
+
+void early_connected (dfs_t *dfs)
+{
+    early_t *self = &dfs->early;
+
+    if (!early_pending (self) && changes_are_overdue (dfs->changes) &&
+        conn_facts (dfs->conn)->level >= FEATURE_EARLY_REPLIES)
+        self->latest = (early_mark_t){.request = NO_REQUEST, .changes = self->changes};
+    self->reconnected = early_pending (self);
 }
 
 bool early_accepts (const early_t *self, const Dfs__Op *op)
@@ -74,14 +89,20 @@ void early_drop_names (early_t *self, bool all)
     }
 }
 
-void early_note (early_t *self, uint64_t request, const Dfs__Op *op, uint64_t now)
+void early_note (early_t *self, const Dfs__ChangeResult *result, const Dfs__Op *op,
+                 uint64_t now)
 {
+    const Dfs__LogPosition *at = result->position;
+
     if (!self->latest.request)
         self->due = now + CHECK_DELAY;
     self->changes += op->op_case ? op->op_case != DFS__OP__OP_LOCK : self->files;
-    self->latest = (early_mark_t){request, self->changes};
-    if (self->changes > self->settled)
-        self->state->tentative = request;
+    self->latest = (early_mark_t){result->request, self->changes,
+                                  at ? at->epoch_tag : 0, at ? at->index : 0};
+    if (self->changes > self->settled) {
+        self->state->epoch_tag = self->latest.epoch_tag;
+        self->state->tentative = at ? at->index : result->request;
+    }
     add_name (self, member_of (op, "path_base"), member_of (op, "path"));
     add_name (self, member_of (op, "from_base"), member_of (op, "from"));
     add_name (self, member_of (op, "to_base"), member_of (op, "to"));
@@ -123,20 +144,27 @@ static void on_checked (void *arg, int code, const Dfs__Envelope *reply,
     dfs_t *dfs = ((op_t *)arg)->dfs;
     early_t *self = &dfs->early;
     const early_mark_t checked = self->checked;
+    const bool only_session = checked.request == NO_REQUEST && !checked.epoch_tag;
 
     (void)err;
     self->checked.request = 0;
     if (code < 0 || reply->body_case != DFS__ENVELOPE__BODY_SETTLE) {
         /* A failed check proves nothing. */
-        if (!self->latest.request)
+        if (!self->latest.request &&
+            (!only_session || changes_are_overdue (dfs->changes)))
             self->latest = checked;
         self->retry_at = clock_mono () + CHECK_DELAY;
-    } else if (reply->settle->committed || !self->reconnected) {
+    } else if (only_session || reply->settle->committed || !self->reconnected) {
         /* No connection outlasts a loss, but an abandoned request loses its result. */
         self->settled = checked.changes;
         if (self->settled == self->changes)
             self->state->tentative = 0;
         early_drop_names (self, false);
+        /* The brokers would take a repeated request for a new one. */
+        if (reply->settle->forgotten && changes_are_overdue (dfs->changes)) {
+            changes_expire (dfs->changes);
+            conn_renew (dfs->conn);
+        }
     } else
         give_up (dfs);
 }
@@ -156,10 +184,14 @@ uint64_t early_tick (dfs_t *dfs, uint64_t now)
         return due;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Settle body = DFS__SETTLE__INIT;
+    Dfs__LogPosition position = DFS__LOG_POSITION__INIT;
     self->checked = self->latest;
     self->latest.request = 0;
     self->op.dfs = dfs;
     body.request = self->checked.request;
+    position.epoch_tag = self->checked.epoch_tag;
+    position.index = self->checked.index;
+    body.position = position.epoch_tag ? &position : NULL;
     envelope_put (&env, &body.base);
     requests_send (dfs->requests, &self->op, &env, 0, on_checked, &self->op);
     return UINT64_MAX;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Follows the changes that were answered before their commit, until the leader confirms
  * or denies that commit (doc/design/early-replies.md). A log keeps a prefix of its
- * entries, so only the last such change needs a check. The I/O thread calls these
- * functions, except where noted. */
+ * entries, so only the last such change needs a check. A check also reveals whether the
+ * brokers have forgotten the session. The I/O thread calls these functions, except
+ * where noted. */
 #ifndef CLIENT_LIB_SESSION_EARLY_H
 #define CLIENT_LIB_SESSION_EARLY_H
 
@@ -16,6 +17,8 @@
 typedef struct early_mark {
     uint64_t request; /* 0: none */
     uint64_t changes; /* the value of early_t.changes after it */
+    uint32_t epoch_tag; /* with INDEX, its LogPosition; 0 below format level 6 */
+    uint64_t index;
 } early_mark_t;
 
 /* A path that an unsettled change has named. */
@@ -46,8 +49,11 @@ typedef struct early {
 int early_resume (dfs_t *dfs, dfs_error_t *err);
 /* Returns true if the request for OP may get an early reply. */
 bool early_accepts (const early_t *self, const Dfs__Op *op);
-/* Records the successful, tentative result of REQUEST. OP is empty if it is unknown. */
-void early_note (early_t *self, uint64_t request, const Dfs__Op *op, uint64_t now);
+/* Holds back all other requests of a new connection if a check must come first. */
+void early_connected (dfs_t *dfs);
+/* Records the successful, tentative RESULT of OP, which is empty if it is unknown. */
+void early_note (early_t *self, const Dfs__ChangeResult *result, const Dfs__Op *op,
+                 uint64_t now);
 /* Frees the names of the settled changes. With ALL, it reports and frees the others. */
 void early_drop_names (early_t *self, bool all);
 /* Returns the lowest request whose result the brokers must keep, or UINT64_MAX. */

@@ -4,6 +4,7 @@
 
 #include "config.h"
 
+#include "common/clock.h"
 #include "msgs/level.h"
 #include "msgs/transport/envelope.h"
 
@@ -42,6 +43,7 @@ void hello_read_welcome (const Dfs__Welcome *body, conn_facts_t *facts)
 {
     facts->session = body->session;
     facts->incarnation = body->epoch->incarnation;
+    facts->log_offset = body->log_time_ns - clock_mono ();
     facts->level_max = body->has_level_max ? body->level_max : LEVEL_FIRST;
     facts->level = body->has_level ? body->level : LEVEL_FIRST;
     if (body->policy) {

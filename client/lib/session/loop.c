@@ -47,7 +47,7 @@ static void on_connect (dfs_t *dfs)
     if (new_session)
         dfs->hooks->session_lost (dfs);
     dfs->early.state->session = dfs->session = facts->session;
-    dfs->early.reconnected = early_pending (&dfs->early);
+    early_connected (dfs);
     follower_reset (dfs->follower);
     client_set_facts (dfs, facts);
     TAILQ_FOREACH (op, &dfs->loop->ops, link)
