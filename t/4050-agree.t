@@ -24,6 +24,10 @@ with_clock () {
     ahead=$1 && shift &&
     OTHERCLOCK=$ahead LD_PRELOAD=$builddir/t/lib/otherclock.so "$@"
 }
+# has_handed_over COUNT: after its first handover, b1 keeps the leadership for 30 seconds.
+has_handed_over () {
+    test "$(grep -c network_handover c/logs/b1.log)" -ge "$1"
+}
 freed () {
     dfs-client status --json >st && test $(($(json reclaim.chunks_free st) + $(json reclaim.chunks_condemned st))) -gt 0
 }
@@ -58,9 +62,10 @@ only_clock_is_wrong () {
 # Overwritten a moment ago: what nothing refers to any more, but for the past.
 test_expect_success LONG 'a leader whose clock is not that of the others prunes nothing, and says so' '
     dfs-cluster stop c b1 && with_clock 3600 dfs-cluster start c b1 && wait_until 60 only_clock_is_wrong &&
-    dfs-client admin brokers transfer b1 && wait_until 60 said "clock of broker b1 is 3[56][0-9]* s ahead of the other brokers" &&
+    wait_until 60 leads_when_asked b1 && wait_until 60 has_handed_over 1 &&
+    wait_until 60 leads_when_asked b1 && wait_until 60 said "clock of broker b1 is 3[56][0-9]* s ahead of the other brokers" &&
     random_file big 200000 1 && dfs-client put big /big && random_file big 200000 2 && dfs-client put big /big &&
-    ! wait_at_most 5 freed && dfs-client cat /big >out && cmp big out && health_is degraded && files_go_on
+    { ! wait_at_most 5 freed || has_handed_over 2; } && dfs-client cat /big >out && cmp big out && health_is degraded && files_go_on
 '
 
 test_expect_success LONG 'one whose clock is right does it' '

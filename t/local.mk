@@ -98,7 +98,7 @@ t_lib_rotate_crash_LDADD = client/tool/libdfstool.a $(libdfs_libs) \
 
 check_PROGRAMS += t/lib/planted_broker
 t_lib_planted_broker_SOURCES = t/faults/planted_broker.c $(broker_dfs_broker_SOURCES)
-t_lib_planted_broker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=driver_held,--wrap=tentative_read,--wrap=lookup_settle
+t_lib_planted_broker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=driver_held,--wrap=tentative_read,--wrap=lookup_settle,--wrap=brokers_hello
 t_lib_planted_broker_LDADD = $(broker_dfs_broker_LDADD)
 
 check_PROGRAMS += t/lib/events

@@ -68,7 +68,8 @@ typedef struct journal_events {
      * NULL. */
     void (*answered) (uint64_t cookie, int code, const char *text, void *arg);
     /* Another set of voters is committed, or this broker's part in it; or another
-     * broker has reported a new state hash. May be NULL. */
+     * broker has reported a new state hash, or a clock that was unknown. May be
+     * NULL. */
     void (*members) (void *arg);
     void *arg;
 } journal_events_t;

@@ -234,6 +234,8 @@ static void take_mail (links_t *self, mail_t *mail)
         break;
     case MAIL_MEMBERS:
         count_voters (self);
+        if (self->time.no_quorum)
+            state_check_compare_clocks (self);
         state_check_count_votes (self);
         break;
     case MAIL_DROPPED:

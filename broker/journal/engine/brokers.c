@@ -285,7 +285,8 @@ void brokers_hello (journal_t *self, const note_t *note, uint64_t now)
                      : flags & HELLO_FULL    ? JOURNAL_FULL
                                              : JOURNAL_WELL;
     known->clock_off = (int64_t)(get_le64 (note->bytes + 56) - clock_wall ());
-    self->new_hash |= known->word.index != get_le64 (note->bytes + 64);
+    self->new_report |= !known->hello || now > known->hello + CLOCK_MS ||
+                        known->word.index != get_le64 (note->bytes + 64);
     known->word.index = get_le64 (note->bytes + 64);
     memcpy (known->word.hash, note->bytes + 72, sizeof known->word.hash);
     known->word.unfit = flags & HELLO_UNFIT;

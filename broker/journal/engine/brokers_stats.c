@@ -9,7 +9,6 @@
 
 #include "broker/journal/engine/journal_private.h"
 
-#define CLOCK_MS 5000  /* how long a reported clock offset stays valid */
 #define STALL_MS 10000 /* without progress, after which a follower is reported */
 
 enum journal_trouble brokers_trouble (const journal_t *self, char *why, size_t cap)

@@ -234,11 +234,11 @@ void engine_show_members (journal_t *self, uint64_t now)
 
 static void publish (journal_t *self, uint64_t now)
 {
-    if (self->new_hash || now >= self->members_at + MEMBERS_MS)
+    if (self->new_report || now >= self->members_at + MEMBERS_MS)
         engine_show_members (self, now);
-    if (self->new_hash && self->events.members)
+    if (self->new_report && self->events.members)
         self->events.members (self->events.arg);
-    self->new_hash = false;
+    self->new_report = false;
     uint64_t first = wal_first (self->wal), last = raft_driver_last (self->driver);
     uint64_t commit = raft_driver_committed (self->driver);
     pthread_mutex_lock (&self->lock);

@@ -30,7 +30,8 @@
     "has lost log entries to damage, and waits for a broker that has them: start all " \
     "brokers"
 
-#define HELLO_MS 500 /* between hellos */
+#define CLOCK_MS 5000 /* how long a reported clock offset stays valid */
+#define HELLO_MS 500  /* between hellos */
 /* A hello: version, flags, own id, last index, id of whom it is said to, founding, list
  * of brokers, term; then more. */
 #define HELLO_SIZE    88
@@ -208,7 +209,7 @@ struct journal {
     refetch_t refetch;
     bool founding;       /* not all are known to have the first set of brokers */
     uint64_t members_at; /* when they were last published */
-    bool new_hash;       /* a hello has brought one since */
+    bool new_report;     /* since then, a hello has brought a new hash or clock */
 
     pthread_mutex_t lock; /* guards the rest */
     queue_t queues[2];

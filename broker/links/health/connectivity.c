@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The rating is twice the number of nodes from which this broker receives heartbeats,
- * plus one if its own host is neither slow nor has a wrong MTU. It is at least 1, and
- * earlier releases send none, so they never receive the leadership for this reason.
+ * plus one if its own host is not slow and has neither a wrong MTU nor a wrong clock.
+ * It is at least 1, and earlier releases send none, so they never receive the
+ * leadership for this reason.
  *
  * Nodes on hosts with a wrong MTU do not count. The leader sends them more than a
  * follower does, so every leader in turn would lose them first.
@@ -94,8 +95,9 @@ static uint16_t own_rating (links_t *links, const journal_stats_t *journal)
         nodes += m->connected && counts (links, network_node (links, m->name)) &&
                  !(links->role == JOURNAL_LEADER && m->word.relays_fail);
     }
-    const size_t rating = 2 * nodes + has_good_link (links, links->config.broker->name);
-    return (uint16_t)MIN (MAX (rating, 1), UINT16_MAX);
+    const bool good_host =
+        has_good_link (links, links->config.broker->name) && !links->time.ahead;
+    return (uint16_t)MIN (MAX (2 * nodes + good_host, 1), UINT16_MAX);
 }
 
 /* No other rule may move the leadership back from the successor. */

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
 #include "common/daemon/incidents.h"
 #include "common/daemon/recheck.h"
@@ -210,7 +211,14 @@ static void compare_clocks (links_t *links, const journal_stats_t *journal)
             offsets[n++] = m->clock_off_ns;
     }
     /* There are no voters while the journal is still starting. */
-    if (voters == 0 || !timekeeper_compare (&links->time, offsets, n, voters))
+    if (voters == 0)
+        return;
+    const bool had_no_quorum = links->time.no_quorum;
+    const bool changed = timekeeper_compare (&links->time, offsets, n, voters);
+    /* A new leader that has waited for the clocks serves with its next directory. */
+    if (had_no_quorum && !links->time.no_quorum && links->role == JOURNAL_LEADER)
+        registry_refresh (links);
+    if (!changed)
         return;
     if (links->time.ahead)
         log_error ("clock_differs", "seconds=%lld",

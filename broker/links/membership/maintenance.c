@@ -299,8 +299,10 @@ void maintenance_directory_received (links_t *links, mail_directory_t *mail)
     if (mail->index > links->log_index)
         links->log_index = mail->index;
     links_clock_applied (links, &mail->clock);
-    bool current =
-        links->role == JOURNAL_LEADER && self->last_reply >= self->role_request;
+    /* A new leader does not know the date until it has the clocks of a quorum. */
+    bool current = links->role == JOURNAL_LEADER &&
+                   self->last_reply >= self->role_request &&
+                   (self->leads || !links->time.no_quorum);
     if (!mail->seeded) {
         if (current && links->pending->internal_members == 0)
             propose_seed (links);
