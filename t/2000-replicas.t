@@ -71,7 +71,7 @@ test_expect_success 'killed in the middle of a get: the get goes on' '
 test_expect_success 'two of three dead: what cannot be stored is refused, exit 6' '
     dfs-cluster kill "$PWD/c" w1 KILL && dfs-cluster kill "$PWD/c" w2 KILL &&
     wait_until 15 worker_is w1 dead && wait_until 15 worker_is w2 dead &&
-    random_file no 3000000 no && test_expect_code 6 dfs-client put no /no 2>err && test -s err &&
+    random_file no 3000000 no && wait_until 60 refused_with "not enough workers" dfs-client put --timeout 1 no /no &&
     test_expect_code 3 dfs-client stat /no &&
     dfs-cluster start "$PWD/c" && dfs-client put no /no && dfs-client get /no no.back && cmp no no.back
 '

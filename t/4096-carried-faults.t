@@ -53,7 +53,8 @@ test_expect_success 'a backup file has carried chunks in its full copy and in it
 '
 
 test_expect_success 'with too few workers, a small write fails like a large one, and carried chunks stay readable' '
-    dfs-cluster kill c w2 KILL && wait_until 60 worker_is w2 dead && carries 0 test_expect_code 6 store refused --timeout 3 &&
+    dfs-cluster kill c w2 KILL && wait_until 60 worker_is w2 dead &&
+    carries 0 wait_until 60 refused_with "not enough workers" store refused --timeout 1 &&
     everything_reads_back
 '
 

@@ -39,7 +39,7 @@ test_expect_success 'so is a get, under another number' '
 
 test_expect_success 'an operation that fails leaves its way as well' '
     dfs-cluster kill "$PWD/c" w2 && wait_until 15 worker_is w2 dead && random_file more 300000 2 &&
-    test_expect_code 6 dfs-client put -v more /more 2>log && no=$(request_of log) &&
+    test_expect_code 6 dfs-client put -v --timeout 2 more /more 2>log && no=$(request_of log) &&
     wait_until 10 logged $no kind=place &&
     dfs-cluster -q start "$PWD/c" w2
 '

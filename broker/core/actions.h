@@ -105,9 +105,9 @@ typedef struct action_drop_order {
 enum core_proposal {
     PROPOSE_CONDEMN, /* key, length */
     PROPOSE_DROP, /* key, worker, limit; keep if `trim`, which is equal in all rows */
-    PROPOSE_DROPPED, /* key, worker, limit */
-    PROPOSE_FORGET,  /* key */
-    PROPOSE_HOLD,    /* why */
+    PROPOSE_DROPPED,   /* key, worker, limit */
+    PROPOSE_FORGET,    /* key */
+    PROPOSE_HOLD,      /* why */
     PROPOSE_OFFLOADED, /* key; limit is core_chunk_t.carried */
 };
 
@@ -173,7 +173,9 @@ typedef struct core_placed {
     int code;        /* < 0: an error; the item has no `have` and no grant */
     grant_t grant;   /* valid if n_targets > 0; the reactor sets key_id */
     uint64_t credit; /* bytes that may be unacknowledged; 0: the entire chunk */
-    uint32_t copies; /* replicas that the Durable message will promise */
+    /* The replicas that the Durable message will promise. With an error, it is not 0
+     * if the return of absent workers can remove the cause. */
+    uint32_t copies;
     bool compress;   /* the policy asks the client to compress the chunk */
     uint64_t length; /* as stated by the client */
 } core_placed_t;

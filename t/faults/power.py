@@ -10,6 +10,7 @@ import os
 import random
 import signal
 import sys
+import threading
 import time
 from pathlib import Path
 
@@ -21,6 +22,7 @@ from power_work import BURST, CARRIED, Observer, Tree, Writer, fsync, read_tree
 CLONE_NEWNS = 0x20000
 EXTRA_CUTS = 45  # to reach the hits
 STALL_SECONDS = 2  # the leader tries to move its chunks to the workers within this time
+LATE_SECONDS = 2  # for which late workers stay away after the leader has declared them dead
 STALLS: dict[str, list[str]] = {"none": [], "brokers": BROKERS, "workers": WORKERS, "all": BROKERS + WORKERS}
 MKFS_OPTIONS = {
     "ext4": ["-b", "4096", "-N", "1000", "-E", "nodiscard,assume_storage_prezeroed=1"],
@@ -77,7 +79,9 @@ class Rack(Cluster):
         self.plant = given.get("plant", "")
         run("dfs-cluster", "init", os.path.abspath("c"), "--brokers", 3, *["--encrypt"] * (given["encrypt"] == "yes"))
         config = Path("c/cluster.cfg")
-        config.write_text(config.read_text().replace("timeout = 2500ms", "timeout = 20s"))
+        self.late_workers = given["workers"] == "late"
+        if not self.late_workers:
+            config.write_text(config.read_text().replace("timeout = 2500ms", "timeout = 20s"))
         os.makedirs("c/logs", exist_ok=True)
         self.disks = {name: Disk(node, given["disk"]) for name, node in self.nodes.items()}
         # If a killed disk were the last process in the namespace of its file system, it would wait for itself.
@@ -113,6 +117,14 @@ class Rack(Cluster):
             node.disk_fault.unlink(missing_ok=True)
         for disk in disks:
             disk.power_on()
+
+    def start_workers(self) -> None:
+        names = [name for name in WORKERS if not self.nodes[name].process]
+        if self.late_workers:
+            eventually(lambda: {row["name"] for row in self.status().get("workers", []) if row["state"] == "dead"} >= set(names))
+            time.sleep(LATE_SECONDS)
+        for name in names:
+            self.nodes[name].start()
 
     def check_everything(self) -> None:
         """No later cut may have changed a tree, and the workers must have all chunks in the end."""
@@ -218,13 +230,16 @@ class Cut:
         rack, late = self.rack, self.roles[self.plan["late"]]
         self.work_until_cut()
         rack.send(late, signal.SIGSTOP)
-        for name in BROKERS + WORKERS:
+        for name in BROKERS:
             if name != late and not rack.nodes[name].process:
                 rack.nodes[name].start()
+        starter = threading.Thread(target=rack.start_workers, daemon=True)
+        starter.start()
         require(eventually(rack.leader), f"the brokers elect no leader without {late}")
         reader = dfs.Client(user="anna", timeout=PATIENCE)
         for close in self.writers:
             self.check(close, reader)
+        starter.join()
         rack.send(late, signal.SIGCONT)
         rack.start()
         rack.wait_for_health()
@@ -234,7 +249,8 @@ class Cut:
 def main() -> None:
     given = {"seed": "1", "cuts": "10", "hits": "", **dict(word.split("=", 1) for word in sys.argv[1:])}
     rng, number = random.Random(given["seed"]), 0
-    given = {"disk": rng.choice(["hdd", "fast"]), "encrypt": rng.choice(["yes", "no", "no"]), "fs": "ext4", **given}
+    given = {"disk": rng.choice(["hdd", "fast"]), "encrypt": rng.choice(["yes", "no", "no"]), "fs": "ext4",
+             "workers": rng.choice(["prompt", "prompt", "late"]), **given}
     try:
         rack = Rack(given)
         while (missing := set(given["hits"].split(",")) - {"", *rack.hits}) or number < int(given["cuts"]):

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: MPL-2.0
 # Fixtures and faults for placement, space, refused writes, the location table, jobs and backups.
 
-put_works () { # DIRECTORY
-    random_file new 200000 new && dfs-client put new "$1"
+put_works () { # DIRECTORY [OPTION…]
+    random_file new 200000 new && dfs-client put "${@:2}" new "$1"
 }
 put_fails () { # DIRECTORY
-    wait_until 20 worker_is w1 dead && ! put_works "$1" 2>err && grep -E "replicas|workers" err
+    wait_until 20 worker_is w1 dead && wait_until 20 refused_with "not enough workers" put_works "$1" --timeout 1
 }
 three_replicas () {
     dfs-client admin policy create three --replicas 3 --min-replicas 3 && dfs-client mkdir /three &&

@@ -87,7 +87,7 @@ test_expect_success 'the last broker continues with all of its metadata' '
     dfs-client mkdir -p /new/{1..20} && each host_power_cut store2 store3 &&
     wait_until 60 status_says ": critical" && ws dfs-cluster recover --apply office && has_directories &&
     ws "test -d mnt/new/20 && mkdir mnt/mounted" &&
-    test_expect_code 6 dfs-client put /bin/bash /refused &&
+    test_expect_code 6 dfs-client put --timeout 10 /bin/bash /refused &&
     dfs-client admin policy set default --min-replicas 1 && writer_progress && writer_check
 '
 

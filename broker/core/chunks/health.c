@@ -71,6 +71,11 @@ uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
     return list_copies (core, found, purpose, false, out);
 }
 
+bool health_may_exist (const core_t *core, const core_chunk_t *found)
+{
+    return health_redundancy (core, found, FOR_ANY) > 0 || members_unreported (core);
+}
+
 uint32_t health_buckets (const core_t *core, const core_chunk_t *found,
                          enum purpose purpose, worker_t *out[CORE_REPLICAS])
 {

@@ -88,6 +88,9 @@ stripe_view_t health_stripe (const core_t *core, const core_chunk_t *found,
  * whichever is higher. */
 uint32_t health_redundancy (const core_t *core, const core_chunk_t *found,
                             enum purpose purpose);
+/* Returns false only if FOUND is certainly lost. A dead worker may return, and a worker
+ * that has not reported may have a replica that this broker does not know. */
+bool health_may_exist (const core_t *core, const core_chunk_t *found);
 /* Returns whether the members, live or not, have enough failure domains for CODE. */
 bool health_code_fits (core_t *core, const chunk_code_t *code);
 

@@ -207,6 +207,16 @@ bool members_caught_up (const core_t *core)
     return self->n_all > 0 && !members_unlisted (core);
 }
 
+bool members_unreported (const core_t *core)
+{
+    const members_t *self = core->members;
+
+    for (size_t i = 0; i < self->n_all; i++)
+        if (self->all[i]->state == WORKER_DEAD && !self->all[i]->synced_in_term)
+            return true;
+    return members_uncertain (core) > 0 || !members_caught_up (core);
+}
+
 uint64_t worker_read_backlog (const worker_t *worker)
 {
     return worker->beat.stream_queued + worker->ordered;

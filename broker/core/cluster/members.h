@@ -196,6 +196,8 @@ bool worker_unlisted (const worker_t *worker);
 /* Returns whether that is so for a worker that is not behind. A shortage of replicas in
  * the table then proves nothing, and any decision that rests on one must wait. */
 bool members_unlisted (const core_t *core);
+/* Returns whether any member may have replicas that the location table lacks. */
+bool members_unreported (const core_t *core);
 /* Sets the condition of WORKER until its next heartbeat, for example after it refused a
  * chunk because of its disk. */
 void members_set_condition (core_t *core, worker_t *worker, int condition);

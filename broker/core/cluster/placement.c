@@ -281,3 +281,35 @@ worker_t *placement_choose_bucket (const core_t *core, uint64_t length)
             best = all[i];
     return best;
 }
+
+/* --- absent workers --- */
+
+/* Returns whether WORKER has a replica that will count once it has reported. */
+static bool is_unreported_holder (const core_t *core, const placement_t *request,
+                                  const worker_t *worker)
+{
+    return !worker->synced && !worker_behind (core, worker) &&
+           is_among (worker->member.id, request->taken, request->n_taken);
+}
+
+bool placement_lacks_absent (const core_t *core, const placement_t *request,
+                             const core_policy_t *policy, uint32_t copies)
+{
+    size_t n, useful = 0, useless = 0;
+    worker_t *const *all = members_all (core, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        const worker_t *worker = all[i];
+
+        if (worker_live (worker))
+            useful += is_unreported_holder (core, request, worker);
+        else if (worker->member.bucket || worker->member.draining ||
+                 worker->condition == CONDITION_FULL)
+            useless++;
+        else
+            useful++;
+    }
+    /* Each worker that stays dead permits one replica less (policy_enough). */
+    return copies + useful >= policy->min_replicas &&
+           copies + useful + useless >= policy->replicas;
+}

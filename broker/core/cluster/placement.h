@@ -8,6 +8,7 @@
 
 #include "broker/core/cluster/credit.h"
 #include "broker/core/cluster/paths.h"
+#include "broker/core/cluster/policies.h"
 
 typedef struct placement {
     /* The caller sets these members. */
@@ -37,6 +38,10 @@ typedef struct placement {
 } placement_t;
 
 void placement_choose (core_t *core, placement_t *request);
+/* Returns whether the COPIES replicas that exist or that REQUEST has chosen would
+ * become enough for POLICY if the absent members returned. */
+bool placement_lacks_absent (const core_t *core, const placement_t *request,
+                             const core_policy_t *policy, uint32_t copies);
 /* Changes the first of the chosen targets if that avoids a slow path, or if another
  * target is nearer to the CLIENT, so that the chunk travels the long distance once.
  * Otherwise the target that is receiving the least goes first. */

@@ -52,13 +52,8 @@ worker_t *route_pick (core_t *core, const core_session_t *session,
     uint32_t n = health_replicas (core, chunk, FOR_READ, holders);
     worker_t *best = cheapest (core, session, piece, holders, n);
 
-    /* A chunk is lost only if no member has a replica. A dead worker may return, and a
-     * worker that is not synced may have a replica that this broker does not know. */
     if (!best)
-        *code = health_redundancy (core, chunk, FOR_ANY) > 0 ||
-                        members_uncertain (core) > 0 || !members_caught_up (core)
-                    ? DFS_EUNAVAIL
-                    : DFS_ELOST;
+        *code = health_may_exist (core, chunk) ? DFS_EUNAVAIL : DFS_ELOST;
     return best;
 }
 

@@ -104,9 +104,13 @@ void place_forget (core_t *core, pin_t *pin)
     }
 }
 
-static void refuse (core_t *core, pin_t *pin, int code)
+/* TEMPORARY says that the return of absent workers can remove the cause. */
+static void refuse (core_t *core, pin_t *pin, int code, bool temporary)
 {
-    reply (core, pin)->code = code;
+    core_placed_t *placed = reply (core, pin);
+
+    placed->code = code;
+    placed->copies = temporary;
     uploads_unpin (core, pin);
 }
 
@@ -244,12 +248,12 @@ static bool place_test_chunk (core_t *core, pin_t *pin, core_session_t *session,
     worker_t *worker = members_find (core, pin->test_worker);
 
     if (!worker || !worker_live (worker) || worker->member.bucket)
-        refuse (core, pin, DFS_EUNAVAIL);
+        refuse (core, pin, DFS_EUNAVAIL, false);
     else if (worker->condition == CONDITION_FULL ||
              worker_free_space (worker) < pin->length)
-        refuse (core, pin, DFS_ENOSPC);
+        refuse (core, pin, DFS_ENOSPC, false);
     else if (worker->condition != CONDITION_OK)
-        refuse (core, pin, DFS_EIO);
+        refuse (core, pin, DFS_EIO, false);
     else if (!credit_fits (core, worker, placement->class, placement->credit))
         return wait (core, pin, session, false);
     else {
@@ -289,7 +293,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     if (code == DFS_EAGAIN) /* the new location table triggers a retry */
         return wait (core, pin, session, false);
     if (code != DFS_OK) {
-        refuse (core, pin, code == DFS_EINVAL ? code : DFS_EUNAVAIL);
+        refuse (core, pin, code == DFS_EINVAL ? code : DFS_EUNAVAIL, false);
         return true;
     }
     live = health_replicas (core, &found, FOR_HAVE, NULL);
@@ -313,7 +317,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     if ((pin->query_only || pin->unsendable) && (live == 0 || pin->prove)) {
         if (pin->unsendable && may_wait) /* A worker may still report the chunk. */
             return wait (core, pin, session, true);
-        refuse (core, pin, DFS_ENOENT);
+        refuse (core, pin, DFS_ENOENT, !pin->prove && health_may_exist (core, &found));
         return true;
     }
     if (convert_congested (core, policy)) {
@@ -364,7 +368,8 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
             bool full = placement.full ||
                         policy_enough (core, policy, total + members_full (core));
             core->place->refused_policy = policy->id;
-            refuse (core, pin, full ? DFS_ENOSPC : DFS_ENOREPLICAS);
+            refuse (core, pin, full ? DFS_ENOSPC : DFS_ENOREPLICAS,
+                    placement_lacks_absent (core, &placement, policy, total));
             return true;
         }
         if (placement.n_chosen == 0 && !pin->prove) {
@@ -385,7 +390,7 @@ static void try_or_wait (core_t *core, pin_t *pin)
     if (!session)
         return;
     if (core->place->waiting >= core->config.max_waiting) {
-        refuse (core, pin, DFS_EAGAIN);
+        refuse (core, pin, DFS_EAGAIN, false);
         return;
     }
     /* Earlier pins of the same session and class go first. */

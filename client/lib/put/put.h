@@ -89,6 +89,7 @@ struct put_chunk {
     uint64_t due;      /* WAIT: ask then; PLACING, SENT: ask again then */
     uint64_t asked;    /* seq of the Place */
     uint32_t attempts;
+    bool lacks_workers;     /* it waits for absent workers */
     uint64_t failing_since; /* see is_out_of_time */
     uint64_t failing_bytes; /* the progress of the put at that time */
     uint32_t avoid[PUT_AVOID];
@@ -222,6 +223,8 @@ struct put {
     /* The last failure of a worker's connection. It explains a later timeout. */
     char unreachable[300];
 
+    uint64_t shortage_since; /* the start of the wait for absent workers, or 0 */
+
     bool inline_full; /* the namespace took no content: they go to workers */
     int code;         /* first failure of an item */
     dfs_error_t error;
@@ -235,6 +238,7 @@ struct put_engine {
     job_batch_t reads; /* jobs that wait to be hashed together */
     carry_t carry;
     uint64_t frames_sent;
+    uint64_t shortage_since;      /* replaces that of each put after dfs_fail_fast */
     slice_pool_t *large, *growth; /* made when first needed */
     bool greedy;                  /* a job is reading into LARGE */
     atomic_uint grown; /* the slices of GROWTH in chunks that are still being read */
@@ -302,6 +306,11 @@ void put_chunk_failed (put_chunk_t *chunk, int code, const char *text);
 /* Must be placed again: at once, or after a while that grows. AVOID 0: nobody. */
 void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
                       const char *text);
+/* Places CHUNK again later, because workers are absent. Returns false instead if the
+ * put has already waited for the timeout of its handle. */
+bool put_chunk_await_workers (put_chunk_t *chunk);
+/* Ends that wait, if there was one, because CHUNK has been placed. */
+void put_chunk_found_workers (put_chunk_t *chunk);
 
 /* put_encode.c: from the bytes of the source to the bytes that workers store */
 /* Encodes SLICE, which was just read and starts at OFFSET of CHUNK. For jobs. */

@@ -157,9 +157,12 @@ static void placed_item (put_t *put, const Dfs__PlacedItem *item)
         return;
     }
     if (item->has_code && item->code < 0) {
-        refused (chunk, item->code, item->text);
+        /* With an error, COPIES says that the workers are only absent. */
+        if (item->copies == 0 || !put_chunk_await_workers (chunk))
+            refused (chunk, item->code, item->text);
         return;
     }
+    put_chunk_found_workers (chunk);
     chunk->index = item->index;
     chunk->copies = item->has_copies ? item->copies : UINT32_MAX;
     if (item->has_have && item->have) {

@@ -701,6 +701,91 @@ static void test_commit (void **state)
     cluster_free (&c);
 }
 
+/* The sets of workers have a bit for each ID. */
+static void test_temporary_shortage (void **state)
+{
+    static const struct {
+        uint32_t members, replicas, min;
+        uint64_t dead, full, draining;
+        int code;
+        bool temporary;
+    } cases[] = {
+        {2, 2, 2, .dead = 4, .code = DFS_ENOREPLICAS, .temporary = true},
+        {2, 2, 2, .dead = 6, .code = DFS_ENOREPLICAS, .temporary = true},
+        {3, 2, 2, .dead = 4, .full = 8, .code = DFS_ENOSPC, .temporary = true},
+        {3, 3, 2, .dead = 12, .draining = 8, .code = DFS_ENOREPLICAS, .temporary = true},
+        {2, 3, 1, .code = DFS_ENOREPLICAS},
+        {2, 3, 1, .dead = 4, .code = DFS_ENOREPLICAS},
+        {2, 2, 2, .dead = 4, .draining = 4, .code = DFS_ENOREPLICAS},
+        {2, 2, 2, .dead = 4, .full = 4, .code = DFS_ENOREPLICAS},
+        {3, 2, 2, .dead = 2, .full = 12, .code = DFS_ENOSPC},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        cluster_core_t c;
+
+        cluster_make (&c, NULL, cases[i].members, cases[i].replicas, cases[i].min, NULL);
+        for (uint32_t id = 1; id <= cases[i].members; id++) {
+            if (cases[i].draining >> id & 1)
+                cluster_member (&c, id, NULL, true, false);
+            if (cases[i].full >> id & 1)
+                cluster_beat (&c, id, CONDITION_FULL, 0, 0);
+            if (cases[i].dead >> id & 1)
+                cluster_closed (&c, id);
+        }
+        cluster_pass (&c, 3 * SEC, ALL & ~cases[i].dead);
+        for (uint32_t id = 1; id <= cases[i].members; id++)
+            if ((cases[i].full & ~cases[i].dead) >> id & 1)
+                cluster_beat (&c, id, CONDITION_FULL, 0, 0);
+        const core_placed_t *placed = cluster_put (&c, 1, 1000);
+        assert_int_equal (placed->code, cases[i].code);
+        assert_int_equal (placed->copies != 0, cases[i].temporary);
+        cluster_free (&c);
+    }
+}
+
+/* Worker 2 is up and has the chunk, but the table lacks some of its changes. */
+static void test_unreported_holder (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, NULL, 2, 2, 2, NULL);
+    cluster_change (&c, 2, CHANGE_STORED, 1, 1000);
+    cluster_change (&c, 2, CHANGE_STORED, 2, 1000);
+    cluster_closed (&c, 2);
+    c.marks[2] = 1;
+    cluster_hello (&c, 2, 22, 1002, 100 * GIB);
+    cluster_place (&c, 1, 1, 1000, 0);
+    cluster_pass (&c, 6 * SEC, ALL);
+    const core_placed_t *placed = &cluster_want (&c, ACTION_PLACED)->u.placed.items[0];
+    assert_int_equal (placed->code, DFS_ENOREPLICAS);
+    assert_int_not_equal (placed->copies, 0);
+    cluster_free (&c);
+}
+
+/* A stream cannot send a chunk again. Only chunk 1 is on the dead workers. */
+static void test_unsendable_on_absent_workers (void **state)
+{
+    (void)state;
+    for (uint64_t number = 1; number <= 2; number++) {
+        event_place_item_t item = {cluster_key (number), 1000, .unsendable = true};
+        cluster_core_t c;
+
+        cluster_make (&c, NULL, 2, 2, 2, NULL);
+        cluster_know (&c, 1, 1000, 1, 2, 1 << 1 | 1 << 2);
+        cluster_closed (&c, 1);
+        cluster_closed (&c, 2);
+        cluster_step (&c, (event_t){.type = EVENT_PLACE, .u.place = {1, 5, 7, 0, &item, 1}});
+        cluster_pass (&c, 6 * SEC, 0);
+        const core_placed_t *placed = &cluster_want (&c, ACTION_PLACED)->u.placed.items[0];
+        assert_int_equal (placed->code, DFS_ENOENT);
+        assert_int_equal (placed->copies != 0, number == 1);
+        cluster_free (&c);
+    }
+}
+
 /* Upload 7 has sent chunk 1, and nobody has sent the stored chunk 2. */
 static void test_remembered_proofs (void **state)
 {
@@ -922,6 +1007,9 @@ int main (void)
         cmocka_unit_test (test_waits_for_disks),
         cmocka_unit_test (test_leaves_a_hung_disk),
         cmocka_unit_test (test_too_few),
+        cmocka_unit_test (test_temporary_shortage),
+        cmocka_unit_test (test_unreported_holder),
+        cmocka_unit_test (test_unsendable_on_absent_workers),
         cmocka_unit_test (test_nearly_full),
         cmocka_unit_test (test_durable),
         cmocka_unit_test (test_refused),

@@ -210,6 +210,23 @@ static void test_not_known_yet (void **state)
     cluster_free (&c);
 }
 
+/* After a power cut, the table may lack replicas of a worker that starts late. */
+static void test_dead_before_its_report (void **state)
+{
+    cluster_core_t c;
+    uint64_t copies[PIECES] = {0};
+
+    (void)state;
+    cluster_make (&c, NULL, 2, 2, 2, NULL);
+    cluster_member (&c, 3, NULL, false, false);
+    cluster_pass (&c, 10 * SEC, 1 << 1 | 1 << 2);
+    assert_int_equal (cluster_state (&c, 3), WORKER_DEAD);
+    assert_int_equal (fetch (&c, 1, 1000, copies, 0)->pieces[0].code, DFS_EUNAVAIL);
+    cluster_member (&c, 3, NULL, false, true);
+    assert_int_equal (fetch (&c, 1, 1000, copies, 0)->pieces[0].code, DFS_ELOST);
+    cluster_free (&c);
+}
+
 static void test_cancel (void **state)
 {
     cluster_core_t c;
@@ -346,6 +363,7 @@ int main (void)
         cmocka_unit_test (test_nobody),         cmocka_unit_test (test_not_known_yet),
         cmocka_unit_test (test_cancel),         cmocka_unit_test (test_verify),
         cmocka_unit_test (test_verify_late),    cmocka_unit_test (test_all_or_none),
+        cmocka_unit_test (test_dead_before_its_report),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

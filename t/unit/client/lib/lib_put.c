@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/lib/dfs_admin.h"
+#include "common/units.h"
 #include "t/unit/client/lib/fake/lib_world.h"
 
 static void test_put_sizes (void **state)
@@ -166,6 +168,56 @@ static void test_put_missing (void **state)
     world->fake->knobs.missing = 2;
     put_and_compare (world, 5 * 262144 + 1);
     assert_int_equal (world->fake->knobs.missing, 0);
+}
+
+static void test_put_awaits_workers (void **state)
+{
+    world_t *world = *state;
+
+    world->fake->knobs.temporary = true;
+    world->fake->knobs.shortage = 20;
+    put_and_compare (world, 3 * 262144 + 1);
+    assert_int_equal (world->fake->knobs.shortage, 0);
+}
+
+static void test_put_shortage_is_final (void **state)
+{
+    world_t *world = *state;
+    dfs_put_item_t item;
+
+    write_file (path_in (world, "src"), "hello", 5);
+    world->fake->knobs.shortage = 1;
+    assert_int_equal (put_one (world, path_in (world, "src"), "/f", &item),
+                      DFS_ENOREPLICAS);
+}
+
+static void *shut_down_when_stalled (void *dfs)
+{
+    while (!dfs_was_stalled (dfs))
+        usleep (10000);
+    dfs_fail_fast (dfs, 3 * SEC);
+    return NULL;
+}
+
+/* A mount must notice the wait, and end it when its machine shuts down. */
+static void test_put_shortage_at_shutdown (void **state)
+{
+    world_t *world = *state;
+    dfs_put_item_t item;
+    pthread_t thread;
+
+    write_file (path_in (world, "src"), "hello", 5);
+    world->fake->knobs.temporary = true;
+    world->fake->knobs.shortage = 60; /* enough for more than 30 seconds */
+    assert_int_equal (pthread_create (&thread, NULL, shut_down_when_stalled, world->dfs), 0);
+    assert_int_equal (put_one (world, path_in (world, "src"), "/f", &item),
+                      DFS_ENOREPLICAS);
+    assert_true (world->fake->counts.places > 1);
+    pthread_join (thread, NULL);
+    /* The next file does not wait again. */
+    world->fake->knobs.shortage = 1;
+    assert_int_equal (put_one (world, path_in (world, "src"), "/g", &item),
+                      DFS_ENOREPLICAS);
 }
 
 static void test_put_staged (void **state)
@@ -348,6 +400,9 @@ int main (void)
         CASE (test_put_inline),
         CASE (test_put_refused_and_lost),
         CASE (test_put_missing),
+        CASE (test_put_awaits_workers),
+        CASE (test_put_shortage_is_final),
+        CASE (test_put_shortage_at_shutdown),
         CASE (test_put_staged),
         CASE (test_put_greedy),
         CASE (test_put_pipe),

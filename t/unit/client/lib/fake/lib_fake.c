@@ -164,6 +164,13 @@ static void place (fake_t *self, const Dfs__Envelope *asked)
             items[i].has_have = items[i].have = true;
             continue;
         }
+        if (self->knobs.shortage > 0) {
+            self->knobs.shortage--;
+            items[i].has_code = items[i].has_copies = true;
+            items[i].code = DFS_ENOREPLICAS;
+            items[i].copies = self->knobs.temporary;
+            continue;
+        }
         uint32_t before = chunk->worker;
         chunk->worker = targets[i] = pick (self, item->avoid, item->n_avoid);
         bool avoided = !chunk->late || targets[i] == 0;

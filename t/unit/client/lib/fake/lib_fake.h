@@ -72,6 +72,8 @@ typedef struct fake_knobs {
     atomic_uint twice;   /* each frame comes twice */
     atomic_uint hang_up; /* pieces after which the stream of worker 1 ends; 0: never */
     atomic_uint refuse_chunk; /* so many chunks are refused by their worker */
+    atomic_uint shortage;     /* so many chunks are refused for a lack of workers */
+    atomic_uint temporary;    /* those refusals are marked as temporary */
     atomic_uint lose_durable; /* so many chunks are said to be lost when whole */
     atomic_uint missing;      /* so many commits and stages say DFS_EMISSING */
     atomic_uint policy;       /* of the root since the welcome; 0: the default */
