@@ -188,11 +188,12 @@ static void send_now (requests_t *self, request_t *request, uint64_t now)
         request->due = UINT64_MAX; /* requests_resend does it */
         return;
     }
+    const bool known = is_known (self, request); /* it can clear the refusal */
     if (request->names_inodes && early->lost && !request->refusal) {
         request->refusal = memory_zalloc (sizeof *request->refusal);
         early_check (early, request->refusal);
     }
-    if (!is_known (self, request) || (request->names_inodes && early->lost)) {
+    if (!known || (request->names_inodes && early->lost)) {
         request->due = now;
         return;
     }
