@@ -4,8 +4,10 @@
 #include "client/mount/device.h"
 
 #include <errno.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/uio.h>
 
 #include "client/mount/capabilities.h"
@@ -14,7 +16,8 @@
 #include "client/mount/request/statx.h"
 #include "client/mount/request_gate.h"
 
-#define SAVED_SIZE (sizeof (saved_request_t) - sizeof (shared_record_t))
+#define SAVED_SIZE    (offsetof (saved_request_t, repeated) - sizeof (shared_record_t))
+#define INTERRUPT_BIT 1 /* of the ID of a request */
 /* libfuse cancels its threads while they read. AddressSanitizer would leave the guards
  * of such a frame on the stack, and report them when the thread ends. */
 #define CANCELABLE __attribute__ ((no_sanitize_address))
@@ -182,7 +185,7 @@ void device_resume (mount_t *mount)
             track (all[i]);
             fuse_session_process_buf (
                 mount->session,
-                &(struct fuse_buf){.mem = &all[i]->header, .size = SAVED_SIZE});
+                &(struct fuse_buf){.mem = &all[i]->header, .size = all[i]->header.len});
         }
     free (all);
 }
@@ -203,7 +206,9 @@ void device_repeat_requests (mount_t *mount)
         n++;
     qsort (all, n, sizeof (saved_request_t *), compare_requests);
     for (size_t i = 0; i < n; i++) {
-        saved_request_t copy = *all[i]; /* the reply frees the record */
+        saved_request_t copy = {0}; /* the reply frees the record */
+        memcpy (&copy, all[i],
+                MIN (sizeof copy, all[i]->record.words * sizeof (uint64_t)));
         if (copy.header.opcode == FUSE_INIT)
             continue;
         track (all[i]);
@@ -218,7 +223,54 @@ void device_repeat_requests (mount_t *mount)
     free (all);
 }
 
-void device_fail_requests (const mount_t *mount)
+static bool is_repeatable (const saved_request_t *saved)
+{
+    switch (saved->header.opcode) {
+    case FUSE_OPEN:
+        return !(((const struct fuse_open_in *)saved->body)->flags & O_TRUNC);
+    case FUSE_FLUSH: /* the handle is lost if it had changes to commit */
+    case FUSE_FSYNC:
+    case FUSE_FSYNCDIR:
+    case FUSE_LOOKUP:
+    case FUSE_GETATTR:
+    case OPCODE_STATX:
+    case FUSE_STATFS:
+    case FUSE_READLINK:
+    case FUSE_GETXATTR:
+    case FUSE_LISTXATTR:
+    case FUSE_READ:
+    case FUSE_LSEEK:
+    case FUSE_GETLK:
+    case FUSE_OPENDIR:
+    case FUSE_READDIR:
+    case FUSE_READDIRPLUS:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Returns true if the kernel still waits for REQUEST, and so has kept its node and its
+ * handle. The reply to an interrupt has no effect, but fails for an unknown request. */
+static bool is_awaited (const mount_t *mount, const struct fuse_in_header *request)
+{
+    const struct fuse_out_header reply = {.len = sizeof reply,
+                                          .unique = request->unique | INTERRUPT_BIT};
+
+    return write (fuse_session_fd (mount->session), &reply, sizeof reply) >= 0;
+}
+
+/* A request is repeated only once, because it may have caused the crash. */
+static bool repeat (const mount_t *mount, saved_request_t *saved)
+{
+    if (!is_repeatable (saved) || saved->header.len > SAVED_SIZE || saved->repeated ||
+        !is_awaited (mount, &saved->header))
+        return false;
+    saved->repeated = true;
+    return early_requests_add (mount, &saved->header);
+}
+
+void device_recover_requests (const mount_t *mount)
 {
     saved_request_t **all = shared_list (SHARED_REQUEST);
     saved_file_t **files = shared_list (SHARED_FILE);
@@ -236,7 +288,8 @@ void device_fail_requests (const mount_t *mount)
         for (size_t k = 0; request.opcode == FUSE_WRITE && files[k]; k++)
             files[k]->changes += files[k]->node == request.nodeid;
         track (all[i]);
-        const bool waited = device_reply (mount, &request, EIO, NULL, 0);
+        const bool waited =
+            repeat (mount, all[i]) || device_reply (mount, &request, EIO, NULL, 0);
         for (size_t k = 0; waited && handles[k]; k++)
             if (handles[k]->request == request.unique)
                 shared_free (handles[k]);

@@ -14,7 +14,8 @@
 typedef struct saved_request {
     shared_record_t record;
     struct fuse_in_header header; /* zeroed until a request arrives */
-    uint64_t body[8];
+    uint64_t body[34]; /* holds a name; in the records of dfs 0.5.0, it has 8 words */
+    bool repeated;     /* after a crash */
 } saved_request_t;
 
 /* Makes SESSION use the device FD. Returns 0 or a negative errno. */
@@ -23,8 +24,9 @@ int device_attach (struct fuse_session *session, int fd);
 void device_resume (mount_t *mount);
 /* Repeats the requests that were waiting during an upgrade, in their order. */
 void device_repeat_requests (mount_t *mount);
-/* Answers the requests of a dead server with EIO. */
-void device_fail_requests (const mount_t *mount);
+/* Takes over the requests of a dead server. It queues those that are safe to repeat for
+ * early_requests_serve, and answers the others with EIO. */
+void device_recover_requests (const mount_t *mount);
 /* Replies to REQUEST without libfuse. Returns false with errno set on failure. */
 bool device_reply (const mount_t *mount, const struct fuse_in_header *request,
                    int errnum, void *body, size_t size);

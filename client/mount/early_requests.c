@@ -4,7 +4,6 @@
 #include "client/mount/early_requests.h"
 
 #include <errno.h>
-#include <linux/fuse.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,6 +43,16 @@ static bool changes_mode (const struct fuse_in_header *request)
     return request->opcode == FUSE_SETATTR && change->valid & FATTR_MODE;
 }
 
+bool early_requests_add (const mount_t *mount, const struct fuse_in_header *request)
+{
+    if (queued == QUEUE_MAX)
+        return false;
+    queue[queued].request =
+        memcpy (memory_zalloc (request->len), request, request->len);
+    queue[queued++].deadline = clock_mono () + mount->dfs_options->timeout_ms * MS;
+    return true;
+}
+
 static void receive (const mount_t *mount, const struct fuse_buf *buf)
 {
     const struct fuse_in_header *request = buf->mem;
@@ -67,16 +76,11 @@ static void receive (const mount_t *mount, const struct fuse_buf *buf)
                                               .gid = getgid ()}};
         shared_header ()->root_sent = false;
         reply (mount, request, 0, &root, sizeof root);
-    } else if (queued == QUEUE_MAX || device_is_release (request) ||
-               (top && changes_mode (request)))
+    } else if (device_is_release (request) || (top && changes_mode (request)) ||
+               !early_requests_add (mount, request))
         reply (mount, request, EIO, NULL, 0);
-    else {
-        queue[queued].request =
-            memcpy (memory_zalloc (request->len), request, request->len);
-        if (!top && statx_is_pending ()) /* it is converted again later */
-            queue[queued].request->opcode = OPCODE_STATX;
-        queue[queued++].deadline = clock_mono () + mount->dfs_options->timeout_ms * MS;
-    }
+    else if (statx_is_pending ()) /* it is converted again later */
+        queue[queued - 1].request->opcode = OPCODE_STATX;
 }
 
 static void reject (const mount_t *mount, int i, int errnum)
@@ -100,8 +104,9 @@ static void expire (const mount_t *mount, uint64_t now)
  * ESTALE makes it repeat the system call with a new request. */
 static void release (const mount_t *mount)
 {
-    for (int i = queued; i-- > 0;)
-        if (queue[i].request->opcode == FUSE_GETATTR &&
+    for (int i = queued; i-- > 0 && !shared_header ()->root_sent;)
+        if ((queue[i].request->opcode == FUSE_GETATTR ||
+             queue[i].request->opcode == OPCODE_STATX) &&
             queue[i].request->nodeid == FUSE_ROOT_ID)
             reject (mount, i, ESTALE);
     released = queued;

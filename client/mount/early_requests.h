@@ -5,9 +5,14 @@
 #ifndef CLIENT_MOUNT_EARLY_REQUESTS_H
 #define CLIENT_MOUNT_EARLY_REQUESTS_H
 
+#include <linux/fuse.h>
+
 #include "client/mount/connector.h"
 #include "client/mount/mount.h"
 
+/* Queues a copy of REQUEST, before early_requests_serve. Returns false if the queue is
+ * full. */
+bool early_requests_add (const mount_t *mount, const struct fuse_in_header *request);
 /* Runs in the main thread until CONNECTOR is ready. Returns false if the file system is
  * unmounted or a signal arrives first. */
 bool early_requests_serve (const mount_t *mount, connector_t *connector);

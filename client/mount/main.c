@@ -265,7 +265,7 @@ static void resume (mount_t *mount, bool crashed)
         _exit (1);
     device_resume (mount);
     if (crashed)
-        device_fail_requests (mount);
+        device_recover_requests (mount);
     supervisor_catch_signals (mount->session);
     shared_header ()->starting = false;
 }
