@@ -183,8 +183,8 @@ test_expect_success FUSE,HELPER 'mount(8) knows it, and a line of fstab is mount
     rm a/d/x
 '
 
-test_expect_success FUSE 'half a minute later others see the log, and the other file as it was' '
-    wait_until 45 grep line b/log && test "$(cat b/anew)" = old && kill $logs && wait_until 60 grep line b/anew && rm b/log b/anew
+test_expect_success FUSE 'half a minute later others see the log, and the file that is being rewritten' '
+    wait_until 45 grep line b/log && wait_until 45 grep line b/anew && kill $logs && rm b/log b/anew
 '
 
 test_expect_success FUSE 'told to end, it commits what a program still has open' '

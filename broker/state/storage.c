@@ -14,11 +14,11 @@
 #include "msgs/auth/keys.h"
 #include "msgs/mark.h"
 
-#define ROOM_EVERY      (500 * MS) /* looks for room while there is none */
-#define MARK_EVERY      SEC        /* tries again to mark the directory */
-#define IDLE_EVERY      (20 * MS)          /* listings go on at least so often */
-#define RECOUNT_EVERY   (2 * MS)           /* under load; a slice takes a quarter of it */
-#define RESULT_ARENA    (64 * 1024 * 1024) /* results of one batch of entries */
+#define ROOM_EVERY    (500 * MS)         /* looks for room while there is none */
+#define MARK_EVERY    SEC                /* tries again to mark the directory */
+#define IDLE_EVERY    (20 * MS)          /* listings go on at least so often */
+#define RECOUNT_EVERY (2 * MS)           /* under load; a slice takes a quarter of it */
+#define RESULT_ARENA  (64 * 1024 * 1024) /* results of one batch of entries */
 
 static_assert (TENTATIVE_ENTRIES >= JOURNAL_TENTATIVE_MAX, "each entry needs an owner");
 
@@ -224,7 +224,8 @@ static bool recount_due (storage_t *self)
     return !self->broken && groups_recount_due (&self->tables, clock_mono ());
 }
 
-/* Runs one slice of the recount. The core gets a step as soon as the groups are exact. */
+/* Runs one slice of the recount. The core gets a step as soon as the groups are exact.
+ */
 static void recount (storage_t *self)
 {
     const bool was_exact = locations_exact (self->tables.locations);

@@ -15,6 +15,7 @@
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/writers.h"
 #include "common/arena.h"
 #include "msgs/auth/keys.h"
 #include "msgs/control.pb-c.h"

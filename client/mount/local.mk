@@ -31,7 +31,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/request/invalidate.c client/mount/request/invalidate.h \
 	client/mount/request/quota.c client/mount/request/quota.h \
 	client/mount/request/request.c client/mount/request/request.h \
-	client/mount/request/rewrite.c client/mount/request/rewrite.h \
+	client/mount/request/content.c client/mount/request/content.h \
 	client/mount/request/setid.c client/mount/request/setid.h \
 	client/mount/request/statx.c client/mount/request/statx.h \
 	client/mount/request/tree_move.c client/mount/request/tree_move.h \

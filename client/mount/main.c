@@ -105,6 +105,7 @@ static int run (mount_t *mount, bool upgraded)
     fuse_loop_cfg_destroy (config);
     upgrade_stop ();
     periodic_task_destroy (&mount->change_feed);
+    periodic_task_destroy (&mount->writeback); /* it can start tasks */
     finish_tasks (mount);
     lock_waiters_destroy (&mount->waiters);
     return rc;
@@ -194,7 +195,6 @@ static int serve (mount_t *mount, const options_t *options, const dfs_attr_t *ro
     shutdown_detach (shutdown);
     periodic_task_destroy (&mount->former_session);
     watchdog_destroy (&mount->watchdog);
-    periodic_task_destroy (&mount->writeback);
     extent_merge_destroy (&mount->merge);
     history_reader_destroy (&mount->history);
     dir_attr_cache_destroy (&mount->dir_attr_cache);

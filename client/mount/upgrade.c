@@ -140,18 +140,12 @@ static int pause_requests (upgrade_t *self)
     return 0;
 }
 
-static int commit_file (upgrade_t *self, open_file_t *file, bool paused)
+static int commit_file (upgrade_t *self, open_file_t *file)
 {
-    int rc = 0;
-
     pthread_mutex_lock (&file->releasing);
-    if (!file->rewriting)
-        rc = open_files_release_locks (
-            self->mount->open_files, file,
-            file->written || !dfs_file_lost_locks (file->file), &self->err);
-    else if ((self->transient = paused))
-        rc = fail (&self->err, DFS_EAGAIN,
-                   "a program is rewriting it: try again when the file is closed");
+    const int rc = open_files_write_back (
+        self->mount->open_files, file,
+        file->written || !dfs_file_lost_locks (file->file), &self->err);
     pthread_mutex_unlock (&file->releasing);
     if (rc == 0)
         return 0;
@@ -198,7 +192,7 @@ static int commit_files (upgrade_t *self, bool paused)
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < n; i++)
-        rc = commit_file (self, files[i], paused);
+        rc = commit_file (self, files[i]);
     if (rc == 0 && paused)
         rc = save_and_exit (self, files, n);
     for (size_t i = 0; i < n; i++)

@@ -26,11 +26,14 @@ void upgrade_state_files (handover_t *state, mount_t *mount, open_file_t ***file
             file = (*files)[i] = open_files_add (mount->open_files, node, opened, 0);
             invalidate_content (mount, node); /* the version of the pages is unknown */
         }
+        file_state_t last = file_state (file->file);
         HANDOVER (state, FIELD (file->written), FIELD (file->changes),
-                  FIELD (file->draft_since), FIELD (file->write_error),
-                  FIELD (file->failed_end), FIELD (file->error_reported),
+                  FIELD (file->draft_since), FIELD (last.write_error),
+                  FIELD (last.failed_end), FIELD (file->error_reported),
                   FIELD (file->saved->is_new), FIELD (file->saved->changes),
                   FIELD (file->saved->committed));
+        if (state->loading)
+            file_note_write (file->file, NULL, last.failed_end, last.write_error);
     }
 }
 

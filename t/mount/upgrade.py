@@ -45,6 +45,14 @@ def wait_until(condition: Callable[[], object]) -> None:
         time.sleep(0.05)
 
 
+def fails(call: Callable[..., object], *arguments: object) -> int:
+    try:
+        call(*arguments)
+    except OSError as error:
+        return error.errno or 0
+    raise AssertionError("the call has succeeded")
+
+
 def create(name: str, content: bytes = b"", flags: int = 0) -> int:
     fd = os.open(MOUNT / name, os.O_RDWR | os.O_CREAT | flags)
     os.write(fd, content)
@@ -181,13 +189,24 @@ def waiters() -> None:
 
 
 def rewrite() -> None:
-    (MOUNT / "document").write_bytes(b"old")
-    fd = create("document", b"half", os.O_TRUNC)
-    refused("document.*rewrit")
-    assert (OTHER / "document").read_bytes() == b"old"
-    os.close(fd)
+    """A log under tee and a PID file are committed. A refused save and a removed file are discarded."""
+    (MOUNT / "limited").mkdir()
+    for name in "tee", "pid", "limited/document", "rotated":
+        (OTHER / name).write_bytes(b"old")
+    run("dfs-client quota /office/limited 1KiB")
+    log, pid, save = create("tee", b"half", os.O_TRUNC), create("pid"), create("limited/document", b"half", os.O_TRUNC)
+    os.ftruncate(pid, 0)
+    os.write(pid, b"1")
+    assert fails(os.pwrite, save, b"x", 2000) == errno.EDQUOT
+    rotated = create("rotated", b"lost")
+    run("dfs-client rm /office/rotated")
     upgrade()
-    assert (OTHER / "document").read_bytes() == b"half"
+    assert [(OTHER / name).read_bytes() for name in ("tee", "pid", "limited/document")] == [b"half", b"1", b"old"]
+    assert fails(os.write, save, b"late") == fails(os.close, save) == errno.EDQUOT
+    assert fails(os.close, rotated) == errno.ESTALE
+    os.write(log, b" and half")
+    os.close(log)
+    assert (OTHER / "tee").read_bytes() == b"half and half" and (MOUNT / "limited/document").read_bytes() == b"old"
 
 
 def failed_commit() -> None:

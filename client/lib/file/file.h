@@ -18,11 +18,13 @@
 #include "client/lib/session/client.h"
 #include "client/lib/util/buffer_cache.h"
 #include "client/lib/util/extents.h"
+#include "client/lib/writers.h"
 #include "common/units.h"
 #include "msgs/check.h"
 
 typedef struct file_commit file_commit_t;
 
+#define FILE_BUDGET (128 * MIB)
 /* This much dirty data in one file starts a background commit. */
 #define FILE_WRITEBACK_BYTES (16 * MIB)
 
@@ -40,6 +42,7 @@ struct file_table {
     cached_policy_t policies[FILE_POLICIES];
     /* The files that were opened by inode. The least recently committed come first. */
     TAILQ_HEAD (, dfs_file) open;
+    uint64_t budget;       /* the limit of WRITTEN */
     atomic_ullong written; /* bytes in memory that are not committed */
     atomic_ullong ahead;   /* bytes of read-ahead, in memory or in flight */
     buffer_cache_t *spares;
@@ -96,6 +99,18 @@ struct dfs_file {
     int sent_fields;             /* the fields that are being committed */
     _Atomic local_user_t writer; /* the last one is the author of the commit */
     int64_t changed_ns;          /* the time of the last local change */
+
+    /* See writers.h. The atomic members may be read without the lock. */
+    LIST_HEAD (, file_writer) writers;
+    file_observer_t observer;
+    atomic_bool observed;  /* OBSERVER is set */
+    atomic_bool rewriting; /* DIRTY.EMPTIED, as of file_account_memory */
+    uint64_t rewrites;     /* counts the truncations to zero */
+    bool rewriter_closed;  /* file_writer_close has followed the last change */
+    bool rewritten;
+    int write_error;
+    uint64_t failed_end;
+    atomic_int commit_error;
 };
 
 /* file.c */
@@ -198,6 +213,20 @@ uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size);
 /* file_write.c: Updates the file's share of the handle's write budget, after an overlay
  * has changed. The caller holds the lock. */
 void file_account_memory (dfs_file_t *self);
+/* Works like dfs_file_truncate. Without ACCEPT, a failed write still counts afterward.
+ */
+int file_set_size (dfs_file_t *self, uint64_t size, bool accept, dfs_error_t *err);
+
+/* writers.c: Returns true if a commit that has failed with CODE may succeed as soon as
+ * the cluster is available. */
+bool file_error_is_temporary (int code);
+/* Returns the error of a refused rewrite, or 0. The callers of this function and the
+ * next two hold the lock. */
+int file_check_rewrite (const dfs_file_t *self, dfs_error_t *err);
+/* Returns the error of this thread's writer, or 0. */
+int file_check_writer (dfs_error_t *err);
+/* Records that this thread's writer is changing the file. */
+void file_add_writer (dfs_file_t *self);
 
 /* file_store.c */
 /* Returns the chunk size of the policy of a file that is being opened. The size may

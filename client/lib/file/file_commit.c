@@ -77,6 +77,8 @@ static void apply_result (file_commit_t *self)
         file_note_draft_runs (file, &attr, self->runs, self->entry.n_runs);
     self->set_fields &= DFS_ATTR_MTIME; /* later entries set the same mtime */
     overlay_drop_committed (self->runs, self->entry.n_runs);
+    file->rewritten |= self->runs->emptied;
+    self->runs->emptied = false;
     file->size_before_append = UINT64_MAX;
     file_account_memory (file);
     if (file->own_version)
@@ -120,6 +122,11 @@ static int recover (file_commit_t *self, int code, dfs_error_t *err)
         self->merge = false;
         return 0;
     }
+    /* The brokers refuse a restricted key before they notice that the file is gone. */
+    if (code == DFS_EPERM &&
+        dfs_at_stat (self->file->dfs, (dfs_at_t){self->file->inode, ""}, false, &attr,
+                     NULL) == DFS_ESTALE)
+        return fail (err, DFS_ESTALE, "the file was removed");
     enum put_remedy remedy =
         put_recover (&self->placement, code, self->entry.has_inline);
     if (remedy == PUT_REMEDY_NONE)
@@ -299,6 +306,7 @@ void file_discard_changes (dfs_file_t *self)
     overlay_clear (&self->dirty);
     self->size_before_append = UINT64_MAX;
     self->set_fields = self->sent_fields = 0;
+    self->commit_error = 0;
     self->own_version = 0;
     file_account_memory (self);
 }
@@ -339,14 +347,14 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
         return 0;
     int rc = call_begin (&outer, self->dfs, err);
     if (rc < 0)
-        return rc;
+        return self->commit_error = rc;
     pthread_mutex_lock (&self->lock);
     /* The running commit frees memory too, and a writer should refill that at once. */
     const bool only_wait = background && self->committing;
     rc = self->locks_lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
          : only_wait      ? wait_for_commit (self, WAIT_ONE_COMMIT, err)
                           : file_resolve_commit (self, err);
-    if (rc == 0 && !only_wait &&
+    if (rc == 0 && !only_wait && (rc = file_check_rewrite (self, err)) == 0 &&
         (!overlay_is_empty (&self->dirty) || self->set_fields)) {
         self->sending = self->dirty;
         memset (&self->dirty, 0, sizeof self->dirty);
@@ -357,6 +365,8 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
         overlay_join (&self->sending, self->chunk_size);
         rc = file_commit_sending (self, NULL, 0, err);
     }
+    if (rc < 0 || !only_wait)
+        self->commit_error = rc;
     pthread_mutex_unlock (&self->lock);
     call_end (&outer);
     return rc;

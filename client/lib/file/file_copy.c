@@ -10,7 +10,7 @@
 #include "client/lib/session/at.h"
 #include "common/memory.h"
 
-#define RELOADS_MAX 8         /* retries after the source version has expired */
+#define RELOADS_MAX 8 /* retries after the source version has expired */
 
 static int on_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 {
@@ -96,6 +96,8 @@ static int lock_without_data (dfs_file_t *to, dfs_error_t *err)
     for (;;) {
         pthread_mutex_lock (&to->lock);
         int rc = file_resolve_commit (to, err);
+        if (rc == 0 && (rc = file_check_writer (err)) == 0)
+            rc = file_check_rewrite (to, err);
         if (rc == 0 && !overlay_has_content (&to->dirty))
             return 0;
         pthread_mutex_unlock (&to->lock);

@@ -115,7 +115,7 @@ int dfs_file_extend (dfs_file_t *self, uint64_t size, dfs_error_t *err)
     bool truncated = self->dirty.truncated;
     pthread_mutex_unlock (&self->lock);
     if (truncated) /* the next commit sets the size in any case */
-        return dfs_file_truncate (self, size, err);
+        return file_set_size (self, size, false, err);
     int rc = file_commit (self, false, err);
     return rc < 0 ? rc : extend_in_cluster (self, size, err);
 }

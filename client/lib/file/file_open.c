@@ -23,7 +23,10 @@
 struct file_table *file_table_new (void)
 {
     struct file_table *self = memory_zalloc (sizeof *self);
+    const char *for_tests = secure_getenv ("DFS_TEST_WRITE_BUFFER");
+    const uint64_t budget = for_tests ? strtoull (for_tests, NULL, 10) : 0;
 
+    self->budget = budget >= 4 * KIB && budget < FILE_BUDGET ? budget : FILE_BUDGET;
     pthread_mutex_init (&self->lock, NULL);
     TAILQ_INIT (&self->open);
     TAILQ_INIT (&self->pending_changes);

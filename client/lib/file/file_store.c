@@ -19,6 +19,8 @@
 #define POLL_INTERVAL (100 * MS) /* between checks for an interruption */
 
 #define POLICY_CACHE_NS SEC
+/* More inline runs might not fit into one log entry, which would separate appends. */
+#define INLINE_APPENDS_MAX 3
 
 /* Runs that are being stored. The batch holds a reference to the bytes of each. */
 typedef struct store_batch {
@@ -208,7 +210,8 @@ int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t 
              run->extent.cipher.generation == placement->key.generation))
             continue;
         run->stored = false;
-        if (put_fits_inline (&facts, placement, run->length))
+        if (put_fits_inline (&facts, placement, run->length) &&
+            !(self->sending.append && i >= INLINE_APPENDS_MAX))
             run->extent.kind = EXTENT_INLINE;
         else if (placement->carried)
             run->extent.kind = EXTENT_CHUNK;

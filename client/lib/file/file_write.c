@@ -4,6 +4,7 @@
  * file never has both uncommitted appends and uncommitted writes at an offset. Any
  * thread may call these functions. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/file/file.h"
 #include "client/lib/namespace/quota.h"
@@ -11,10 +12,11 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define BUDGET     (128 * MIB)
-#define RESERVE    (4 * MIB) /* of the budget; see fits_budget */
-#define SMALL_FILE (1 * MIB)
-#define WRITE_STEP (1 * MIB) /* bytes buffered in one step */
+#define RESERVE_DIVISOR 32 /* of the budget; see fits_budget */
+/* Buffered appends must fit into one log entry, or they could be separated. */
+#define APPEND_RUNS_MAX 256
+#define SMALL_FILE      (1 * MIB)
+#define WRITE_STEP      (1 * MIB) /* bytes buffered in one step */
 #define RUNS_MAX                                                                       \
     4096 /* for each file, because small runs cost more than their data                \
           */
@@ -23,6 +25,7 @@ void file_account_memory (dfs_file_t *self)
 {
     uint64_t now = self->dirty.memory + self->sending.memory;
 
+    self->rewriting = self->dirty.emptied;
     if (now == self->accounted)
         return;
     uint64_t delta = now - self->accounted;
@@ -31,22 +34,44 @@ void file_account_memory (dfs_file_t *self)
     self->accounted = now;
 }
 
-/* Returns a new reference to the first file in the table that has buffered data, or
- * NULL. The file moves to the end of the table. */
-static dfs_file_t *least_recently_committed (dfs_t *dfs)
+/* Returns true if the last commit has failed, but the changes must stay buffered. */
+static bool is_waiting (const dfs_file_t *file)
 {
-    dfs_file_t *file;
+    const int code = file->commit_error;
 
-    pthread_mutex_lock (&dfs->files->lock);
-    TAILQ_FOREACH (file, &dfs->files->open, link)
-    if (file->accounted > 0)
-        break;
+    return code && (!file->observed || file_error_is_temporary (code));
+}
+
+/* Returns a new reference to the file that should free its memory next, or NULL. That
+ * is normally the least recently committed one. A rewrite would be published too early,
+ * and a failed file would lose data, so the largest of those is chosen only if they
+ * fill half of the budget, or if no other file has data. */
+static dfs_file_t *choose_file (struct file_table *table)
+{
+    dfs_file_t *file, *oldest = NULL, *waiting = NULL, *largest = NULL;
+    uint64_t held = 0;
+
+    pthread_mutex_lock (&table->lock);
+    for (file = TAILQ_FIRST (&table->open); file; file = TAILQ_NEXT (file, link)) {
+        if (file->accounted == 0)
+            continue;
+        if (is_waiting (file))
+            waiting = waiting ? waiting : file;
+        else if (file->commit_error || file->rewriting) {
+            held += file->accounted;
+            largest = largest && largest->accounted >= file->accounted ? largest : file;
+        } else if (!oldest)
+            oldest = file;
+    }
+    file = oldest ? oldest : waiting;
+    if (!file || held >= table->budget / 2)
+        file = largest;
     if (file) {
         file->refs++;
-        TAILQ_REMOVE (&dfs->files->open, file, link);
-        TAILQ_INSERT_TAIL (&dfs->files->open, file, link);
+        TAILQ_REMOVE (&table->open, file, link);
+        TAILQ_INSERT_TAIL (&table->open, file, link);
     }
-    pthread_mutex_unlock (&dfs->files->lock);
+    pthread_mutex_unlock (&table->lock);
     return file;
 }
 
@@ -55,34 +80,35 @@ static dfs_file_t *least_recently_committed (dfs_t *dfs)
  */
 static bool fits_budget (dfs_file_t *self, size_t len)
 {
-    const uint64_t total = self->dfs->files->written + len;
+    const uint64_t budget = self->dfs->files->budget,
+                   reserve = budget / RESERVE_DIVISOR;
+    const uint64_t total = self->dfs->files->written + MIN (len, reserve);
 
-    if (total <= BUDGET - RESERVE)
+    if (total <= budget - reserve)
         return true;
     pthread_mutex_lock (&self->lock);
     const bool privileged =
         self->accounted + len <= SMALL_FILE || self->dirty.truncated;
     pthread_mutex_unlock (&self->lock);
-    return privileged && total <= BUDGET;
+    return privileged && total <= budget;
 }
 
-/* Commits files until LEN more bytes fit into the budget. The failed commit of another
- * file is an error only when that file's turn comes again. */
+/* Commits files until LEN more bytes fit into the budget. Another file whose commit
+ * fails again is discarded. Its failure is an error only if that is impossible. */
 static int wait_for_budget (dfs_file_t *self, size_t len, dfs_error_t *err)
 {
-    dfs_t *dfs = self->dfs;
-    const dfs_file_t *first_failed = NULL;
+    dfs_file_t *file;
     int rc = 0;
 
-    while (rc == 0 && !fits_budget (self, len)) {
-        dfs_file_t *file = least_recently_committed (dfs);
-        if (!file)
-            break;
-        int code = file_commit (file, true, err);
-        if (code < 0 && (file == self || file == first_failed))
-            rc = code;
-        else if (code < 0 && !first_failed)
-            first_failed = file;
+    while (rc == 0 && !fits_budget (self, len) &&
+           (file = choose_file (self->dfs->files))) {
+        const bool has_failed = file->commit_error, waits = is_waiting (file);
+        rc = file_commit (file, true, err);
+        if (rc < 0 && rc != DFS_ECANCELED && file != self && !waits) {
+            if (has_failed)
+                file_discard_if (file, FILE_DISCARD_FAILED);
+            rc = 0;
+        }
         file_unref (&file);
     }
     return rc;
@@ -153,23 +179,30 @@ static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length,
     return rc == 0 && self->key_outdated ? check_key (self, err) : rc;
 }
 
+static bool has_other_mode (const overlay_t *runs, bool append)
+{
+    return runs->append != append && !overlay_is_empty (runs);
+}
+
 /* Locks SELF for an APPEND, or for a write at an offset. It first commits any changes
  * of the other kind. On failure, the lock is not held. */
 static int lock_for_write (dfs_file_t *self, bool append, dfs_error_t *err)
 {
     for (;;) {
         pthread_mutex_lock (&self->lock);
-        bool other_mode =
-            (self->dirty.append != append && !overlay_is_empty (&self->dirty)) ||
-            (self->sending.append != append && !overlay_is_empty (&self->sending));
-        if (!other_mode)
+        int rc = file_check_writer (err);
+        /* A refused rewrite cannot be committed, and has its own end. */
+        append &= file_check_rewrite (self, NULL) == 0;
+        if (rc == 0 && !has_other_mode (&self->dirty, append) &&
+            !has_other_mode (&self->sending, append) &&
+            !(append && self->dirty.n + self->sending.n >= APPEND_RUNS_MAX))
             break;
         pthread_mutex_unlock (&self->lock);
-        int rc = file_commit (self, false, err);
-        if (rc < 0)
+        if (rc < 0 || (rc = file_commit (self, false, err)) < 0)
             return rc;
     }
     self->dirty.append = append;
+    file_add_writer (self);
     return 0;
 }
 
@@ -223,7 +256,7 @@ int dfs_file_append (dfs_file_t *self, const void *buf, size_t len, dfs_error_t 
     return write_in_steps (self, buf, len, 0, true, err);
 }
 
-int dfs_file_truncate (dfs_file_t *self, uint64_t size, dfs_error_t *err)
+int file_set_size (dfs_file_t *self, uint64_t size, bool accept, dfs_error_t *err)
 {
     int rc = check_write (self, size, 0, err);
 
@@ -232,8 +265,20 @@ int dfs_file_truncate (dfs_file_t *self, uint64_t size, dfs_error_t *err)
     if (rc < 0)
         return rc;
     overlay_truncate (&self->dirty, size);
+    if (accept)
+        self->write_error = 0;
+    if (size == 0) {
+        self->commit_error = 0;
+        self->rewrites++;
+        file_add_writer (self);
+    }
     unlock_after_write (self);
     return 0;
+}
+
+int dfs_file_truncate (dfs_file_t *self, uint64_t size, dfs_error_t *err)
+{
+    return file_set_size (self, size, true, err);
 }
 
 int dfs_file_punch (dfs_file_t *self, uint64_t offset, uint64_t length,

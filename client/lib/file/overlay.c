@@ -304,6 +304,7 @@ void overlay_truncate (overlay_t *self, uint64_t size)
 {
     overlay_punch (self, size, OVERLAY_END - size);
     self->truncated = true;
+    self->emptied |= size == 0;
     self->size = self->end = size;
 }
 
@@ -395,6 +396,7 @@ void overlay_merge (overlay_t *self, overlay_t *newer)
     }
     if (newer->truncated) {
         self->truncated = true;
+        self->emptied |= newer->emptied;
         self->size = newer->size;
         self->end = newer->end;
     } else if (newer->end + shift > self->end)
@@ -432,7 +434,7 @@ void overlay_split_off (overlay_t *self, overlay_t *next, uint64_t memory,
 {
     size_t keep = self->n, i;
 
-    if (self->truncated || self->n < 2)
+    if (self->truncated || self->append || self->n < 2)
         return;
     const run_t *last = &self->runs[self->n - 1];
     if (last->kind == RUN_DATA && end_of (last) == self->end &&
@@ -441,17 +443,15 @@ void overlay_split_off (overlay_t *self, overlay_t *next, uint64_t memory,
     for (i = 0; i < keep && memory > 0; i++)
         memory -= min_u64 (memory, self->runs[i].capacity);
     keep = i > 0 ? i : 1;
-    uint64_t end = end_of (&self->runs[keep - 1]), base = self->append ? end : 0;
+    uint64_t end = end_of (&self->runs[keep - 1]);
     for (i = keep; i < self->n; i++) {
         run_t *run = insert (next, next->n);
         *run = self->runs[i];
-        run->offset -= base;
         next->memory += run->capacity;
     }
     if (next->n == 0)
         return;
-    next->append = self->append;
-    next->end = self->end - base;
+    next->end = self->end;
     self->n = keep;
     self->end = min_u64 (self->end, end);
     self->memory -= next->memory;

@@ -38,6 +38,7 @@ typedef struct overlay {
     size_t n, cap;
     bool append;    /* offsets are relative to the end of the base */
     bool truncated; /* the file ends at SIZE; otherwise it ends at END or later */
+    bool emptied;   /* one of its truncations was to the size 0 */
     uint64_t size, end;
     uint64_t memory;        /* the total capacity of all runs */
     buffer_cache_t *spares; /* supplies large buffers; may be NULL */
@@ -79,7 +80,7 @@ void overlay_merge (overlay_t *self, overlay_t *newer);
 void overlay_join (overlay_t *self, uint64_t chunk_size);
 /* Keeps about MEMORY bytes of the first runs, and moves the others to NEXT, which must
  * be empty. A last run that may still grow also moves. A truncated overlay is not
- * split. */
+ * split, and neither are appends, because another client could append in between. */
 void overlay_split_off (overlay_t *self, overlay_t *next, uint64_t memory,
                         uint64_t chunk_size);
 /* Removes the first N runs, which have been committed. */

@@ -27,10 +27,10 @@ typedef struct conn_facts {
     uint32_t carry_replicas; /* the most replicas that a carried chunk may need */
     uint32_t max_place;
     uint64_t compliance_max_ns; /* UINT64_MAX if the broker does not report it */
-    bool policies; /* there are several */
-    bool quotas;   /* there are some */
-    bool leads;    /* some names lead to other clusters */
-    bool encrypted; /* some directories have keys */
+    bool policies;              /* there are several */
+    bool quotas;                /* there are some */
+    bool leads;                 /* some names lead to other clusters */
+    bool encrypted;             /* some directories have keys */
     /* Highest that the broker's program knows: what is of a higher one it would pass
      * over; what the level in force lacks it refuses itself. */
     uint32_t level_max;

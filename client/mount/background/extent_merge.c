@@ -28,11 +28,11 @@
 #define EXIT_TIMEOUT   (5 * SEC)
 
 typedef struct slot {
-    uint64_t inode;          /* 0 if the slot is empty */
-    uint64_t last_write_at;  /* monotonic; 0 if no merge is pending */
-    uint64_t first_write_at; /* monotonic; the first write since the last merge */
-    uint64_t fragments;      /* the small writes that began a new extent */
-    uint64_t end;            /* of the last small write */
+    uint64_t inode;           /* 0 if the slot is empty */
+    uint64_t last_write_at;   /* monotonic; 0 if no merge is pending */
+    uint64_t first_write_at;  /* monotonic; the first write since the last merge */
+    uint64_t fragments;       /* the small writes that began a new extent */
+    uint64_t end;             /* of the last small write */
     uint64_t from, to, bytes; /* the range and the total of the latest nearby reads */
     uint64_t read_from, read_to; /* the longest such range that was read densely */
 } slot_t;
@@ -95,7 +95,8 @@ static bool commit_buffered (extent_merge_t *self, uint64_t inode)
 {
     node_t *node = node_table_find (self->nodes, inode);
     open_file_t *file = node ? open_files_find (self->open_files, node) : NULL;
-    bool done = !file || (!file->rewriting && open_files_commit (file, NULL) == 0);
+    bool done = !file ||
+                (!open_file_is_rewriting (file) && open_files_commit (file, NULL) == 0);
 
     if (file)
         open_files_put (self->open_files, file);

@@ -19,7 +19,7 @@ static uint64_t commit_next (void *arg)
     file->dirty_since = 0;
     pthread_mutex_lock (&file->releasing);
     /* If the commit fails, the next close reports the error. */
-    open_files_release_locks (open_files, file, !file->rewriting, NULL);
+    open_files_write_back (open_files, file, true, NULL);
     pthread_mutex_unlock (&file->releasing);
     open_files_put (open_files, file);
     return 0;

@@ -6,12 +6,13 @@
 #include <unistd.h>
 
 #include "client/mount/handlers/attr.h"
+#include "client/mount/handlers/file_io.h"
 #include "client/mount/handlers/handlers.h"
+#include "client/mount/request/content.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
-#include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
 #include "client/mount/request/statx.h"
 #include "client/mount/request/verdicts.h"
@@ -113,6 +114,8 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         request.deadline = request.started_at + MOUNT_POINT_TIMEOUT;
     open_file_t *open = open_files_find (mount->open_files, request.node);
     if (open) {
+        if (fi)
+            file_io_pace_reader (&request, open);
         rc = open_files_refresh (mount->open_files, open,
                                  verdicts_attr_max_age (mount, request.node),
                                  &request.err);
@@ -212,7 +215,7 @@ static int apply_urgent (request_t *request, const open_file_t *open, dfs_attr_t
     dfs_attr_t old;
     int rc = dfs_file_stat (open->file, &old, &request->err);
 
-    if (rc < 0 || !(open->dirty_since || open->rewriting))
+    if (rc < 0 || !open->dirty_since)
         return rc;
     set &= DFS_ATTR_MODE;
     if (!(old.mode & ~to.mode & (S_ISUID | S_ISGID | S_IRWXG | S_IRWXO)))
@@ -226,20 +229,33 @@ static int apply_urgent (request_t *request, const open_file_t *open, dfs_attr_t
 static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_t *to,
                           int set, handle_t *handle)
 {
+    /* The kernel undoes a failed direct write with a truncation to its cached size.
+     * That would accept a refused rewrite, or cut off the appends of other machines. */
+    if (handle && atomic_exchange (&handle->undo_size, 0) == to->size + 1)
+        return 0;
     if (handle && to->size == 0) /* the writer starts again */
-        handle_set_error (handle, 0);
-    int rc = rewrite_begin_change (request->mount, open, handle);
-    if (rc == 0) {
-        open_files_note_truncate (request->mount->open_files, open, to->size);
+        handles_get (handle->fh)->error = 0;
+    int rc = content_begin_change (request->mount, open, handle);
+    if (rc == 0)
         rc = dfs_file_setattr (open->file, to, set, &request->err);
-    }
-    rewrite_end_change (open, handle);
+    content_end_change (open);
+    if (rc == 0)
+        open_files_note_truncate (request->mount->open_files, open, to->size);
     return rc;
 }
 
-/* Changes the attributes of an open file, which are committed with its other changes. A
- * truncate by path has no HANDLE and is not followed by a close, so it is committed at
- * once. */
+/* A truncate by path has no HANDLE, and no close follows it. Other attributes wait for
+ * the content only in a rewrite, and for the creator of a new file, such as tar. */
+static bool needs_commit (const request_t *request, const open_file_t *open, int set,
+                          const handle_t *handle)
+{
+    if (set & DFS_ATTR_SIZE)
+        return !handle;
+    return set && open->creator != request->caller + 1 &&
+           file_has_saved_attributes (open->file) && !open_file_is_rewriting (open);
+}
+
+/* Changes the attributes of an open file, together with its buffered changes. */
 static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t *to,
                          int set, handle_t *handle, dfs_attr_t *attr)
 {
@@ -249,13 +265,13 @@ static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t
     if (rc < 0 || (rc = apply_urgent (request, open, *to, set)) < 0)
         return rc;
     open->written = true; /* the next commit includes the attributes */
-    rewrite_settle (request->mount, open, false);
+    file_discard_if (open->file, FILE_DISCARD_CLOSED);
     rc = set & DFS_ATTR_SIZE ? truncate_open (request, open, to, set, handle)
                              : dfs_file_setattr (open->file, to, set, &request->err);
     if (file_has_saved_attributes (open->file)) /* the attributes wait for a commit */
         open->saved->changes++;
     open_files_mark_dirty (open, handle);
-    if (rc == 0 && !handle && (set & DFS_ATTR_SIZE))
+    if (rc == 0 && needs_commit (request, open, set, handle))
         rc = open_files_commit (open, &request->err);
     if (rc == 0)
         rc = dfs_file_stat (open->file, attr, &request->err);

@@ -10,15 +10,21 @@
 #include <fcntl.h>
 #include <linux/falloc.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/locks.h"
+#include "client/mount/request/content.h"
+#include "client/mount/request/invalidate.h"
 #include "client/mount/request/quota.h"
 #include "client/mount/request/request.h"
-#include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
 #include "client/mount/request/verdicts.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define PACE_MAX (200 * MS)
 
 static open_file_t *file_of (const struct fuse_file_info *fi)
 {
@@ -36,6 +42,35 @@ static void reply_bytes (const struct iovec *parts, int n, void *arg)
     fuse_reply_iov (request->req, parts, n);
 }
 
+/* Another machine can append before the buffered appends, and a reader who had passed
+ * them would miss those bytes. A read of such appends therefore commits them, and *SIZE
+ * is cut before any later ones. If the commit fails, the reader gets the buffer. */
+static int place_appends (request_t *request, open_file_t *file, uint64_t offset,
+                          size_t *size)
+{
+    const uint64_t end = dfs_file_size (file->file);
+
+    if (file_stable_size (file->file) < MIN (end, offset + *size)) {
+        const int rc = open_files_commit (file, &request->err);
+        const uint64_t now = clock_mono ();
+        file->readers_wait_until =
+            now + MIN (4 * (now - request->started_at), PACE_MAX);
+        if (rc < 0)
+            return rc == DFS_ECANCELED ? rc : 0;
+    }
+    const uint64_t stable = file_stable_size (file->file);
+    *size = offset < stable ? MIN (*size, stable - offset) : 0;
+    return 0;
+}
+
+void file_io_pace_reader (const request_t *request, const open_file_t *file)
+{
+    const uint64_t now = clock_mono (), until = file->readers_wait_until;
+
+    if (now < until && request->caller != file->last_appender)
+        usleep ((useconds_t)((until - now) / 1000));
+}
+
 static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                      struct fuse_file_info *fi)
 {
@@ -45,6 +80,12 @@ static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
     mount_t *mount = request.mount;
     extent_merge_note_read (mount->merge, request.node->inode, (uint64_t)offset, size);
     ssize_t n = verdicts_require (&request, handle_of (fi->fh)->uid, DFS_CALLER_READ);
+    request.node->has_pages = true;
+    if (n == 0 && handles_get (fi->fh)->direct) /* no getattr has preceded the read */
+        n = open_files_refresh (mount->open_files, file_of (fi), mount->cache_ns,
+                                &request.err);
+    if (n == 0 && file_of (fi)->appenders > 0)
+        n = place_appends (&request, file_of (fi), (uint64_t)offset, &size);
     if (n == 0)
         n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, reply_bytes,
                            &request, &request.err);
@@ -64,9 +105,8 @@ static void note_change (fuse_req_t req, const struct fuse_file_info *fi, uint64
     open_files_mark_dirty (file_of (fi), handle_of (fi->fh));
 }
 
-/* Starts a change through FI, which rewrite_end_change ends. Returns false after a
- * reply. */
-static bool begin_change (request_t *request, const struct fuse_file_info *fi)
+/* Starts a change through FI. After a success, content_end_change must follow. */
+static int begin_change (request_t *request, const struct fuse_file_info *fi)
 {
     handle_t *handle = handle_of (fi->fh);
     /* nfs-ganesha opens as root, but writes as its client. The pages of a mapping may
@@ -77,19 +117,16 @@ static bool begin_change (request_t *request, const struct fuse_file_info *fi)
     int rc = verdicts_require (request, uid, DFS_CALLER_CHANGE);
 
     if (rc < 0) {
-        if (handle->wrote || handle_rewrites (handle)) /* the file lacks its end */
-            open_files_note_write (handle->file, dfs_file_size (handle->file->file) + 1,
-                                   rc);
-        request_reply (request, rc);
-        return false;
+        if (handle->wrote || file_writer_rewrites (handle->file->file, &handle->writer))
+            /* The file lacks its end. */
+            open_files_note_write (handle, dfs_file_size (handle->file->file) + 1, rc);
+        return rc;
     }
-    rc = rewrite_begin_change (request->mount, handle->file, handle);
-    file_of (fi)->written = true;
-    if (rc < 0) {
-        rewrite_end_change (file_of (fi), NULL);
-        request_reply (request, rc);
-    }
-    return rc == 0;
+    rc = content_begin_change (request->mount, handle->file, handle);
+    handle->file->written = true;
+    if (rc < 0)
+        content_end_change (handle->file);
+    return rc;
 }
 
 int file_io_commit (request_t *request, handle_t *handle)
@@ -109,8 +146,10 @@ int file_io_commit (request_t *request, handle_t *handle)
 /* Makes the file of HANDLE durable, as fsync(2) does. */
 static int sync_file (request_t *request, handle_t *handle)
 {
-    int rc = handle->error ? handle->error : file_io_commit (request, handle);
+    int rc = handle_error (handle) ? 0 : file_io_commit (request, handle);
 
+    if (rc == 0) /* checked last, because a discard makes the commit succeed */
+        rc = handle_error (handle);
     if (rc == 0)
         rc = dfs_settle (request->mount->dfs, &request->err);
     if (rc == 0)
@@ -123,7 +162,8 @@ static int sync_file (request_t *request, handle_t *handle)
 /* Returns true for a synchronous write after which the kernel may send no fsync. */
 static bool needs_sync (const mount_t *mount, const struct fuse_file_info *fi)
 {
-    return fi->flags & O_DSYNC && fi->flags & O_DIRECT && !mount->syncs_direct;
+    return fi->flags & O_DSYNC && (handles_get (fi->fh)->direct ||
+                                   (fi->flags & O_DIRECT && !mount->syncs_direct));
 }
 
 /* A mapping can outlive its descriptor, so the next fsync must report a lost page. */
@@ -143,6 +183,35 @@ static void refuse_lost_write (request_t *request, const struct fuse_file_info *
     request_reply (request, DFS_EIO);
 }
 
+static int buffer_write (request_t *request, const struct fuse_file_info *fi,
+                         const char *buf, size_t size, uint64_t offset)
+{
+    open_file_t *file = file_of (fi);
+    const bool appends = fi->flags & O_APPEND;
+    int rc = begin_change (request, fi);
+
+    if (rc < 0)
+        return rc;
+    if (appends) {
+        handle_set_appends (handle_of (fi->fh), true);
+        file->last_appender = request->caller;
+    }
+    rc = quota_check_write (request, file, appends ? QUOTA_APPEND : offset, size);
+    if (rc == 0)
+        rc = setid_clear (request, file);
+    if (rc == 0)
+        rc = appends ? dfs_file_append (file->file, buf, size, &request->err)
+                     : dfs_file_write (file->file, buf, size, offset, &request->err);
+    open_files_note_write (handle_of (fi->fh), offset + size, rc);
+    content_end_change (file);
+    if (rc < 0)
+        return rc;
+    extent_merge_note_write (request->mount->merge, file, offset, size);
+    note_change (request->req, fi, offset + size);
+    request->mount->counters.written += size;
+    return 0;
+}
+
 static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t size,
                       off_t offset, struct fuse_file_info *fi)
 {
@@ -153,47 +222,42 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
         refuse_lost_write (&request, fi);
         return;
     }
-    dfs_file_t *file = file_of (fi)->file;
+    handle_t *handle = handle_of (fi->fh);
+    const bool direct = handles_get (fi->fh)->direct && !fi->writepage;
+    const bool appends = fi->flags & O_APPEND;
+    const uint64_t old_size = dfs_file_size (handle->file->file);
     /* The page cache keeps a refused page of a mapping, and can miss a direct write.
      * With RWF_NOAPPEND, it has the appended bytes at another offset. */
     if (fi->writepage || fi->flags & O_DIRECT ||
-        (fi->flags & O_APPEND && (uint64_t)offset != dfs_file_size (file)))
+        (appends && (uint64_t)offset != old_size))
         request.node->pages_suspect = true;
-    if (!begin_change (&request, fi))
-        return;
-    int rc = quota_check_write (&request, file_of (fi),
-                                fi->flags & O_APPEND ? QUOTA_APPEND : (uint64_t)offset,
-                                size);
-    if (rc == 0)
-        rc = setid_clear (&request, file_of (fi));
-    if (rc == 0)
-        rc = fi->flags & O_APPEND
-                 ? dfs_file_append (file, buf, size, &request.err)
-                 : dfs_file_write (file, buf, size, (uint64_t)offset, &request.err);
-    open_files_note_write (file_of (fi), (uint64_t)offset + size, rc);
-    rewrite_end_change (file_of (fi), handle_of (fi->fh));
+    int rc = buffer_write (&request, fi, buf, size, (uint64_t)offset);
+    if (rc == 0 && needs_sync (request.mount, fi))
+        rc = sync_file (&request, handle);
+    /* If the mapping has outlived its descriptor, only a release will follow, for which
+     * neither munmap nor umount waits. That release repeats a failed commit. */
+    if (rc == 0 && fi->writepage && !handle->unflushed)
+        open_files_commit (handle->file, NULL);
+    handle->undo_size = rc < 0 && (direct || fi->flags & O_DIRECT)
+                            ? (appends ? (uint64_t)offset : old_size) + 1
+                            : 0;
     if (rc < 0) {
         request_reply (&request, rc);
         return;
     }
-    extent_merge_note_write (request.mount->merge, file_of (fi), (uint64_t)offset,
-                             size);
-    note_change (req, fi, (uint64_t)offset + size);
-    request.mount->counters.written += size;
-    if (needs_sync (request.mount, fi) &&
-        (rc = sync_file (&request, handle_of (fi->fh))) < 0) {
-        request_reply (&request, rc);
-        return;
-    }
     request_end (&request);
-    fuse_reply_write (req, size);
+    /* The kernel drops the pages of a direct write too early, or not at all. */
+    if (atomic_exchange (&request.node->has_pages, !(direct && appends)) && direct)
+        invalidate_written (request.node, offset, req, size);
+    else
+        fuse_reply_write (req, size);
 }
 
 /* Commits for a close, and keeps the resulting attributes for the next getattr. */
 static int commit_and_cache (request_t *request, handle_t *handle)
 {
     dir_attr_cache_t *cache = request->mount->dir_attr_cache;
-    const uint64_t before = open_file_version (handle->file);
+    const uint64_t before = file_state (handle->file->file).version;
     uint64_t changes;
     dfs_attr_t attr;
 
@@ -213,8 +277,8 @@ static void check_cached_attr (mount_t *mount, const open_file_t *file)
     dir_attr_cache_find (mount->dir_attr_cache, file->node->inode, &cached,
                          &(uint64_t){0});
     dfs_file_stat (file->file, &attr, NULL);
-    if (file->dirty_since || file->commit_failed || cached.version != attr.version ||
-        cached.ctime_ns != attr.ctime_ns)
+    if (file->dirty_since || file_state (file->file).commit_error ||
+        cached.version != attr.version || cached.ctime_ns != attr.ctime_ns)
         dir_attr_cache_invalidate (mount->dir_attr_cache, file->node->inode);
 }
 
@@ -229,13 +293,13 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 
     request_begin (&request, req, id);
     node_table_set_cached (request.mount->nodes, request.node, handle->version);
-    if (handle_rewrites (handle))
-        handle->file->rewriter_closed = true;
+    handle->unflushed = false;
+    file_writer_close (handle->file->file, &handle->writer);
     if (lock_owners_abandon (&handle->file->owners, &process, NULL))
         rc = locks_release (&request, handle);
     else if (handle_commits (handle))
         rc = commit_and_cache (&request, handle);
-    request_reply (&request, rc < 0 ? rc : handle->error);
+    request_reply (&request, rc < 0 ? rc : handle_error (handle));
 }
 
 /* The kernel sends a release when the last descriptor and mapping of a handle are gone.
@@ -248,7 +312,10 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     lock_owners_t *owners = &handle->file->owners;
 
     request_begin (&request, req, id);
-    rewrite_leave (request.mount, handle);
+    request.deaf_until = UINT64_MAX; /* the data of a killed program is stored too */
+    /* The commit of refused changes could publish the next writer's truncation. */
+    if (file_writer_leave (handle->file->file, &handle->writer))
+        handle->wrote = false;
     if (lock_owners_abandon (owners, NULL, handle) ||
         lock_owners_any_abandoned (owners))
         locks_release (&request, handle);
@@ -258,6 +325,7 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
      */
     if (handle->writable)
         dfs_file_end_version (handle->file->file, NULL);
+    handle_set_appends (handle, false);
     check_cached_attr (request.mount, handle->file);
     open_files_put (request.mount->open_files, handle->file);
     free (handle);
@@ -273,8 +341,8 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
     (void)datasync;
     request_begin (&request, req, id);
     handle_t *handle = handle_of (fi->fh);
-    if (!handle_rewrites (handle))
-        rewrite_settle (request.mount, handle->file, false);
+    if (!file_writer_rewrites (handle->file->file, &handle->writer))
+        file_discard_if (handle->file->file, FILE_DISCARD_CLOSED);
     request_reply (&request, sync_file (&request, handle));
 }
 
@@ -305,14 +373,17 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
         return;
     }
     request_begin (&request, req, id);
-    if (!begin_change (&request, fi))
+    int rc = begin_change (&request, fi);
+    if (rc < 0) {
+        request_reply (&request, rc);
         return;
-    int rc = setid_clear (&request, file_of (fi));
+    }
+    rc = setid_clear (&request, file_of (fi));
     if (rc == 0 && !(mode & FALLOC_FL_KEEP_SIZE))
         rc = dfs_file_extend (file, (uint64_t)offset + (uint64_t)length, &request.err);
     if (rc == 0 && mode & zeroing)
         rc = dfs_file_punch (file, (uint64_t)offset, (uint64_t)length, &request.err);
-    rewrite_end_change (file_of (fi), handle_of (fi->fh));
+    content_end_change (file_of (fi));
     if (rc == 0)
         note_change (req, fi,
                      mode & FALLOC_FL_KEEP_SIZE ? 0
@@ -367,31 +438,30 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
     (void)to;
     (void)flags;
     /* Sharing the chunks would commit the half-written source, and is impossible
-     * across keys. The kernel copies the bytes instead. */
-    if (file_of (from_fi)->rewriting || key_of (from_fi) != key_of (to_fi)) {
+     * across keys and into a refused rewrite. The kernel copies the bytes instead. */
+    const file_state_t target = file_state (file_of (to_fi)->file);
+    if (open_file_is_rewriting (file_of (from_fi)) || file_state_is_refused (&target) ||
+        key_of (from_fi) != key_of (to_fi)) {
         fuse_reply_err (req, EXDEV);
         return;
     }
     request_begin (&request, req, from);
-    const int rc =
-        verdicts_require (&request, handle_of (from_fi->fh)->uid, DFS_CALLER_READ);
-    if (rc < 0) {
+    int rc = verdicts_require (&request, handle_of (from_fi->fh)->uid, DFS_CALLER_READ);
+    request.node = file_of (to_fi)->node;
+    if (rc < 0 || (rc = begin_change (&request, to_fi)) < 0) {
         request_reply (&request, rc);
         return;
     }
-    request.node = file_of (to_fi)->node;
-    if (!begin_change (&request, to_fi))
-        return;
     int64_t n = setid_clear (&request, file_of (to_fi));
     if (n == 0)
         n = dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
                            file_of (to_fi)->file, (uint64_t)to_offset, length,
                            &request.err);
     if (n != 0)
-        open_files_note_write (file_of (to_fi),
+        open_files_note_write (handle_of (to_fi->fh),
                                (uint64_t)to_offset + (n > 0 ? (uint64_t)n : 1),
                                n < 0 ? (int)n : 0);
-    rewrite_end_change (file_of (to_fi), handle_of (to_fi->fh));
+    content_end_change (file_of (to_fi));
     note_change (req, to_fi, n > 0 ? (uint64_t)to_offset + (uint64_t)n : 0);
     if (n < 0) {
         request_reply (&request, (int)n);

@@ -11,11 +11,11 @@
 #include "client/lib/dfs_bucket.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/caller.h"
+#include "client/mount/request/content.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
-#include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
 #include "client/mount/request/vaults.h"
 #include "client/mount/request/verdicts.h"
@@ -172,6 +172,19 @@ static int check_caller (request_t *request, node_t *node, int flags)
     return rc;
 }
 
+/* The kernel splits a cached write at a page boundary, where the append of another
+ * machine could enter. A direct write of up to 256 pages is one request. A reader next
+ * to an appender is direct too, because its locked page would stall the appender during
+ * each commit. */
+static bool is_direct (const mount_t *mount, const open_file_t *file, int flags)
+{
+    const int mode = flags & O_ACCMODE;
+
+    if (mode != O_WRONLY && !mount->maps_direct)
+        return false;
+    return mode == O_RDONLY ? file->appenders > 0 : flags & O_APPEND;
+}
+
 /* Gives FI a handle that takes the reference to FILE. The kernel keeps its pages if
  * they are of the current version. A READY file, which was just created or is being
  * listed, needs no checks and no truncation. */
@@ -184,8 +197,9 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
 
     if (refusal)
         return refusal;
-    rewrite_settle (request->mount, file,
-                    truncate || (fi->flags & O_ACCMODE) != O_RDONLY);
+    file_discard_if (file->file, truncate || (fi->flags & O_ACCMODE) != O_RDONLY
+                                     ? FILE_DISCARD_REFUSED
+                                     : FILE_DISCARD_CLOSED);
     /* The kernel does not wait for a release, so the last writer's may come later. */
     if ((fi->flags & O_ACCMODE) != O_RDONLY && !ready) {
         int rc = dfs_file_end_version (file->file, &request->err);
@@ -197,26 +211,32 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
     handle->file = file;
     handle->uid = request->uid;
     handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
+    handle->unflushed = true;
+    fi->direct_io = is_direct (request->mount, file, fi->flags);
     fi->fh = handle->fh = handles_add ((saved_handle_t){.kind = HANDLE_FILE,
                                                         .node = file->node->id,
                                                         .object = handle,
                                                         .uid = handle->uid,
-                                                        .writable = handle->writable});
+                                                        .writable = handle->writable,
+                                                        .direct = fi->direct_io});
+    handle->writer.error = &handles_get (fi->fh)->error;
     if (truncate) {
-        rewrite_begin_change (request->mount, file, NULL);
-        open_files_note_truncate (request->mount->open_files, file, 0);
+        content_begin_change (request->mount, file, handle);
+        file->written = true;
         int rc = setid_clear (request, file);
         if (rc == 0)
             rc = dfs_file_truncate (file->file, 0, &request->err);
-        rewrite_end_change (file, rc < 0 ? NULL : handle);
+        content_end_change (file);
         if (rc < 0) {
             shared_free (handles_get (fi->fh));
             free (handle);
             return rc;
         }
+        open_files_note_truncate (request->mount->open_files, file, 0);
+        open_files_mark_dirty (file, handle);
     }
     dfs_file_stat (file->file, &attr, NULL);
-    handle->wrote = truncate;
+    handle_set_appends (handle, handle->writable && fi->flags & O_APPEND);
     handle->version = attr.version;
     fi->keep_cache =
         node_table_keeps_pages (request->mount->nodes, file->node) ||
@@ -232,7 +252,8 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
 /* The caller was interrupted, so the kernel will not release the handle. */
 static void drop_handle (mount_t *mount, const struct fuse_file_info *fi)
 {
-    rewrite_leave (mount, handle_of (fi->fh));
+    handle_set_appends (handle_of (fi->fh), false);
+    file_writer_leave (handle_of (fi->fh)->file->file, &handle_of (fi->fh)->writer);
     open_files_put (mount->open_files, handle_of (fi->fh)->file);
     free (handle_of (fi->fh));
     shared_free (handles_get (fi->fh));
@@ -309,6 +330,7 @@ static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *
     out->file =
         open_files_add (mount->open_files, out->node, opened, request->started_at);
     out->file->written = true; /* a new file is about to be written */
+    out->file->creator = request->caller + 1;
     return 0;
 }
 

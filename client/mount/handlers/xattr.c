@@ -204,6 +204,7 @@ static void set_xattr (fuse_req_t req, fuse_ino_t id, const char *name,
         node_xattrs_set_lifetime (request.node, 0);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, request.node->inode);
     name_cache_invalidate (request.mount->name_cache, request.node->inode);
+    rc = request_check_removed (&request, rc);
     request_end (&request);
     fuse_reply_err (req, errno_of (rc, &request.err));
 }

@@ -51,6 +51,32 @@ void invalidate_pages (node_t *node, uint64_t version, fuse_req_t req,
     async_tasks_start (mount->tasks, drop_pages, self);
 }
 
+typedef struct drop_written {
+    fuse_ino_t id;
+    off_t offset;
+    fuse_req_t req;
+    size_t size;
+} drop_written_t;
+
+static void drop_written (void *arg)
+{
+    drop_written_t *self = arg;
+    const mount_t *mount = fuse_req_userdata (self->req);
+
+    fuse_lowlevel_notify_inval_inode (mount->session, self->id, self->offset, 0);
+    fuse_reply_write (self->req, self->size);
+    free (self);
+}
+
+void invalidate_written (const node_t *node, off_t offset, fuse_req_t req, size_t size)
+{
+    const mount_t *mount = fuse_req_userdata (req);
+    drop_written_t *self = memory_zalloc (sizeof *self);
+
+    *self = (drop_written_t){node->id, offset, req, size};
+    async_tasks_start (mount->tasks, drop_written, self);
+}
+
 typedef struct drop_content {
     mount_t *mount;
     fuse_ino_t id;

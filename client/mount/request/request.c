@@ -93,8 +93,21 @@ int request_lock (const request_t *request, pthread_mutex_t *mutex)
     }
 }
 
+int request_check_removed (const request_t *request, int code)
+{
+    dfs_attr_t attr;
+
+    return code == DFS_EPERM && request->err.code == code && request->started_at &&
+                   !request->node->origin.time_id &&
+                   dfs_at_stat (request->mount->dfs, at_name (request->node, ""), false,
+                                &attr, NULL) == DFS_ESTALE
+               ? DFS_ESTALE
+               : code;
+}
+
 void request_reply (request_t *request, int code)
 {
+    code = request_check_removed (request, code);
     /* link(2) reports a file system without hard links as EPERM. */
     int errnum = code == DFS_EPERM && error_reason (&request->err) == REASON_BUCKET_LINK
                      ? EPERM

@@ -44,6 +44,9 @@ int request_lock (const request_t *request, pthread_mutex_t *mutex);
 /* Returns true if the calling program is being killed, the cancel flag is set, or the
  * deadline has passed. */
 bool request_is_canceled (const request_t *request);
+/* Returns CODE, or DFS_ESTALE if CODE is a refusal by the brokers and the request's
+ * node is gone. They check the permission of a restricted key first. */
+int request_check_removed (const request_t *request, int code);
 /* Replies with the errno for CODE, which is 0 or a DFS_E… code. */
 void request_reply (request_t *request, int code);
 /* Replies ESTALE, which makes the kernel look up the path again. NODE and PATHS are

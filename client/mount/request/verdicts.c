@@ -11,7 +11,6 @@
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
 #include "common/clock.h"
-#include "common/error.h"
 #include "common/map.h"
 #include "common/memory.h"
 #include "common/units.h"
@@ -172,7 +171,7 @@ int verdicts_require (request_t *request, uint32_t uid, int needed)
     const int bits = uid && !checked ? decide (request, uid, needed) : ALL;
 
     if (bits < 0 || needed & ALL & ~bits)
-        return bits < 0 ? bits : fail (&request->err, DFS_EPERM, "permission denied");
+        return bits < 0 ? bits : DFS_EPERM;
     if (needed & DFS_CALLER_CHANGE && (!uid || request->node->enforced))
         dfs_set_author (fuse_req_ctx (request->req)->uid);
     return 0;
@@ -194,9 +193,7 @@ int verdicts_require_name (request_t *request, dfs_t *dfs, const char *name)
 
     if (bits < 0 && !is_path_error (bits))
         return bits;
-    return bits > 0 && bits & DFS_CALLER_STAT
-               ? 0
-               : fail (&request->err, DFS_EPERM, "permission denied");
+    return bits > 0 && bits & DFS_CALLER_STAT ? 0 : DFS_EPERM;
 }
 
 /* --- the kernel's caches --- */

@@ -15,11 +15,14 @@ typedef struct saved_handle {
     uint64_t request; /* the open, whose reply may never have reached the kernel */
     void *object;     /* valid in the current process, unless the handle is lost */
     enum handle_kind kind;
-    uint32_t uid; /* this member and the next two are those of handle_t */
+    uint32_t uid; /* this member and the next are those of handle_t */
     bool writable;
-    int error;
+    atomic_int error;       /* see handle_error */
     atomic_bool has_locked; /* at any time */
-    bool lost; /* every request fails with EIO */
+    bool lost;              /* every request fails with EIO */
+    /* The kernel bypasses its pages. In the records of dfs 0.5.0, this is padding, and
+     * a wrong value only costs requests. */
+    uint8_t direct;
 } saved_handle_t;
 
 /* The ID of the request that this thread has read last. */

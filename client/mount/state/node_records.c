@@ -78,6 +78,7 @@ static void restore_node (node_table_t *self, saved_node_t *saved)
                         .enforced = saved->enforced,
                         .checks_walks = saved->checks_walks,
                         .names_cached_until = clock_mono () + SEC,
+                        .has_pages = true,
                         .pages_suspect = true};
     entry_t *entry = node_table_add (self, &key, saved->id, saved->retired);
 

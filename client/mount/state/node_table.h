@@ -53,6 +53,7 @@ typedef struct node {
      */
     atomic_bool has_lost_handles;
     atomic_uint lost_lockers; /* those handles that are open, and have had a lock */
+    atomic_bool has_pages; /* the kernel may have cached the page at the file's end */
     /* See node_table_keeps_pages. */
     atomic_ullong read_bytes;  /* that the kernel has received */
     atomic_bool pages_suspect; /* the kernel may have missed a change; never cleared */

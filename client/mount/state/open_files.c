@@ -56,7 +56,6 @@ static void free_file (void *arg)
 
     lock_owners_clear (&file->owners);
     pthread_mutex_destroy (&file->releasing);
-    pthread_rwlock_destroy (&file->changing);
     shared_free (file->saved);
     free (file);
 }
@@ -106,7 +105,6 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
         file->validated_at = validated_at;
         lock_owners_init (&file->owners, &file->saved->locked);
         pthread_mutex_init (&file->releasing, NULL);
-        pthread_rwlock_init (&file->changing, NULL);
         map_put (self->files, (uintptr_t)node, file);
         node_table_set_open (self->nodes, node, opened, attr.generation);
         opened = NULL;
@@ -142,19 +140,17 @@ static int commit_if_last (open_files_t *self, open_file_t *file, dfs_error_t *e
     return rc;
 }
 
-/* CODE is the result of the last commit of FILE. */
-static void record_incomplete (open_files_t *self, const open_file_t *file, int code)
+void open_files_record_failure (open_files_t *self, const open_file_t *file,
+                                const file_state_t *state, int code)
 {
-    dfs_attr_t attr;
-
-    dfs_file_stat (file->file, &attr, NULL);
-    const file_failure_t failure = {.code = code < 0 ? code : file->write_error,
-                                    .lost = code < 0 && !open_file_is_outdated (file),
-                                    .outdated = open_file_is_outdated (file),
+    const file_failure_t failure = {.code = code < 0 ? code : state->write_error,
+                                    .lost = code < 0 && !file_state_is_refused (state),
+                                    .outdated = file_state_is_refused (state),
                                     .reported = file->error_reported,
-                                    .is_new = file->saved->is_new,
-                                    .version = attr.version,
-                                    .generation = attr.generation};
+                                    .is_new = file->saved->is_new || state->rewritten,
+                                    .version = state->version,
+                                    .generation = state->generation};
+
     file->node->pages_suspect = true;
     incomplete_files_add (self->incomplete, file->node, failure);
 }
@@ -172,9 +168,10 @@ void open_files_put (open_files_t *self, open_file_t *file)
     pthread_mutex_lock (&self->lock);
     const int rc = commit_if_last (self, file, &err);
     bool last = --file->refs == 0;
-    if (last && (rc < 0 || file->write_error))
-        record_incomplete (self, file, rc);
     if (last) {
+        const file_state_t state = file_state (file->file);
+        if (rc < 0 || state.write_error)
+            open_files_record_failure (self, file, &state, rc);
         file->saved->node = 0;
         node_table_set_open (self->nodes, node, NULL, 0);
         map_remove (self->files, (uintptr_t)node);
@@ -248,8 +245,10 @@ void open_files_mark_dirty (open_file_t *file, handle_t *handle)
         file->draft_since = clock_mono ();
 }
 
-void open_files_note_write (open_file_t *file, uint64_t end, int code)
+void open_files_note_write (handle_t *handle, uint64_t end, int code)
 {
+    open_file_t *file = handle->file;
+
     if (code == DFS_EINVAL || code == DFS_ETOOBIG) /* no file could hold such data */
         return;
     file->changes++;
@@ -257,56 +256,37 @@ void open_files_note_write (open_file_t *file, uint64_t end, int code)
     if (code < 0) {
         file->saved->changes++;
         file->node->pages_suspect = true;
-        file->failed_end = end;
-        file->write_error = code;
-    } else if (end >= file->failed_end)
-        file->write_error = 0;
+    }
+    file_note_write (file->file, handle_writer (handle), end, code);
 }
 
 void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t size)
 {
-    file->written = true;
-    if (size == 0) {
-        file->old_version = open_file_version (file);
-        file->rewrites++;
-        file->commit_failed = false;
-        file->rewriting = true;
+    file->changes++;
+    file->error_reported = false;
+    file->node->has_pages = true; /* its last page is now another one */
+    if (size == 0)
         incomplete_files_forget (self->incomplete, file->node->inode);
-    }
-    open_files_note_write (file, UINT64_MAX, 0);
-}
-
-void open_files_discard_rewrite (open_files_t *self, open_file_t *file)
-{
-    dfs_file_discard (file->file);
-    record_incomplete (self, file, file->write_error);
-    file->commit_failed = false;
-    file->rewriting = false;
-    file->write_error = 0;
 }
 
 int open_files_commit (open_file_t *file, dfs_error_t *err)
 {
-    const int write_error = open_file_rewrite_error (file);
+    file_state_t state = file_state (file->file);
+    const bool rewrites = state.rewriting && !state.write_error;
 
-    if (write_error)
-        return fail (err, write_error, "a write of the new content has failed: %s",
-                     dfs_error_text (write_error));
     file->dirty_since = 0; /* cleared first, so that a concurrent write sets it again */
-    bool rewriting = atomic_exchange (&file->rewriting, false);
-    const bool was_new = rewriting && atomic_exchange (&file->saved->is_new, true);
+    file->creator = 0;
+    const bool was_new = rewrites && atomic_exchange (&file->saved->is_new, true);
     const uint64_t covered = file->saved->changes;
     int rc = dfs_file_sync (file->file, NULL, err);
-    if (rc == 0 && !file->write_error)
+    state = file_state (file->file);
+    if (rc == 0 && !state.write_error)
         saved_file_note_commit (file->saved, covered);
-    file->commit_failed = rc < 0;
-    if (rc < 0 && rewriting)
-        file->saved->is_new = was_new;
-    if (rc < 0 && rc != DFS_ESTALE) {
-        if (rewriting)
-            file->rewriting = true;
+    if (rewrites || state.rewritten)
+        file->saved->is_new = was_new || state.rewritten;
+    if (rc < 0 && rc != DFS_ESTALE)
         open_files_mark_dirty (file, NULL);
-    } else if (lock_owners_any_abandoned (&file->owners))
+    else if (lock_owners_any_abandoned (&file->owners))
         /* so that writeback eventually releases the locks */
         open_files_mark_dirty (file, NULL);
     return rc;
@@ -321,12 +301,13 @@ int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use
 
     if (file && file->changes) {
         rc = open_files_commit (file, err);
+        const file_state_t state = file_state (file->file);
         if (rc == 0)
-            rc = file->write_error;
+            rc = state.write_error;
         /* The name of a replaced file leads to the content of another client. */
         const bool replaced = rc == DFS_ESTALE && !dfs_file_lost_locks (file->file);
         const bool movable = use == FILE_USE_NAME && !file->saved->is_new &&
-                             (!file->rewriting || open_file_is_outdated (file));
+                             (!state.rewriting || state.write_error);
         if (replaced || (movable && rc != DFS_ECANCELED))
             rc = 0;
     }
@@ -363,8 +344,10 @@ open_file_t **open_files_all (open_files_t *self, size_t *n)
 
 static bool has_failed (const open_files_t *self, const open_file_t *file)
 {
+    const file_state_t state = file_state (file->file);
+
     (void)self;
-    return file->commit_failed || file->write_error;
+    return state.commit_error || state.write_error;
 }
 
 static bool is_below (open_files_t *self, const open_file_t *file, uint64_t directory)
@@ -382,10 +365,10 @@ static bool is_below (open_files_t *self, const open_file_t *file, uint64_t dire
 static int check_failed (open_files_t *self, open_file_t *file, dfs_error_t *err)
 {
     dfs_attr_t attr;
-    int rc = file->commit_failed ? open_files_commit (file, err) : 0;
+    int rc = file_state (file->file).commit_error ? open_files_commit (file, err) : 0;
 
     if (rc == 0)
-        rc = file->write_error;
+        rc = file_state (file->file).write_error;
     if (rc == 0 || (rc == DFS_ESTALE && !dfs_file_lost_locks (file->file)))
         return 0;
     if (dfs_at_stat (self->dfs, (dfs_at_t){file->node->inode, ""}, false, &attr,
@@ -435,6 +418,16 @@ int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit
     return committed < 0 ? committed : rc;
 }
 
+int open_files_write_back (open_files_t *self, open_file_t *file, bool commit,
+                           dfs_error_t *err)
+{
+    const int rc = open_files_release_locks (self, file, commit, err);
+
+    return rc < 0 && file_discard_if (file->file, FILE_DISCARD_HOPELESS)
+               ? open_files_release_locks (self, file, commit, err)
+               : rc;
+}
+
 unsigned open_files_flush (open_files_t *self)
 {
     unsigned left = 0;
@@ -444,7 +437,7 @@ unsigned open_files_flush (open_files_t *self)
     for (size_t i = 0; i < n; i++) {
         open_file_t *file = all[i];
         if (file->written || file->dirty_since)
-            left += file->rewriting || open_files_commit (file, NULL) < 0;
+            left += open_file_is_rewriting (file) || open_files_commit (file, NULL) < 0;
         open_files_put (self, file);
     }
     free (all);
@@ -467,7 +460,8 @@ void open_files_start_retention (open_files_t *self)
     for (size_t i = 0; i < n_due; i++) {
         open_file_t *file = files[i];
         const uint64_t since = atomic_exchange (&file->draft_since, 0);
-        const bool committed = !file->rewriting && open_files_commit (file, NULL) == 0;
+        const bool committed =
+            !open_file_is_rewriting (file) && open_files_commit (file, NULL) == 0;
         if (dfs_file_start_retention (file->file, NULL) < 0)
             file->draft_since = since;
         else if (!committed)
@@ -486,8 +480,7 @@ open_file_t *open_files_find_dirty (open_files_t *self, uint64_t age)
     pthread_mutex_lock (&self->lock);
     while ((file = map_next (self->files, &cursor))) {
         uint64_t dirty_at = file->dirty_since;
-        if (dirty_at != 0 && dirty_at + age <= now &&
-            (!file->rewriting || lock_owners_any_abandoned (&file->owners)))
+        if (dirty_at != 0 && dirty_at + age <= now)
             break;
     }
     if (file)

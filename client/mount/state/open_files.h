@@ -6,9 +6,8 @@
 #define CLIENT_MOUNT_STATE_OPEN_FILES_H
 
 #include <stdatomic.h>
-#include <sys/queue.h>
 
-#include "client/lib/dfs.h"
+#include "client/lib/internal.h"
 #include "client/mount/state/handles.h"
 #include "client/mount/state/incomplete_files.h"
 #include "client/mount/state/lock_owners.h"
@@ -27,23 +26,14 @@ typedef struct open_file {
     atomic_bool written; /* written through this mount since it was first opened */
     /* The monotonic time of the oldest uncommitted change, or 0 if there is none. */
     atomic_ullong dirty_since;
-    /* The file was truncated to be rewritten. Only its writer may publish the new
-     * content. */
-    atomic_bool rewriting;
-    atomic_ullong rewrites;    /* counts those truncations */
-    atomic_ullong old_version; /* the committed version before the last one of them */
-    atomic_bool
-        rewriter_closed; /* a writer has closed a descriptor since the last change */
-    LIST_HEAD (, handle) rewriters; /* the handles with a REWRITE */
-    pthread_rwlock_t changing;      /* see request/rewrite.c */
-    atomic_bool commit_failed; /* the changes of a failed commit are still buffered */
+    atomic_uint appenders;            /* the handles with APPENDS */
+    atomic_int last_appender;         /* a thread */
+    atomic_ullong readers_wait_until; /* monotonic; see file_io_pace_reader */
+    /* The thread that has created the file plus 1, or 0 from the first commit on. */
+    atomic_int creator;
     /* The monotonic time of the oldest change whose retention may not have started. */
     atomic_ullong draft_since;
-    atomic_ullong changes; /* counts the writes and truncations */
-    /* The error of a failed write, or 0. It lasts until a write reaches FAILED_END, or
-     * until a truncation. */
-    atomic_int write_error;
-    atomic_ullong failed_end;
+    atomic_ullong changes;      /* counts the writes and truncations */
     atomic_bool error_reported; /* as in file_failure_t */
     /* The size that the quotas allow, and its monotonic expiry; see request/quota.h. */
     atomic_ullong size_limit, size_limit_until;
@@ -56,12 +46,15 @@ typedef struct handle {
     open_file_t *file;
     uint64_t fh;
     bool writable;
-    uint32_t uid;      /* request_t.uid of the open */
-    atomic_bool wrote; /* written through this handle since its last commit */
-    uint64_t version;  /* the kernel had no older page when the open returned */
-    atomic_ullong rewrite; /* the last rewrite in which it took part, or 0 */
-    atomic_int error;      /* the reason why that rewrite was discarded, or 0 */
-    LIST_ENTRY (handle) link;
+    uint32_t uid;          /* request_t.uid of the open */
+    atomic_bool wrote;     /* written through this handle since its last commit */
+    uint64_t version;      /* the kernel had no older page when the open returned */
+    atomic_bool appends;   /* it was opened or has written with O_APPEND */
+    atomic_bool unflushed; /* none of its descriptors has been closed yet */
+    /* After a failed direct write, the size that the kernel may restore, plus 1. */
+    atomic_ullong undo_size;
+    file_writer_t writer;
+    int error; /* unused; see handle_error */
 } handle_t;
 
 static inline handle_t *handle_of (uint64_t fh)
@@ -69,43 +62,37 @@ static inline handle_t *handle_of (uint64_t fh)
     return handles_get (fh)->object;
 }
 
-static inline void handle_set_error (handle_t *self, int code)
+/* Returns the reason why changes of the handle were discarded, or 0. */
+static inline int handle_error (const handle_t *self)
 {
-    self->error = handles_get (self->fh)->error = code;
+    return handles_get (self->fh)->error;
 }
 
-/* Returns the error of a failed write if the file is being rewritten, or else 0. */
-static inline int open_file_rewrite_error (const open_file_t *self)
+static inline void handle_set_appends (handle_t *self, bool appends)
 {
-    return self->rewriting ? self->write_error : 0;
+    if (atomic_exchange (&self->appends, appends) != appends)
+        self->file->appenders += appends ? 1U : -1U;
 }
 
-static inline uint64_t open_file_version (const open_file_t *file)
+/* Returns NULL for NULL. */
+static inline file_writer_t *handle_writer (handle_t *self)
 {
-    dfs_attr_t attr;
-
-    dfs_file_stat (file->file, &attr, NULL);
-    return attr.version;
+    if (self && !self->writer.error)
+        self->writer.error = &handles_get (self->fh)->error;
+    return self ? &self->writer : NULL;
 }
 
-/* Returns true if a rewrite has failed before a full buffer committed any part of it.
- */
-static inline bool open_file_is_outdated (const open_file_t *file)
+static inline bool open_file_is_rewriting (const open_file_t *file)
 {
-    return open_file_rewrite_error (file) &&
-           open_file_version (file) == file->old_version;
+    return file_state (file->file).rewriting;
 }
 
-/* Returns true if the handle takes part in the current rewrite of its file. */
-static inline bool handle_rewrites (const handle_t *self)
-{
-    return self->file->rewriting && self->rewrite == self->file->rewrites;
-}
-
-/* Returns true if closing or unlocking the handle must commit its file. */
+/* Returns true if closing or unlocking the handle must commit its file. Only the
+ * writers of a rewrite publish it in this way. */
 static inline bool handle_commits (const handle_t *self)
 {
-    return self->wrote || (self->writable && !self->file->rewriting);
+    return (self->wrote && !handle_error (self)) ||
+           (self->writable && !open_file_is_rewriting (self->file));
 }
 
 /* RETAIN_NS is the age for open_files_start_retention. */
@@ -140,15 +127,16 @@ void open_files_links_changed (open_files_t *self);
 
 /* Records that FILE has just been changed, through HANDLE unless HANDLE is NULL. */
 void open_files_mark_dirty (open_file_t *file, handle_t *handle);
-/* Records that a write up to the offset END has had the result CODE. */
-void open_files_note_write (open_file_t *file, uint64_t end, int code);
-/* Records that FILE is about to be truncated to SIZE. */
+/* Records that a write through HANDLE up to the offset END has had the result CODE. */
+void open_files_note_write (handle_t *handle, uint64_t end, int code);
+/* Records that FILE has been truncated to SIZE. */
 void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t size);
-/* Commits the changes of FILE. It refuses a rewrite in which a write has failed, so
- * that the old content stays. */
+/* Commits the changes of FILE, unless they are a refused rewrite. */
 int open_files_commit (open_file_t *file, dfs_error_t *err);
-/* Drops the changes of a failed rewrite, and records FILE as incomplete. */
-void open_files_discard_rewrite (open_files_t *self, open_file_t *file);
+/* Records FILE, which is in STATE, as incomplete. CODE is the error for which its
+ * changes are discarded, or 0 if only a write has failed. */
+void open_files_record_failure (open_files_t *self, const open_file_t *file,
+                                const file_state_t *state, int code);
 /* Returns an error if an open or closed file below DIRECTORY is too incomplete to
  * replace another file. It first repeats the failed commits of the open ones. */
 int open_files_check_below (open_files_t *self, uint64_t directory, dfs_error_t *err);
@@ -162,6 +150,10 @@ int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use
  * data. */
 int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,
                               dfs_error_t *err);
+/* Works like open_files_release_locks, for a commit that no program has requested.
+ * Changes that can never be committed are discarded instead. */
+int open_files_write_back (open_files_t *self, open_file_t *file, bool commit,
+                           dfs_error_t *err);
 /* Commits all files, and waits for the commits in flight. Returns the number of files
  * that still have changes, because their commit failed or they are being rewritten. */
 unsigned open_files_flush (open_files_t *self);

@@ -91,6 +91,7 @@ static void test_random (void **state)
     model_t model = {world->dfs, "/r", misbehave, world};
     FOR_SEEDS_LONG (3, 20)
     {
+        world->dfs->files->budget = seed % 2 ? FILE_BUDGET : 64 * KIB;
         model_run (&model, seed, 400);
     }
 }

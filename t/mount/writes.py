@@ -1,0 +1,306 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Cases of t/5135-mount-writes.t. usage: writes.py CASE [PID…]"""
+import contextlib
+import ctypes
+import errno
+import fcntl
+import json
+import mmap
+import os
+import signal
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from tools import (A, B, DIR, MIB, fails, fork, is_in_request, join, libc, noise, outlast_cache, put_by_client, read, run,
+                   run_case, wait_for, write)
+
+SMALL, IDLE = "small" + DIR, "idle" + DIR
+PIDS = [int(word) for word in sys.argv[2:]]
+# Linux 6.6 allows shared mappings of direct handles. Before that, only O_WRONLY appends are direct.
+MAPS_DIRECT = tuple(map(int, os.uname().release.split(".")[:2])) >= (6, 6)
+
+
+def stored(name):
+    return run("dfs-client", "cat", DIR + name)
+
+
+def limit(size):
+    """Sets the quota of the directory q."""
+    run("dfs-client", "quota", DIR + "/q", str(size))
+
+
+def document(name, quota="700000"):
+    os.makedirs(B + "/q", exist_ok=True)
+    put_by_client(DIR + name, b"old")
+    limit(quota)
+
+
+def refused_save(path, size, flags=0):
+    fd = os.open(path, os.O_RDWR | os.O_TRUNC | flags)
+    os.write(fd, bytes(size))
+    fails(errno.EDQUOT, os.pwrite, fd, b"x", MIB)
+    return fd
+
+
+def fill_buffer():
+    """A new file and an overwrite each pass through the buffer several times."""
+    for seed in 1, 2:
+        write(SMALL + "/large", noise(3 * MIB, seed))
+        assert read(B + "/large") == noise(3 * MIB, seed)
+
+
+@contextlib.contextmanager
+def paused(pid):
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        wait_for(lambda: all(b") T " in read(f"/proc/{pid}/task/{task}/stat") for task in os.listdir(f"/proc/{pid}/task")))
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def time_limit():
+    for name in "/log", "/pid", "/removed":
+        put_by_client(DIR + name, b"old")
+    document("/q/doc")
+    save, removed = refused_save(IDLE + "/q/doc", 10), os.open(IDLE + "/removed", os.O_WRONLY | os.O_APPEND)
+    os.write(removed, b"lost")
+    run("dfs-client", "rm", DIR + "/removed")
+    os.write(log := os.open(IDLE + "/log", os.O_WRONLY | os.O_TRUNC), b"line")
+    os.ftruncate(os.open(IDLE + "/pid", os.O_WRONLY), 0)
+    time.sleep(30)
+    wait_for(lambda: stored("/log") == b"line" and stored("/pid") == b"" and os.fstat(save).st_size == 3 == os.fstat(removed).st_size)
+    fails(errno.EDQUOT, os.write, save, b"late")
+    fails(errno.ESTALE, os.write, removed, b"late")
+    os.write(log, b"s")
+    os.close(log)
+    assert stored("/q/doc") == b"old" and stored("/log") == b"lines"
+
+
+def pressure_keeps_saves():
+    put_by_client(DIR + "/unfinished", b"old")
+    os.write(unfinished := os.open(SMALL + "/unfinished", os.O_WRONLY | os.O_TRUNC), b"half")
+    for size in 10, 600000:  # only the large one is in the way
+        document("/q/doc")
+        fd = refused_save(SMALL + "/q/doc", size)
+        fill_buffer()
+        assert os.fstat(fd).st_size == (10 if size == 10 else 3)
+        fails(errno.EDQUOT, os.close, fd)
+        assert stored("/q/doc") == stored("/unfinished") == b"old"
+    os.close(unfinished)
+    assert stored("/unfinished") == b"half"
+
+
+def pressure_discards_one_file():
+    document("/q/hog", "none")
+    document("/q/tiny", "none")
+    earlier, hog, tiny = (os.open(SMALL + name, os.O_RDWR) for name in ("/q/hog", "/q/hog", "/q/tiny"))
+    os.write(earlier, b"O")
+    os.fsync(hog)
+    os.write(hog, bytes(400000))
+    os.pwrite(hog, bytes(200000), MIB)
+    os.write(tiny, b"small change")
+    limit(1)
+    fill_buffer()
+    limit("none")
+    fails(errno.EDQUOT, os.write, hog, b"late")
+    fails(errno.EDQUOT, os.fsync, hog)
+    fails(errno.EDQUOT, os.rename, SMALL + "/q/hog", SMALL + "/q/tiny")
+    assert os.pread(earlier, MIB, 0) == b"Old"
+    os.write(earlier, b"L")
+    for fd in earlier, tiny:
+        os.close(fd)
+    assert stored("/q/hog") == b"OLd" and stored("/q/tiny") == b"small change"
+
+
+def refused_saves():
+    document("/q/doc")
+    fd = os.open(A + "/q/doc", os.O_WRONLY | os.O_TRUNC | os.O_DIRECT)
+    os.write(fd, bytes(4096))
+    fails(errno.EDQUOT, os.write, fd, bytes(800000))
+    fails(errno.EDQUOT, os.close, fd)
+    fd = refused_save(A + "/q/doc", 10)
+    os.posix_fallocate(fd, 0, 20)
+    fails(errno.EDQUOT, os.close, fd)
+    fd = os.open(A + "/q/doc", os.O_WRONLY | os.O_TRUNC | os.O_APPEND)
+    fails(errno.EDQUOT, os.write, fd, bytes(800000))
+    fails(errno.EDQUOT, os.fsync, fd)
+    assert stored("/q/doc") == b"old"
+    limit("none")
+    os.write(fd, bytes(800000))
+    os.write(fd, b"end")
+    os.close(fd)
+    assert stored("/q/doc") == bytes(800000) + b"end"
+
+
+def refused_direct_append():
+    document("/q/log")
+    fd = os.open(A + "/q/log", os.O_WRONLY)
+    fcntl.fcntl(fd, fcntl.F_SETFL, os.O_APPEND | os.O_DIRECT)
+    run("dfs-client", "append", "-", DIR + "/q/log", data=b" other")
+    fails(errno.EDQUOT, os.write, fd, bytes(800000))
+    os.close(fd)
+    assert stored("/q/log") == b"old other"
+
+
+def concurrent_appends():
+    def lines(number):
+        return [f"{number} {index:03} ".encode().ljust(2999, b"abcdef"[number:][:1]) + b"\n" for index in range(60)]
+
+    def append(number):
+        for line in lines(number):
+            mode = os.O_RDWR if MAPS_DIRECT and number % 3 == 0 else os.O_WRONLY
+            fd = os.open((A, B)[number % 2] + "/log", mode | os.O_APPEND)
+            assert os.write(fd, line) == len(line)
+            os.close(fd)
+
+    def follow(fd):
+        data = b""
+        while len(data) < 6 * 60 * 3000:
+            data += os.read(fd, MIB)
+            time.sleep(0.002)
+        assert data == read(B + "/log")
+
+    write(A + "/log", b"")
+    followers = [fork(follow, os.open(mount + "/log", os.O_RDONLY)) for mount in (A, B)]
+    join(*[fork(append, number) for number in range(6)])
+    found = stored("/log").splitlines(keepends=True)
+    join(*followers)
+    for number in range(6):
+        assert [line for line in found if line.startswith(b"%d " % number)] == lines(number)
+
+
+def large_appends():
+    def size():
+        return json.loads(run("dfs-client", "stat", "--json", DIR + "/log"))["size"]
+
+    record = noise(MIB - 4096, 1)
+    fd = os.open(A + "/log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+    for _ in range(20):
+        os.write(fd, record)
+    wait_for(size)
+    run("dfs-client", "append", "-", DIR + "/log", data=b"other")
+    os.close(fd)
+    assert read(B + "/log").replace(record, b"") == b"other"
+
+
+def reader_order():
+    write(A + "/log", b"0")
+    earlier, writer = os.open(A + "/log", os.O_RDONLY), os.open(A + "/log", os.O_WRONLY | os.O_APPEND)
+    for direct in False, True:
+        os.write(writer, b"mine")
+        reader = os.open(A + "/log", os.O_RDONLY) if direct else earlier
+        seen = os.read(reader, 99)
+        run("dfs-client", "append", "-", DIR + "/log", data=b"theirs")
+        os.fsync(writer)
+        outlast_cache()
+        assert seen + os.read(reader, 99) == stored("/log")
+
+
+def append_descriptors():
+    write(A + "/f", b"one")
+    fd = os.open(A + "/f", os.O_RDWR | os.O_APPEND | os.O_DSYNC)
+    shared, private = mmap.mmap(fd, 3), mmap.mmap(fd, 3, mmap.MAP_PRIVATE)
+    assert shared[:] == private[:] == b"one"
+    os.write(fd, b" two")
+    assert stored("/f") == mmap.mmap(fd, 7)[:] == b"one two"
+    shared[:] = b"ONE"
+    assert os.pread(fd, 99, 0) == b"ONE two"
+    shared.flush()
+    run("dfs-client", "append", "-", DIR + "/f", data=b" three")
+    outlast_cache()
+    assert os.pread(fd, 99, 0) == b"ONE two three"
+    fcntl.fcntl(fd, fcntl.F_SETFL, 0)
+    os.pwrite(fd, b"TWO", 4)
+    assert stored("/f") == read(A + "/f") == b"ONE TWO three"
+    os.pwritev(os.open(A + "/f", os.O_WRONLY | os.O_APPEND), [b" fo", b"ur"], 0, os.RWF_SYNC)
+    assert stored("/f") == b"ONE TWO three four"
+
+
+def unmapped():
+    write(A + "/f", bytes(MIB))
+    fd, size = os.open(A + "/f", os.O_RDWR), ctypes.c_size_t(MIB)
+    libc.mmap.restype = ctypes.c_void_p
+    address = ctypes.c_void_p(libc.mmap(None, size, mmap.PROT_READ | mmap.PROT_WRITE, mmap.MAP_SHARED, fd, ctypes.c_long(0)))
+    ctypes.memmove(address, noise(MIB, 1), MIB)
+    os.close(fd)
+    with ThreadPoolExecutor() as pool:
+        with paused(PIDS[0]):
+            ctypes.memmove(address, noise(MIB, 2), MIB)
+            unmapping = pool.submit(libc.munmap, address, size)
+            time.sleep(0.5)
+            early = unmapping.done()
+        assert unmapping.result() == 0
+    assert not early and stored("/f") == noise(MIB, 2)
+
+
+def attributes():
+    def mode(name):
+        with open(B + name) as file:
+            return os.fstat(file.fileno()).st_mode & 0o777
+
+    os.umask(0o77)
+    write(A + "/old", b"old")
+    os.write(os.open(A + "/old", os.O_WRONLY), b"new")
+    os.chmod(A + "/old", 0o644)
+    os.write(os.open(A + "/new", os.O_WRONLY | os.O_CREAT), b"new")
+    run("chmod", "644", A + "/new")
+    assert mode("/old") == mode("/new") == 0o644
+    write(A + "/secret", b"secret")
+    os.write(fd := os.open(A + "/secret", os.O_WRONLY | os.O_TRUNC), b"public")
+    run("chmod", "644", A + "/secret")
+    assert mode("/secret") == 0o600 and stored("/secret") == b"secret"
+    os.close(fd)
+    assert mode("/secret") == 0o644
+
+
+def removed():
+    os.mkdir("team/d")
+    directory = os.open("team/d", os.O_RDONLY)
+    files = [os.open("team/f", os.O_WRONLY | os.O_CREAT | flags) for flags in (0, os.O_APPEND)]
+    os.unlink("b/team/f")
+    os.rmdir("b/team/d")
+    fails(errno.ESTALE, os.fchmod, directory, 0o700)
+    fails(errno.ESTALE, os.setxattr, directory, "user.a", b"1")
+    fails(errno.ESTALE, os.fchmod, files[0], 0o600)
+    os.write(files[0], b"data")
+    fails(errno.ESTALE, os.fsync, files[0])
+    fails(errno.ESTALE, os.write, files[1], b"data")
+
+
+def killed():
+    def work():
+        os.write(os.open(A + "/f", os.O_WRONLY | os.O_CREAT), noise(MIB, 1))
+        os.kill(os.getpid(), signal.SIGKILL)
+
+    with paused(PIDS[0]):
+        pid = fork(work)
+        os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
+        time.sleep(1)  # the mount checks its requests five times
+    wait_for(lambda: stored("/f") == noise(MIB, 1), 30)
+    os.waitpid(pid, 0)
+
+
+def repeated():
+    def crash_under(*calls):
+        with paused(PIDS[0]):
+            pids = [fork(*call) for call in calls]
+            wait_for(lambda: all(map(is_in_request, pids)))
+            os.statvfs("a")  # the mount reads its requests in order
+            os.kill(PIDS[1], signal.SIGKILL)
+        join(*pids)
+
+    def expect(result, function, *args):
+        assert function(*args) == result
+
+    name = "n" * 255
+    write(B + "/" + name, b"long")
+    write(A + "/f", b"data")
+    top, fd = os.open(A, os.O_RDONLY), os.open(A + "/f", os.O_RDONLY)
+    outlast_cache()
+    crash_under((expect, b"long", read, f"/proc/self/fd/{top}/{name}"), (expect, b"data", os.pread, fd, 9, 0),
+                (os.fstat, fd), (os.stat, "a"), (expect, ["f", name], os.listdir, top), (fails, errno.EIO, os.fchmod, fd, 0o600))
+
+
+run_case(globals())
