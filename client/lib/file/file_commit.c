@@ -346,8 +346,10 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
     if (is_clean (self))
         return 0;
     int rc = call_begin (&outer, self->dfs, err);
-    if (rc < 0)
-        return self->commit_error = rc;
+    if (rc < 0) {
+        self->commit_error = rc;
+        return rc;
+    }
     pthread_mutex_lock (&self->lock);
     /* The running commit frees memory too, and a writer should refill that at once. */
     const bool only_wait = background && self->committing;
