@@ -96,6 +96,7 @@ enum {
     FEATURE_RECENT_OWNER = 6,  /* the one-day rule of a key needs its owner's entry */
     FEATURE_TERM_TABLE = 6,    /* a log position settles an early reply */
     FEATURE_MOUNT_RESULTS = 6, /* the expired session of a mount keeps its results */
+    FEATURE_LOCK_FENCING = 6,  /* a commit under a lock that was freed is refused */
 };
 
 #endif

@@ -22,7 +22,7 @@ static const struct level {
     [4] = {"0.4.0", "stronger protection of encryption keys, set-ID programs, open "
                     "files and history"},
     [5] = {"0.5.0", "stronger protection of private directories and locked files"},
-    [6] = {"0.6.0", "stronger protection of restored files"},
+    [6] = {"0.6.0", "stronger protection of restored files and of files under locks"},
 };
 
 const char *level_version (uint32_t level)

@@ -140,5 +140,15 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "expired", 5},
     {&dfs__object_lock__descriptor, "awaits_date", 5},
     {&dfs__moment_reply__descriptor, "confirmed_ns", LEVEL_FIRST},
+    {&dfs__rec_session__descriptor, "lock_token", 6},
+    {&dfs__op_write__descriptor, "lock_token", 6},
+    {&dfs__op_lock__descriptor, "former_session", 6},
+    {&dfs__op_lock__descriptor, "former_token", 6},
+    {&dfs__op_result__descriptor, "lock_token", 6},
+    {&dfs__op_result__descriptor, "released", LEVEL_FIRST},
+    {&dfs__stat__descriptor, "lock_holders", LEVEL_PROGRAM | 6},
+    {&dfs__stat_reply__descriptor, "lock_token", LEVEL_FIRST},
+    {&dfs__stat_reply__descriptor, "lock_holders", LEVEL_FIRST},
+    {&dfs__stat_reply__descriptor, "more_lock_holders", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];

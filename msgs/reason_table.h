@@ -1009,7 +1009,8 @@
        "name a separate file", NOT_FROZEN) \
     X (380, BUCKET_EXCHANGE, (), \
        "only regular files without hard links can be exchanged in a bucket with " \
-       "versioning or rules", NOT_FROZEN)
+       "versioning or rules", NOT_FROZEN) \
+    X (6100, FILE_LOCKS_LOST, (), "the locks on this file were lost", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \

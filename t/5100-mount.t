@@ -68,7 +68,14 @@ test_expect_success FUSE 'extended attributes are kept' '
 test_expect_success FUSE 'a lock on one machine holds on the other, until its program ends' '
     touch a/lock && mkfifo go && { flock a/lock sh -c "touch locked; read -r word <go" & locker=$!; } &&
     wait_until 60 test -e locked && test_must_fail flock -n b/lock true && { flock b/lock touch taken & waits=$!; } &&
+    dfs-client admin locks /lock >holders && dfs-client admin locks --json /lock >holders.json &&
     echo on >go && wait $locker && wait $waits && test -e taken
+'
+
+test_expect_success FUSE 'only an administrator sees who holds a lock' '
+    grep -E "^machine +127\.0\.0\.1[0-9:]* +$locker +flock +write +0-end$" holders && test "$(wc -l <holders)" = 2 &&
+    grep "\"pid\": *$locker\b" holders.json && test_expect_code 5 dfs-client --user mounter admin locks /lock &&
+    test_must_fail dfs-client admin locks /missing
 '
 
 test_expect_success FUSE 'df says what it is, and how much room there is' '

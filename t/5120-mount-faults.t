@@ -24,6 +24,13 @@ test_expect_success FUSE 'without a majority a change waits, and gives the error
     { sh -c "echo kept >a/new" & } && writes=$! && dfs-cluster start c && wait $writes && wait_until 30 grep kept b/new
 '
 
+test_expect_success FUSE 'a lock ends although its holder has exited during an outage' '
+    mkfifo leave && { flock hasty/guard sh -c "touch guarded; read -r word <leave" & } && holder=$! &&
+    wait_until 60 test -e guarded && who_follows >others && dfs-cluster stop c $(cat others) &&
+    echo on >leave && wait $holder && wait_until 60 eval "! timeout 20 mkdir hasty/late" &&
+    wait_until 60 eval "! timeout 20 mkdir hasty/later" && dfs-cluster start c && timeout 100 flock b/guard true
+'
+
 # Succeeds if F_GETLK reports the lock type $2 for the file $1.
 lock_is () {
     perl -MFcntl -e 'open F, "+<", shift and $_ = pack "s x30", F_WRLCK and fcntl F, F_GETLK, $_ or die $!;
@@ -32,7 +39,7 @@ lock_is () {
 test_expect_success FUSE 'a mount that was frozen loses its locks: it can write nothing that they protected' '
     echo 1 >a/data && mkfifo go && { perl -e "use Fcntl qw(:DEFAULT :flock); open F, q(+<a/data); flock F, LOCK_EX;
         fcntl F, F_SETLK, \$_ = pack q(s x30), F_WRLCK; open G, q(>held); open G, q(<go); <G>;
-        print F 2; close F and exit 1" 2>err & } && frozen=$! &&
+        flock F, LOCK_EX and exit 2; flock F, LOCK_UN; flock F, LOCK_EX or exit 3; print F 2; close F and exit 1" 2>err & } && frozen=$! &&
     wait_until 10 test -e held && test_must_fail flock -n b/data true && lock_is b/data F_WRLCK &&
     kill -STOP $(mount_pid a) && wait_until 120 lock_is b/data F_UNLCK &&
     flock b/data sh -c "echo 3 >b/data" && kill -CONT $(mount_pid a) && echo go >go && wait $frozen &&

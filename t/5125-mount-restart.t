@@ -40,8 +40,9 @@ listing a listing continues without a gap or a repetition
 dirty no descriptor syncs a file that has lost data, and it replaces no other file
 journal SQLite rolls back with a journal that has lost its end
 truncated a lost truncation or hole fails the close, and the old content stays
-mapped the pages of a mapping are stored, unless its lock has ended
-locked the holder of a lock and a waiter get EIO, and the lock ends with the close
+mapped the pages of a mapping are stored, unless its file has lost data
+locked the holder of a lock continues, and a waiter gets EIO
+locked_dirty the lock of a file that has lost data ends when its holder is done with it
 stuck a server is replaced although it cannot exit, because it waits for its own mount
 unlinked an unlinked file refuses its writer, and serves its reader
 END

@@ -49,7 +49,7 @@ case_failed () {
 test_expect_success 'the saved fields change only together with HANDOVER_VERSION' '
     cat "$srcdir"/client/lib/file/*.c "$srcdir"/client/mount/*.c "$srcdir"/client/mount/state/*.c >sources &&
     grep -o "FIELD ([^)]*)" sources | cksum >sum && cat sum &&
-    grep "HANDOVER_VERSION = 1 " "$srcdir/client/lib/handover.h" && grep -x "2936140059 1140" sum
+    grep "HANDOVER_VERSION = 2 " "$srcdir/client/lib/handover.h" && grep -x "248367199 1184" sum
 '
 
 test_expect_success 'the command succeeds without mounts, and rejects wrong arguments' '
@@ -160,7 +160,7 @@ test_expect_success STRACE 'a successor that is killed after it has taken over i
 '
 
 # The first writev answers INIT, and the second one follows the first file.
-test_expect_success STRACE 'a successor that is killed while it loads the state hides no lost lock' '
+test_expect_success STRACE 'a successor that is killed while it loads the state loses no lock' '
     kill_successor writev 2 half_loaded
 '
 

@@ -34,6 +34,7 @@
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/file_locks.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/open_files.h"
 #include "broker/namespace/records/xattrs.h"
@@ -268,6 +269,9 @@ static int tell_attributes (namespace_t *ns, uint32_t user, const Dfs__Op *check
 
     if (!(locks || result->has_inode) || (result->has_code && result->code < 0))
         return 0;
+    if (locks)
+        set_field (result, released,
+                   file_locks_released (ns, ns->touched.session, checked->lock));
     int rc = inode_read (&ns->view, ns->scratch, inode, &rec, err);
     if (rc <= 0)
         return rc;

@@ -58,6 +58,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/inode.c broker/namespace/records/inode.h \
 	broker/namespace/records/job.c broker/namespace/records/job.h \
 	broker/namespace/records/last_name.c broker/namespace/records/last_name.h \
+	broker/namespace/records/file_locks.c broker/namespace/records/file_locks.h \
 	broker/namespace/records/open_files.c broker/namespace/records/open_files.h \
 	broker/namespace/records/setid.c broker/namespace/records/setid.h \
 	broker/namespace/records/recent_versions.c broker/namespace/records/recent_versions.h \

@@ -31,7 +31,7 @@ static int load (namespace_t *self, dfs_error_t *err)
     self->counters[C_NEXT_PAGE] = 1;
     self->counters[C_NEXT_JOB] = 1;
     if (rc > 0) {
-        self->applied = self->durable = state->applied;
+        self->applied = self->durable = self->loaded = state->applied;
         self->term = state->term;
         self->sum = (unsigned __int128)get_be64 (state->hash.data) << 64 |
                     get_be64 (state->hash.data + 8);

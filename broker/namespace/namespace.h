@@ -493,6 +493,12 @@ int namespace_preview (namespace_t *self, const void *data, size_t len,
  * conflicting lock, and stays unchanged if there is none. */
 int namespace_test_lock (namespace_t *self, const Dfs__Entry *entry,
                          Dfs__Lock *conflict, dfs_error_t *err);
+/* Sets *OUT to StatReply.lock_token for the session ID, after namespace_test_lock. */
+int namespace_lock_token (namespace_t *self, uint64_t id, uint64_t *out,
+                          dfs_error_t *err);
+/* Adds the locks on inode ID to REPLY. */
+int namespace_lock_holders (namespace_t *self, uint64_t id, arena_t *arena,
+                            Dfs__StatReply *reply, dfs_error_t *err);
 /* What was decided for REQUEST of SESSION and is remembered: 1 and *RESULT in ARENA, 0
  * none, negative. */
 int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,

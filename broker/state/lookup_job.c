@@ -54,6 +54,9 @@ static int test_lock (tables_t *tables, job_t *job, Dfs__StatReply *reply,
 
     if (ask->n_path_bases != 1 || ask->at)
         return fail (err, DFS_EPROTO, "a lock test needs one current inode");
+    if (ask->lock_holders)
+        return namespace_lock_holders (tables->ns, ask->path_bases[0], job->out, reply,
+                                       err);
     body.inode = ask->path_bases[0];
     body.lock = ask->lock;
     body.test = true;
@@ -66,8 +69,13 @@ static int test_lock (tables_t *tables, job_t *job, Dfs__StatReply *reply,
                               .op = &op};
     reply->lock = message_new (job->out, lock);
     reply->lock->type = DFS__LOCK_TYPE__LOCK_NONE;
-    const int rc = check_op (&op, false, err);
-    return rc < 0 ? rc : namespace_test_lock (tables->ns, &entry, reply->lock, err);
+    reply->has_lock_token = true;
+    int rc = check_op (&op, false, err);
+    if (rc == 0)
+        rc = namespace_test_lock (tables->ns, &entry, reply->lock, err);
+    return rc < 0 ? rc
+                  : namespace_lock_token (tables->ns, job->session, &reply->lock_token,
+                                          err);
 }
 
 static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
@@ -80,7 +88,7 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     const ProtobufCBinaryData *id = ask->has_version_id ? &ask->version_id : NULL;
     size_t room = ANSWER_ROOM;
 
-    if (ask->lock)
+    if (ask->lock || ask->lock_holders)
         return test_lock (tables, job, reply, err);
     if (ask->below && (ask->at || id))
         return fail (err, DFS_EINVAL,

@@ -143,7 +143,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_commands_access.c \
 	client/cli/admin/admin_commands_policy.c \
 	client/cli/admin/admin_encryption.c \
-	client/cli/admin/admin_file_servers.c \
+	client/cli/admin/admin_file_servers.c client/cli/admin/admin_locks.c \
 	client/cli/admin/admin_webhooks.c \
 	client/cli/admin/admin_health.c \
 	client/cli/admin/admin_maintenance.c \

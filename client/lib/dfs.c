@@ -3,6 +3,7 @@
 
 #include "client/lib/file/file.h"
 #include "client/lib/file/lock.h"
+#include "client/lib/file/lock_table.h"
 #include "client/lib/get/get.h"
 #include "client/lib/keys/dirkeys.h"
 #include "client/lib/put/store.h"
@@ -305,7 +306,7 @@ void dfs_close (dfs_t **dfs_p)
         return; /* a fork's copy: threads and sockets are the parent's */
     async_destroy (&self->async);
     routes_destroy (&self->routes);
-    lock_table_release_all (self);
+    lock_release_all (self);
     loop_stop (self);
     lock_table_destroy (&self->locks);
     file_table_destroy (&self->files);

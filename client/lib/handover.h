@@ -13,14 +13,14 @@
 
 /* Raise this number with every change to the fields, and transfer a new field only if
  * handover_t.version has it. */
-enum { HANDOVER_VERSION = 1 };
+enum { HANDOVER_VERSION = 2 };
 
 typedef struct handover {
     FILE *stream; /* the saving process checks it for errors */
     bool loading;
     uint32_t version;
     /* The session, between handover_session and handover_resume. */
-    uint64_t session, heard_at, last_message, last_piece;
+    uint64_t session, heard_at, last_message, last_piece, lock_token;
     bool holds;
 } handover_t;
 

@@ -198,6 +198,40 @@ int archive_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
                  const dfs_get_options_t *options, const archive_get_hooks_t *hooks,
                  dfs_error_t *err);
 
+/* --- locks --- */
+
+/* Shows that a session has held its locks without interruption. */
+typedef struct lock_proof {
+    uint64_t session, token; /* TOKEN is 0 below format level 6 */
+} lock_proof_t;
+
+typedef struct lock_grant {
+    dfs_attr_t attr; /* as in dfs_lock_stat */
+    lock_proof_t proof;
+    uint64_t released; /* as in OpResult; UINT64_MAX if it is unknown */
+} lock_grant_t;
+
+/* Works like dfs_lock without waiting. With FORMER, it instead takes over the locks
+ * that the owner of LOCK has in that session, and LOCK must cover the file. */
+int lock_take (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, const lock_proof_t *former,
+               lock_grant_t *grant, dfs_error_t *err);
+/* Returns true if the owner of LOCK holds any lock on INODE. */
+bool lock_is_held (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock);
+/* Returns true if that owner holds any byte outside the range of LOCK. */
+bool lock_holds_outside (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock);
+/* Releases the locks of OWNER on INODE in the background. */
+void lock_release_later (dfs_t *dfs, uint64_t inode, uint64_t owner, bool flock);
+/* Requests the locks on INODE, for an administrator. The caller frees *REPLY, whose
+ * body is a StatReply. */
+int lock_list (dfs_t *dfs, uint64_t inode, Dfs__Envelope **reply, dfs_error_t *err);
+
+enum { STAT_NAMES_MAX = 128 };
+
+/* Looks up N names in one request, without following a symlink at the end. Sets
+ * CODES[i], and ATTRS[i] if that code is 0. */
+int client_stat_names (dfs_t *dfs, const dfs_at_t *names, size_t n, dfs_attr_t *attrs,
+                       int *codes, dfs_error_t *err);
+
 /* --- continuing the work of a process that has ended --- */
 
 /* The state of a session, in memory that outlives its process. */

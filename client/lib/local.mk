@@ -60,6 +60,7 @@ libdfs_sources = \
 	client/lib/file/file_write.c \
 	client/lib/file/writers.c client/lib/writers.h \
 	client/lib/file/lock.c client/lib/file/lock.h \
+	client/lib/file/lock_table.c client/lib/file/lock_table.h \
 	client/lib/file/overlay.c client/lib/file/overlay.h \
 	client/lib/file/pending_change.c client/lib/file/pending_change.h \
 	client/lib/file/read_ahead.c client/lib/file/read_ahead.h \

@@ -12,6 +12,8 @@ static int on_changes (const uint64_t *inodes, size_t n, bool live, void *arg)
     mount_t *mount = arg;
 
     mount->counters.changed_inodes += n;
+    if (n == 0) /* another leader may use the last log indexes again */
+        mount->expired_index = 0;
     name_cache_apply_changes (mount->name_cache, inodes, n, live);
     lock_waiters_set_live (mount->waiters, live);
     lock_waiters_wake (mount->waiters, inodes, n);

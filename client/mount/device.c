@@ -4,6 +4,7 @@
 #include "client/mount/device.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 
 #include "client/mount/capabilities.h"
 #include "client/mount/early_requests.h"
+#include "client/mount/lock_recovery.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/statx.h"
 #include "client/mount/request_gate.h"
@@ -114,6 +116,21 @@ static bool uses_lost_handle (const struct fuse_in_header *request)
     }
 }
 
+/* A program that closes or unlocks a lost handle is done with its locks. */
+static void release_locks (mount_t *mount, const struct fuse_in_header *request)
+{
+    const struct fuse_flush_in *flush = (const void *)(request + 1);
+    const struct fuse_lk_in *set = (const void *)(request + 1);
+
+    if (request->opcode == FUSE_RELEASE)
+        lock_recovery_release (mount, request->nodeid, flush->fh, NULL);
+    else if (request->opcode == FUSE_FLUSH)
+        lock_recovery_release (mount, request->nodeid, 0, &flush->lock_owner);
+    else if ((request->opcode == FUSE_SETLK || request->opcode == FUSE_SETLKW) &&
+             set->lk.type == F_UNLCK && set->lk.start == 0 && set->lk.end == INT64_MAX)
+        lock_recovery_release (mount, request->nodeid, 0, &set->owner);
+}
+
 static void refuse (mount_t *mount, const struct fuse_in_header *request)
 {
     const uint64_t *fh = (const void *)(request + 1);
@@ -124,8 +141,7 @@ static void refuse (mount_t *mount, const struct fuse_in_header *request)
     if (reports && handles_get (*fh)->writable && mount->incomplete)
         incomplete_files_note_reported (mount->incomplete,
                                         node_of (mount, request->nodeid)->inode);
-    if (device_is_release (request) && handles_get (*fh)->has_locked && mount->nodes)
-        node_of (mount, request->nodeid)->lost_lockers--;
+    release_locks (mount, request);
     mount->counters.failures += !device_is_release (request);
     device_reply (mount, request, EIO, NULL, 0);
 }

@@ -5,6 +5,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/dir_attr_cache.c client/mount/state/dir_attr_cache.h \
 	client/mount/state/incomplete_files.c client/mount/state/incomplete_files.h \
 	client/mount/state/lock_owners.c client/mount/state/lock_owners.h \
+	client/mount/state/open_files_locks.c client/mount/state/open_files_private.h \
 	client/mount/state/name_cache.c client/mount/state/name_cache.h \
 	client/mount/state/node_table.c client/mount/state/node_table.h \
 	client/mount/state/node_attr.c client/mount/state/node_table_private.h \
@@ -17,7 +18,8 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
 	client/mount/background/async_tasks.c client/mount/background/async_tasks.h \
 	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
-	client/mount/background/former_session.c client/mount/background/former_session.h \
+	client/mount/lock_recovery.c client/mount/lock_recovery.h \
+	client/mount/request/cache_expiry.c client/mount/request/cache_expiry.h \
 	client/mount/background/periodic_task.c client/mount/background/periodic_task.h \
 	client/mount/background/shutdown.c client/mount/background/shutdown.h \
 	client/mount/background/statfs_cache.c client/mount/background/statfs_cache.h \

@@ -193,7 +193,6 @@ static int serve (mount_t *mount, const options_t *options, const dfs_attr_t *ro
     supervisor_unmount (mount->session);
     fuse_session_destroy (mount->session);
     shutdown_detach (shutdown);
-    periodic_task_destroy (&mount->former_session);
     watchdog_destroy (&mount->watchdog);
     extent_merge_destroy (&mount->merge);
     history_reader_destroy (&mount->history);

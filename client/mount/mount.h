@@ -69,7 +69,10 @@ typedef struct mount {
     async_tasks_t *tasks;
     lock_waiters_t *waiters;
     watchdog_t *watchdog;
-    periodic_task_t *writeback, *change_feed, *former_session;
+    periodic_task_t *writeback, *change_feed;
+    /* The monotonic time of the last expiry of all caches, and the log index up to
+     * which they are current. See request/cache_expiry.h. */
+    atomic_ullong expired_at, expired_index;
     readahead_t readahead;
     atomic_ullong last_key_error; /* identifies the last one in the log */
 } mount_t;

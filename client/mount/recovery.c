@@ -5,10 +5,10 @@
 
 #include <stdlib.h>
 
-#include "client/mount/background/former_session.h"
 #include "client/mount/connector.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/stats.h"
+#include "client/mount/lock_recovery.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/invalidate.h"
@@ -20,13 +20,14 @@ typedef struct recovery {
     mount_t *mount;
     bool crashed;
     bool offline;         /* a request has timed out, and no other one waits again */
+    map_t *kept_locks;    /* see lock_recovery_adopt */
     open_file_t **opened; /* each with a reference, until its handles have theirs */
     size_t n_opened, cap_opened;
 } recovery_t;
 
 dfs_t *recovery_connect (const dfs_options_t *options, dfs_error_t *err)
 {
-    return former_session_end (options, err) < 0
+    return lock_recovery_end_session (options, err) < 0
                ? NULL
                : client_open_session (options, &shared_header ()->session, err);
 }
@@ -82,7 +83,7 @@ static void restore_file (recovery_t *self, node_t *node, const saved_file_t *sa
     if (saved->changes != saved->committed) {
         record_loss (self, node, saved);
         lose_file (mount, node, "its last changes may not be stored");
-    } else if (saved->locked) {
+    } else if (saved->locked && !map_get (self->kept_locks, node->id)) {
         lose_file (mount, node, "its locks are lost");
         return; /* without its pages, a program that maps it would get SIGBUS */
     } else if (saved->epoch != dfs_inode_epoch (mount->dfs))
@@ -148,9 +149,12 @@ void recovery_restore (mount_t *mount, handover_t *state)
     recovery_t self = {.mount = mount, .crashed = !state};
     saved_file_t **files = shared_list (SHARED_FILE);
     saved_handle_t **handles = shared_list (SHARED_HANDLE);
+    saved_lock_t **locks = shared_list (SHARED_LOCK);
     node_t *node;
 
-    if (state) {
+    if (self.crashed)
+        self.kept_locks = lock_recovery_adopt (mount->dfs, locks, handles);
+    else {
         handover_session (state, mount->dfs, NULL);
         upgrade_state_files (state, mount, &self.opened, &self.n_opened);
         handover_resume (state, mount->dfs, &shared_header ()->session);
@@ -168,6 +172,7 @@ void recovery_restore (mount_t *mount, handover_t *state)
         upgrade_state_handles (state, mount, self.opened, self.n_opened);
         fclose (state->stream);
     }
+    lock_recovery_finish (mount, locks, handles);
     for (size_t i = 0; files[i]; i++) {
         node = node_of (mount, files[i]->node);
         shared_free (files[i]);
@@ -177,11 +182,10 @@ void recovery_restore (mount_t *mount, handover_t *state)
     for (size_t i = 0; i < self.n_opened; i++)
         open_files_put (mount->open_files, self.opened[i]);
     for (size_t i = 0; handles[i]; i++)
-        if (handles[i]->lost && (node = node_of (mount, handles[i]->node))) {
+        if (handles[i]->lost && (node = node_of (mount, handles[i]->node)))
             node->has_lost_handles = true;
-            node->lost_lockers += handles[i]->has_locked;
-        }
-    mount->former_session = former_session_watch (mount->dfs, mount->nodes);
+    map_destroy (&self.kept_locks, NULL);
+    free (locks);
     free (self.opened);
     free (handles);
     free (files);

@@ -26,7 +26,6 @@
 #define START_TIMEOUT (60 * SEC)
 #define PAUSE_MIN     (250 * MS) /* each wait for running requests is twice as long */
 #define PAUSE_MAX     (16 * SEC)
-#define SAVED_MAX     (15 * SEC) /* of the 20 seconds for which the locks stay valid */
 #define TICK_MS       100
 #define ATTEMPTS      50
 
@@ -172,10 +171,6 @@ static int save_and_exit (upgrade_t *self, open_file_t **files, size_t n)
         return fail (
             &self->err, DFS_ESYS,
             "its state exceeds its limit on the size of files: mount it again");
-    if (state->holds && clock_mono () - state->heard_at > SAVED_MAX)
-        return fail (
-            &self->err, DFS_ETIMEOUT,
-            "the locks could expire, because the brokers have not replied recently");
     if (is_ending (self) ||
         poll (&(struct pollfd){self->channel, POLLRDHUP, 0}, 1, 0) != 0)
         return fail (&self->err, DFS_ESYS, "the new process has ended");

@@ -41,16 +41,19 @@ static void transfer_owners (handover_t *state, lock_owners_t *owners)
 {
     for (size_t i = 0, n = handover_number (state, owners->n); i < n; i++) {
         lock_owner_t owner = state->loading ? (lock_owner_t){0} : owners->list[i];
-        uint64_t fh = owner.handle ? ((const handle_t *)owner.handle)->fh : 0;
 
         HANDOVER (state, FIELD (owner.id), FIELD (owner.flock), FIELD (owner.holds),
-                  FIELD (owner.exclusive), FIELD (fh));
+                  FIELD (owner.exclusive), FIELD (owner.fh));
+        if (state->version >= 2)
+            HANDOVER (state, FIELD (owner.pid));
         const dfs_lock_t lock = {.type =
                                      owner.exclusive ? DFS_LOCK_WRITE : DFS_LOCK_READ,
                                  .owner = owner.id,
-                                 .flock = owner.flock};
+                                 .flock = owner.flock,
+                                 .pid = owner.pid};
         if (state->loading && owner.holds)
-            lock_owners_granted (owners, &lock, fh ? handle_of (fh) : NULL);
+            lock_owners_granted (owners, &lock, owner.fh,
+                                 (lock_proof_t){state->session, state->lock_token});
     }
 }
 

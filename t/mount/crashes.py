@@ -6,6 +6,7 @@ import contextlib
 import ctypes
 import errno
 import fcntl
+import json
 import mmap
 import os
 import signal
@@ -67,6 +68,8 @@ def clean() -> None:
     subprocess.run(["dfs-client", "put", "-", "/replaced"], input=b"other", check=True)
     fcntl.flock(writer, fcntl.LOCK_EX)
     fcntl.flock(writer, fcntl.LOCK_UN)
+    fcntl.lockf(writer, fcntl.LOCK_EX, 1, 5)
+    fcntl.lockf(writer, fcntl.LOCK_UN, 1, 5)
     os.write(writer, b"one")
     os.fsync(writer)
     os.fchmod(writer, 0o600)
@@ -142,7 +145,7 @@ def truncated() -> None:
 def mapped() -> None:
     kept, fd = mmap.mmap(opened("kept"), 3), opened("stale")
     stale = mmap.mmap(fd, 3)
-    fcntl.flock(fd, fcntl.LOCK_EX)
+    os.pwrite(fd, b"d", 2)
     kept[:] = stale[:] = b"new"
     kill()
     with open(A / "stale", "r+b") as later, mmap.mmap(later.fileno(), 3) as fresh:
@@ -158,12 +161,23 @@ def mapped() -> None:
         assert (B / "kept").read_bytes() == b"new"
 
 
+def is_locked(name: str, lock: Callable[..., Any], *byte_range: int) -> bool:
+    with open(B / name, "r+") as file:
+        try:
+            lock(file, fcntl.LOCK_EX | fcntl.LOCK_NB, *byte_range)
+        except BlockingIOError:
+            return True
+    return False
+
+
+def holders(name: str) -> list[Any]:
+    return list(json.loads(subprocess.check_output(["dfs-client", "admin", "locks", "--json", "/" + name])))
+
+
 def locked() -> None:
     whole, part, waiter = opened("whole"), opened("part"), opened("awaited")
     fcntl.flock(whole, fcntl.LOCK_EX)
-    fcntl.lockf(part, fcntl.LOCK_SH, 1)
-    assert os.read(whole, 9) == os.read(part, 9) == b"old"
-    started = time.monotonic()
+    fcntl.lockf(part, fcntl.LOCK_SH, 2)
     with ThreadPoolExecutor() as pool, open(B / "awaited") as holder:
         fcntl.flock(holder, fcntl.LOCK_EX)
         waiting = pool.submit(fcntl.flock, waiter, fcntl.LOCK_EX)
@@ -171,20 +185,36 @@ def locked() -> None:
         os.listdir(A)  # the mount reads its requests in order
         kill()
         fails(waiting.result)
-    locks: list[tuple[int, Path, Callable[[Any, int], Any]]] = [(whole, A / "whole", fcntl.flock), (part, B / "part", fcntl.lockf)]
-    for fd, path, lock in locks:
-        with open(path, "r+") as successor:
-            with contextlib.suppress(BlockingIOError):
-                lock(successor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                assert time.monotonic() - started > 20, "the lock has ended before its holder knows"
-            os.fstat(fd)
-            fails(os.pread, fd, 9, 0)
-            fails(os.write, fd, b"new")
-            fails(os.close, fd)
-            lock(successor, fcntl.LOCK_EX)
-    print(f"the locks were free after {time.monotonic() - started:.2f} s")
-    assert time.monotonic() - started < 20 or not os.environ.get("FAULT_TIMED")
+    kill()
+    assert is_locked("whole", fcntl.flock) and is_locked("part", fcntl.lockf, 1) and not is_locked("part", fcntl.lockf, 1, 2)
+    assert [(row["pid"], bool(row["address"])) for row in holders("whole")] == [(os.getpid(), True)]
+    os.write(whole, b"new")
+    fcntl.lockf(part, fcntl.LOCK_UN, 1)
+    assert not is_locked("part", fcntl.lockf, 1) and is_locked("part", fcntl.lockf, 1, 1)
+    os.close(part)
+    fcntl.flock(whole, fcntl.LOCK_UN)
+    assert (B / "whole").read_bytes() == b"new" and holders("whole") == holders("part") == []
     fcntl.flock(waiter, fcntl.LOCK_EX)
+
+
+def locked_dirty() -> None:
+    locks: dict[str, Callable[..., Any]] = {"closed": fcntl.flock, "flushed": fcntl.lockf, "unlocked": fcntl.lockf}
+    fds = {name: opened(name) for name in locks}
+    for name, fd in fds.items():
+        locks[name](fd, fcntl.LOCK_EX)
+    for fd in fds.values():
+        os.write(fd, b"new")
+    kill()
+    kill()
+    for name, fd in fds.items():
+        fails(os.write, fd, b"new")
+        assert is_locked(name, locks[name]), "the lock has ended before its holder knows"
+        if name == "unlocked":
+            fails(fcntl.lockf, fd, fcntl.LOCK_UN)
+        else:
+            fails(os.close, fd if name == "closed" else os.dup(fd))
+        until(lambda: not is_locked(name, locks[name]))
+        assert (B / name).read_bytes() == b"old"
 
 
 def stuck() -> None:

@@ -9,8 +9,8 @@ import sqlite3
 import sys
 import threading
 
-from tools import (A, B, DIR, LOCK_CALLS, LONG, MIB, by_flock, by_ofd, fails, fork, is_in_request, join, kill, noise,
-                   outlast_cache, read, repeats, run, run_case, wait_for, write)
+from tools import (A, B, DIR, LOCK_CALLS, LONG, MIB, by_fcntl, by_flock, by_ofd, fails, fork, is_in_request, join, kill, noise,
+                   outlast_cache, put_by_client, read, repeats, run, run_case, wait_for, write)
 
 
 def increment(fd):
@@ -109,6 +109,59 @@ def lock_covers_closed_files():
         write(fast + "/data", noise(MIB, turn))
         by_flock(lock, fcntl.LOCK_UN)
         assert read(B + "/data") == noise(MIB, turn)
+
+
+def lock_orders_other_files():
+    for number, lock in enumerate(LOCK_CALLS):
+        there, here = f"{A}/{number}/", f"{LONG}/{number}/"
+        os.makedirs(there + "dir")
+        for name in "lock", "grown", "open", "removed", "replaced", "rewritten":
+            write(there + name, b"old")
+        first, second = os.open(there + "lock", os.O_RDWR), os.open(here + "lock", os.O_RDWR)
+        reader, _ = os.open(here + "open", os.O_RDONLY), os.open(here + "rewritten", os.O_RDONLY)
+        lock(second, fcntl.LOCK_SH)
+        lock(second, fcntl.LOCK_UN)
+        lock(first, fcntl.LOCK_SH if number == 2 else fcntl.LOCK_EX)
+        assert all(os.stat(here + name) for name in os.listdir(here)) and os.read(reader, 9) == b"old"
+        for name in "grown", "open":
+            with open(there + name, "r+b") as file:
+                file.write(b"longer" if name == "grown" else b"new")
+        os.unlink(there + "removed")
+        os.rename(there + "dir", there + "moved")
+        write(there + "new", b"longer")
+        os.rename(there + "new", there + "replaced")
+        put_by_client(f"{DIR}/{number}/rewritten", b"longer")
+        lock(first, fcntl.LOCK_UN)
+        lock(second, fcntl.LOCK_EX if number == 2 else fcntl.LOCK_SH)
+        assert [os.stat(here + name).st_size for name in ("grown", "replaced", "rewritten")] == [6, 6, 6]
+        assert os.pread(reader, 9, 0) == b"new" and not os.path.exists(here + "removed") and not os.path.exists(here + "dir")
+        assert sorted(os.listdir(here)) == ["grown", "lock", "moved", "open", "replaced", "rewritten"]
+
+
+def unlock_commits_own_files():
+    def write_and_wait(written):
+        os.write(os.open(A + "/unrelated", os.O_WRONLY), b"new")
+        os.write(written, b"!")
+        signal.pause()
+
+    for name in "lock", "journal", "unrelated":
+        write(f"{A}/{name}", b"old")
+    ready, written = os.pipe()
+    other = fork(write_and_wait, written)
+    try:
+        os.read(ready, 1)
+        guard, journal = os.open(A + "/lock", os.O_RDWR), os.open(A + "/journal", os.O_WRONLY)
+        for number, lock in enumerate([*LOCK_CALLS, by_fcntl]):
+            lock(guard, fcntl.LOCK_EX)
+            for thread in in_threads(os.pwrite, [(journal, b"%3d" % number, 0)])[0]:
+                thread.join()
+            if number < len(LOCK_CALLS):
+                lock(guard, fcntl.LOCK_UN)
+            else:
+                os.close(guard)
+            assert read(B + "/journal") == b"%3d" % number and read(B + "/unrelated") == b"old"
+    finally:
+        kill(other)
 
 
 def ofd_locks_end():

@@ -238,12 +238,10 @@ def half_loaded() -> None:
     fd = create("half-loaded")
     fcntl.flock(fd, fcntl.LOCK_EX)
     upgrade()
-    try:
-        os.write(fd, b"data")
-    except OSError as error:
-        assert error.errno == errno.EIO
-    else:
-        raise AssertionError("the holder of a lost lock can write")
+    os.write(fd, b"data")
+    assert is_locked("half-loaded"), "a lock has lapsed"
+    fcntl.flock(fd, fcntl.LOCK_UN)
+    assert not is_locked("half-loaded") and (OTHER / "half-loaded").read_bytes() == b"data"
 
 
 def load() -> None:

@@ -46,6 +46,8 @@ void frontend_broker_ops_clear (links_t *self);
 /* Rebuilds the list of brokers from the configuration, and sends it to all sessions. */
 void frontend_announce_brokers (links_t *self);
 void frontend_verify_done (links_t *self, const action_t *action);
+/* Formats the address of the client of CONN. SIZE is at least LOCALITY_TEXT. */
+void frontend_peer_text (const conn_t *conn, char *text, size_t size);
 
 /* Handles one action of an Admin request. Errors are returned as for link_handler_f. */
 typedef int (frontend_admin_f) (links_t *self, job_t *job);

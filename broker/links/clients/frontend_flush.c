@@ -58,6 +58,14 @@ static bool is_mount (const conn_t *conn)
            (conn->mount || (conn->watches && conn->session->level < FEATURE_FLUSH));
 }
 
+void frontend_peer_text (const conn_t *conn, char *text, size_t size)
+{
+    if (conn->relayed)
+        locality_address_text (conn->address, text);
+    else
+        peername_text (conn->fd, text, size);
+}
+
 /* Adds the mounts that have committed everything (CLEAN), or the others. */
 static void add_rows (links_t *self, const conn_t *requester, bool clean,
                       Dfs__FlushReply *reply)
@@ -79,10 +87,7 @@ static void add_rows (links_t *self, const conn_t *requester, bool clean,
         if (++reply->total > ROWS_MAX)
             continue;
         Dfs__MountRow *row = links_new_message (self, mount_row);
-        if (conn->relayed)
-            locality_address_text (conn->address, peer);
-        else
-            peername_text (conn->fd, peer, sizeof peer);
+        frontend_peer_text (conn, peer, sizeof peer);
         row->peer = links_strdup (self, peer);
         row->state = conn->mount;
         row->done = done;

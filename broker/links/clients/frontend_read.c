@@ -141,6 +141,9 @@ int frontend_query (links_t *self, conn_t *conn, job_t *job)
     if (job->env->body_case == DFS__ENVELOPE__BODY_USERS &&
         job->env->users->credentials && conn->session->acts_for)
         return fail (&job->err, DFS_EPERM, "a gateway cannot export credentials");
+    if (job->env->body_case == DFS__ENVELOPE__BODY_STAT &&
+        job->env->stat->lock_holders && !registry_is_admin (self->registry, job->user))
+        return fail (&job->err, DFS_EPERM, "only administrators can do this");
     if (job->env->body_case == DFS__ENVELOPE__BODY_OPEN)
         admit_prefetch (self, conn->session, job->env->open);
     read_at (self, job, at);
@@ -327,6 +330,22 @@ static void name_replicas (links_t *self, job_t *job)
     }
 }
 
+static void add_peers (links_t *self, job_t *job)
+{
+    const Dfs__StatReply *reply = job->answer.stat_reply;
+    char peer[80];
+
+    for (size_t i = 0; i < reply->n_lock_holders; i++) {
+        Dfs__LockHolder *row = reply->lock_holders[i];
+        const session_t *session = clients_get (self->clients, row->session);
+
+        if (!session || !session->conn)
+            continue;
+        frontend_peer_text (session->conn, peer, sizeof peer);
+        row->peer = arena_dup (job->out, peer, strlen (peer));
+    }
+}
+
 static void start_verify (links_t *self, job_t *job)
 {
     session_t *session = clients_get (self->clients, job->session);
@@ -372,6 +391,8 @@ void frontend_lookup_done (links_t *self, job_t *job)
     else {
         if (job->answer.body_case == DFS__ENVELOPE__BODY_LOCATED)
             name_replicas (self, job);
+        if (job->answer.body_case == DFS__ENVELOPE__BODY_STAT_REPLY)
+            add_peers (self, job);
         feed_add_reply (self, job);
         if (!throttle_reply (self, job))
             reply_send (self, job);

@@ -225,6 +225,13 @@ typedef struct undo {
     uint64_t counters[C_COUNT];
 } undo_t;
 
+enum { LOCK_RELEASES = 1024 };
+
+typedef struct lock_release {
+    uint64_t session, index;
+    uint64_t foreign; /* the index of the last change by another session */
+} lock_release_t;
+
 struct namespace_reader;
 
 struct namespace
@@ -279,6 +286,10 @@ struct namespace
     struct changed *changed_versions;
     struct event_watches *watches; /* of event_watch.c; not part of the state */
     struct move_progress *moves;   /* of move_check.c; not part of the state */
+    /* The last changes of write locks and of all locks, by a hash of the inode, since
+     * the entry LOADED. They are not part of the state. */
+    lock_release_t lock_releases[LOCK_RELEASES][2];
+    uint64_t loaded;
     uint64_t reclaimed; /* chunks, since it was opened: not part of the state */
     uint64_t reclaimed_bytes;
     pthread_mutex_t lock; /* over readers */

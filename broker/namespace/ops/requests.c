@@ -115,6 +115,12 @@ int request_end (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
     if (done < session->done_below)
         done = session->done_below;
     int rc = 0;
+    if (entry->op->op_case == DFS__OP__OP_LOCK && op->result->code == 0 &&
+        namespace_level (op->ns) >= FEATURE_LOCK_FENCING) {
+        if (!session->lock_token)
+            set_field (session, lock_token, op->index);
+        set_field (op->result, lock_token, session->lock_token);
+    }
     /* What must wait is decided when it is asked again. */
     bool later = op->result->has_code && op->result->code == DFS_EAGAIN;
     if (request && request >= done && !later) {
@@ -173,6 +179,11 @@ static int expire_one (op_t *op, uint64_t id, dfs_error_t *err)
     unsigned used = op->records + REQUESTS_KEPT + FORGET_MAX;
     if (used + UPLOAD_INLINE_PAGES > op->limit)
         return 0;                            /* next time */
+    if (rec->lock_token) { /* its locks may end before the session does */
+        rec->has_lock_token = false;
+        if ((rc = write_session (op, id, rec, err)) < 0)
+            return rc;
+    }
     op->limit -= REQUESTS_KEPT + FORGET_MAX; /* uploads leave room for the results */
     rc = upload_drop_session (op, id, err);
     if (rc == 0)
@@ -188,12 +199,24 @@ static int expire_one (op_t *op, uint64_t id, dfs_error_t *err)
     return write_session (op, id, rec, err);
 }
 
+/* The token ends first, because one entry may be too small for all the locks. */
+static int free_locks (op_t *op, uint64_t id, dfs_error_t *err)
+{
+    Dfs__RecSession *rec;
+    int rc = read_session (op, id, &rec, err);
+
+    if (rc > 0 && rec->lock_token) {
+        rec->has_lock_token = false;
+        rc = write_session (op, id, rec, err);
+    }
+    return rc < 0 ? rc : open_files_drop_session (op, id, NULL, err);
+}
+
 int op_session_expire (op_t *op, const Dfs__OpSessionExpire *expire, dfs_error_t *err)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < expire->n_sessions; i++)
-        rc = expire->locks
-                 ? open_files_drop_session (op, expire->sessions[i], NULL, err)
-                 : expire_one (op, expire->sessions[i], err);
+        rc = expire->locks ? free_locks (op, expire->sessions[i], err)
+                           : expire_one (op, expire->sessions[i], err);
     return rc < 0 ? rc : 0;
 }

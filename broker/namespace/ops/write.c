@@ -13,6 +13,7 @@
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirkey.h"
+#include "broker/namespace/records/file_locks.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/usage.h"
 #include "msgs/features.h"
@@ -243,7 +244,10 @@ int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
     write_plan_t plan = {.write = write};
     version_change_t change = {
         .hint = WHERE (write), .draft = write->draft, .in_place = true};
-    int rc = plan_target (op, &plan, err);
+    int rc =
+        write->lock_token ? file_locks_check_token (op, write->lock_token, err) : 0;
+    if (rc == 0)
+        rc = plan_target (op, &plan, err);
     if (rc == 0)
         rc = plan_edits (op, &plan, err);
     if (rc == 0 && write->merge)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements the tables `held` and `lock`. A row in `held` exists for as long as the
+/* Implements the table `held`. A row exists for as long as the
  * session has a lock on the inode, or owns the inode as an orphan or as a draft. */
 #include "broker/namespace/records/open_files.h"
 
@@ -9,6 +9,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/file_locks.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/auth/key_grant.h"
@@ -19,7 +20,6 @@ enum {
     RELEASE_MAX = 1024,         /* inodes in one entry */
     RELEASE_BUDGET = 256 << 20, /* bytes for one inode */
     DROP_RECORDS = 8, /* records written to release one inode, apart from its pages */
-    LOCKS_MAX = 1024, /* locks of one session on one inode */
 };
 
 static int exists (op_t *op, enum table table, uint64_t a, uint64_t b, dfs_error_t *err)
@@ -128,18 +128,9 @@ static int release_inode (op_t *op, uint64_t session, uint64_t id,
 {
     uint8_t key[KEY_MAX];
     Dfs__RecInode *rec;
-    int held = exists (op, T_HELD, session, id, err);
-    int locked = held > 0 ? exists (op, T_LOCK, id, session, err) : held;
-    if (held <= 0 || locked < 0)
-        return held <= 0 ? held : locked;
-    if (locked) {
-        inode_touch (op, id);
-        int rc = table_del (op, T_LOCK, key, key_pair (key, id, session), err);
-        if (rc < 0)
-            return rc;
-    }
-    int rc = inode_read (op->view, op->scratch, id, &rec, err);
-    if (rc < 0)
+    int rc = exists (op, T_HELD, session, id, err);
+    if (rc <= 0 || (rc = file_locks_remove (op, session, id, err)) < 0 ||
+        (rc = inode_read (op->view, op->scratch, id, &rec, err)) < 0)
         return rc;
     if (rc > 0 && (rec->orphan ? rec->orphan_owner : rec->draft) == session) {
         rc = !finish       ? 1
@@ -149,6 +140,11 @@ static int release_inode (op_t *op, uint64_t session, uint64_t id,
             return rc < 0 ? rc : 0;
     }
     return table_del (op, T_HELD, key, key_pair (key, session, id), err);
+}
+
+int open_files_unlock (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
+{
+    return release_inode (op, session, id, NULL, err);
 }
 
 static int release_draft (op_t *op, uint64_t id, draft_finish_f *finish,
@@ -235,140 +231,4 @@ int open_files_drop_drafts (op_t *op, uint64_t bucket, dfs_error_t *err)
     arena_destroy (&op->scratch);
     op->scratch = scratch;
     return rc;
-}
-
-/* --- locks --- */
-
-static uint64_t end_of (const Dfs__Lock *lock)
-{
-    return lock->length ? lock->offset + lock->length : UINT64_MAX;
-}
-
-static bool overlaps (const Dfs__Lock *a, const Dfs__Lock *b)
-{
-    return a->flock == b->flock && a->offset < end_of (b) && b->offset < end_of (a);
-}
-
-static int read_locks (op_t *op, uint64_t id, uint64_t session, Dfs__RecLocks **out,
-                       dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    return table_read (op->view, T_LOCK, key, key_pair (key, id, session),
-                       &dfs__rec_locks__descriptor, op->scratch, out, err);
-}
-
-/* Finds a lock of another owner on inode ID that conflicts with WANTED. Returns 1 and
- * sets *OUT, 0 if there is no conflict, or a negative code. */
-static int find_conflict (op_t *op, uint64_t id, const Dfs__Lock *wanted,
-                          Dfs__Lock **out, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    size_t len = key_pair (key, id, 0);
-    for (;;) {
-        MDB_val k, v;
-        Dfs__RecLocks *rec;
-        int rc = table_seek (op->view, T_LOCK, key, len, &k, &v, err);
-        if (rc <= 0 || k.mv_size != len || memcmp (k.mv_data, key, 8) != 0)
-            return rc < 0 ? rc : 0;
-        uint64_t session = get_be64 ((const uint8_t *)k.mv_data + 8);
-        if ((rc = read_locks (op, id, session, &rec, err)) < 0)
-            return rc;
-        for (size_t i = 0; i < rec->n_locks; i++) {
-            Dfs__Lock *lock = *out = rec->locks[i];
-            bool own = session == op->session && lock->owner == wanted->owner;
-            if (!own && overlaps (lock, wanted) &&
-                (lock->type == DFS__LOCK_TYPE__LOCK_WRITE ||
-                 wanted->type == DFS__LOCK_TYPE__LOCK_WRITE))
-                return 1;
-        }
-        if (session == UINT64_MAX)
-            return 0;
-        key_pair (key, id, session + 1);
-    }
-}
-
-static int add_range (op_t *op, const Dfs__Lock *lock, uint64_t from, uint64_t to,
-                      Dfs__RecLocks *out, dfs_error_t *err)
-{
-    if (from >= to)
-        return 0;
-    Dfs__Lock *part = arena_dup (op->scratch, lock, sizeof *lock);
-    if (!part)
-        return refuse (err, DFS_ENOMEM);
-    set_field (part, offset, from);
-    set_field (part, length, to == UINT64_MAX ? 0 : to - from);
-    out->locks[out->n_locks++] = part;
-    return 0;
-}
-
-/* Computes in OUT the locks that result from applying SET to OLD. Within its range, SET
- * replaces the locks of the same owner and kind (flock or byte range). */
-static int set_lock (op_t *op, const Dfs__RecLocks *old, const Dfs__Lock *set,
-                     Dfs__RecLocks *out, dfs_error_t *err)
-{
-    uint64_t from = set->offset, to = end_of (set);
-    int rc = 0;
-    out->locks = arena_alloc (op->scratch, (2 * old->n_locks + 1) * sizeof *out->locks);
-    if (!out->locks)
-        return refuse (err, DFS_ENOMEM);
-    for (size_t i = 0; rc == 0 && i < old->n_locks; i++) {
-        const Dfs__Lock *lock = old->locks[i];
-        uint64_t start = lock->offset, end = end_of (lock);
-        bool own = lock->owner == set->owner && lock->flock == set->flock;
-        if (own && lock->type == set->type && start <= to && end >= from) {
-            from = start < from ? start : from; /* merge the two locks */
-            to = end > to ? end : to;
-        } else if (!own || !overlaps (lock, set))
-            rc = add_range (op, lock, start, end, out, err);
-        else {
-            rc = add_range (op, lock, start, from, out, err);
-            if (rc == 0)
-                rc = add_range (op, lock, to, end, out, err);
-        }
-    }
-    if (rc == 0 && set->type != DFS__LOCK_TYPE__LOCK_NONE)
-        rc = add_range (op, set, from, to, out, err);
-    if (rc == 0 && out->n_locks > LOCKS_MAX)
-        return fail_reason (err, DFS_ETOOBIG, REASON_FILE_LOCK_LIMIT);
-    return rc;
-}
-
-static int write_locks (op_t *op, uint64_t id, bool existed, const Dfs__RecLocks *locks,
-                        dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    if (!existed && !locks->n_locks)
-        return 0;
-    inode_touch (op, id);
-    if (!locks->n_locks)
-        return release_inode (op, op->session, id, NULL, err);
-    int rc = table_write (op, T_LOCK, key, key_pair (key, id, op->session),
-                          &locks->base, PUT_ANY, err);
-    return rc < 0 ? rc : open_files_hold (op, op->session, id, err);
-}
-
-int op_lock (op_t *op, const Dfs__OpLock *request, dfs_error_t *err)
-{
-    Dfs__RecLocks none = DFS__REC_LOCKS__INIT, *old, locks = DFS__REC_LOCKS__INIT;
-    Dfs__RecInode *rec;
-    if (!op->session)
-        return fail_reason (err, DFS_EINVAL, REASON_FILE_LOCK_NO_SESSION);
-    int rc = inode_read (op->view, op->scratch, request->inode, &rec, err);
-    if (rc == 0)
-        return refuse (err, DFS_ESTALE);
-    if (rc > 0)
-        rc = request->lock->type == DFS__LOCK_TYPE__LOCK_NONE
-                 ? 0
-                 : find_conflict (op, request->inode, request->lock, &op->result->lock,
-                                  err);
-    if (rc > 0)
-        return fail_reason (err, DFS_EINUSE, REASON_FILE_LOCKED);
-    op->result->lock = NULL;
-    if (rc < 0 || request->test)
-        return rc;
-    rc = read_locks (op, request->inode, op->session, &old, err);
-    bool existed = rc > 0;
-    if (rc >= 0)
-        rc = set_lock (op, existed ? old : &none, request->lock, &locks, err);
-    return rc < 0 ? rc : write_locks (op, request->inode, existed, &locks, err);
 }

@@ -34,7 +34,7 @@ int open_files_drop_session (op_t *op, uint64_t session, draft_finish_f *finish,
                              dfs_error_t *err);
 int open_files_release (op_t *op, const Dfs__OpRelease *release, draft_finish_f *finish,
                         dfs_error_t *err);
-
-int op_lock (op_t *op, const Dfs__OpLock *request, dfs_error_t *err);
+/* Releases only the locks of SESSION on inode ID. */
+int open_files_unlock (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err);
 
 #endif

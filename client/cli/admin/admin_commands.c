@@ -382,6 +382,7 @@ const tool_topic_t admin_topics[] = {
     {"Maintenance", "dfs-client-admin(1)", admin_maintenance_commands},
     {"Health", "dfs-client-admin(1)", admin_health_commands},
     {"File servers", "dfs-client-admin(1)", admin_file_server_commands},
+    {"File locks", "dfs-client-admin(1)", admin_lock_commands},
     {"Webhooks", "dfs-client-admin(1)", admin_webhook_commands},
     {"Policies", "dfs-client-admin(1)", admin_policy_commands},
     {"Disk space", "dfs-client-admin(1)", space_commands},

@@ -16,7 +16,7 @@ typedef struct recovery_args {
 extern const tool_topic_t admin_topics[];
 /* These topics have files of their own. */
 extern const tool_verb_t admin_access_commands[], admin_policy_commands[],
-    admin_health_commands[], admin_file_server_commands[], admin_maintenance_commands[],
-    admin_webhook_commands[];
+    admin_health_commands[], admin_file_server_commands[], admin_lock_commands[],
+    admin_maintenance_commands[], admin_webhook_commands[];
 
 #endif

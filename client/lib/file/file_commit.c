@@ -316,9 +316,8 @@ void file_discard_changes (dfs_file_t *self)
 static bool is_clean (dfs_file_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    bool clean = !self->committing && !self->unresolved && !self->locks_lost &&
-                 !self->set_fields && overlay_is_empty (&self->dirty) &&
-                 overlay_is_empty (&self->sending);
+    bool clean = !self->committing && !self->unresolved && !self->set_fields &&
+                 overlay_is_empty (&self->dirty) && overlay_is_empty (&self->sending);
     pthread_mutex_unlock (&self->lock);
     return clean;
 }
@@ -381,6 +380,8 @@ int dfs_file_sync (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
     self->just_created = false;
     if (rc == 0 && self->inode != 0)
         rc = file_commit (self, false, err);
+    if (rc == 0 && self->locks_lost)
+        rc = fail (err, DFS_ESTALE, "the locks on this file were lost");
     return rc == 0 && attr ? dfs_file_stat (self, attr, err) : rc;
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/file/lock_table.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "common/hash/digest.h"
@@ -141,6 +142,8 @@ void file_entry_build (file_commit_t *self)
     entry->rewrites = overlay_rewrites (runs);
     entry->body.has_expected_generation = !runs->append && !entry->rewrites;
     entry->body.expected_generation = generation;
+    entry->body.lock_token = lock_table_token (self->file->dfs, self->file->inode);
+    entry->body.has_lock_token = entry->body.lock_token != 0;
     entry->body.has_placed_index = index != UINT64_MAX;
     entry->body.placed_index = index;
     entry->body.has_placed_policy = self->placement.policy.id != 0;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/lib/file/file.h"
-#include "client/lib/file/lock.h"
+#include "client/lib/file/lock_table.h"
 #include "client/lib/get/get.h"
 #include "client/lib/session/conn_private.h"
 #include "client/lib/session/loop.h"
@@ -73,7 +73,7 @@ static void save_if_settled (op_t *op, uint64_t now)
 
     (void)now;
     if (!conn_up (dfs->conn) || early_pending (&dfs->early) ||
-        lock_table_is_undoing (dfs))
+        lock_table_is_releasing (dfs, 0, NULL))
         return;
     self->session = dfs->session;
     self->heard_at = conn_heard (dfs->conn);

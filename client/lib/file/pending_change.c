@@ -6,7 +6,9 @@
 #include <stddef.h>
 
 #include "client/lib/file/file.h"
+#include "client/lib/file/lock_table.h"
 #include "client/lib/util/attr.h"
+#include "msgs/reason.h"
 
 typedef struct wait_op {
     op_t op;
@@ -54,7 +56,14 @@ static void on_reply (change_t *change, int code, const Dfs__OpResult *result,
         attr_take (result->attr, &pending->attr);
     pending->previous = result ? result->previous : 0;
     pending->versioned = result && result->object;
-    finish (pending, code, err);
+    if (code != DFS_ESTALE || error_reason (err) != REASON_FILE_LOCKS_LOST) {
+        finish (pending, code, err);
+        return;
+    }
+    dfs_t *dfs = pending->anchor.dfs;
+    *pending->locks_lost = true;
+    lock_table_lose (dfs, pending->request->write->lock_token);
+    pending_change_fail_lost (dfs);
 }
 
 void pending_change_fail_lost (dfs_t *dfs)

@@ -13,7 +13,7 @@
 typedef struct pending_change {
     const Dfs__Op *request; /* must stay unchanged until the reply arrives */
     /* If this becomes true, the change fails with DFS_ESTALE. */
-    const atomic_bool *locks_lost;
+    atomic_bool *locks_lost;
     TAILQ_ENTRY (pending_change) link; /* in the file table, until finished */
     change_t change;
     op_t anchor;  /* owns CHANGE, which may outlive any call */
@@ -22,8 +22,8 @@ typedef struct pending_change {
     int code;
     dfs_error_t err;
     uint64_t previous; /* as in OpResult; 0: unknown */
-    bool versioned;  /* the change has made a version in a bucket */
-    dfs_attr_t attr; /* after the change; inode 0 if the reply had no attributes */
+    bool versioned;    /* the change has made a version in a bucket */
+    dfs_attr_t attr;   /* after the change; inode 0 if the reply had no attributes */
 } pending_change_t;
 
 /* Submits the request of PENDING, unless an earlier call did, and waits for its result.

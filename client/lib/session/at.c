@@ -8,6 +8,7 @@
 #include "client/lib/util/attr.h"
 #include "client/lib/util/version_info.h"
 #include "msgs/features.h"
+#include "msgs/transport/envelope.h"
 
 ProtobufCBinaryData at_path (dfs_at_t at)
 {
@@ -80,6 +81,39 @@ int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
         return rc;
     rc = lookup_batch_stat_two (&call, at, use_attr, attr, other, other_inode, err);
     call_end (&call);
+    return rc;
+}
+
+int client_stat_names (dfs_t *dfs, const dfs_at_t *names, size_t n, dfs_attr_t *attrs,
+                       int *codes, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply;
+    Dfs__Stat body = DFS__STAT__INIT;
+    ProtobufCBinaryData paths[STAT_NAMES_MAX];
+    uint64_t bases[STAT_NAMES_MAX];
+
+    for (size_t i = 0; i < n; i++) {
+        paths[i] = at_path (names[i]);
+        bases[i] = names[i].inode;
+    }
+    body.paths = paths;
+    body.path_bases = bases;
+    body.n_paths = body.n_path_bases = n;
+    envelope_put (&env, &body.base);
+    int rc = client_query (dfs, &env, &reply, err);
+    if (rc < 0)
+        return rc;
+    if (reply->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
+        reply->stat_reply->n_results != n)
+        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        const Dfs__StatResult *result = reply->stat_reply->results[i];
+
+        codes[i] = result->code < 0 ? result->code : result->attr ? 0 : DFS_EPROTO;
+        if (codes[i] == 0)
+            attr_take (result->attr, &attrs[i]);
+    }
+    dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 

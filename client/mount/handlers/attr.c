@@ -36,7 +36,8 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
         return;
     }
     const enum report report = entry_report_attr (request->mount, request->node, attr);
-    const bool cacheable = report == REPORT_OK;
+    const bool cacheable =
+        report == REPORT_OK && validated_at > request->mount->expired_at;
     node_xattrs_set_lifetime (request->node, age < cache_ns ? cache_ns - age : 0);
     const uint64_t lifetime =
         MIN (cacheable && age < cache_ns ? cache_ns - age : 0,
@@ -235,7 +236,7 @@ static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_
         return 0;
     if (handle && to->size == 0) /* the writer starts again */
         handles_get (handle->fh)->error = 0;
-    int rc = content_begin_change (request->mount, open, handle);
+    int rc = content_begin_change (request, open, handle);
     if (rc == 0)
         rc = dfs_file_setattr (open->file, to, set, &request->err);
     content_end_change (open);

@@ -122,7 +122,9 @@ static int begin_change (request_t *request, const struct fuse_file_info *fi)
             open_files_note_write (handle, dfs_file_size (handle->file->file) + 1, rc);
         return rc;
     }
-    rc = content_begin_change (request->mount, handle->file, handle);
+    rc = content_begin_change (request, handle->file, handle);
+    if (fi->writepage) /* any process may have changed a mapping */
+        handle->file->process = 0;
     handle->file->written = true;
     if (rc < 0)
         content_end_change (handle->file);
@@ -295,7 +297,7 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     node_table_set_cached (request.mount->nodes, request.node, handle->version);
     handle->unflushed = false;
     file_writer_close (handle->file->file, &handle->writer);
-    if (lock_owners_abandon (&handle->file->owners, &process, NULL))
+    if (lock_owners_abandon (&handle->file->owners, &process, 0))
         rc = locks_release (&request, handle);
     else if (handle_commits (handle))
         rc = commit_and_cache (&request, handle);
@@ -316,7 +318,7 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     /* The commit of refused changes could publish the next writer's truncation. */
     if (file_writer_leave (handle->file->file, &handle->writer))
         handle->wrote = false;
-    if (lock_owners_abandon (owners, NULL, handle) ||
+    if (lock_owners_abandon (owners, NULL, handle->fh) ||
         lock_owners_any_abandoned (owners))
         locks_release (&request, handle);
     else if (handle->wrote)

@@ -5,13 +5,19 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/file.h>
 
 #include "client/mount/handlers/file_io.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/lock_waiters.h"
+#include "client/mount/request/cache_expiry.h"
+#include "client/mount/request/caller.h"
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/request.h"
+#include "common/error.h"
+#include "common/memory.h"
 
 int locks_release (request_t *request, handle_t *handle)
 {
@@ -30,31 +36,58 @@ int locks_release (request_t *request, handle_t *handle)
     return rc;
 }
 
-/* Sends LOCK to the cluster. If it gives up bytes that OWNER may have written, the file
- * is committed first. LOCK becomes the conflicting lock on DFS_EINUSE. ATTR is as in
- * dfs_lock_stat. */
-static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *owner,
-                      dfs_lock_t *lock, dfs_attr_t *attr)
+/* An OWNER that has lost its locks gets no other one until it has unlocked the whole
+ * file. SQLite would otherwise leave a journal of outdated pages to the next holder. */
+static int take_lock (request_t *request, handle_t *handle, const lock_owner_t *owner,
+                      dfs_lock_t *lock, lock_grant_t *grant)
 {
+    dfs_t *dfs = request->mount->dfs;
+    const uint64_t inode = request->node->inode;
+    const bool unlocks = lock->type == DFS_LOCK_NONE;
+    const bool held = lock_is_held (dfs, inode, lock);
+    const int rc = lock_take (dfs, inode, lock, NULL, grant, &request->err);
+
+    if (rc < 0)
+        return rc;
+    const bool lost = owner->holds && dfs_file_lost_locks (handle->file->file) &&
+                      (!held || grant->proof.token != owner->proof.token);
+    if (lost && !unlocks) {
+        lock_release_later (dfs, inode, owner->id, owner->flock);
+        return fail (&request->err, DFS_ESTALE, "the locks on this file were lost");
+    }
+    if (!unlocks ||
+        (lost ? !lock->offset && !lock->length : !lock_is_held (dfs, inode, lock)))
+        lock_owners_granted (&handle->file->owners, lock, handle->fh, grant->proof);
+    return 0;
+}
+
+/* Sends LOCK to the cluster. If it gives up a lock of OWNER, the changes that OWNER may
+ * have made are committed first. LOCK becomes the conflicting lock on DFS_EINUSE. */
+static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *owner,
+                      dfs_lock_t *lock, lock_grant_t *grant)
+{
+    mount_t *mount = request->mount;
+    const uint64_t inode = request->node->inode;
     bool unlocks = lock->type == DFS_LOCK_NONE;
     bool releases = unlocks || (lock->type == DFS_LOCK_READ && owner->exclusive);
-    int committed = 0;
+    int committed = 0, rc = 0;
 
     if (releases && (owner->exclusive || handle_commits (handle)))
         committed = file_io_commit (request, handle);
     /* After DFS_ESTALE the changes can never be committed. */
     if (committed < 0 && !(committed == DFS_ESTALE && unlocks))
-        return committed;
-    int rc = dfs_lock_stat (request->mount->dfs, request->node->inode, lock, attr,
-                            &request->err);
-    if (rc < 0)
+        rc = committed;
+    if (rc == 0 && releases && owner->holds)
+        rc = open_files_commit_process (mount->open_files, owner->pid, handle->file,
+                                        &request->err);
+    /* Programs ignore the error of an unlock, so the writeback finishes it. */
+    if (rc < 0 && unlocks && !lock_holds_outside (mount->dfs, inode, lock) &&
+        lock_owners_abandon (&handle->file->owners, lock, 0))
+        open_files_mark_dirty (handle->file, NULL);
+    if (rc < 0 || (rc = take_lock (request, handle, owner, lock, grant)) < 0)
         return rc;
-    if (!unlocks)
-        handles_get (handle->fh)->has_locked = true;
-    lock_owners_granted (&handle->file->owners, lock, handle);
     if (releases)
-        lock_waiters_wake (request->mount->waiters, &(uint64_t){request->node->inode},
-                           1);
+        lock_waiters_wake (mount->waiters, &inode, 1);
     return committed;
 }
 
@@ -63,23 +96,24 @@ static int unlock_all (request_t *request, const lock_request_t *lock_req,
 {
     dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
 
-    return send_lock (request, lock_req->handle, owner, &all, &(dfs_attr_t){0});
+    return send_lock (request, lock_req->handle, owner, &all, &(lock_grant_t){0});
 }
 
 static int try_lock (request_t *request, lock_request_t *lock_req)
 {
     open_file_t *file = lock_req->handle->file;
-    dfs_attr_t attr = {0};
+    const dfs_attr_t *attr = &lock_req->grant.attr;
     /* A program that has just closed the file expects its locks to be gone. */
     int rc = request_lock (request, &file->releasing);
 
     if (rc < 0)
         return rc;
     const lock_owner_t owner =
-        lock_owners_claim (&file->owners, &lock_req->lock, lock_req->handle);
+        lock_owners_claim (&file->owners, &lock_req->lock, lock_req->handle->fh);
     pthread_mutex_unlock (&file->releasing);
     lock_req->blocker = lock_req->lock;
-    rc = send_lock (request, lock_req->handle, &owner, &lock_req->blocker, &attr);
+    rc = send_lock (request, lock_req->handle, &owner, &lock_req->blocker,
+                    &lock_req->grant);
     /* Drop the old flock lock, as Linux does, so that two programs that both upgrade do
      * not wait for each other. */
     if (rc == DFS_EINUSE && lock_req->waits && owner.flock && owner.holds) {
@@ -88,8 +122,8 @@ static int try_lock (request_t *request, lock_request_t *lock_req)
     }
     if (rc < 0 || lock_req->lock.type == DFS_LOCK_NONE)
         return rc;
-    rc = attr.inode
-             ? open_files_catch_up (file, &attr, &request->err)
+    rc = attr->inode
+             ? open_files_catch_up (file, attr, &request->err)
              : open_files_refresh (request->mount->open_files, file, 0, &request->err);
     if (rc < 0 && !owner.holds)
         unlock_all (request, lock_req, &owner);
@@ -114,22 +148,42 @@ static int errno_of (int code)
                                  : dfs_error_errno (code);
 }
 
-void locks_reply (const lock_request_t *lock_req, int code)
+static void reply_granted (const lock_request_t *lock_req)
 {
     mount_t *mount = fuse_req_userdata (lock_req->req);
     const open_file_t *file = lock_req->handle->file;
-    dfs_attr_t attr;
+    const uint64_t version = file_state (file->file).version;
 
-    if (code == 0 && lock_req->lock.type != DFS_LOCK_NONE) {
-        dfs_file_stat (file->file, &attr, NULL);
-        if (!node_table_is_cached (mount->nodes, file->node, attr.version) &&
-            !node_table_keeps_pages (mount->nodes, file->node)) {
-            invalidate_pages (file->node, attr.version, lock_req->req, NULL);
-            return;
-        }
-        invalidate_attr (mount, file->node);
+    if (!node_table_is_cached (mount->nodes, file->node, version) &&
+        !node_table_keeps_pages (mount->nodes, file->node)) {
+        invalidate_pages (file->node, version, lock_req->req, NULL);
+        return;
     }
-    fuse_reply_err (lock_req->req, errno_of (code));
+    invalidate_attr (mount, file->node);
+    fuse_reply_err (lock_req->req, 0);
+}
+
+static void expire_and_reply (void *arg)
+{
+    lock_request_t *lock_req = arg;
+
+    cache_expiry_run (fuse_req_userdata (lock_req->req), lock_req->grant.released);
+    reply_granted (lock_req);
+    free (lock_req);
+}
+
+void locks_reply (const lock_request_t *lock_req, int code)
+{
+    mount_t *mount = fuse_req_userdata (lock_req->req);
+
+    if (code < 0 || lock_req->lock.type == DFS_LOCK_NONE)
+        fuse_reply_err (lock_req->req, errno_of (code));
+    else if (cache_expiry_is_due (mount, lock_req->grant.released))
+        async_tasks_start (
+            mount->tasks, expire_and_reply,
+            memcpy (memory_alloc (sizeof *lock_req), lock_req, sizeof *lock_req));
+    else
+        reply_granted (lock_req);
 }
 
 /* --- the requests --- */
@@ -182,7 +236,8 @@ static void do_flock (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi, 
                                      : op & LOCK_EX ? DFS_LOCK_WRITE
                                                     : DFS_LOCK_NONE,
                              .owner = fi->lock_owner,
-                             .flock = true};
+                             .flock = true,
+                             .pid = caller_process (fuse_req_ctx (req)->pid, 0)};
 
     serve (&(lock_request_t){.req = req,
                              .id = id,

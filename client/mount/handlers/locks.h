@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements cluster-wide flock and fcntl locks. A lock hands over data, as on NFS: the
- * mount commits a file before it releases or downgrades a lock, and revalidates the
- * file before it grants a lock. FUSE threads and the tasks of lock_waiters.h call these
- * functions. */
+ * mount commits the holder's changes before it releases or downgrades a lock, and
+ * expires its caches before it grants a lock. FUSE threads and the tasks of
+ * lock_waiters.h call these functions. */
 #ifndef CLIENT_MOUNT_HANDLERS_LOCKS_H
 #define CLIENT_MOUNT_HANDLERS_LOCKS_H
 
@@ -17,6 +17,7 @@ typedef struct lock_request {
     bool waits;
     atomic_bool interrupted;
     dfs_lock_t blocker; /* the conflicting lock, after DFS_EINUSE */
+    lock_grant_t grant;
 } lock_request_t;
 
 /* Tries the request once, without replying to the kernel. */

@@ -85,6 +85,8 @@ static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     bool renamed =
         rc == 0 && entry_fill (mount, at, attr, mount->cache_ns - age, &entry);
     node_t *node = rc == 0 ? node_of (mount, entry.ino) : NULL;
+    if (request.started_at <= mount->expired_at) /* the expiry may have missed it */
+        entry.entry_timeout = entry.attr_timeout = 0;
     /* This may be the target of a rename whose source the kernel has taken from its
      * cache. It would find one file under both names, and report success without a
      * request. */

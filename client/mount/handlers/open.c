@@ -221,7 +221,7 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
                                                         .direct = fi->direct_io});
     handle->writer.error = &handles_get (fi->fh)->error;
     if (truncate) {
-        content_begin_change (request->mount, file, handle);
+        content_begin_change (request, file, handle);
         file->written = true;
         int rc = setid_clear (request, file);
         if (rc == 0)

@@ -2,6 +2,7 @@
 /* Reads the signal and capability masks from /proc/TID/status. */
 #include "client/mount/request/caller.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <signal.h>
@@ -47,6 +48,30 @@ bool caller_is_dying (pid_t thread)
     return read_masks (thread, masks) &&
            ((masks[PENDING] | masks[SHARED]) &
             ~(masks[BLOCKED] | masks[IGNORED] | masks[CAUGHT] | harmless)) != 0;
+}
+
+static bool is_thread_of (uint32_t process, pid_t thread)
+{
+    return process && (tgkill ((pid_t)process, thread, 0) == 0 || errno == EPERM);
+}
+
+uint32_t caller_process (pid_t thread, uint32_t guess)
+{
+    char path[64], line[256];
+    unsigned long process = 0;
+
+    if (thread <= 0 || is_thread_of (guess, thread))
+        return thread > 0 ? guess : 0;
+    if (is_thread_of ((uint32_t)thread, thread))
+        return (uint32_t)thread;
+    snprintf (path, sizeof path, "/proc/%d/status", (int)thread);
+    FILE *file = fopen (path, "re");
+    while (file && !process && fgets (line, sizeof line, file))
+        if (strncmp (line, "Tgid:", 5) == 0)
+            process = strtoul (line + 5, NULL, 10);
+    if (file)
+        fclose (file);
+    return (uint32_t)process;
 }
 
 bool caller_is_program (pid_t thread, const char *program)

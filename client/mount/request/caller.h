@@ -11,6 +11,9 @@
 /* Returns true if a pending signal will end THREAD as soon as its system call returns.
  */
 bool caller_is_dying (pid_t thread);
+/* Returns the ID of the process of THREAD, or 0 if it is unknown. A correct GUESS makes
+ * the call cheaper. */
+uint32_t caller_process (pid_t thread, uint32_t guess);
 /* Returns true if THREAD has the name PROGRAM, or PROGRAM.SUFFIX. */
 bool caller_is_program (pid_t thread, const char *program);
 /* Returns true for any thread of nfs-ganesha, which renames its threads. */

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "client/mount/request/caller.h"
 #include "client/mount/request/invalidate.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -28,10 +29,14 @@ static void on_discard (void *context, void *arg, const file_state_t *state, int
     free (path);
 }
 
-int content_begin_change (mount_t *mount, open_file_t *file, handle_t *handle)
+int content_begin_change (const request_t *request, open_file_t *file, handle_t *handle)
 {
+    const uint32_t process = caller_process (request->caller, file->process);
+
+    file->process =
+        !open_file_is_dirty (file) || process == file->process ? process : 0;
     return file_begin_change (file->file, handle_writer (handle),
-                              (file_observer_t){on_discard, mount, file});
+                              (file_observer_t){on_discard, request->mount, file});
 }
 
 void content_end_change (open_file_t *file)

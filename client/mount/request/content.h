@@ -5,11 +5,12 @@
 #ifndef CLIENT_MOUNT_REQUEST_CONTENT_H
 #define CLIENT_MOUNT_REQUEST_CONTENT_H
 
-#include "client/mount/mount.h"
+#include "client/mount/request/request.h"
 
 /* The second call must follow even if the first one returns an error, which is that of
  * HANDLE. HANDLE may be NULL. */
-int content_begin_change (mount_t *mount, open_file_t *file, handle_t *handle);
+int content_begin_change (const request_t *request, open_file_t *file,
+                          handle_t *handle);
 void content_end_change (open_file_t *file);
 
 #endif

@@ -104,17 +104,22 @@ typedef struct drop_name {
     dfs_at_t at;
 } drop_name_t;
 
+void invalidate_entry (mount_t *mount, dfs_at_t at)
+{
+    node_t *parent = node_table_find (mount->nodes, at.inode);
+
+    if (parent) {
+        fuse_lowlevel_notify_inval_entry (mount->session, parent->id, at.path,
+                                          strlen (at.path));
+        node_table_put (mount->nodes, parent, 1);
+    }
+}
+
 static void drop_name (void *arg)
 {
     drop_name_t *self = arg;
-    mount_t *mount = self->mount;
-    node_t *parent = node_table_find (mount->nodes, self->at.inode);
 
-    if (parent) {
-        fuse_lowlevel_notify_inval_entry (mount->session, parent->id, self->at.path,
-                                          strlen (self->at.path));
-        node_table_put (mount->nodes, parent, 1);
-    }
+    invalidate_entry (self->mount, self->at);
     free ((char *)(uintptr_t)self->at.path);
     free (self);
 }

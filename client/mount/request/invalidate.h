@@ -23,5 +23,7 @@ void invalidate_content (mount_t *mount, const node_t *node);
  * asynchronous task does this, because the kernel waits for the requests in that
  * directory. */
 void invalidate_name (mount_t *mount, dfs_at_t former);
+/* Makes the kernel drop the name AT now. Only an asynchronous task may call this. */
+void invalidate_entry (mount_t *mount, dfs_at_t at);
 
 #endif

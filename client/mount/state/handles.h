@@ -17,9 +17,9 @@ typedef struct saved_handle {
     enum handle_kind kind;
     uint32_t uid; /* this member and the next are those of handle_t */
     bool writable;
-    atomic_int error;       /* see handle_error */
-    atomic_bool has_locked; /* at any time */
-    bool lost;              /* every request fails with EIO */
+    atomic_int error; /* see handle_error */
+    bool unused;
+    bool lost; /* every request fails with EIO */
     /* The kernel bypasses its pages. In the records of dfs 0.5.0, this is padding, and
      * a wrong value only costs requests. */
     uint8_t direct;
@@ -47,6 +47,15 @@ typedef struct saved_file {
     atomic_bool is_new; /* as in file_failure_t */
     bool locked;
 } saved_file_t;
+
+/* The locks of one owner on an open file. */
+typedef struct saved_lock {
+    shared_record_t record;
+    uint64_t node, inode, fh, owner;
+    lock_proof_t proof;
+    uint32_t pid;
+    bool flock, exclusive;
+} saved_lock_t;
 
 saved_file_t *saved_file_new (uint64_t node, const dfs_attr_t *attr, uint64_t epoch);
 void saved_file_note_commit (saved_file_t *self, uint64_t covered);

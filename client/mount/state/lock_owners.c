@@ -6,14 +6,16 @@
 
 #include "common/memory.h"
 
-void lock_owners_init (lock_owners_t *self, bool *locked)
+void lock_owners_init (lock_owners_t *self, saved_file_t *file)
 {
-    *self = (lock_owners_t){.locked = locked};
+    *self = (lock_owners_t){.file = file};
     pthread_mutex_init (&self->lock, NULL);
 }
 
 void lock_owners_clear (lock_owners_t *self)
 {
+    for (size_t i = 0; i < self->n; i++)
+        shared_free (self->list[i].saved);
     pthread_mutex_destroy (&self->lock);
     free (self->list);
 }
@@ -29,44 +31,60 @@ static lock_owner_t *find_or_add (lock_owners_t *self, uint64_t id, bool flock)
     return &self->list[self->n++];
 }
 
-/* The caller holds the lock. */
-static void update_locked (lock_owners_t *self)
+/* Updates the shared records after a change of OWNER. The caller holds the lock. */
+static void save (lock_owners_t *self, lock_owner_t *owner)
 {
+    saved_lock_t *old = owner->saved, *saved = NULL;
     bool any = false;
 
+    if (owner->holds && owner->fh) {
+        saved = shared_alloc (sizeof *saved);
+        *saved = (saved_lock_t){.record = saved->record,
+                                .node = self->file->node,
+                                .inode = self->file->inode,
+                                .fh = owner->fh,
+                                .owner = owner->id,
+                                .proof = owner->proof,
+                                .pid = owner->pid,
+                                .flock = owner->flock,
+                                .exclusive = owner->exclusive};
+        shared_publish (saved, SHARED_LOCK);
+    }
+    owner->saved = saved;
     for (size_t i = 0; i < self->n; i++)
-        any |= self->list[i].holds && self->list[i].handle;
-    *self->locked = any;
+        any |= self->list[i].saved != NULL;
+    self->file->locked = any;
+    shared_free (old);
 }
 
 lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock,
-                                const void *handle)
+                                uint64_t fh)
 {
     pthread_mutex_lock (&self->lock);
     lock_owner_t *owner = find_or_add (self, lock->owner, lock->flock);
-    owner->handle = handle;
+    owner->fh = fh;
+    save (self, owner);
     lock_owner_t copy = *owner;
     pthread_mutex_unlock (&self->lock);
     return copy;
 }
 
-void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock,
-                          const void *handle)
+void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh,
+                          lock_proof_t proof)
 {
     pthread_mutex_lock (&self->lock);
     lock_owner_t *owner = find_or_add (self, lock->owner, lock->flock);
-    owner->handle = handle;
-    if (lock->type != DFS_LOCK_NONE) {
-        owner->holds = true;
-        owner->exclusive |= lock->type == DFS_LOCK_WRITE;
-    } else if (lock->offset == 0 && lock->length == 0)
-        owner->holds = owner->exclusive = false;
-    update_locked (self);
+    owner->fh = fh;
+    owner->holds = lock->type != DFS_LOCK_NONE;
+    owner->exclusive =
+        owner->holds && (owner->exclusive || lock->type == DFS_LOCK_WRITE);
+    owner->pid = lock->pid;
+    owner->proof = proof;
+    save (self, owner);
     pthread_mutex_unlock (&self->lock);
 }
 
-bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock,
-                          const void *handle)
+bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh)
 {
     bool any = false;
 
@@ -74,14 +92,14 @@ bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock,
     for (size_t i = self->n; i-- > 0;) {
         lock_owner_t *owner = &self->list[i];
         if (lock ? owner->id != lock->owner || owner->flock != lock->flock
-                 : owner->handle != handle)
+                 : owner->fh != fh)
             continue;
         any |= owner->holds;
-        owner->handle = NULL;
+        owner->fh = 0;
+        save (self, owner);
         if (!owner->holds)
             *owner = self->list[--self->n];
     }
-    update_locked (self);
     pthread_mutex_unlock (&self->lock);
     return any;
 }
@@ -92,7 +110,7 @@ bool lock_owners_any_abandoned (lock_owners_t *self)
 
     pthread_mutex_lock (&self->lock);
     for (size_t i = 0; i < self->n && !any; i++)
-        any = !self->list[i].handle;
+        any = !self->list[i].fh;
     pthread_mutex_unlock (&self->lock);
     return any;
 }
@@ -105,7 +123,7 @@ lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n)
     *n = 0;
     pthread_mutex_lock (&self->lock);
     for (size_t i = self->n; i-- > 0;) {
-        if (self->list[i].handle)
+        if (self->list[i].fh)
             continue;
         ARRAY_GROW (taken, cap, *n);
         taken[(*n)++] = self->list[i];
@@ -121,5 +139,7 @@ void lock_owners_put_back (lock_owners_t *self, const lock_owner_t *owner)
     lock_owner_t *record = find_or_add (self, owner->id, owner->flock);
     record->holds = true;
     record->exclusive |= owner->exclusive;
+    record->pid = owner->pid;
+    record->proof = owner->proof;
     pthread_mutex_unlock (&self->lock);
 }

@@ -7,40 +7,42 @@
 
 #include <pthread.h>
 
-#include "client/lib/dfs.h"
+#include "client/mount/state/handles.h"
 
 typedef struct lock_owner {
     uint64_t id;
     bool flock;
-    bool holds;         /* was granted a lock since it last held none */
-    bool exclusive;     /* one of those locks was a write lock */
-    const void *handle; /* the handle used last; NULL if the locks are abandoned */
+    bool holds;     /* was granted a lock since it last held none */
+    bool exclusive; /* one of those locks was a write lock */
+    uint32_t pid;   /* of the process that took the last one; 0: unknown */
+    uint64_t fh;    /* the handle used last; 0 if the locks are abandoned */
+    lock_proof_t proof;
+    saved_lock_t *saved; /* exists while the owner holds locks through a handle */
 } lock_owner_t;
 
 typedef struct lock_owners {
     pthread_mutex_t lock;
     lock_owner_t *list;
     size_t n, cap;
-    bool *locked; /* borrowed; true while an owner holds a lock */
+    saved_file_t *file; /* borrowed */
 } lock_owners_t;
 
-void lock_owners_init (lock_owners_t *self, bool *locked);
+void lock_owners_init (lock_owners_t *self, saved_file_t *file);
 void lock_owners_clear (lock_owners_t *self);
 
-/* Records that the owner of LOCK is about to request it through HANDLE, and returns a
+/* Records that the owner of LOCK is about to request it through FH, and returns a
  * copy of the owner's record. The kernel reuses the ID of a closed file before the
  * mount has learned of the close; this call keeps that close from releasing the new
  * owner's locks. */
 lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock,
-                                const void *handle);
-/* Records that the cluster has granted LOCK, which may be an unlock. */
-void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock,
-                          const void *handle);
+                                uint64_t fh);
+/* Records that the cluster has granted LOCK. An unlock ends all locks of its owner. */
+void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh,
+                          lock_proof_t proof);
 
 /* Marks the locks of LOCK's owner as abandoned, or, if LOCK is NULL, those that were
- * taken through HANDLE. Returns true if there are any. */
-bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock,
-                          const void *handle);
+ * taken through FH. Returns true if there are any. */
+bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh);
 bool lock_owners_any_abandoned (lock_owners_t *self);
 /* Removes the owners of abandoned locks. Returns an array of *N owners, which the
  * caller frees. */

@@ -4,10 +4,11 @@
 #include "client/mount/state/node_table_private.h"
 
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "client/lib/dfs_fs.h"
+#include "common/clock.h"
 #include "common/memory.h"
-#include "common/units.h"
 
 #define KEEP_MIN (1 * MIB) /* fewer pages are cheap to fetch again */
 /* A request for uncached attributes takes as long as the transfer of so many bytes. */
@@ -48,6 +49,9 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
     enum report result = REPORT_OPEN;
 
     pthread_mutex_lock (&self->lock);
+    entry->reported_at = clock_mono ();
+    TAILQ_REMOVE (&self->reported, entry, link);
+    TAILQ_INSERT_HEAD (&self->reported, entry, link);
     if (from_file || !entry->open) {
         const bool hide = should_hide (entry, attr);
         /* The kernel drops the pages itself when the size or the mtime changes. */
@@ -74,6 +78,32 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
     }
     pthread_mutex_unlock (&self->lock);
     return result;
+}
+
+cached_node_t *node_table_cached (node_table_t *self, size_t *n)
+{
+    const uint64_t now = clock_mono ();
+    cached_node_t *list = NULL;
+    size_t cap = 0;
+
+    *n = 0;
+    pthread_mutex_lock (&self->lock);
+    for (entry_t *entry = TAILQ_FIRST (&self->reported);
+         entry && entry->reported_at + self->cache_ns + WALK_SLACK > now;
+         entry = TAILQ_NEXT (entry, link)) {
+        if (entry->node.origin.time_id)
+            continue;
+        entry->refs++;
+        ARRAY_GROW (list, cap, *n);
+        list[(*n)++] =
+            (cached_node_t){.node = &entry->node,
+                            .parent = entry->parent,
+                            .name = entry->name ? memory_strdup (entry->name) : NULL,
+                            .generation = entry->open ? entry->generation : UINT64_MAX,
+                            .directory = S_ISDIR (entry->mode)};
+    }
+    pthread_mutex_unlock (&self->lock);
+    return list;
 }
 
 void node_table_note_write (node_table_t *self, node_t *node, uint64_t size)

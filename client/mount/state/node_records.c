@@ -118,12 +118,3 @@ node_t *node_table_next (node_table_t *self, size_t *cursor)
 {
     return map_next (self->all, cursor);
 }
-
-bool node_table_has_lost_lockers (node_table_t *self, uint64_t id)
-{
-    pthread_mutex_lock (&self->lock);
-    const node_t *node = map_get (self->all, id);
-    const bool any = node && node->lost_lockers > 0;
-    pthread_mutex_unlock (&self->lock);
-    return any;
-}

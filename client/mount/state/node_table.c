@@ -12,11 +12,8 @@
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/rng.h"
-#include "common/units.h"
 
-/* The longest expected time between the kernel's use of a name and its next request. */
-#define WALK_SLACK (2 * SEC)
-#define DEPTH_MAX  65536
+#define DEPTH_MAX 65536
 
 /* --- the maps; callers hold the lock --- */
 
@@ -117,6 +114,8 @@ entry_t *node_table_add (node_table_t *self, const node_t *key, uint64_t id,
     if (!entry->retired)
         map_add (self->current, hash_key (key), entry);
     map_put (self->all, id, entry);
+    entry->reported_at = clock_mono ();
+    TAILQ_INSERT_HEAD (&self->reported, entry, link);
     return entry;
 }
 
@@ -164,6 +163,7 @@ node_table_t *node_table_new (dfs_t *dfs, const dfs_attr_t *root, uint64_t cache
     self->current = map_new_keyed (has_key);
     self->named = map_new_keyed (has_name);
     self->all = map_new (self->seed);
+    TAILQ_INIT (&self->reported);
     node_records_restore (self);
     self->root = find_or_add (self, &(node_t){.inode = root->inode});
     node_table_report_attr (self, &self->root->node, root, false);
@@ -285,6 +285,7 @@ void node_table_put (node_table_t *self, node_t *node, uint64_t count)
     if (entry->refs == 0 && entry != self->root) {
         clear_name (self, entry);
         map_remove (self->all, node->id);
+        TAILQ_REMOVE (&self->reported, entry, link);
         if (!entry->retired)
             map_take (self->current, hash_key (node), node);
         free_entry (entry);

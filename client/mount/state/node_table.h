@@ -52,7 +52,6 @@ typedef struct node {
     /* After a crash. The kernel must ask before it reads its pages for a lost handle.
      */
     atomic_bool has_lost_handles;
-    atomic_uint lost_lockers; /* those handles that are open, and have had a lock */
     atomic_bool has_pages; /* the kernel may have cached the page at the file's end */
     /* See node_table_keeps_pages. */
     atomic_ullong read_bytes;  /* that the kernel has received */
@@ -78,8 +77,6 @@ void node_table_destroy (node_table_t **self_p);
 node_t *node_table_root (node_table_t *self);
 /* Iterates like map_next. No other thread may use the table meanwhile. */
 node_t *node_table_next (node_table_t *self, size_t *cursor);
-/* The node ID may be forgotten. */
-bool node_table_has_lost_lockers (node_table_t *self, uint64_t id);
 /* Makes ENFORCED and CHECKS_WALKS of NODE survive a restart. */
 void node_table_save (node_table_t *self, node_t *node);
 
@@ -150,6 +147,17 @@ uint64_t node_table_directory (node_table_t *self, node_t *node);
 void node_table_retire (node_table_t *self, node_t *node);
 
 /* --- the kernel's caches --- */
+
+/* A node whose attributes or name the kernel may still trust. */
+typedef struct cached_node {
+    node_t *node; /* with a reference */
+    uint64_t parent;
+    char *name;          /* owned; NULL if the node has none */
+    uint64_t generation; /* of its open file, or UINT64_MAX */
+    bool directory;
+} cached_node_t;
+/* Returns an owned array of all *N such nodes of the live tree. */
+cached_node_t *node_table_cached (node_table_t *self, size_t *n);
 
 enum report {
     REPORT_OK,

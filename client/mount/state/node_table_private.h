@@ -5,9 +5,14 @@
 #define CLIENT_MOUNT_STATE_NODE_TABLE_PRIVATE_H
 
 #include <pthread.h>
+#include <sys/queue.h>
 
 #include "client/mount/state/node_table.h"
 #include "common/map.h"
+#include "common/units.h"
+
+/* The longest expected time between the kernel's use of a name and its next request. */
+#define WALK_SLACK (2 * SEC)
 
 typedef struct entry {
     node_t node; /* must be first, because callers get a pointer to it */
@@ -37,6 +42,8 @@ typedef struct entry {
     uint64_t kernel_size;    /* the reported size, raised by later writes */
     uint64_t silent_change;  /* the last version that the kernel did not notice */
     char *target;
+    TAILQ_ENTRY (entry) link; /* in REPORTED */
+    uint64_t reported_at;     /* monotonic */
 } entry_t;
 
 struct node_table {
@@ -45,9 +52,10 @@ struct node_table {
     pthread_mutex_t lock;
     dfs_t *dfs;
     uint64_t next_transient;
-    map_t *current; /* by node_t */
-    map_t *named;   /* by parent and name */
-    map_t *all;     /* by ID, including the retired entries */
+    map_t *current;                /* by node_t */
+    map_t *named;                  /* by parent and name */
+    map_t *all;                    /* by ID, including the retired entries */
+    TAILQ_HEAD (, entry) reported; /* all entries; those reported last come first */
 };
 
 static inline entry_t *entry_of (node_t *node)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The table's lock protects the map and the reference counts. It is never held during a
  * call to the cluster. */
-#include "client/mount/state/open_files.h"
+#include "client/mount/state/open_files_private.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -10,17 +10,6 @@
 #include "common/error.h"
 #include "common/map.h"
 #include "common/memory.h"
-
-struct open_files {
-    dfs_t *dfs;
-    node_table_t *nodes;
-    name_cache_t *name_cache; /* receives no events for the commits of this mount */
-    incomplete_files_t *incomplete;
-    uint64_t retain_ns;
-    atomic_ullong links_changed_at; /* monotonic time of the last link or unlink */
-    pthread_mutex_t lock;
-    map_t *files; /* by the address of their node */
-};
 
 open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *name_cache,
                               incomplete_files_t *incomplete, uint64_t retain_ns)
@@ -103,7 +92,7 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
         file->saved = saved_file_new (node->id, &attr, dfs_inode_epoch (self->dfs));
         file->file = opened;
         file->validated_at = validated_at;
-        lock_owners_init (&file->owners, &file->saved->locked);
+        lock_owners_init (&file->owners, file->saved);
         pthread_mutex_init (&file->releasing, NULL);
         map_put (self->files, (uintptr_t)node, file);
         node_table_set_open (self->nodes, node, opened, attr.generation);
@@ -115,14 +104,6 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
     return file;
 }
 
-static int unlock (open_files_t *self, const open_file_t *file,
-                   const lock_owner_t *owner, dfs_error_t *err)
-{
-    dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
-
-    return dfs_lock (self->dfs, file->node->inode, &all, false, false, err);
-}
-
 /* Commits FILE if the caller has the last reference. The file stays in the table
  * meanwhile, so that a rename finds either the open file or the record of its failure.
  * The caller holds the lock, which is released during the commit. */
@@ -131,7 +112,9 @@ static int commit_if_last (open_files_t *self, open_file_t *file, dfs_error_t *e
     uint64_t covered = 0;
     int rc = 0;
 
-    while (file->refs == 1 && file->changes != covered) {
+    /* After a loss of locks, even the commit of a clean file would fail. */
+    while (file->refs == 1 && file->changes != covered &&
+           (open_file_is_dirty (file) || !dfs_file_lost_locks (file->file))) {
         covered = file->changes;
         pthread_mutex_unlock (&self->lock);
         rc = open_files_commit (file, err);
@@ -159,7 +142,6 @@ void open_files_put (open_files_t *self, open_file_t *file)
 {
     node_t *node = file->node;
     dfs_error_t err;
-    size_t n;
 
     /* Invalidating the name cache here is early enough, because the open file supplies
      * the attributes until it is closed. */
@@ -184,10 +166,7 @@ void open_files_put (open_files_t *self, open_file_t *file)
     close_file (self, file, rc < 0 ? &err : NULL);
     if (file->written)
         name_cache_invalidate (self->name_cache, node->inode);
-    lock_owner_t *abandoned = lock_owners_take_abandoned (&file->owners, &n);
-    for (size_t i = 0; i < n; i++)
-        unlock (self, file, &abandoned[i], NULL);
-    free (abandoned);
+    open_files_drop_locks (self, file);
     free_file (file);
     node_table_put (self->nodes, node, 1);
 }
@@ -318,10 +297,9 @@ int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use
     return rc < 0 ? rc : incomplete_files_check (self->incomplete, inode, use, err);
 }
 
-/* Returns the *N files that match FILTER (NULL: all), each with a reference. */
-static void **ref_files (open_files_t *self,
-                         bool (*filter) (const open_files_t *, const open_file_t *),
-                         size_t *n)
+void **open_files_select (open_files_t *self,
+                          bool (*filter) (const open_files_t *, const open_file_t *),
+                          size_t *n)
 {
     size_t total;
 
@@ -339,7 +317,7 @@ static void **ref_files (open_files_t *self,
 
 open_file_t **open_files_all (open_files_t *self, size_t *n)
 {
-    return (open_file_t **)ref_files (self, NULL, n);
+    return (open_file_t **)open_files_select (self, NULL, n);
 }
 
 static bool has_failed (const open_files_t *self, const open_file_t *file)
@@ -382,7 +360,7 @@ static int check_failed (open_files_t *self, open_file_t *file, dfs_error_t *err
 int open_files_check_below (open_files_t *self, uint64_t directory, dfs_error_t *err)
 {
     size_t n;
-    void **files = ref_files (self, has_failed, &n);
+    void **files = open_files_select (self, has_failed, &n);
     int rc = 0;
 
     for (size_t i = 0; i < n; i++) {
@@ -395,44 +373,11 @@ int open_files_check_below (open_files_t *self, uint64_t directory, dfs_error_t 
                   : incomplete_files_check_below (self->incomplete, directory, err);
 }
 
-int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,
-                              dfs_error_t *err)
-{
-    size_t n;
-    lock_owner_t *owners = lock_owners_take_abandoned (&file->owners, &n);
-
-    for (size_t i = 0; i < n; i++)
-        commit |= owners[i].exclusive;
-    int committed = commit ? open_files_commit (file, err) : 0;
-    /* After DFS_ESTALE the changes can never be committed. */
-    int rc = committed == DFS_ESTALE ? 0 : committed;
-    for (size_t i = 0; i < n; i++) {
-        if (rc == 0)
-            rc = unlock (self, file, &owners[i], err);
-        if (rc < 0)
-            lock_owners_put_back (&file->owners, &owners[i]);
-    }
-    free (owners);
-    if (rc < 0)
-        open_files_mark_dirty (file, NULL);
-    return committed < 0 ? committed : rc;
-}
-
-int open_files_write_back (open_files_t *self, open_file_t *file, bool commit,
-                           dfs_error_t *err)
-{
-    const int rc = open_files_release_locks (self, file, commit, err);
-
-    return rc < 0 && file_discard_if (file->file, FILE_DISCARD_HOPELESS)
-               ? open_files_release_locks (self, file, commit, err)
-               : rc;
-}
-
 unsigned open_files_flush (open_files_t *self)
 {
     unsigned left = 0;
     size_t n;
-    void **all = ref_files (self, NULL, &n);
+    void **all = open_files_select (self, NULL, &n);
 
     for (size_t i = 0; i < n; i++) {
         open_file_t *file = all[i];
@@ -455,7 +400,7 @@ void open_files_start_retention (open_files_t *self)
 {
     const uint64_t now = clock_mono ();
     size_t n_due;
-    void **files = ref_files (self, is_due, &n_due);
+    void **files = open_files_select (self, is_due, &n_due);
 
     for (size_t i = 0; i < n_due; i++) {
         open_file_t *file = files[i];

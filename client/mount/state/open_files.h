@@ -37,6 +37,9 @@ typedef struct open_file {
     atomic_bool error_reported; /* as in file_failure_t */
     /* The size that the quotas allow, and its monotonic expiry; see request/quota.h. */
     atomic_ullong size_limit, size_limit_until;
+    /* The process that has made the uncommitted changes; 0 for several or unknown ones.
+     */
+    atomic_uint process;
     lock_owners_t owners;
     pthread_mutex_t releasing; /* held while abandoned locks are released */
 } open_file_t;
@@ -56,6 +59,12 @@ typedef struct handle {
     file_writer_t writer;
     int error; /* unused; see handle_error */
 } handle_t;
+
+/* Returns true if the commits have not covered all changes. */
+static inline bool open_file_is_dirty (const open_file_t *self)
+{
+    return self->saved->changes != self->saved->committed;
+}
 
 static inline handle_t *handle_of (uint64_t fh)
 {
@@ -144,6 +153,10 @@ int open_files_check_below (open_files_t *self, uint64_t directory, dfs_error_t 
  * error if it is too incomplete for USE. */
 int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use use,
                                dfs_error_t *err);
+/* Commits the files other than EXCEPT that PROCESS may have changed, before a lock of
+ * that process ends. It fails only if the cluster is unavailable. */
+int open_files_commit_process (open_files_t *self, uint32_t process,
+                               const open_file_t *except, dfs_error_t *err);
 /* Releases the abandoned locks of FILE. The caller holds file->releasing. The file is
  * committed first if COMMIT is true or one of the locks is a write lock. If the commit
  * fails, the locks stay abandoned, because their next holder would read outdated

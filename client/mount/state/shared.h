@@ -10,7 +10,7 @@
 
 #include "client/lib/internal.h"
 
-/* Raise this number with every change to the header or to a record. */
+/* Raise this number with every change to the header or to an existing record. */
 enum { SHARED_VERSION = 1 };
 
 typedef struct shared_header {
@@ -39,6 +39,7 @@ enum shared_kind {
     SHARED_FILE,
     SHARED_HANDLE,
     SHARED_INCOMPLETE,
+    SHARED_LOCK,
 };
 
 /* The first member of every record. */

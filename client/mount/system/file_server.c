@@ -10,9 +10,13 @@
 
 #include "client/lib/dfs_fs.h"
 #include "client/mount/system/service_manager.h"
+#include "common/clock.h"
 #include "common/daemon/daemon.h"
+#include "common/units.h"
 
 enum { CHECK_SECONDS = 2 };
+/* The brokers cannot fence the address of a file server, so it needs a lease. */
+#define LEASE_TIMEOUT (20 * SEC)
 
 static volatile sig_atomic_t stopping;
 
@@ -64,7 +68,15 @@ int file_server_hold (const options_t *options, dfs_error_t *err)
         sleep (CHECK_SECONDS);
     }
     signal (SIGTERM, note_stop);
-    while (rc == 0 && !stopping && (rc = check_file (dfs, at, file, &attr, err)) == 0) {
+    for (uint64_t since = clock_boot (); rc == 0 && !stopping;) {
+        const uint64_t start = clock_boot ();
+
+        if ((rc = check_file (dfs, at, file, &attr, err)) == 0 &&
+            clock_boot () - since >= LEASE_TIMEOUT)
+            rc = fail (err, DFS_ESTALE, "the lock may have been lost");
+        if (rc < 0)
+            break;
+        since = start;
         daemon_notify ("STATUS=serving\nWATCHDOG_USEC=20000000\nWATCHDOG=1");
         if (!service_manager_run ("unset NOTIFY_SOCKET; \"$1\" up", options->argument))
             rc = fail (err, DFS_ESYS, "cannot start the services");

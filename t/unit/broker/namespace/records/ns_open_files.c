@@ -232,6 +232,91 @@ static void locks_are_as_in_an_array (void **state)
     assert_int_equal (ns_faults (fx), 0);
 }
 
+static int write_under (ns_fixture_t *fx, uint64_t inode, uint64_t token)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpWrite what = DFS__OP_WRITE__INIT;
+    ns_text (&what.path, "");
+    set_field (&what, path_base, inode);
+    set_field (&what, size, 0);
+    set_field (&what, lock_token, token);
+    op.op_case = DFS__OP__OP_WRITE;
+    op.write = &what;
+    return ns_code (ns_apply (fx, &op));
+}
+
+static uint64_t reported_token (ns_fixture_t *fx)
+{
+    uint64_t token = 0;
+    assert_ok (namespace_lock_token (fx->ns, fx->session, &token, NULL));
+    return token;
+}
+
+static void a_freed_lock_commits_nothing (void **state)
+{
+    ns_fixture_t *fx = *state;
+    fx->session = 5;
+    assert_ok (ns_put (fx, "cp", "/f", "A"));
+    const uint64_t f = ns_stat (fx, "/f")->inode;
+    const uint64_t first = lock (fx, f, WRITE, 1, 0, 0)->lock_token;
+    assert_int_equal (lock (fx, f, NONE, 2, 0, 0)->lock_token, first);
+    assert_int_equal (reported_token (fx), first);
+    assert_ok (write_under (fx, f, first));
+    expire (fx, 5, true);
+    assert_true (reported_token (fx) > first);
+    assert_code (write_under (fx, f, first), DFS_ESTALE);
+    const uint64_t second = lock (fx, f, WRITE, 1, 0, 0)->lock_token;
+    assert_code (write_under (fx, f, first), DFS_ESTALE);
+    assert_ok (write_under (fx, f, second));
+    /* The client returns after the brokers have forgotten its session. */
+    expire (fx, 5, false);
+    fx->time += 25 * 3600 * SECOND;
+    expire (fx, 5, false);
+    assert_code (write_under (fx, f, second), DFS_ESTALE);
+    assert_true (lock (fx, f, WRITE, 1, 0, 0)->lock_token > second);
+    assert_code (write_under (fx, f, first), DFS_ESTALE);
+    assert_int_equal (ns_faults (fx), 0);
+}
+
+static int adopt (ns_fixture_t *fx, uint64_t inode, uint64_t owner, uint64_t session,
+                  uint64_t token)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpLock what = DFS__OP_LOCK__INIT;
+    Dfs__Lock lock = DFS__LOCK__INIT;
+    lock.type = DFS__LOCK_TYPE__LOCK_WRITE;
+    lock.owner = owner;
+    what.inode = inode;
+    what.lock = &lock;
+    set_field (&what, former_session, session);
+    set_field (&what, former_token, token);
+    op.op_case = DFS__OP__OP_LOCK;
+    op.lock = &what;
+    return ns_code (ns_apply (fx, &op));
+}
+
+static void a_successor_takes_over_only_kept_locks (void **state)
+{
+    ns_fixture_t *fx = *state;
+    fx->session = 5;
+    assert_ok (ns_put (fx, "cp", "/f", "A"));
+    const uint64_t f = ns_stat (fx, "/f")->inode;
+    const uint64_t token = lock (fx, f, WRITE, 1, 0, 10)->lock_token;
+    assert_ok (lock_code (fx, f, WRITE, 2, 10, 10));
+    fx->session = 6;
+    assert_code (adopt (fx, f, 1, 5, token + 1), DFS_ESTALE);
+    assert_code (adopt (fx, f, 3, 5, token), DFS_ESTALE);
+    assert_ok (adopt (fx, f, 1, 5, token));
+    assert_ok (adopt (fx, f, 1, 5, token));
+    assert_int_equal (ns_faults (fx), 0);
+    expire (fx, 5, true);
+    assert_code (adopt (fx, f, 2, 5, token), DFS_ESTALE);
+    fx->session = 7;
+    assert_code (lock_code (fx, f, READ, 1, 9, 1), DFS_EINUSE);
+    assert_ok (lock_code (fx, f, WRITE, 1, 10, 0));
+    assert_int_equal (ns_faults (fx), 0);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +325,10 @@ int main (void)
         cmocka_unit_test_setup_teardown (an_orphan_goes_with_its_session_or_gets_a_name,
                                          ns_setup, ns_teardown),
         cmocka_unit_test_setup_teardown (locks_keep_others_out, ns_setup, ns_teardown),
+        cmocka_unit_test_setup_teardown (a_freed_lock_commits_nothing, ns_setup,
+                                         ns_teardown),
+        cmocka_unit_test_setup_teardown (a_successor_takes_over_only_kept_locks,
+                                         ns_setup, ns_teardown),
         cmocka_unit_test_setup_teardown (locks_are_as_in_an_array, ns_setup,
                                          ns_teardown),
     };

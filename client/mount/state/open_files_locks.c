@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Releases the locks of open files, after the commits that their next holders must see.
+ * libdfs repeats an unlock that fails. */
+#include "client/mount/state/open_files_private.h"
+
+#include <stdlib.h>
+
+static int unlock (open_files_t *self, const open_file_t *file,
+                   const lock_owner_t *owner, dfs_error_t *err)
+{
+    dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
+
+    return dfs_lock (self->dfs, file->node->inode, &all, false, false, err);
+}
+
+void open_files_drop_locks (open_files_t *self, open_file_t *file)
+{
+    size_t n;
+    lock_owner_t *abandoned = lock_owners_take_abandoned (&file->owners, &n);
+
+    for (size_t i = 0; i < n; i++)
+        unlock (self, file, &abandoned[i], NULL);
+    free (abandoned);
+}
+
+static bool is_dirty (const open_files_t *self, const open_file_t *file)
+{
+    (void)self;
+    return open_file_is_dirty (file);
+}
+
+int open_files_commit_process (open_files_t *self, uint32_t process,
+                               const open_file_t *except, dfs_error_t *err)
+{
+    size_t n;
+    void **files = open_files_select (self, is_dirty, &n);
+    int rc = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        open_file_t *file = files[i];
+        const uint32_t writer = file->process;
+
+        if (rc == 0 && file != except && (!process || !writer || writer == process))
+            rc = open_files_commit (file, err);
+        if (rc != DFS_ECANCELED &&
+            dfs_error_status (rc) != dfs_error_status (DFS_EUNAVAIL))
+            rc = 0;
+        open_files_put (self, file);
+    }
+    free (files);
+    return rc;
+}
+
+int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,
+                              dfs_error_t *err)
+{
+    size_t n;
+    lock_owner_t *owners = lock_owners_take_abandoned (&file->owners, &n);
+
+    for (size_t i = 0; i < n; i++)
+        commit |= owners[i].exclusive;
+    int committed = commit ? open_files_commit (file, err) : 0;
+    /* After DFS_ESTALE the changes can never be committed. */
+    int rc = committed == DFS_ESTALE ? 0 : committed;
+    for (size_t i = 0; i < n; i++) {
+        if (rc == 0)
+            rc = open_files_commit_process (self, owners[i].pid, file, err);
+        if (rc == 0)
+            rc = unlock (self, file, &owners[i], err);
+        if (rc < 0)
+            lock_owners_put_back (&file->owners, &owners[i]);
+    }
+    free (owners);
+    if (rc < 0)
+        open_files_mark_dirty (file, NULL);
+    return committed < 0 ? committed : rc;
+}
+
+int open_files_write_back (open_files_t *self, open_file_t *file, bool commit,
+                           dfs_error_t *err)
+{
+    const int rc = open_files_release_locks (self, file, commit, err);
+
+    return rc < 0 && file_discard_if (file->file, FILE_DISCARD_HOPELESS)
+               ? open_files_release_locks (self, file, commit, err)
+               : rc;
+}
