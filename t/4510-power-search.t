@@ -27,6 +27,10 @@ test_expect_success 'cuts of a leader with its mounts, and of all hosts, break n
         hits=tentative-one,carried-one,carried-all,reported
 '
 
+test_expect_success 'mounts wait for workers that start late after a cut' '
+    passes cuts=1 disk=fast absent=no cut=all mounts=survive stall=workers observer=read workers=late
+'
+
 finds FUSE plain-quorum "closed files are lost" "cut=leader mounts=cut stall=brokers absent=yes late=follower"
 finds LONG early-reads "another client has seen" "cut=all mounts=cut stall=brokers observer=read"
 finds LONG early-fsync "synced changes are lost" "cut=all mounts=cut stall=brokers"
