@@ -120,7 +120,7 @@ static bool restore_file_handle (const recovery_t *self, const node_t *node,
                          .fh = saved->record.id,
                          .writable = saved->writable,
                          .uid = saved->uid,
-                         .error = saved->error};
+                         .writer = {.error = &saved->error}};
     return true;
 }
 

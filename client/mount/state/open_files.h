@@ -57,7 +57,6 @@ typedef struct handle {
     /* After a failed direct write, the size that the kernel may restore, plus 1. */
     atomic_ullong undo_size;
     file_writer_t writer;
-    int error; /* unused; see handle_error */
 } handle_t;
 
 /* Returns true if the commits have not covered all changes. */
@@ -86,8 +85,6 @@ static inline void handle_set_appends (handle_t *self, bool appends)
 /* Returns NULL for NULL. */
 static inline file_writer_t *handle_writer (handle_t *self)
 {
-    if (self && !self->writer.error)
-        self->writer.error = &handles_get (self->fh)->error;
     return self ? &self->writer : NULL;
 }
 
