@@ -241,9 +241,12 @@ void device_repeat_requests (mount_t *mount)
 
 static bool is_repeatable (const saved_request_t *saved)
 {
+    struct fuse_open_in open;
+
     switch (saved->header.opcode) {
     case FUSE_OPEN:
-        return !(((const struct fuse_open_in *)saved->body)->flags & O_TRUNC);
+        memcpy (&open, saved->body, sizeof open);
+        return !(open.flags & O_TRUNC);
     case FUSE_FLUSH: /* the handle is lost if it had changes to commit */
     case FUSE_FSYNC:
     case FUSE_FSYNCDIR:
