@@ -2,13 +2,19 @@
 """A model of the consistency rules in doc/reference/posix.md. It does no I/O.
 
 The model knows the committed content of each file exactly. For each mount it keeps every state
-of a file that a read may still return. An open or a lock leaves only the newest state, and a
-state expires cache= after another machine's commit has superseded it."""
+of a file that a read may still return. An open or a lock leaves only the newest state of its file.
+A lock also ends every state of any file that was superseded before its last holder released it.
+Otherwise, a state expires cache= after another machine's commit has superseded it."""
 import math
 
 
 class Violation(AssertionError):
     pass
+
+
+def require(condition, text):
+    if not condition:
+        raise Violation(text)
 
 
 def changed(data, change):
@@ -28,9 +34,11 @@ class View:
         self.pending = []                 # changes that are not committed
         self.pending_since = None
         self.rewriting = False
+        self.is_current = True            # no other machine has committed since the last open or lock
 
     def revalidate(self, before=math.inf):
         self.states = [state for state in self.states[:-1] if state[1] >= before] + self.states[-1:]
+        self.is_current |= before == math.inf
 
 
 class Content:
@@ -67,6 +75,7 @@ class Content:
                 newest = changed(newest, change)
             if newest != view.states[-1][0]:
                 view.states[-1:] = [(view.states[-1][0], now), (newest, math.inf)]
+                view.is_current = False
 
     def forget(self, mount):
         self.views[mount] = View(self.data)
@@ -90,6 +99,11 @@ class File:
     def __init__(self, content):
         self.content = content
         self.locks = {}  # True for a descriptor that holds the lock exclusively
+        self.releases = {}  # the time of the last unlock, by its mount and by whether the lock was exclusive
+
+    def last_release(self, mount, exclusive):
+        """Returns when another mount has last released a lock that conflicts with this one."""
+        return max((at for (other, theirs), at in self.releases.items() if other != mount and (exclusive or theirs)), default=0)
 
     def can_lock(self, descriptor, exclusive):
         return not any(exclusive or theirs for other, theirs in self.locks.items() if other is not descriptor)

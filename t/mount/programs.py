@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
 """Interleaves random programs on the mounts a and b, dfs-client and S3, and checks each result
-against model.py. usage: programs.py NAME SEED STEPS [--fault COMMAND]
+against model.py. usage: programs.py NAME SEED STEPS [--fault COMMAND] [CHOICE=VALUE…]
 
+The words restrict the draws (draws.py), and step= selects the kinds of steps.
 COMMAND is run from time to time with a random number. It prints the name of a mount if it has
 killed and restarted that one."""
 import argparse
@@ -9,20 +10,25 @@ import contextlib
 import errno
 import fcntl
 import os
-import random
 import time
 
-from model import Content, File, Violation
+from calls import CALLS, FLAGS, commits
+from draws import Draws
+from model import Content, File, Violation, require
+from overlaps import large_write, overlapping_writes
 from tools import CACHE, DIR, by_flock, fails, outlast_cache, put_by_client, put_by_s3, run, s3_command, try_run
 
 MOUNTS = ("a", "b")
 NAMES = ("one", "two", "three")
 SIZE = 20000
+WEIGHTS = dict(open=12, read=20, stat=8, write=20, truncate=3, sync=5, lock=12, unlock=10, close=6, rename=3, unlink=1,
+               wait=0.4, put=2, append=1, get=3, large=2, overlap=1)
 
 
 class Descriptor:
     def __init__(self, fd, mount, file, flags):
         self.fd, self.mount, self.file, self.content = fd, mount, file, file.content
+        self.flags = flags
         self.writable = flags & os.O_ACCMODE != os.O_RDONLY
         self.appends = bool(flags & os.O_APPEND)
         self.wrote = False
@@ -34,8 +40,10 @@ class Descriptor:
 class Programs:
     def __init__(self, options):
         self.options = options
-        self.random = random.Random(options.seed)
+        self.draw = Draws(options.seed, options.words)
+        self.random = self.draw.random
         self.names = {}
+        self.last_change = {name: (None, 0) for name in NAMES}
         self.descriptors = []
         self.log = []
 
@@ -93,6 +101,7 @@ class Programs:
         mount, name = self.pick_mount(), self.pick_name()
         flags = self.random.choice((os.O_RDONLY, os.O_RDWR, os.O_RDWR | os.O_CREAT, os.O_RDWR | os.O_CREAT | os.O_APPEND,
                                     os.O_RDWR | os.O_CREAT | os.O_TRUNC))
+        flags |= FLAGS[self.draw("flags", "none", "none", "none", *FLAGS)]
         self.note(oct(flags))
         path, existed = f"{mount}{DIR}/{name}", name in self.names
         if not existed and not flags & os.O_CREAT:
@@ -111,6 +120,10 @@ class Programs:
         self.read(d)
 
     def read(self, d, offset=0, length=4 * SIZE):
+        if any(change[0] == "append" for change in d.seen().pending):
+            # A read of buffered appends commits them. Read-ahead decides whether a shorter read reaches them.
+            d.content.commit(d.mount, time.monotonic())
+            offset, length = 0, 100 * SIZE
         begun = time.monotonic()
         found = os.pread(d.fd, length, offset)
         d.content.check_read(d.mount, offset, length, found, begun - CACHE - 0.05)
@@ -122,8 +135,59 @@ class Programs:
     def step_write(self):
         if d := self.pick(lambda d: self.can_change(d, d.appends)):
             offset, data = self.random.randrange(SIZE), self.some_bytes(9000)
-            os.write(d.fd, data) if d.appends else os.pwrite(d.fd, data, offset)
+            call = self.draw("call", *CALLS)
+            if call == "mmap":  # A mapping writes complete pages, so they must be current.
+                size = len(d.seen().states[-1][0])
+                if d.appends or not d.seen().is_current or not size:
+                    return
+                offset %= size
+                data = data[:size - offset]
+            self.note(call)
+            require(CALLS[call](d.fd, data, offset) == len(data), "a write is short")
             self.change(d, ("append" if d.appends else "write", offset, data))
+            if commits(d.flags, call):
+                self.commit(d)
+
+    def step_large(self):
+        paths = [f"{mount}{DIR}-large" for mount in self.random.sample(MOUNTS, 2)]
+        large_write(self.draw, self.note, *paths)
+
+    def step_overlap(self):
+        overlapping_writes(self.draw, self.note, [f"{mount}{DIR}-overlap" for mount in MOUNTS])
+
+    def sizes(self, mount):
+        """Returns the size of each name, first by a lookup and then by a listing."""
+        found = {}
+        for name in NAMES:
+            with contextlib.suppress(FileNotFoundError):
+                found[name] = os.stat(f"{mount}{DIR}/{name}").st_size
+        return found, sorted(os.listdir(mount + DIR))
+
+    def step_stat(self):
+        """Fills the caches that a lock must expire."""
+        self.sizes(self.pick_mount())
+
+    def note_changes(self):
+        """Records when the committed state of each name has last changed."""
+        for name in NAMES:
+            state = (self.names[name].content, self.names[name].content.data) if name in self.names else None
+            if state != self.last_change[name][0]:
+                self.last_change[name] = state, time.monotonic()
+
+    def check_order(self, mount, released):
+        """A new holder sees every change from before the last holder has RELEASED the lock, also in other files."""
+        self.note_changes()
+        sizes, listing = self.sizes(mount)
+        for name in NAMES:
+            if self.last_change[name][1] < released:
+                size = len(self.names[name].content.views[mount].states[-1][0]) if name in self.names else None
+                require(sizes.get(name) == size, f"stale size of {name} after a lock: {sizes.get(name)}, expected: {size}")
+                require((name in listing) == (name in self.names), f"stale listing after a lock: {listing}")
+        for d in self.descriptors:
+            if d.mount == mount and d.content.current:
+                self.note(d.fd)
+                d.seen().revalidate(released)
+                self.read(d)
 
     def step_truncate(self):
         if d := self.pick(lambda d: self.can_change(d, False)):
@@ -146,11 +210,17 @@ class Programs:
             by_flock(d.fd, kind, False)
             d.file.locks[d] = exclusive
             d.seen().revalidate()
-            self.read(d)
+            self.check_order(d.mount, d.file.last_release(d.mount, exclusive))
 
     def unlock(self, d):
         by_flock(d.fd, fcntl.LOCK_UN)
-        self.commit(d) if d.file.locks.pop(d) else self.commit_if_writer(d)
+        exclusive = d.file.locks.pop(d)
+        self.commit(d) if exclusive else self.commit_if_writer(d)
+        for other in self.descriptors:  # An unlock also commits the other files that its process has written.
+            if other.mount == d.mount and other.content is not d.content:
+                other.content.commit(d.mount, time.monotonic())
+        self.note_changes()
+        d.file.releases[d.mount, exclusive] = time.monotonic()
 
     def step_unlock(self):
         if d := self.pick(lambda d: d in d.file.locks):
@@ -235,13 +305,13 @@ class Programs:
             self.descriptors.remove(d)
 
     def run(self):
-        weights = dict(open=12, read=20, write=20, truncate=3, sync=5, lock=12, unlock=10, close=6, rename=3, unlink=1,
-                       wait=0.4, put=2, append=1, get=3)
+        weights = {kind: WEIGHTS[kind] for kind in self.draw.restricted.get("step", WEIGHTS)}
         for number in range(1, self.options.steps + 1):
             kind = self.random.choices(list(weights), weights.values())[0]
             self.log.append([number, kind])
             self.sync_older_than(5)
             getattr(self, "step_" + kind)()
+            self.note_changes()
             if self.options.fault and number % 300 == 0:
                 self.log.append([number, "fault"])
                 self.inject_fault()
@@ -257,7 +327,8 @@ def main():
     parser.add_argument("seed", type=int)
     parser.add_argument("steps", type=int)
     parser.add_argument("--fault")
-    programs = Programs(parser.parse_args())
+    parser.add_argument("words", nargs="*")
+    programs = Programs(parser.parse_intermixed_args())
     os.mkdir(MOUNTS[0] + DIR)
     try:
         programs.run()

@@ -1,0 +1,15 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Locks and open files follow a model while programs die, and while mounts, workers or the cluster are absent"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/mount/searches.sh"
+
+# The first 18 episodes of a seed contain each kind of absence with each length.
+for seed in $(seeds 20); do
+    test_expect_success "every result of seed $seed is one that the model allows" '
+        episodes $seed ${MODEL_STEPS:-18} && cluster_down c && dfs-broker --config "$DFS_CONFIG" --node b1 --fsck
+    '
+done
+
+test_done
