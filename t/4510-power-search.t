@@ -13,7 +13,7 @@ passes () {
 # finds PREREQUISITES FAULT SYMPTOM PLAN
 finds () {
     test_expect_success "$1" "the search finds the planted fault $2" "
-        ! passes plant=$2 cuts=30 disk=fast encrypt=no absent=no observer=none $4 >found && cat results && grep -q '^violation: .*$3' results
+        ! passes plant=$2 cuts=30 disk=fast encrypt=no absent=no away=no observer=none $4 >found && cat results && grep -q '^violation: .*$3' results
     "
 }
 
@@ -23,12 +23,16 @@ if test -n "${POWER_CASE-}"; then
 fi
 
 test_expect_success 'cuts of a leader with its mounts, and of all hosts, break no promise' '
-    passes cuts=3 disk=fast absent=no cut=leader,all,all mounts=cut,survive,cut stall=all,brokers,workers observer=read \
+    passes cuts=3 disk=fast absent=no away=no cut=leader,all,all mounts=cut,survive,cut stall=all,brokers,workers observer=read \
         hits=tentative-one,carried-one,carried-all,reported
 '
 
 test_expect_success 'mounts wait for workers that start late after a cut' '
-    passes cuts=1 disk=fast absent=no cut=all mounts=survive stall=workers observer=read workers=late
+    passes cuts=1 disk=fast absent=no away=no cut=all mounts=survive stall=workers observer=read workers=late
+'
+
+test_expect_success 'mounts that sleep from a cut of the leader on continue by themselves' '
+    passes cuts=1 disk=fast absent=no cut=leader mounts=survive stall=brokers away=25h hits=away
 '
 
 finds FUSE plain-quorum "closed files are lost" "cut=leader mounts=cut stall=brokers absent=yes late=follower"

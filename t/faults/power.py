@@ -15,6 +15,7 @@ import time
 from pathlib import Path
 
 import dfs
+from absence import ServerClocks
 from case import conclude, describe
 from cluster import BROKERS, PATIENCE, WORKERS, Cluster, Mount, Node, Violation, client, client_json, eventually, note, require, run
 from power_work import BURST, CARRIED, Observer, Tree, Writer, fsync, read_tree
@@ -36,6 +37,7 @@ CHOICES = {
     "observer": ["none", "read", "read", "list"],
     "absent": ["no"] * 5 + ["yes"],  # one follower is stopped until the cut
     "late": ["leader", "follower", "other"],  # this broker takes no part in the recovery
+    "away": ["no", "no", "11m", "25h"],  # for how long surviving mounts sleep from the cut on
 }
 
 
@@ -91,6 +93,7 @@ class Rack(Cluster):
             node.use_bad_disk()
             if self.plant and name in BROKERS:
                 node.command[0], node.env["PLANTED"] = f"{os.environ['builddir']}/t/lib/planted_broker", self.plant
+        self.clocks = ServerClocks(self, list(self.nodes.values()))
         self.start()
         self.wait_for_health()
         client("admin", "user", "add", "anna", "--here", "--write", "/")
@@ -150,6 +153,7 @@ class Cut:
         leader = eventually(rack.leader)
         self.roles = dict(zip(("leader", "follower", "other"), [leader, *self.rng.sample(sorted(set(BROKERS) - {leader}), 2)]))
         self.everywhere = self.plan["cut"] == "all"
+        self.away = self.plan["mounts"] == "survive" and self.plan["away"] != "no"
         self.writers = {}
         for close in "replicated", "wait":
             rack.watcher.mkdir(top := f"/{close}-{number}")
@@ -178,8 +182,15 @@ class Cut:
             require(not writer.process.exitcode, f"{writer.top}: error {writer.process.exitcode} before the cut")
             writer.stop()
         victims = [name for name in BROKERS + WORKERS if self.everywhere or name[1] == self.roles[plan["cut"]][1]]
+        for close in list(self.writers) * self.away:
+            rack.send(close, signal.SIGSTOP)
         rack.cut(victims + list(self.writers) * (plan["mounts"] == "cut"))
         self.seen = self.observer.seen
+
+    def end_absence(self) -> None:
+        self.rack.clocks.skip(self.plan["away"])
+        for close in self.writers:
+            self.rack.send(close, signal.SIGCONT)
 
     def reports_loss(self, close: str) -> bool:
         """Returns True if a mount that has survived refuses further work."""
@@ -191,7 +202,7 @@ class Cut:
             require(self.everywhere and close == "replicated" and refusal.errno == errno.EIO, f"a surviving mount fails: {refusal}")
             require("changes_lost" in self.rack.nodes[close].log.read_text(), "the mount does not log its loss")
             return True
-        lost_lock = self.everywhere and error and writer.steps[len(writer.done())].action == "locked"
+        lost_lock = (self.everywhere or self.away) and error and writer.steps[len(writer.done())].action == "locked"
         require(not error or lost_lock, f"{writer.top}: the step in flight failed: {os.strerror(error)}")
         return False
 
@@ -222,6 +233,7 @@ class Cut:
         kept = [step for step in self.stalled[close] if step.tree <= position and step.action != "fsync"]
         hits = {f"tentative-{scope}": "b1" in stalled and kept,
                 f"carried-{scope}": "w1" in stalled and any(step.size == CARRIED for step in kept),
+                "away": self.away and "b1" in stalled and kept,
                 "lost": lost, "reported": lost and self.plan["mounts"] == "survive"}
         note(f"{close}: after the warm-up: {[step.action for step in self.stalled[close]]}, hits: {[name for name in hits if hits[name]]}")
         self.rack.hits.update(name for name in hits if hits[name])
@@ -236,6 +248,8 @@ class Cut:
         starter = threading.Thread(target=rack.start_workers, daemon=True)
         starter.start()
         require(eventually(rack.leader), f"the brokers elect no leader without {late}")
+        if self.away:
+            self.end_absence()
         reader = dfs.Client(user="anna", timeout=PATIENCE)
         for close in self.writers:
             self.check(close, reader)
