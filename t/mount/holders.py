@@ -168,6 +168,8 @@ class Lock:
             if is_open:
                 result = self.holder.program.attempt(save, self.holder.fd, self.new_version())
                 require(failed(result), f"{self.directory}: a former holder has committed")
+                result = self.holder.program.attempt(os.fsync, self.holder.fd)
+                require(failed(result) or not self.lost or self.action == "save", f"{self.directory}: an fsync conceals a loss")
             self.check_stored()
         else:
             self.allowed.add(self.latest)
