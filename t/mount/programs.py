@@ -317,7 +317,7 @@ class Programs:
                 self.inject_fault()
         while self.descriptors:
             self.close(self.descriptors[0])
-        for name in NAMES:
+        for name in NAMES if "get" in weights else ():  # That step needs a gateway.
             self.get(name)
 
 
