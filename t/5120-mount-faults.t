@@ -31,6 +31,12 @@ test_expect_success FUSE 'a lock ends although its holder has exited during an o
     wait_until 60 eval "! timeout 20 mkdir hasty/later" && dfs-cluster start c && timeout 100 flock b/guard true
 '
 
+test_expect_success FUSE 'a holder exits with refused changes, while a reader has the file open' '
+    mkdir b/small && echo old >b/small/file && { sleep 900 <b/small/file & } && reader=$! && mkfifo refuse &&
+    { perl -e "open F, q(+<b/small/file); flock F, 2; syswrite F, q(x) x 500000; open G, q(>written); open G, q(<refuse); <G>" & } &&
+    holder=$! && wait_until 60 test -e written && dfs-client quota /small 1000 && echo on >refuse && wait $holder
+'
+
 # Succeeds if F_GETLK reports the lock type $2 for the file $1.
 lock_is () {
     perl -MFcntl -e 'open F, "+<", shift and $_ = pack "s x30", F_WRLCK and fcntl F, F_GETLK, $_ or die $!;
@@ -44,6 +50,10 @@ test_expect_success FUSE 'a mount that was frozen loses its locks: it can write 
     kill -STOP $(mount_pid a) && wait_until 120 lock_is b/data F_UNLCK &&
     flock b/data sh -c "echo 3 >b/data" && kill -CONT $(mount_pid a) && echo go >go && wait $frozen &&
     lock_is a/data F_UNLCK && test "$(cat b/data)" = 3 && echo 4 >a/data && test "$(cat b/data)" = 4
+'
+
+test_expect_success FUSE 'the refused changes have not kept their lock' '
+    timeout 100 flock a/small/file true && test "$(cat a/small/file)" = old && end_job $reader
 '
 
 test_expect_success FUSE 'it stops cleanly' 'umount a && umount b && umount hasty && cluster_down c'

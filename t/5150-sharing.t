@@ -25,6 +25,7 @@ sharing 'it does so in WAL mode if they share one mount' locks sqlite_wal_writer
 sharing 'with close=behind the next holder of a lock sees the files that were closed' locks lock_covers_closed_files
 sharing 'the next holder of a lock sees the changes of other files and names' locks lock_orders_other_files
 sharing 'an unlock commits the other files of its process, and no others' locks unlock_commits_own_files
+sharing 'the late release of a replaced file ends no new lock' locks relock_replaced_file
 sharing 'an OFD lock ends with the last close of its description' locks ofd_locks_end
 sharing 'two programs that upgrade a flock do not deadlock' locks both_upgrade
 sharing 'hundreds of waiters for a lock cost no threads and delay nobody' locks many_waiters '$(mount_pid a)'

@@ -13,7 +13,7 @@
 
 #include "client/mount/capabilities.h"
 #include "client/mount/early_requests.h"
-#include "client/mount/lock_recovery.h"
+#include "client/mount/request/lock_recovery.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/statx.h"
 #include "client/mount/request_gate.h"

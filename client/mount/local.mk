@@ -18,7 +18,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
 	client/mount/background/async_tasks.c client/mount/background/async_tasks.h \
 	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
-	client/mount/lock_recovery.c client/mount/lock_recovery.h \
+	client/mount/request/lock_recovery.c client/mount/request/lock_recovery.h \
 	client/mount/request/cache_expiry.c client/mount/request/cache_expiry.h \
 	client/mount/background/periodic_task.c client/mount/background/periodic_task.h \
 	client/mount/background/shutdown.c client/mount/background/shutdown.h \

@@ -8,7 +8,7 @@
 #include "client/mount/connector.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/stats.h"
-#include "client/mount/lock_recovery.h"
+#include "client/mount/request/lock_recovery.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/invalidate.h"

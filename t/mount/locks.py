@@ -164,6 +164,22 @@ def unlock_commits_own_files():
         kill(other)
 
 
+def relock_replaced_file():
+    """The kernel often gives the new descriptor the owner ID of the old one, whose release must first commit the log."""
+    log = os.open(A + "/log", os.O_WRONLY | os.O_CREAT)
+    for number, lock in enumerate([by_flock, by_ofd] * 3):
+        write(f"{A}/{number}", b"old")
+        old = os.open(f"{A}/{number}", os.O_RDWR)
+        lock(old, fcntl.LOCK_EX)
+        put_by_client(f"{DIR}/{number}", b"new")
+        os.write(log, noise(4 * MIB, number))
+        os.close(old)
+        lock(os.open(f"{A}/{number}", os.O_RDWR), fcntl.LOCK_EX)
+        os.fsync(log)
+        outlast_cache()
+        fails(errno.EAGAIN, lock, os.open(f"{B}/{number}", os.O_RDWR), fcntl.LOCK_EX, False)
+
+
 def ofd_locks_end():
     write(A + "/f", b"")
     stays_open = os.open(A + "/f", os.O_RDWR)

@@ -15,6 +15,7 @@
 #include "client/mount/request/cache_expiry.h"
 #include "client/mount/request/caller.h"
 #include "client/mount/request/invalidate.h"
+#include "client/mount/request/lock_recovery.h"
 #include "client/mount/request/request.h"
 #include "common/error.h"
 #include "common/memory.h"
@@ -99,14 +100,47 @@ static int unlock_all (request_t *request, const lock_request_t *lock_req,
     return send_lock (request, lock_req->handle, owner, &all, &(lock_grant_t){0});
 }
 
+/* An inode can have several open files, and the kernel reuses the ID of a closed file
+ * at once. The owner of LOCK therefore moves to HANDLE, so that no late release of
+ * another open file ends its new lock. */
+static int move_owner (request_t *request, handle_t *handle, const dfs_lock_t *lock)
+{
+    open_file_t *file = handle->file;
+    open_files_t *open_files = request->mount->open_files;
+    size_t n;
+    open_file_t **others = open_files_siblings (open_files, file, &n);
+    int rc = 0;
+
+    lock_recovery_release (request->mount, file->node->id, 0, &lock->owner);
+    for (size_t i = 0; i < n; i++) {
+        if (rc == 0 && (rc = request_lock (request, &others[i]->releasing)) == 0) {
+            const lock_owner_t owner = lock_owners_take (&others[i]->owners, lock);
+            const dfs_lock_t held = {.type = owner.exclusive ? DFS_LOCK_WRITE
+                                                             : DFS_LOCK_READ,
+                                     .owner = owner.id,
+                                     .flock = owner.flock,
+                                     .pid = owner.pid};
+            if (lock_is_held (request->mount->dfs, file->node->inode, lock) &&
+                owner.holds)
+                lock_owners_granted (&file->owners, &held, handle->fh, owner.proof);
+            pthread_mutex_unlock (&others[i]->releasing);
+        }
+        open_files_put (open_files, others[i]);
+    }
+    free (others);
+    return rc;
+}
+
 static int try_lock (request_t *request, lock_request_t *lock_req)
 {
     open_file_t *file = lock_req->handle->file;
     const dfs_attr_t *attr = &lock_req->grant.attr;
-    /* A program that has just closed the file expects its locks to be gone. */
-    int rc = request_lock (request, &file->releasing);
+    int rc = lock_req->lock.type == DFS_LOCK_NONE
+                 ? 0
+                 : move_owner (request, lock_req->handle, &lock_req->lock);
 
-    if (rc < 0)
+    /* A program that has just closed the file expects its locks to be gone. */
+    if (rc < 0 || (rc = request_lock (request, &file->releasing)) < 0)
         return rc;
     const lock_owner_t owner =
         lock_owners_claim (&file->owners, &lock_req->lock, lock_req->handle->fh);

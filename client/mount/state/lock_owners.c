@@ -133,6 +133,18 @@ lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n)
     return taken;
 }
 
+lock_owner_t lock_owners_take (lock_owners_t *self, const dfs_lock_t *lock)
+{
+    pthread_mutex_lock (&self->lock);
+    lock_owner_t *owner = find_or_add (self, lock->owner, lock->flock);
+    owner->fh = 0;
+    save (self, owner);
+    const lock_owner_t copy = *owner;
+    *owner = self->list[--self->n];
+    pthread_mutex_unlock (&self->lock);
+    return copy;
+}
+
 void lock_owners_put_back (lock_owners_t *self, const lock_owner_t *owner)
 {
     pthread_mutex_lock (&self->lock);

@@ -47,6 +47,8 @@ bool lock_owners_any_abandoned (lock_owners_t *self);
 /* Removes the owners of abandoned locks. Returns an array of *N owners, which the
  * caller frees. */
 lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n);
+/* Removes the owner of LOCK, and returns its record, which is empty if it has none. */
+lock_owner_t lock_owners_take (lock_owners_t *self, const dfs_lock_t *lock);
 /* Restores an owner whose abandoned locks could not be released. */
 void lock_owners_put_back (lock_owners_t *self, const lock_owner_t *owner);
 

@@ -150,6 +150,10 @@ int open_files_check_below (open_files_t *self, uint64_t directory, dfs_error_t 
  * error if it is too incomplete for USE. */
 int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use use,
                                dfs_error_t *err);
+/* Returns an owned array of the *N other open files of the inode of FILE, each with a
+ * reference. They belong to retired nodes, or FILE does. */
+open_file_t **open_files_siblings (open_files_t *self, const open_file_t *file,
+                                   size_t *n);
 /* Commits the files other than EXCEPT that PROCESS may have changed, before a lock of
  * that process ends. It fails only if the cluster is unavailable. */
 int open_files_commit_process (open_files_t *self, uint32_t process,

@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+#include "common/memory.h"
+
 static int unlock (open_files_t *self, const open_file_t *file,
                    const lock_owner_t *owner, dfs_error_t *err)
 {
@@ -21,6 +23,24 @@ void open_files_drop_locks (open_files_t *self, open_file_t *file)
     for (size_t i = 0; i < n; i++)
         unlock (self, file, &abandoned[i], NULL);
     free (abandoned);
+}
+
+open_file_t **open_files_siblings (open_files_t *self, const open_file_t *file,
+                                   size_t *n)
+{
+    open_file_t **list = NULL;
+    size_t cursor = 0, cap = 0;
+
+    *n = 0;
+    pthread_mutex_lock (&self->lock);
+    for (open_file_t *other; (other = map_next (self->files, &cursor));)
+        if (other != file && other->node->inode == file->node->inode) {
+            other->refs++;
+            ARRAY_GROW (list, cap, *n);
+            list[(*n)++] = other;
+        }
+    pthread_mutex_unlock (&self->lock);
+    return list;
 }
 
 static bool is_dirty (const open_files_t *self, const open_file_t *file)
@@ -42,8 +62,7 @@ int open_files_commit_process (open_files_t *self, uint32_t process,
 
         if (rc == 0 && file != except && (!process || !writer || writer == process))
             rc = open_files_commit (file, err);
-        if (rc != DFS_ECANCELED &&
-            dfs_error_status (rc) != dfs_error_status (DFS_EUNAVAIL))
+        if (!file_error_is_temporary (rc))
             rc = 0;
         open_files_put (self, file);
     }
@@ -81,7 +100,11 @@ int open_files_write_back (open_files_t *self, open_file_t *file, bool commit,
 {
     const int rc = open_files_release_locks (self, file, commit, err);
 
-    return rc < 0 && file_discard_if (file->file, FILE_DISCARD_HOPELESS)
+    /* Refused changes must neither keep a lock forever, nor follow its release. */
+    const bool blocks = lock_owners_any_abandoned (&file->owners);
+
+    return rc < 0 && file_discard_if (file->file, blocks ? FILE_DISCARD_FAILED
+                                                         : FILE_DISCARD_HOPELESS)
                ? open_files_release_locks (self, file, commit, err)
                : rc;
 }

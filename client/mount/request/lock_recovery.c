@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A lock that is neither moved nor released stays in the old session, where the brokers
  * free it after 30 seconds. */
-#include "client/mount/lock_recovery.h"
+#include "client/mount/request/lock_recovery.h"
 
 #include <stdlib.h>
 
-#include "client/mount/connector.h"
 #include "common/memory.h"
 
 /* The locks of lost handles. */
@@ -71,7 +70,7 @@ map_t *lock_recovery_adopt (dfs_t *dfs, saved_lock_t **locks, saved_handle_t **h
         if (locks[i]->proof.token && !offline) {
             const int rc = lock_take (dfs, locks[i]->inode, &lock, &locks[i]->proof,
                                       &grant, &(dfs_error_t){0});
-            offline = rc < 0 && !connector_is_refusal (rc);
+            offline = dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL);
             grant.proof.token = rc == 0 ? grant.proof.token : 0;
         }
         locks[i]->proof = grant.proof;
@@ -120,7 +119,7 @@ void lock_recovery_release (mount_t *mount, uint64_t node, uint64_t fh,
 {
     pthread_mutex_lock (&lost.mutex);
     for (size_t i = lost.n; i-- > 0;)
-        if (lost.list[i]->node == node &&
+        if (lost.list[i]->inode == node % NODE_ID_ALIAS &&
             (owner ? lost.list[i]->owner == *owner : lost.list[i]->fh == fh)) {
             release (mount, lost.list[i]);
             lost.list[i] = lost.list[--lost.n];

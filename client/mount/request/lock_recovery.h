@@ -2,8 +2,8 @@
 /* Moves the locks of a crashed server to the session of its successor
  * (doc/design/mount-restart.md). The locks of a lost handle stay until its program
  * closes or unlocks it. The main thread calls these functions, except where noted. */
-#ifndef CLIENT_MOUNT_LOCK_RECOVERY_H
-#define CLIENT_MOUNT_LOCK_RECOVERY_H
+#ifndef CLIENT_MOUNT_REQUEST_LOCK_RECOVERY_H
+#define CLIENT_MOUNT_REQUEST_LOCK_RECOVERY_H
 
 #include "client/mount/mount.h"
 
@@ -16,7 +16,7 @@ map_t *lock_recovery_adopt (dfs_t *dfs, saved_lock_t **locks, saved_handle_t **h
 void lock_recovery_finish (mount_t *mount, saved_lock_t **locks,
                            saved_handle_t **handles);
 /* Releases the locks that were taken through the lost handle FH of NODE, or with OWNER
- * only those of that owner. Any thread may call this function. */
+ * those of that owner on any node of the inode. Any thread may call this function. */
 void lock_recovery_release (mount_t *mount, uint64_t node, uint64_t fh,
                             const uint64_t *owner);
 
