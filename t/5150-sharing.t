@@ -26,6 +26,7 @@ sharing 'with close=behind the next holder of a lock sees the files that were cl
 sharing 'the next holder of a lock sees the changes of other files and names' locks lock_orders_other_files
 sharing 'an unlock commits the other files of its process, and no others' locks unlock_commits_own_files
 sharing 'the late release of a replaced file ends no new lock' locks relock_replaced_file
+sharing 'refused changes under a lock do not overwrite those of the next holder' locks refused_under_lock
 sharing 'an OFD lock ends with the last close of its description' locks ofd_locks_end
 sharing 'two programs that upgrade a flock do not deadlock' locks both_upgrade
 sharing 'hundreds of waiters for a lock cost no threads and delay nobody' locks many_waiters '$(mount_pid a)'

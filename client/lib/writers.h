@@ -74,6 +74,9 @@ enum file_discard {
     FILE_DISCARD_HOPELESS, /* also changes whose commit has failed with DFS_ESTALE */
     FILE_DISCARD_FAILED,   /* also those that failed for any reason but an outage */
 };
+/* Returns true if a request that has failed with CODE may succeed as soon as
+ * the cluster is available. */
+bool file_error_is_temporary (int code);
 /* Discards the changes of FILE if WHICH covers them, and returns true if it did. */
 bool file_discard_if (dfs_file_t *file, enum file_discard which);
 

@@ -5,7 +5,6 @@
 
 #include <stdlib.h>
 
-#include "client/mount/connector.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/stats.h"
 #include "client/mount/request/lock_recovery.h"
@@ -34,7 +33,7 @@ dfs_t *recovery_connect (const dfs_options_t *options, dfs_error_t *err)
 
 static bool succeeded (recovery_t *self, int rc)
 {
-    self->offline |= rc < 0 && !connector_is_refusal (rc);
+    self->offline |= file_error_is_temporary (rc);
     return rc >= 0;
 }
 

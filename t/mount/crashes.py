@@ -176,6 +176,9 @@ def holders(name: str) -> list[Any]:
 
 def locked() -> None:
     whole, part, waiter = opened("whole"), opened("part"), opened("awaited")
+    for name in "removed", "also-removed":  # neither their locks nor their reopening can succeed
+        fcntl.flock(opened(name), fcntl.LOCK_EX)
+        (B / name).unlink()
     fcntl.flock(whole, fcntl.LOCK_EX)
     fcntl.lockf(part, fcntl.LOCK_SH, 2)
     with ThreadPoolExecutor() as pool, open(B / "awaited") as holder:

@@ -180,6 +180,20 @@ def relock_replaced_file():
         fails(errno.EAGAIN, lock, os.open(f"{B}/{number}", os.O_RDWR), fcntl.LOCK_EX, False)
 
 
+def refused_under_lock():
+    write(A + "/data", b"old")
+    guard, data = os.open(A + "/lock", os.O_RDWR | os.O_CREAT), os.open(A + "/data", os.O_WRONLY)
+    by_flock(guard, fcntl.LOCK_EX)
+    os.write(data, noise(50_000, 1))
+    run("dfs-client", "quota", DIR, "1000")
+    by_flock(guard, fcntl.LOCK_UN)
+    run("dfs-client", "quota", DIR, "1GiB")
+    with open(B + "/data", "r+b") as file:
+        file.write(b"new")
+    fails(errno.EDQUOT, os.close, data)
+    assert read(B + "/data") == b"new"
+
+
 def ofd_locks_end():
     write(A + "/f", b"")
     stays_open = os.open(A + "/f", os.O_RDWR)

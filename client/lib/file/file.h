@@ -217,11 +217,8 @@ void file_account_memory (dfs_file_t *self);
  */
 int file_set_size (dfs_file_t *self, uint64_t size, bool accept, dfs_error_t *err);
 
-/* writers.c: Returns true if a commit that has failed with CODE may succeed as soon as
- * the cluster is available. */
-bool file_error_is_temporary (int code);
-/* Returns the error of a refused rewrite, or 0. The callers of this function and the
- * next two hold the lock. */
+/* writers.c: Returns the error of a refused rewrite, or 0. The callers of this function
+ * and the next two hold the lock. */
 int file_check_rewrite (const dfs_file_t *self, dfs_error_t *err);
 /* Returns the error of this thread's writer, or 0. */
 int file_check_writer (dfs_error_t *err);

@@ -353,8 +353,7 @@ static void on_released (change_t *change, int code, const Dfs__OpResult *result
     pthread_mutex_lock (&self->mutex);
     if (code == DFS_ESTALE && !range->removed)
         self->unsent = range->removed = true;
-    else if (!error_full (code) &&
-             dfs_error_status (code) != dfs_error_status (DFS_EUNAVAIL))
+    else if (!error_full (code) && !file_error_is_temporary (code))
         remove_range (self, range);
     pthread_mutex_unlock (&self->mutex);
 }

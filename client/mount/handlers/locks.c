@@ -81,6 +81,12 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
     if (rc == 0 && releases && owner->holds)
         rc = open_files_commit_process (mount->open_files, owner->pid, handle->file,
                                         &request->err);
+    /* A child can unlock the flock of its parent. */
+    const uint32_t process =
+        releases ? caller_process (request->caller, owner->pid) : 0;
+    if (rc == 0 && owner->holds && process && process != owner->pid)
+        rc = open_files_commit_process (mount->open_files, process, handle->file,
+                                        &request->err);
     /* Programs ignore the error of an unlock, so the writeback finishes it. */
     if (rc < 0 && unlocks && !lock_holds_outside (mount->dfs, inode, lock) &&
         lock_owners_abandon (&handle->file->owners, lock, 0))

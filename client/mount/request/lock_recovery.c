@@ -70,7 +70,7 @@ map_t *lock_recovery_adopt (dfs_t *dfs, saved_lock_t **locks, saved_handle_t **h
         if (locks[i]->proof.token && !offline) {
             const int rc = lock_take (dfs, locks[i]->inode, &lock, &locks[i]->proof,
                                       &grant, &(dfs_error_t){0});
-            offline = dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL);
+            offline = file_error_is_temporary (rc);
             grant.proof.token = rc == 0 ? grant.proof.token : 0;
         }
         locks[i]->proof = grant.proof;

@@ -62,8 +62,11 @@ int open_files_commit_process (open_files_t *self, uint32_t process,
 
         if (rc == 0 && file != except && (!process || !writer || writer == process))
             rc = open_files_commit (file, err);
-        if (!file_error_is_temporary (rc))
+        if (rc < 0 && !file_error_is_temporary (rc)) {
+            if (process && writer == process) /* they would follow the next holder's */
+                file_discard_if (file->file, FILE_DISCARD_FAILED);
             rc = 0;
+        }
         open_files_put (self, file);
     }
     free (files);
