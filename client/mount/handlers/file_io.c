@@ -146,12 +146,24 @@ int file_io_commit (request_t *request, handle_t *handle)
 }
 
 /* Makes the file of HANDLE durable, as fsync(2) does. */
+/* Returns the error of HANDLE to an fsync or a close, which thereby reports the loss.
+ */
+static int report_error (const request_t *request, const handle_t *handle)
+{
+    const int rc = handle_error (handle);
+
+    if (rc < 0)
+        incomplete_files_note_reported (request->mount->incomplete,
+                                        request->node->inode);
+    return rc;
+}
+
 static int sync_file (request_t *request, handle_t *handle)
 {
     int rc = handle_error (handle) ? 0 : file_io_commit (request, handle);
 
     if (rc == 0) /* checked last, because a discard makes the commit succeed */
-        rc = handle_error (handle);
+        rc = report_error (request, handle);
     if (rc == 0)
         rc = dfs_settle (request->mount->dfs, &request->err);
     if (rc == 0)
@@ -301,7 +313,10 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
         rc = locks_release (&request, handle);
     else if (handle_commits (handle))
         rc = commit_and_cache (&request, handle);
-    request_reply (&request, rc < 0 ? rc : handle_error (handle));
+    if (rc == 0) /* nfs-ganesha tells no client about the error of a close */
+        rc = request.mount->ganesha ? handle_error (handle)
+                                    : report_error (&request, handle);
+    request_reply (&request, rc);
 }
 
 /* The kernel sends a release when the last descriptor and mapping of a handle are gone.
