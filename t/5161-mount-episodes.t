@@ -14,7 +14,7 @@ done
 
 # This absence takes longer than the real five seconds between two scans for old changes.
 test_expect_success 'a loss that a former holder has seen does not fail the fsync of the next one' '
-    episodes 1 1 episode=client seconds=90000 clocks=running locks=1 dirty=1 action=stay reopen=before && cluster_down c
+    episodes 1 1 episode=client seconds=90000 clocks=running locks=2 dirty=1 action=stay && cluster_down c
 '
 
 test_done

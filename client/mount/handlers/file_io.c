@@ -145,19 +145,20 @@ int file_io_commit (request_t *request, handle_t *handle)
     return rc;
 }
 
-/* Makes the file of HANDLE durable, as fsync(2) does. */
-/* Returns the error of HANDLE to an fsync or a close, which thereby reports the loss.
- */
+/* Returns the error of HANDLE to an fsync or a close, which reports the loss. */
 static int report_error (const request_t *request, const handle_t *handle)
 {
     const int rc = handle_error (handle);
 
-    if (rc < 0)
+    if (rc < 0) {
+        handle->file->error_reported = true; /* the last close records the loss again */
         incomplete_files_note_reported (request->mount->incomplete,
                                         request->node->inode);
+    }
     return rc;
 }
 
+/* Makes the file of HANDLE durable, as fsync(2) does. */
 static int sync_file (request_t *request, handle_t *handle)
 {
     int rc = handle_error (handle) ? 0 : file_io_commit (request, handle);
