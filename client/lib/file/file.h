@@ -16,6 +16,7 @@
 #include "client/lib/file/read_ahead.h"
 #include "client/lib/put/store.h"
 #include "client/lib/session/client.h"
+#include "client/lib/shortage.h"
 #include "client/lib/util/buffer_cache.h"
 #include "client/lib/util/extents.h"
 #include "client/lib/writers.h"
@@ -65,6 +66,8 @@ struct dfs_file {
     atomic_bool just_created;  /* this open has created it, and no sync has followed */
     atomic_bool has_draft;     /* the current version may be a draft of this session */
     atomic_bool wrote_draft;   /* this open file has made that draft */
+    /* The monotonic time since which its uploads lack workers, or 0. */
+    _Atomic uint64_t shortage_since;
     /* The draft DRAFT_VERSION has inherited all its data outside this range. These
      * members belong to the committing thread. */
     uint64_t draft_from, draft_to, draft_version;
@@ -86,7 +89,8 @@ struct dfs_file {
      * the append. This is the size from before that reload, or UINT64_MAX. */
     uint64_t size_before_append;
     bool committing;
-    uint64_t commits; /* that have started */
+    uint64_t commits;   /* that have started */
+    uint64_t called_at; /* when the call began whose commit is starting, or 0 */
     /* A commit of SENDING whose result is unknown. It must be resolved before the next
      * commit starts. */
     file_commit_t *unresolved;

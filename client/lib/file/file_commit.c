@@ -15,12 +15,23 @@
 #include "client/lib/file/file_entry.h"
 #include "client/lib/put/carry.h"
 #include "client/lib/session/at.h"
+#include "common/clock.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
 #define POLL_INTERVAL (100 * MS) /* between checks for an interruption */
 #define EXPIRED_MAX   8          /* sessions that may expire during one commit */
+
+static _Thread_local bool no_wait; /* see file_wait_for_workers */
+
+bool file_wait_for_workers (bool wait)
+{
+    const bool old = !no_wait;
+
+    no_wait = !wait;
+    return old;
+}
 
 /* --- the entry --- */
 
@@ -206,6 +217,8 @@ static int wait_for_commit (dfs_file_t *self, enum wait mode, dfs_error_t *err)
     while (self->committing && (mode != WAIT_ONE_COMMIT || self->commits == running)) {
         if (mode != WAIT_IDLE_UNINTERRUPTIBLE && client_interrupted (self->dfs))
             return fail (err, DFS_ECANCELED, "canceled");
+        if (mode != WAIT_IDLE_UNINTERRUPTIBLE && no_wait && self->shortage_since)
+            return fail (err, DFS_ENOREPLICAS, "%s", dfs_error_text (DFS_ENOREPLICAS));
         thread_cond_wait (&self->io_done, &self->lock, POLL_INTERVAL);
     }
     return 0;
@@ -233,6 +246,10 @@ static void restore_dirty (dfs_file_t *self, const file_commit_t *commit,
 static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallback,
                        dfs_error_t *err)
 {
+    commit->placement.shortage_since = &self->shortage_since;
+    commit->placement.called_at = self->called_at ? self->called_at : clock_mono ();
+    commit->placement.no_wait = no_wait;
+    self->called_at = 0;
     self->unresolved = NULL;
     self->committing = true;
     self->commits++;
@@ -252,6 +269,8 @@ static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallb
         overlay_clear (&self->sending);
         commit_free (commit);
     }
+    if (rc == 0)
+        self->shortage_since = 0;
     file_account_memory (self);
     self->committing = false;
     pthread_cond_broadcast (&self->io_done);
@@ -307,6 +326,7 @@ void file_discard_changes (dfs_file_t *self)
     self->size_before_append = UINT64_MAX;
     self->set_fields = self->sent_fields = 0;
     self->commit_error = 0;
+    self->shortage_since = 0;
     self->own_version = 0;
     file_account_memory (self);
 }
@@ -344,6 +364,7 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
 
     if (is_clean (self))
         return 0;
+    const uint64_t called_at = clock_mono ();
     int rc = call_begin (&outer, self->dfs, err);
     if (rc < 0) {
         self->commit_error = rc;
@@ -351,10 +372,15 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
     }
     pthread_mutex_lock (&self->lock);
     /* The running commit frees memory too, and a writer should refill that at once. */
-    const bool only_wait = background && self->committing;
+    bool only_wait = background && self->committing;
     rc = self->locks_lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
          : only_wait      ? wait_for_commit (self, WAIT_ONE_COMMIT, err)
                           : file_resolve_commit (self, err);
+    /* The wait for a commit that has lacked workers counts toward the timeout. */
+    if (rc == 0 && only_wait && self->shortage_since) {
+        only_wait = false;
+        rc = file_resolve_commit (self, err);
+    }
     if (rc == 0 && !only_wait && (rc = file_check_rewrite (self, err)) == 0 &&
         (!overlay_is_empty (&self->dirty) || self->set_fields)) {
         self->sending = self->dirty;
@@ -364,6 +390,7 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
             overlay_split_off (&self->sending, &self->dirty,
                                background_bytes (&self->sending), self->chunk_size);
         overlay_join (&self->sending, self->chunk_size);
+        self->called_at = called_at;
         rc = file_commit_sending (self, NULL, 0, err);
     }
     if (rc < 0 || !only_wait)

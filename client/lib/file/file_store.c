@@ -125,6 +125,21 @@ static void batch_finish (dfs_file_t *self, store_batch_t *batch, uint32_t polic
     free (batch->contents);
 }
 
+/* Uploads BATCH, and records whether the file lacks workers. */
+static int batch_store (dfs_file_t *self, store_batch_t *batch,
+                        const put_placement_t *placement, dfs_error_t *err)
+{
+    const int rc =
+        put_store_chunks (self->dfs, batch->contents, batch->n, placement, err);
+
+    if (rc == 0 && batch->n > 0)
+        self->shortage_since = 0;
+    else if (rc == DFS_ENOREPLICAS)
+        atomic_compare_exchange_strong (&self->shortage_since, &(uint64_t){0},
+                                        clock_mono ());
+    return rc;
+}
+
 /* --- before the commit --- */
 
 static bool is_full_chunk (const dfs_file_t *self, const run_t *run)
@@ -134,11 +149,12 @@ static bool is_full_chunk (const dfs_file_t *self, const run_t *run)
 }
 
 /* Runs in a background thread. The commit repeats a failed upload, and reports the
- * error. */
+ * error. A file that lacks workers tries only one chunk. */
 static int store_full_chunks (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     dfs_file_t *self = arg;
-    put_placement_t placement = {0};
+    put_placement_t placement = {.shortage_since = &self->shortage_since,
+                                 .no_wait = true};
 
     (void)dfs;
     pthread_mutex_lock (&self->lock);
@@ -150,11 +166,12 @@ static int store_full_chunks (dfs_t *dfs, void *arg, dfs_error_t *err)
     self->store_queued = false;
     placement.streaming = self->dfs->files->written >= 2 * FILE_WRITEBACK_BYTES;
     for (size_t i = 0; rc == 0 && i < self->dirty.n; i++)
-        if (is_full_chunk (self, &self->dirty.runs[i]))
+        if (is_full_chunk (self, &self->dirty.runs[i]) &&
+            (batch.n == 0 || !self->shortage_since))
             batch_add (&batch, &self->dirty.runs[i]);
     pthread_mutex_unlock (&self->lock);
     if (rc == 0)
-        rc = put_store_chunks (self->dfs, batch.contents, batch.n, &placement, err);
+        rc = batch_store (self, &batch, &placement, err);
     pthread_mutex_lock (&self->lock);
     batch_finish (self, &batch, placement.policy.id);
     pthread_mutex_unlock (&self->lock);
@@ -218,7 +235,7 @@ int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t 
         else
             batch_add (&batch, run);
     }
-    rc = put_store_chunks (self->dfs, batch.contents, batch.n, placement, err);
+    rc = batch_store (self, &batch, placement, err);
     pthread_mutex_lock (&self->lock);
     batch_finish (self, &batch, placement->policy.id);
     pthread_mutex_unlock (&self->lock);

@@ -42,20 +42,28 @@ static bool is_waiting (const dfs_file_t *file)
     return code && (!file->observed || file_error_is_temporary (code));
 }
 
+static bool lacks_workers (const dfs_file_t *file)
+{
+    return file->shortage_since && file->accounted > 0;
+}
+
 /* Returns a new reference to the file that should free its memory next, or NULL. That
  * is normally the least recently committed one. A rewrite would be published too early,
  * and a failed file would lose data, so the largest of those is chosen only if they
- * fill half of the budget, or if no other file has data. */
-static dfs_file_t *choose_file (struct file_table *table)
+ * fill half of the budget, or if no other file has data. A file that lacks workers is
+ * chosen only for its own writer, who writes to SELF. */
+static dfs_file_t *choose_file (const dfs_file_t *self)
 {
+    struct file_table *table = self->dfs->files;
     dfs_file_t *file, *oldest = NULL, *waiting = NULL, *largest = NULL;
     uint64_t held = 0;
 
     pthread_mutex_lock (&table->lock);
     for (file = TAILQ_FIRST (&table->open); file; file = TAILQ_NEXT (file, link)) {
-        if (file->accounted == 0)
+        const bool lacks = lacks_workers (file);
+        if (file->accounted == 0 || (lacks && file != self))
             continue;
-        if (is_waiting (file))
+        if (lacks || is_waiting (file))
             waiting = waiting ? waiting : file;
         else if (file->commit_error || file->rewriting) {
             held += file->accounted;
@@ -75,6 +83,24 @@ static dfs_file_t *choose_file (struct file_table *table)
     return file;
 }
 
+/* Returns the buffered bytes that count against a write to SELF. Files that lack
+ * workers cannot free theirs, so up to one more budget of those does not count against
+ * the other files. */
+static uint64_t bytes_in_the_way (const dfs_file_t *self)
+{
+    struct file_table *table = self->dfs->files;
+    uint64_t stuck = 0;
+
+    if (lacks_workers (self))
+        return table->written;
+    pthread_mutex_lock (&table->lock);
+    for (dfs_file_t *f = TAILQ_FIRST (&table->open); f; f = TAILQ_NEXT (f, link))
+        stuck += f->shortage_since ? f->accounted : 0;
+    pthread_mutex_unlock (&table->lock);
+    const uint64_t written = table->written;
+    return written - MIN (written, MIN (stuck, table->budget));
+}
+
 /* A large file leaves a reserve, so that a small one need not wait for its commits. A
  * truncated file may use the reserve too, because it is committed as late as possible.
  */
@@ -82,8 +108,10 @@ static bool fits_budget (dfs_file_t *self, size_t len)
 {
     const uint64_t budget = self->dfs->files->budget,
                    reserve = budget / RESERVE_DIVISOR;
-    const uint64_t total = self->dfs->files->written + MIN (len, reserve);
 
+    if (self->dfs->files->written + MIN (len, reserve) <= budget - reserve)
+        return true;
+    const uint64_t total = bytes_in_the_way (self) + MIN (len, reserve);
     if (total <= budget - reserve)
         return true;
     pthread_mutex_lock (&self->lock);
@@ -93,17 +121,32 @@ static bool fits_budget (dfs_file_t *self, size_t len)
     return privileged && total <= budget;
 }
 
+static int commit_without_wait (dfs_file_t *file, dfs_error_t *err)
+{
+    const bool waits = file_wait_for_workers (false);
+    const int rc = file_commit (file, true, err);
+
+    file_wait_for_workers (waits);
+    return rc;
+}
+
 /* Commits files until LEN more bytes fit into the budget. Another file whose commit
- * fails again is discarded. Its failure is an error only if that is impossible. */
+ * fails again is discarded. Its failure is an error only if that is impossible, and if
+ * it does not lack workers. */
 static int wait_for_budget (dfs_file_t *self, size_t len, dfs_error_t *err)
 {
     dfs_file_t *file;
     int rc = 0;
 
-    while (rc == 0 && !fits_budget (self, len) &&
-           (file = choose_file (self->dfs->files))) {
+    while (rc == 0 && !fits_budget (self, len) && (file = choose_file (self))) {
         const bool has_failed = file->commit_error, waits = is_waiting (file);
-        rc = file_commit (file, true, err);
+        rc = file == self ? file_commit (file, true, err)
+                          : commit_without_wait (file, err);
+        if (rc == DFS_ENOREPLICAS && file != self) { /* choose_file now skips it */
+            atomic_compare_exchange_strong (&file->shortage_since, &(uint64_t){0},
+                                            clock_mono ());
+            rc = 0;
+        }
         if (rc < 0 && rc != DFS_ECANCELED && file != self && !waits) {
             if (has_failed)
                 file_discard_if (file, FILE_DISCARD_FAILED);
@@ -122,7 +165,7 @@ static int write_back (dfs_t *dfs, void *arg, dfs_error_t *err)
     pthread_mutex_lock (&file->lock);
     file->commit_queued = false;
     pthread_mutex_unlock (&file->lock);
-    int rc = file_commit (file, true, err);
+    int rc = commit_without_wait (file, err);
     file_unref (&file);
     return rc;
 }
@@ -133,6 +176,7 @@ static int write_back (dfs_t *dfs, void *arg, dfs_error_t *err)
 static bool needs_write_back (const dfs_file_t *self)
 {
     return !self->commit_queued && !self->committing && !self->dirty.truncated &&
+           !self->shortage_since &&
            (self->dirty.memory >= FILE_WRITEBACK_BYTES || self->dirty.n >= RUNS_MAX);
 }
 

@@ -369,6 +369,7 @@ static void put_turn (op_t *op, uint64_t now)
     admit (put);
     flush_jobs (put);
     put_send (put);
+    put_follow_shortage (put, now);
     put_place (put, now);
     put_timeouts (put, now);
     op_report (op, &put->progress, put->done_items == put->n_items);

@@ -306,11 +306,18 @@ void put_chunk_failed (put_chunk_t *chunk, int code, const char *text);
 /* Must be placed again: at once, or after a while that grows. AVOID 0: nobody. */
 void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
                       const char *text);
-/* Places CHUNK again later, because workers are absent. Returns false instead if the
- * put has already waited for the timeout of its handle. */
+/* Exchanges the roles of CHUNK and its leader, which is in the state CHUNK_WAIT. */
+void put_chunk_overtake (put_chunk_t *chunk);
+
+/* put_shortage.c */
+/* Places CHUNK again later, because workers are absent, or fails it if its placement
+ * has NO_WAIT. Returns false instead if the put has already waited for the timeout of
+ * its handle. */
 bool put_chunk_await_workers (put_chunk_t *chunk);
 /* Ends that wait, if there was one, because CHUNK has been placed. */
 void put_chunk_found_workers (put_chunk_t *chunk);
+/* Handles the chunks of PUT that follow a chunk which waits for workers. */
+void put_follow_shortage (put_t *put, uint64_t now);
 
 /* put_encode.c: from the bytes of the source to the bytes that workers store */
 /* Encodes SLICE, which was just read and starts at OFFSET of CHUNK. For jobs. */

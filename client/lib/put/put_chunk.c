@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "client/lib/put/put.h"
 #include "common/clock.h"
@@ -13,7 +12,6 @@
 
 #define WAIT_MIN (50 * MS)
 #define WAIT_MAX (1 * SEC)
-#define STALL    (2 * SEC) /* see dfs_was_stalled */
 
 #define ATTEMPTS_MIN 6 /* other workers get a chance even with a short timeout */
 
@@ -121,6 +119,18 @@ static void promote (put_chunk_t *chunk)
     add_to_index (heir);
     put_chunk_move (heir, CHUNK_PLACE);
     loop_skip_wait (heir->put->dfs);
+}
+
+void put_chunk_overtake (put_chunk_t *chunk)
+{
+    put_chunk_t *leader = chunk->leader;
+
+    unfollow (chunk);
+    follow (chunk, leader); /* it is now the first follower */
+    remove_from_index (leader);
+    promote (leader);
+    follow (leader, chunk);
+    put_chunk_move (leader, CHUNK_FOLLOW);
 }
 
 /* CHUNK leaves its state. */
@@ -418,40 +428,4 @@ void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
         put_chunk_move (chunk, CHUNK_WAIT);
     } else
         put_chunk_move (chunk, CHUNK_PLACE);
-}
-
-/* All chunks of a put share one timeout. After it, each fails at once, and the files
- * whose policy needs fewer workers are still stored. After dfs_fail_fast, all puts of
- * the handle share it. */
-static uint64_t *shortage_since (put_t *put)
-{
-    return put->dfs->fail_fast ? &put->dfs->puts->shortage_since : &put->shortage_since;
-}
-
-bool put_chunk_await_workers (put_chunk_t *chunk)
-{
-    dfs_t *dfs = chunk->put->dfs;
-    uint64_t *since = shortage_since (chunk->put);
-    const uint64_t now = clock_mono ();
-
-    if (*since == 0) {
-        *since = now;
-        client_log (dfs, LOG_WARN, "waiting_for_workers");
-    }
-    const uint64_t waited = now - *since;
-    if (waited >= dfs->timeout_ns)
-        return false;
-    if (waited > STALL)
-        dfs->stalled = true;
-    chunk->lacks_workers = true;
-    chunk->due = now + MIN (MAX (waited / 4, WAIT_MIN), WAIT_MAX);
-    put_chunk_move (chunk, CHUNK_WAIT);
-    return true;
-}
-
-void put_chunk_found_workers (put_chunk_t *chunk)
-{
-    if (chunk->lacks_workers)
-        *shortage_since (chunk->put) = 0;
-    chunk->lacks_workers = false;
 }

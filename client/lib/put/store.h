@@ -83,6 +83,11 @@ typedef struct put_placement {
     uint64_t carried; /* the bytes that the current commit may carry */
     unsigned missing_retries, policy_retries;
     uint32_t test_worker; /* not 0: store test chunks on this worker */
+    /* If not NULL, holds the monotonic time since which the file lacks workers, or 0.
+     * The wait for them counts from that time, or from CALLED_AT if that is later. */
+    _Atomic uint64_t *shortage_since;
+    uint64_t called_at;
+    bool no_wait; /* absent workers cause DFS_ENOREPLICAS at once */
 } put_placement_t;
 
 /* Returns true if LENGTH bytes travel with the commit and are kept in the metadata,
