@@ -33,9 +33,11 @@ upload_times_out () {
     wait_until 60 refused_with "not enough workers" dfs-client put --timeout 2 old /refused
 }
 
-test_expect_success 'a cluster with two workers and two replicas is mounted twice' '
+test_expect_success 'a cluster with two workers and two replicas has four mounts' '
     cluster_make c --workers 2 --replicas 2 --chunk-size 64KiB && silence 1500ms && set_clock 0 b1 w1 w2 && boot b1 && boot w1 w2 &&
     mount_key && mkdir patient hasty && mount_at patient wait=forever && wait_until 30 mount_at hasty wait=2s &&
+    mkdir small_patient small_hasty &&
+    (export DFS_TEST_WRITE_BUFFER=2097152 && mount_at small_patient wait=forever && mount_at small_hasty wait=4s) &&
     random_file old 500000 old && dfs-client put old /old
 '
 
@@ -60,6 +62,16 @@ test_expect_success 'too few members fail a write without a wait' '
     refused_with "not enough workers" timeout 300 dfs-client put --timeout 600 new /three
 '
 
+shortage () {
+    python3 -BS "$srcdir/t/mount/shortage.py" "$@"
+}
+test_expect_success python3 'a file that lacks workers harms no other file, and each call waits only once' '
+    dfs-client admin policy create one --replicas 1 --min-replicas 1 && dfs-client mkdir /one &&
+    dfs-client admin policy assign one /one &&
+    { shortage writeback >writeback.log 2>&1 & } && writeback=$! &&
+    shortage failed && shortage timeout && shortage waiting && wait_job $writeback writeback.log
+'
+
 # The handle of an open file expires after a day.
 test_expect_success 'reads and writes wait for 25 hours, with a broker that has lost its location table' '
     exec 7<patient/old && dfs-cluster stop c && rm -r c/data/b1/locations && boot b1 &&
@@ -70,7 +82,7 @@ test_expect_success 'reads and writes wait for 25 hours, with a broker that has 
 '
 
 test_expect_success 'the cluster stops cleanly' '
-    umount patient hasty && cluster_down c
+    umount patient hasty small_patient small_hasty && cluster_down c
 '
 
 test_done

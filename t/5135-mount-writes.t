@@ -27,11 +27,13 @@ writes 'a full buffer publishes neither a refused save nor a small unfinished on
 writes 'a file that cannot be committed gives up the buffer, and only its writers fail' pressure_discards_one_file
 writes 'a refused save keeps the document with O_DIRECT, O_APPEND and fallocate' refused_saves
 writes 'a refused direct append cuts off no append of another machine' refused_direct_append
+writes 'ftruncate rolls back a failed append' rolled_back_append
 writes 'the lines of two machines stay intact, and followers miss none' concurrent_appends
 writes 'no commit ends inside a large append' large_appends
 writes 'a reader does not pass the place of the appends of another machine' reader_order
 writes 'a descriptor with O_APPEND can be read, mapped, synchronous and switched' append_descriptors
 writes 'munmap stores a mapping that has outlived its descriptor' unmapped '$(node_pid w1)'
+writes 'the pages of such a mapping share their commits' scattered_pages '$(node_pid b1) $(mount_pid a)'
 writes 'chmod reaches other machines although the file has buffered writes' attributes
 writes 'a restricted key gets ESTALE for a removed file or directory' removed
 writes 'the writes of a killed program survive a slow commit' killed '$(node_pid w1)'

@@ -144,6 +144,25 @@ def refused_direct_append():
     assert stored("/q/log") == b"old other"
 
 
+def rolled_back_append():
+    document("/q/log", "none")
+    fd = os.open(A + "/q/log", os.O_WRONLY | os.O_APPEND | os.O_DSYNC)
+    os.write(fd, b" good")
+    limit(100)  # the mount has cached the old limit, so normally only the commit fails
+    fails(errno.EDQUOT, os.write, fd, b"x" * 1000)
+    limit("700000")
+    os.ftruncate(fd, 8)
+    os.write(fd, b" next")
+    os.close(fd)
+    assert stored("/q/log") == b"old good next"
+    fd = os.open(A + "/q/log", os.O_WRONLY | os.O_TRUNC | os.O_APPEND)
+    fails(errno.EDQUOT, os.write, fd, bytes(800000))
+    os.ftruncate(fd, 0)
+    os.write(fd, b"short")
+    os.close(fd)
+    assert stored("/q/log") == b"short"
+
+
 def concurrent_appends():
     def lines(number):
         return [f"{number} {index:03} ".encode().ljust(2999, b"abcdef"[number:][:1]) + b"\n" for index in range(60)]
@@ -233,6 +252,25 @@ def unmapped():
             early = unmapping.done()
         assert unmapping.result() == 0
     assert not early and stored("/f") == noise(MIB, 2)
+
+
+def scattered_pages():
+    """Each page is a request of its own, and none may wait for a commit of its own."""
+    def bytes_received(pid):
+        return int(read(f"/proc/{pid}/io").split()[1])
+
+    write(A + "/f", bytes(8 * MIB))
+    mapping = mmap.mmap(fd := os.open(A + "/f", os.O_RDWR), 8 * MIB)
+    os.close(fd)
+    for offset in range(0, 8 * MIB, 8192):
+        mapping[offset] = 1
+    before = bytes_received(PIDS[1])
+    with ThreadPoolExecutor() as pool:
+        with paused(PIDS[0]):
+            syncing = pool.submit(libc.msync, ctypes.byref(ctypes.c_char.from_buffer(mapping)), ctypes.c_size_t(8 * MIB), 4)  # MS_SYNC
+            wait_for(lambda: bytes_received(PIDS[1]) - before >= 4 * MIB, 20)
+        assert syncing.result() == 0
+    assert stored("/f") == (b"\1" + bytes(8191)) * 1024
 
 
 def attributes():

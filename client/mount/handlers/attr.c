@@ -232,8 +232,14 @@ static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_
 {
     /* The kernel undoes a failed direct write with a truncation to its cached size.
      * That would accept a refused rewrite, or cut off the appends of other machines. */
-    if (handle && atomic_exchange (&handle->undo_size, 0) == to->size + 1)
+    if (handle && atomic_exchange (&handle->undo_size, 0) == to->size + 1) {
+        /* On a direct handle, the program may have rolled back instead. The failed
+         * write has left no bytes, and need not be repeated in its full length. */
+        const int code = file_state (open->file).write_error;
+        if (code && handles_get (handle->fh)->direct)
+            file_note_write (open->file, &handle->writer, to->size + 1, code);
         return 0;
+    }
     if (handle && to->size == 0) /* the writer starts again */
         handles_get (handle->fh)->error = 0;
     int rc = content_begin_change (request, open, handle);

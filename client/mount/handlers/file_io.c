@@ -181,23 +181,6 @@ static bool needs_sync (const mount_t *mount, const struct fuse_file_info *fi)
                                    (fi->flags & O_DIRECT && !mount->syncs_direct));
 }
 
-/* A mapping can outlive its descriptor, so the next fsync must report a lost page. */
-static void refuse_lost_write (request_t *request, const struct fuse_file_info *fi)
-{
-    dfs_attr_t attr = {.version = UINT64_MAX, .generation = UINT64_MAX};
-
-    if (fi->writepage) {
-        dfs_at_stat (request->mount->dfs, (dfs_at_t){request->node->inode, ""}, false,
-                     &attr, NULL);
-        incomplete_files_add (request->mount->incomplete, request->node,
-                              (file_failure_t){.code = DFS_EIO,
-                                               .lost = true,
-                                               .version = attr.version,
-                                               .generation = attr.generation});
-    }
-    request_reply (request, DFS_EIO);
-}
-
 static int buffer_write (request_t *request, const struct fuse_file_info *fi,
                          const char *buf, size_t size, uint64_t offset)
 {
@@ -234,7 +217,9 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
 
     request_begin (&request, req, id);
     if (handles_get (fi->fh)->lost) {
-        refuse_lost_write (&request, fi);
+        if (fi->writepage)
+            content_note_lost_page (&request);
+        request_reply (&request, DFS_EIO);
         return;
     }
     handle_t *handle = handle_of (fi->fh);
@@ -247,15 +232,19 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
         (appends && (uint64_t)offset != old_size))
         request.node->pages_suspect = true;
     int rc = buffer_write (&request, fi, buf, size, (uint64_t)offset);
+    /* A program may roll back buffered bytes itself, so a truncation after a failed
+     * sync is ignored only if it certainly comes from the kernel. */
+    const bool kernel_undoes = fi->flags & O_DIRECT && !direct;
+    const bool ignores_undo =
+        rc < 0 ? direct || kernel_undoes : kernel_undoes && appends;
     if (rc == 0 && needs_sync (request.mount, fi))
         rc = sync_file (&request, handle);
     /* If the mapping has outlived its descriptor, only a release will follow, for which
      * neither munmap nor umount waits. That release repeats a failed commit. */
     if (rc == 0 && fi->writepage && !handle->unflushed)
-        open_files_commit (handle->file, NULL);
-    handle->undo_size = rc < 0 && (direct || fi->flags & O_DIRECT)
-                            ? (appends ? (uint64_t)offset : old_size) + 1
-                            : 0;
+        open_files_commit_page (handle->file);
+    handle->undo_size =
+        rc < 0 && ignores_undo ? (appends ? (uint64_t)offset : old_size) + 1 : 0;
     if (rc < 0) {
         request_reply (&request, rc);
         return;

@@ -44,3 +44,16 @@ void content_end_change (open_file_t *file)
     file->saved->changes++;
     file_end_change ();
 }
+
+void content_note_lost_page (const request_t *request)
+{
+    dfs_attr_t attr = {.version = UINT64_MAX, .generation = UINT64_MAX};
+
+    dfs_at_stat (request->mount->dfs, (dfs_at_t){request->node->inode, ""}, false,
+                 &attr, NULL);
+    incomplete_files_add (request->mount->incomplete, request->node,
+                          (file_failure_t){.code = DFS_EIO,
+                                           .lost = true,
+                                           .version = attr.version,
+                                           .generation = attr.generation});
+}

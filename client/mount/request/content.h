@@ -12,5 +12,7 @@
 int content_begin_change (const request_t *request, open_file_t *file,
                           handle_t *handle);
 void content_end_change (open_file_t *file);
+/* A mapping can outlive its descriptor, so the next fsync must report a lost page. */
+void content_note_lost_page (const request_t *request);
 
 #endif

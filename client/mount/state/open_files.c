@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "client/lib/shortage.h"
 #include "common/clock.h"
 #include "common/error.h"
 #include "common/map.h"
@@ -45,6 +46,7 @@ static void free_file (void *arg)
 
     lock_owners_clear (&file->owners);
     pthread_mutex_destroy (&file->releasing);
+    pthread_mutex_destroy (&file->committing_pages);
     shared_free (file->saved);
     free (file);
 }
@@ -94,6 +96,7 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
         file->validated_at = validated_at;
         lock_owners_init (&file->owners, file->saved);
         pthread_mutex_init (&file->releasing, NULL);
+        pthread_mutex_init (&file->committing_pages, NULL);
         map_put (self->files, (uintptr_t)node, file);
         node_table_set_open (self->nodes, node, opened, attr.generation);
         opened = NULL;
@@ -109,6 +112,7 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
  * The caller holds the lock, which is released during the commit. */
 static int commit_if_last (open_files_t *self, open_file_t *file, dfs_error_t *err)
 {
+    const bool waits = file_wait_for_workers (true); /* a failure loses the data */
     uint64_t covered = 0;
     int rc = 0;
 
@@ -120,6 +124,7 @@ static int commit_if_last (open_files_t *self, open_file_t *file, dfs_error_t *e
         rc = open_files_commit (file, err);
         pthread_mutex_lock (&self->lock);
     }
+    file_wait_for_workers (waits);
     return rc;
 }
 
@@ -269,6 +274,16 @@ int open_files_commit (open_file_t *file, dfs_error_t *err)
         /* so that writeback eventually releases the locks */
         open_files_mark_dirty (file, NULL);
     return rc;
+}
+
+void open_files_commit_page (open_file_t *file)
+{
+    if (atomic_exchange (&file->page_commit_queued, true))
+        return;
+    pthread_mutex_lock (&file->committing_pages);
+    file->page_commit_queued = false;
+    open_files_commit (file, NULL);
+    pthread_mutex_unlock (&file->committing_pages);
 }
 
 int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use use,

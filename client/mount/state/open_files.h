@@ -42,6 +42,9 @@ typedef struct open_file {
     atomic_uint process;
     lock_owners_t owners;
     pthread_mutex_t releasing; /* held while abandoned locks are released */
+    /* These serialize the commits for a mapping that has outlived its descriptor. */
+    pthread_mutex_t committing_pages;
+    atomic_bool page_commit_queued;
 } open_file_t;
 
 /* The state of one open(2), which dup and fork share. */
@@ -139,6 +142,9 @@ void open_files_note_write (handle_t *handle, uint64_t end, int code);
 void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t size);
 /* Commits the changes of FILE, unless they are a refused rewrite. */
 int open_files_commit (open_file_t *file, dfs_error_t *err);
+/* Commits a page of a mapping. At most one request waits behind the running commit, and
+ * its commit covers the pages that arrive meanwhile. munmap waits for that request. */
+void open_files_commit_page (open_file_t *file);
 /* Records FILE, which is in STATE, as incomplete. CODE is the error for which its
  * changes are discarded, or 0 if only a write has failed. */
 void open_files_record_failure (open_files_t *self, const open_file_t *file,
