@@ -33,7 +33,7 @@ writes 'no commit ends inside a large append' large_appends
 writes 'a reader does not pass the place of the appends of another machine' reader_order
 writes 'a descriptor with O_APPEND can be read, mapped, synchronous and switched' append_descriptors
 writes 'munmap stores a mapping that has outlived its descriptor' unmapped '$(node_pid w1)'
-writes 'the pages of such a mapping share their commits' scattered_pages '$(node_pid b1) $(mount_pid a)'
+writes 'the pages of such a mapping share their commits' scattered_pages '$(node_pid b1)'
 writes 'chmod reaches other machines although the file has buffered writes' attributes
 writes 'a restricted key gets ESTALE for a removed file or directory' removed
 writes 'the writes of a killed program survive a slow commit' killed '$(node_pid w1)'

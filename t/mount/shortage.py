@@ -25,8 +25,11 @@ def fill(fd):
 def save_others(mount):
     """A new file and a rewrite each exceed the buffer. Their first chunks equal those of fill."""
     for seed in 1, 2:
-        write(f"{mount}/one/{mount}", noise(3 * MIB, seed))
-        assert run("dfs-client", "cat", "/one/" + mount) == noise(3 * MIB, seed)
+        data = noise(3 * MIB, seed)
+        with open(f"{mount}/one/{mount}", "wb", buffering=0) as file:
+            for offset in range(0, len(data), 65536):
+                file.write(data[offset:offset + 65536])
+        assert run("dfs-client", "cat", "/one/" + mount) == data
 
 
 def failed():

@@ -255,21 +255,20 @@ def unmapped():
 
 
 def scattered_pages():
-    """Each page is a request of its own, and none may wait for a commit of its own."""
-    def bytes_received(pid):
-        return int(read(f"/proc/{pid}/io").split()[1])
+    """Each page is a request of its own. The last one completes although the first commit cannot."""
+    def write_back():
+        start, start_and_wait = 2, 7  # the flags of sync_file_range
+        return [libc.sync_file_range(reader, ctypes.c_long(offset), ctypes.c_long(0), flags)
+                for offset, flags in ((0, start), (7 * MIB, start_and_wait))]
 
-    write(A + "/f", bytes(8 * MIB))
-    mapping = mmap.mmap(fd := os.open(A + "/f", os.O_RDWR), 8 * MIB)
+    os.ftruncate(fd := os.open(A + "/f", os.O_RDWR | os.O_CREAT), 8 * MIB)
+    mapping, reader = mmap.mmap(fd, 8 * MIB), os.open(A + "/f", os.O_RDONLY)
     os.close(fd)
     for offset in range(0, 8 * MIB, 8192):
         mapping[offset] = 1
-    before = bytes_received(PIDS[1])
-    with ThreadPoolExecutor() as pool:
-        with paused(PIDS[0]):
-            syncing = pool.submit(libc.msync, ctypes.byref(ctypes.c_char.from_buffer(mapping)), ctypes.c_size_t(8 * MIB), 4)  # MS_SYNC
-            wait_for(lambda: bytes_received(PIDS[1]) - before >= 4 * MIB, 20)
-        assert syncing.result() == 0
+    with ThreadPoolExecutor() as pool, paused(PIDS[0]):
+        assert pool.submit(write_back).result(20) == [0, 0]
+    mapping.flush()
     assert stored("/f") == (b"\1" + bytes(8191)) * 1024
 
 
