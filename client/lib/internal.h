@@ -198,6 +198,14 @@ int archive_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
                  const dfs_get_options_t *options, const archive_get_hooks_t *hooks,
                  dfs_error_t *err);
 
+/* --- absent workers --- */
+
+/* Sets whether the commits of this thread wait for absent workers, and returns the old
+ * setting, which is initially true. Without the wait, they fail with DFS_ENOREPLICAS,
+ * also if the commit of another thread is waiting. The changes stay buffered, so the
+ * last close of a file must wait. */
+bool file_wait_for_workers (bool wait);
+
 /* --- locks --- */
 
 /* Shows that a session has held its locks without interruption. */

@@ -58,7 +58,7 @@ libdfs_sources = \
 	client/lib/file/file_unlink.c \
 	client/lib/file/file_version.c \
 	client/lib/file/file_write.c \
-	client/lib/file/writers.c client/lib/shortage.h client/lib/writers.h \
+	client/lib/file/writers.c client/lib/writers.h \
 	client/lib/file/lock.c client/lib/file/lock.h \
 	client/lib/file/lock_table.c client/lib/file/lock_table.h \
 	client/lib/file/overlay.c client/lib/file/overlay.h \

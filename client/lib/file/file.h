@@ -16,7 +16,6 @@
 #include "client/lib/file/read_ahead.h"
 #include "client/lib/put/store.h"
 #include "client/lib/session/client.h"
-#include "client/lib/shortage.h"
 #include "client/lib/util/buffer_cache.h"
 #include "client/lib/util/extents.h"
 #include "client/lib/writers.h"

@@ -5,7 +5,7 @@
 
 #include <sys/param.h>
 
-#include "client/lib/shortage.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/units.h"
 

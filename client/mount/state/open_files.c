@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#include "client/lib/shortage.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/error.h"
 #include "common/map.h"
