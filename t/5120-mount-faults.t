@@ -32,7 +32,7 @@ test_expect_success FUSE 'a lock ends although its holder has exited during an o
 '
 
 test_expect_success FUSE 'a holder exits with refused changes, while a reader has the file open' '
-    mkdir b/small && echo old >b/small/file && { sleep 900 <b/small/file & } && reader=$! && mkfifo refuse &&
+    mkdir b/small && echo old >b/small/file && mkfifo refuse finish && { cat 3<b/small/file finish & } && reader=$! &&
     { perl -e "open F, q(+<b/small/file); flock F, 2; syswrite F, q(x) x 500000; open G, q(>written); open G, q(<refuse); <G>" & } &&
     holder=$! && wait_until 60 test -e written && dfs-client quota /small 1000 && echo on >refuse && wait $holder
 '
@@ -53,7 +53,7 @@ test_expect_success FUSE 'a mount that was frozen loses its locks: it can write 
 '
 
 test_expect_success FUSE 'the refused changes have not kept their lock' '
-    timeout 100 flock a/small/file true && test "$(cat a/small/file)" = old && end_job $reader
+    timeout 100 flock a/small/file true && test "$(cat a/small/file)" = old && echo on >finish && wait $reader
 '
 
 test_expect_success FUSE 'it stops cleanly' 'umount a && umount b && umount hasty && cluster_down c'
