@@ -93,10 +93,11 @@ enum {
     FEATURE_SPENT_LOGINS = 5,    /* the brokers record the use of a login link */
 
     FEATURE_RESTORE_EXPOSURE = 6, /* a restore checks keys, guests and new owners */
-    FEATURE_RECENT_OWNER = 6,  /* the one-day rule of a key needs its owner's entry */
-    FEATURE_TERM_TABLE = 6,    /* a log position settles an early reply */
-    FEATURE_MOUNT_RESULTS = 6, /* the expired session of a mount keeps its results */
-    FEATURE_LOCK_FENCING = 6,  /* a commit under a lock that was freed is refused */
+    FEATURE_RECENT_OWNER = 6,    /* the one-day rule of a key needs its owner's entry */
+    FEATURE_TERM_TABLE = 6,      /* a log position settles an early reply */
+    FEATURE_MOUNT_RESULTS = 6,   /* the expired session of a mount keeps its results */
+    FEATURE_LOCK_FENCING = 6,    /* a commit under a lock that was freed is refused */
+    FEATURE_UNSEEN_REQUESTS = 6, /* an expired session knows which requests are new */
 };
 
 #endif

@@ -33,6 +33,15 @@ static int too_old (op_t *op, Dfs__OpResult **result, int code, Dfs__Reason *rea
     return 1;
 }
 
+/* Returns true if the expired SESSION may have had a result for REQUEST, and has
+ * dropped it. */
+static bool may_have_dropped (const op_t *op, const Dfs__RecSession *session,
+                              uint64_t request)
+{
+    return !session->mount && (request <= session->last_request ||
+                               namespace_level (op->ns) < FEATURE_UNSEEN_REQUESTS);
+}
+
 int request_begin (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
                    Dfs__OpResult **result, dfs_error_t *err)
 {
@@ -45,7 +54,7 @@ int request_begin (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
         return rc;
     if (rc > 0) {
         *session = *old;
-        if (old->expired && !old->mount)
+        if (old->expired && may_have_dropped (op, old, entry->request))
             return too_old (op, result, DFS_EEXPIRED, REASON (REASON_SESSION_EXPIRED));
         if (old->user && old->user != entry->user)
             return too_old (op, result, DFS_EEXPIRED, REASON (REASON_SESSION_OF_OTHER));

@@ -130,6 +130,18 @@ static void a_mount_learns_its_results_for_a_month (void **state)
     assert_int_equal (table_size (&fx->ns->view, T_REQUEST), 0);
 }
 
+static void an_expired_session_knows_which_requests_are_new (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    assert_ok (ns_code (ns_mkdir_as (fx, 4, 2, 1, 7, "/b")));
+    assert_true (expire_after (fx, 700 * SECOND, 4));
+    for (uint64_t request = 1; request <= 3; request++)
+        assert_int_equal (ns_mkdir_as (fx, 4, request, 1, 7, "/c")->reason->number,
+                          request > 2 ? REASON_EXPIRED_BEFORE : REASON_SESSION_EXPIRED);
+    assert_code (ns_stat_code (fx, "/c"), DFS_ENOENT);
+}
+
 /* Brokers of release 5 must compute the same state. */
 static void level_5_stores_neither_terms_nor_expired_results (void **state)
 {
@@ -144,6 +156,8 @@ static void level_5_stores_neither_terms_nor_expired_results (void **state)
     assert_true (expire_after (&fx, 700 * SECOND, 4));
     assert_int_equal (ns_mkdir_as (&fx, 4, 1, 1, 7, "/a")->reason->number,
                       REASON_SESSION_EXPIRED);
+    assert_int_equal (ns_mkdir_as (&fx, 4, 2, 1, 7, "/b")->reason->number,
+                      REASON_SESSION_EXPIRED);
     assert_int_equal (append (&fx, 2).tag, 0);
     assert_int_equal (table_size (&fx.ns->view, T_TERM), 0);
     assert_int_equal (table_size (&fx.ns->view, T_REQUEST), 0);
@@ -157,6 +171,7 @@ int main (void)
         TEST (only_committed_positions_are_confirmed),
         cmocka_unit_test (a_restore_confirms_only_what_the_backup_has),
         TEST (a_mount_learns_its_results_for_a_month),
+        TEST (an_expired_session_knows_which_requests_are_new),
         cmocka_unit_test (level_5_stores_neither_terms_nor_expired_results),
     };
 
