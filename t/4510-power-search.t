@@ -35,6 +35,10 @@ test_expect_success 'mounts that sleep from a cut of the leader on continue by t
     passes cuts=1 disk=fast absent=no cut=leader mounts=survive stall=brokers away=25h hits=away
 '
 
+test_expect_success 'an idle program continues a day after its broker has stopped leading' '
+    passes cuts=2 disk=fast absent=no cut=follower late=leader mounts=survive stall=none observer=none away=25h,no
+'
+
 finds FUSE plain-quorum "closed files are lost" "cut=leader mounts=cut stall=brokers absent=yes late=follower"
 finds LONG early-reads "another client has seen" "cut=all mounts=cut stall=brokers observer=read"
 finds LONG early-fsync "synced changes are lost" "cut=all mounts=cut stall=brokers"

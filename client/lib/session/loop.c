@@ -272,35 +272,6 @@ static void step (dfs_t *dfs)
         abort_all (dfs);
 }
 
-/* Returns the error for an operation that has made no progress within its timeout, or
- * 0. */
-static int stalled (const op_t *op, uint64_t now, dfs_error_t *why)
-{
-    dfs_t *dfs = op->dfs;
-    uint64_t timeout = op->patience_ns ? op->patience_ns : dfs->timeout_ns;
-    dfs_error_t first;
-
-    uint64_t since = op->progress_at;
-    if (!op->patience_ns && now > since + 2 * SEC)
-        dfs->stalled = true;
-    if (dfs->down_since && dfs->down_since < since && dfs->fail_fast)
-        since = dfs->down_since;
-    if (now < since + timeout)
-        return 0;
-    /* The C library needs longer than many timeouts to try its next name server. */
-    if (now < conn_resolving (dfs->conn) + timeout)
-        return 0;
-    if (!conn_up (dfs->conn))
-        conn_failure (dfs->conn, &first);
-    else
-        fail (&first, DFS_ETIMEOUT, "no progress for %llu s%s",
-              (unsigned long long)(timeout / SEC),
-              op->kind->stream_ended ? streams_trouble (dfs->streams) : "");
-    return fail (
-        why, first.code, "%.400s%s", first.text,
-        changes_unsure (dfs->changes, op) ? "; the request may still be applied" : "");
-}
-
 static bool is_canceled (op_t *op)
 {
     pthread_mutex_lock (&op->dfs->lock);
@@ -337,7 +308,7 @@ static void turn (dfs_t *dfs, bool check_cancel)
             continue;
         if (!op->aborting && check_cancel && is_canceled (op))
             abort_op (op, DFS_ECANCELED, "canceled");
-        else if (!op->aborting && stalled (op, now, &why) < 0)
+        else if (!op->aborting && op_stalled (op, now, &why) < 0)
             abort_op (op, why.code, why.text);
         else if (op->kind->turn)
             op->kind->turn (op, now);
@@ -349,12 +320,13 @@ static void begin (dfs_t *dfs, op_t *op)
 {
     op->progress_at = clock_mono ();
     /* After an idle period, update the state of the connection first, so that nothing
-     * is sent on a dead connection. */
+     * is sent on a dead connection, or to a broker that has stopped leading. */
     if (TAILQ_EMPTY (&dfs->loop->ops)) {
         if (conn_begin (dfs->conn))
             changes_expire (dfs->changes);
-        if (conn_tick (dfs->conn, !dfs->loop->monitor_empty, op->progress_at) ==
-            CONN_DOWN)
+        if (!dfs->loop->quiet && conn_up (dfs->conn))
+            drain_control (dfs, op->progress_at);
+        if (conn_tick (dfs->conn, !dfs->loop->quiet, op->progress_at) == CONN_DOWN)
             on_disconnect (dfs);
     }
     TAILQ_INSERT_TAIL (&dfs->loop->ops, op, link);
@@ -376,17 +348,19 @@ static bool drain_mailbox (dfs_t *dfs)
     return check_cancel;
 }
 
-/* Waits for the next operation. An event of the broker connection stays queued until
- * then. */
+/* Waits for the next operation. The events and messages of the broker connection stay
+ * queued until then. */
 static void sleep_while_idle (dfs_t *dfs)
 {
-    zmq_pollitem_t broker[2] = {[1].fd = -1};
+    zmq_pollitem_t broker[2] = {{.fd = -1}, {.fd = -1}};
 
     conn_poll (dfs->conn, broker);
     struct pollfd items[] = {{.fd = mailbox_fd (dfs->loop->mail), .events = POLLIN},
+                             {.fd = broker[0].fd, .events = POLLIN},
                              {.fd = broker[1].fd, .events = POLLIN}};
-    poll (items, 2, -1);
-    dfs->loop->monitor_empty = items[0].revents && !items[1].revents;
+    const int ready = poll (items, 3, -1);
+
+    dfs->loop->quiet = ready == 1 && items[0].revents && !broker[0].socket;
     if (!items[0].revents)
         poll (items, 1, -1);
 }
@@ -399,7 +373,7 @@ static void *io_thread_main (void *arg)
         if (atomic_load (&dfs->loop->holds))
             dfs->hooks->keep_alive (dfs);
         bool check_cancel = drain_mailbox (dfs);
-        dfs->loop->monitor_empty = false;
+        dfs->loop->quiet = false;
         /* Check STOP after the mailbox, because draining it may have consumed the
          * wakeup for STOP. */
         bool stopping = atomic_load (&dfs->loop->stop);

@@ -22,7 +22,7 @@ struct loop {
     size_t cpus;
     size_t releases; /* of history holds; the thread finishes them before it stops */
     uint64_t workers_due; /* the next check of the uplinks for timeouts */
-    bool monitor_empty;   /* the broker connection had no event at this wake-up */
+    bool quiet;           /* the broker connection had no input at this wake-up */
     bool skip_wait;
 };
 

@@ -33,6 +33,33 @@ void op_progress (op_t *op)
     op->progress_at = clock_mono ();
 }
 
+int op_stalled (const op_t *op, uint64_t now, dfs_error_t *why)
+{
+    dfs_t *dfs = op->dfs;
+    uint64_t timeout = op->patience_ns ? op->patience_ns : dfs->timeout_ns;
+    dfs_error_t first;
+
+    uint64_t since = op->progress_at;
+    if (!op->patience_ns && now > since + 2 * SEC)
+        dfs->stalled = true;
+    if (dfs->down_since && dfs->down_since < since && dfs->fail_fast)
+        since = dfs->down_since;
+    if (now < since + timeout)
+        return 0;
+    /* The C library needs longer than many timeouts to try its next name server. */
+    if (now < conn_resolving (dfs->conn) + timeout)
+        return 0;
+    if (!conn_up (dfs->conn))
+        conn_failure (dfs->conn, &first);
+    else
+        fail (&first, DFS_ETIMEOUT, "no progress for %llu s%s",
+              (unsigned long long)(timeout / SEC),
+              op->kind->stream_ended ? streams_trouble (dfs->streams) : "");
+    return fail (
+        why, first.code, "%.400s%s", first.text,
+        changes_unsure (dfs->changes, op) ? "; the request may still be applied" : "");
+}
+
 trace_t *op_hops (const op_t *op)
 {
     return op->call ? op->call->hops : NULL;

@@ -66,6 +66,9 @@ void op_cancel (op_t *op);
 
 /* In the I/O thread. */
 void op_progress (op_t *op);
+/* Returns the error for an operation that has made no progress within its timeout, or
+ * 0. */
+int op_stalled (const op_t *op, uint64_t now, dfs_error_t *why);
 /* Where to note what took how long; NULL: nobody wants to know. */
 trace_t *op_hops (const op_t *op);
 /* Shows PROGRESS to who waits, ten times a second; ALWAYS: whenever it was told last.
