@@ -163,6 +163,26 @@ def rolled_back_append():
     assert stored("/q/log") == b"short"
 
 
+def rollback_among_appenders():
+    """After a failed asynchronous write, the kernel sends the same truncation."""
+    for flags in 0, os.O_DIRECT:
+        for before in True, False:
+            document(name := f"/q/log-{flags}-{before}")
+            fd = os.open(A + name, os.O_WRONLY | os.O_APPEND | os.O_DSYNC | flags)
+            os.write(fd, b" good")
+            limit(100)
+            fails(errno.EDQUOT, os.write, fd, b"x" * 1000)
+            limit("none")
+            if before:
+                run("dfs-client", "append", "-", DIR + name, data=b" other")
+            with contextlib.suppress(OSError):
+                os.ftruncate(fd, 8)
+            if not before:
+                run("dfs-client", "append", "-", DIR + name, data=b" other")
+            os.close(fd)
+            assert stored(name).replace(b"x", b"") == b"old good other", (name, stored(name))
+
+
 def concurrent_appends():
     def lines(number):
         return [f"{number} {index:03} ".encode().ljust(2999, b"abcdef"[number:][:1]) + b"\n" for index in range(60)]

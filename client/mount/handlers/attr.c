@@ -17,6 +17,7 @@
 #include "client/mount/request/statx.h"
 #include "client/mount/request/verdicts.h"
 #include "common/clock.h"
+#include "common/error.h"
 #include "common/units.h"
 
 #define MOUNT_POINT_TIMEOUT (2 * SEC)
@@ -227,12 +228,27 @@ static int apply_urgent (request_t *request, const open_file_t *open, dfs_attr_t
                : 0;
 }
 
+/* The truncation to SIZE follows an append whose sync has failed. The program and the
+ * kernel send the same request, so it may remove that append and nothing else. */
+static int check_rollback (request_t *request, const handle_t *handle, uint64_t size)
+{
+    const int rc = open_files_commit (handle->file, &request->err);
+
+    if (rc < 0 || dfs_file_size (handle->file->file) == size + handle->undo_length)
+        return rc;
+    return fail (&request->err, DFS_EIO,
+                 "a failed append cannot be rolled back, because another writer "
+                 "has changed the file");
+}
+
 static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_t *to,
                           int set, handle_t *handle)
 {
     /* The kernel undoes a failed direct write with a truncation to its cached size.
      * That would accept a refused rewrite, or cut off the appends of other machines. */
-    if (handle && atomic_exchange (&handle->undo_size, 0) == to->size + 1) {
+    const bool undoes =
+        handle && atomic_exchange (&handle->undo_size, 0) == to->size + 1;
+    if (undoes && !handle->undo_length) {
         /* On a direct handle, the program may have rolled back instead. The failed
          * write has left no bytes, and need not be repeated in its full length. */
         const int code = file_state (open->file).write_error;
@@ -240,15 +256,19 @@ static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_
             file_note_write (open->file, &handle->writer, to->size + 1, code);
         return 0;
     }
+    int rc = undoes ? check_rollback (request, handle, to->size) : 0;
+    if (rc < 0)
+        return rc;
     if (handle && to->size == 0) /* the writer starts again */
         handles_get (handle->fh)->error = 0;
-    int rc = content_begin_change (request, open, handle);
+    rc = content_begin_change (request, open, handle);
     if (rc == 0)
         rc = dfs_file_setattr (open->file, to, set, &request->err);
     content_end_change (open);
     if (rc == 0)
         open_files_note_truncate (request->mount->open_files, open, to->size);
-    return rc;
+    /* A buffered truncation would erase the next appends of other machines. */
+    return rc == 0 && undoes ? open_files_commit (open, &request->err) : rc;
 }
 
 /* A truncate by path has no HANDLE, and no close follows it. Other attributes wait for

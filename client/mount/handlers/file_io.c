@@ -232,19 +232,16 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
         (appends && (uint64_t)offset != old_size))
         request.node->pages_suspect = true;
     int rc = buffer_write (&request, fi, buf, size, (uint64_t)offset);
-    /* A program may roll back buffered bytes itself, so a truncation after a failed
-     * sync is ignored only if it certainly comes from the kernel. */
-    const bool kernel_undoes = fi->flags & O_DIRECT && !direct;
-    const bool ignores_undo =
-        rc < 0 ? direct || kernel_undoes : kernel_undoes && appends;
+    handle->undo_length = rc == 0 && appends && !(fi->flags & O_DIRECT) ? size : 0;
     if (rc == 0 && needs_sync (request.mount, fi))
         rc = sync_file (&request, handle);
     /* If the mapping has outlived its descriptor, only a release will follow, for which
      * neither munmap nor umount waits. That release repeats a failed commit. */
     if (rc == 0 && fi->writepage && !handle->unflushed)
         open_files_commit_page (handle->file);
-    handle->undo_size =
-        rc < 0 && ignores_undo ? (appends ? (uint64_t)offset : old_size) + 1 : 0;
+    handle->undo_size = rc < 0 && (direct || fi->flags & O_DIRECT)
+                            ? (appends ? (uint64_t)offset : old_size) + 1
+                            : 0;
     if (rc < 0) {
         request_reply (&request, rc);
         return;

@@ -59,6 +59,8 @@ typedef struct handle {
     atomic_bool unflushed; /* none of its descriptors has been closed yet */
     /* After a failed direct write, the size that the kernel may restore, plus 1. */
     atomic_ullong undo_size;
+    /* The length of that write, if it is a buffered append without O_DIRECT, or 0. */
+    atomic_size_t undo_length;
     file_writer_t writer;
 } handle_t;
 
