@@ -32,7 +32,11 @@ test_expect_success 'mounts wait for workers that start late after a cut' '
 '
 
 test_expect_success 'mounts that sleep from a cut of the leader on continue by themselves' '
-    passes cuts=1 disk=fast absent=no cut=leader mounts=survive stall=brokers away=25h hits=away
+    passes cuts=1 disk=fast absent=no cut=leader mounts=survive stall=brokers away=25h hits=away clocks=stopped
+'
+
+test_expect_success 'a call in flight does not time out while its mount is paused' '
+    passes cuts=1 disk=fast absent=no cut=leader mounts=survive stall=brokers away=11m hits=away clocks=running
 '
 
 test_expect_success 'an idle program continues a day after its broker has stopped leading' '

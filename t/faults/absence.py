@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Lets time pass on the servers while a client is paused. The client's own clocks stand still, as those of a virtual machine can."""
+"""Lets time pass on the servers while a client is paused. Unless the client shares their clocks, its own stand still."""
 import ctypes
 import mmap
 import os
@@ -17,13 +17,16 @@ class ServerClocks:
     """The wall clock, the monotonic clock and the boot clock that the servers share (t/mount/skipclock.c)."""
 
     def __init__(self, cluster: Cluster, servers: list[Node]) -> None:
-        self.cluster, path = cluster, Path("servers.clock").absolute()
-        path.write_bytes(bytes(24))
-        with path.open("r+b") as file:
+        self.cluster, self.path = cluster, Path("servers.clock").absolute()
+        self.path.write_bytes(bytes(24))
+        with self.path.open("r+b") as file:
             self.ahead = (ctypes.c_int64 * 3).from_buffer(mmap.mmap(file.fileno(), 0))
-        for node in servers:
+        self.share_with(servers)
+
+    def share_with(self, nodes: list[Node]) -> None:
+        for node in nodes:
             libraries = f"{node.env.get('LD_PRELOAD', '')} {os.environ['builddir']}/t/mount/skipclock.so"
-            node.env.update(LD_PRELOAD=libraries, SKIPCLOCK=str(path))
+            node.env.update(LD_PRELOAD=libraries, SKIPCLOCK=str(self.path))
 
     def step(self, seconds: int) -> None:
         for clock in range(3):

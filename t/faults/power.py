@@ -98,6 +98,8 @@ class Rack(Cluster):
         self.wait_for_health()
         client("admin", "user", "add", "anna", "--here", "--write", "/")
         self.nodes.update((close, Mount(close, close)) for close in ("replicated", "wait"))
+        if given["clocks"] == "running":
+            self.clocks.share_with([self.nodes["replicated"], self.nodes["wait"]])
         self.start()
         self.watcher = dfs.Client(user="anna", timeout=PATIENCE)
         self.trees: dict[str, Tree] = {}
@@ -264,7 +266,7 @@ def main() -> None:
     given = {"seed": "1", "cuts": "10", "hits": "", **dict(word.split("=", 1) for word in sys.argv[1:])}
     rng, number = random.Random(given["seed"]), 0
     given = {"disk": rng.choice(["hdd", "fast"]), "encrypt": rng.choice(["yes", "no", "no"]), "fs": "ext4",
-             "workers": rng.choice(["prompt", "prompt", "late"]), **given}
+             "workers": rng.choice(["prompt", "prompt", "late"]), "clocks": rng.choice(["running", "stopped"]), **given}
     try:
         rack = Rack(given)
         while (missing := set(given["hits"].split(",")) - {"", *rack.hits}) or number < int(given["cuts"]):

@@ -91,12 +91,10 @@ static void on_lock_result (void *arg, const Dfs__OpResult *result)
 /* A release in the background must not end the owner's new lock. */
 static int wait_for_release (call_t *call, const attempt_t *attempt, dfs_error_t *err)
 {
-    const uint64_t start = clock_mono ();
-
-    for (uint64_t pause = BACKOFF_MIN;
+    for (uint64_t pause = BACKOFF_MIN, waited = 0;
          lock_table_is_releasing (call->dfs, attempt->inode, attempt->lock);
-         pause = MIN (2 * pause, BACKOFF_MAX)) {
-        if (clock_mono () - start > call->dfs->timeout_ns)
+         waited += pause, pause = MIN (2 * pause, BACKOFF_MAX)) {
+        if (waited > call->dfs->timeout_ns)
             return fail (err, DFS_ETIMEOUT,
                          "the brokers have not confirmed an earlier unlock");
         if (!call_pause (call, pause))

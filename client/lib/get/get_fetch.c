@@ -299,7 +299,8 @@ static void unreachable (get_piece_t *piece, const char *text)
         piece->unreachable_next = piece->next;
     }
     op_progress (&get->op);
-    bool over = now - piece->unreachable_at >= get->dfs->timeout_ns;
+    bool over =
+        loop_waited (get->dfs, piece->unreachable_at, now) >= get->dfs->timeout_ns;
     if (!over && (!get->waited_out || piece->soft || piece->damaged)) {
         nowhere (piece, DFS_EUNAVAIL, text);
         return;

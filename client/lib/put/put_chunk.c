@@ -389,7 +389,7 @@ static bool is_out_of_time (put_chunk_t *chunk, int code)
         chunk->failing_bytes = put->progress.bytes;
     }
     return chunk->attempts >= ATTEMPTS_MIN &&
-           now - chunk->failing_since > 2 * put->dfs->timeout_ns;
+           loop_waited (put->dfs, chunk->failing_since, now) > 2 * put->dfs->timeout_ns;
 }
 
 void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,

@@ -63,7 +63,7 @@ bool put_chunk_await_workers (put_chunk_t *chunk)
         *since = start;
         client_log (dfs, LOG_WARN, "waiting_for_workers");
     }
-    const uint64_t waited = now - *since;
+    const uint64_t waited = loop_waited (dfs, *since, now);
     if (waited >= dfs->timeout_ns)
         return false;
     if (waited > STALL)

@@ -230,6 +230,9 @@ void loop_transfer_end (dfs_t *dfs, enum transfer_kind kind);
 size_t loop_transfers (const dfs_t *dfs, enum transfer_kind kind);
 /* Starts the next turn without waiting, because one operation has work for another. */
 void loop_skip_wait (dfs_t *dfs);
+/* Returns the time from SINCE to NOW that counts toward a timeout. Each wait starts
+ * again after a pause of the process, during which nothing could be tried. */
+uint64_t loop_waited (const dfs_t *dfs, uint64_t since, uint64_t now);
 /* Moves the message that is being handled into ARENA, whose budget is MESSAGE_ARENA, so
  * that it outlives the next message. This must be the handler's last use of the loop's
  * arena. */

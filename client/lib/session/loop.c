@@ -23,6 +23,7 @@
 #define MESSAGES_PER_TURN 64
 #define POLL_ITEMS        1024
 #define TICK              (100 * MS) /* the longest sleep between turns */
+#define PAUSE_MIN         (5 * SEC)  /* a longer gap between two turns is a pause */
 
 static void on_disconnect (dfs_t *dfs)
 {
@@ -236,6 +237,21 @@ static uint64_t earlier (uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+static uint64_t read_clock (struct loop *loop)
+{
+    const uint64_t now = clock_mono ();
+
+    if (now > loop->ran_at + PAUSE_MIN)
+        loop->resumed_at = now;
+    return loop->ran_at = now;
+}
+
+uint64_t loop_waited (const dfs_t *dfs, uint64_t since, uint64_t now)
+{
+    since = since > dfs->loop->resumed_at ? since : dfs->loop->resumed_at;
+    return now > since ? now - since : 0;
+}
+
 /* Sends the messages that are due, waits for events, and handles them. */
 static void step (dfs_t *dfs)
 {
@@ -250,7 +266,7 @@ static void step (dfs_t *dfs)
     ready_sockets_t ready = sleep_until (dfs, dfs->loop->skip_wait ? 0 : deadline);
     dfs->loop->skip_wait = false;
 
-    now = clock_mono ();
+    now = read_clock (dfs->loop);
     /* A connection's last messages are read before the event of its end. */
     bool refused = (ready.broker || ready.broker_monitor) && !drain_control (dfs, now);
     enum conn_news event =
@@ -294,7 +310,7 @@ static bool lingers (op_t *op, uint64_t now)
 
 static void turn (dfs_t *dfs, bool check_cancel)
 {
-    uint64_t now = clock_mono ();
+    uint64_t now = read_clock (dfs->loop);
     op_t *op, *next;
     dfs_error_t why = {0};
 

@@ -22,6 +22,8 @@ struct loop {
     size_t cpus;
     size_t releases; /* of history holds; the thread finishes them before it stops */
     uint64_t workers_due; /* the next check of the uplinks for timeouts */
+    uint64_t ran_at;      /* when the thread last read the clock */
+    uint64_t resumed_at;  /* the end of its last pause */
     bool quiet;           /* the broker connection had no input at this wake-up */
     bool skip_wait;
 };

@@ -44,7 +44,7 @@ int op_stalled (const op_t *op, uint64_t now, dfs_error_t *why)
         dfs->stalled = true;
     if (dfs->down_since && dfs->down_since < since && dfs->fail_fast)
         since = dfs->down_since;
-    if (now < since + timeout)
+    if (loop_waited (dfs, since, now) < timeout)
         return 0;
     /* The C library needs longer than many timeouts to try its next name server. */
     if (now < conn_resolving (dfs->conn) + timeout)
