@@ -28,7 +28,8 @@ writes 'a file that cannot be committed gives up the buffer, and only its writer
 writes 'a refused save keeps the document with O_DIRECT, O_APPEND and fallocate' refused_saves
 writes 'a refused direct append cuts off no append of another machine' refused_direct_append
 writes 'ftruncate rolls back a failed append' rolled_back_append
-writes 'such a rollback cuts off no append of another machine' rollback_among_appenders
+writes 'ftruncate rolls back a failed write after fcntl has cleared O_APPEND' rolled_back_write
+writes 'the rollback of an append cuts off no append of another machine' rollback_among_appenders
 writes 'the lines of two machines stay intact, and followers miss none' concurrent_appends
 writes 'no commit ends inside a large append' large_appends
 writes 'a reader does not pass the place of the appends of another machine' reader_order

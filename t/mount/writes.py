@@ -163,6 +163,19 @@ def rolled_back_append():
     assert stored("/q/log") == b"short"
 
 
+def rolled_back_write():
+    document("/q/switched")
+    fd = os.open(A + "/q/switched", os.O_WRONLY | os.O_APPEND | os.O_DSYNC)
+    fcntl.fcntl(fd, fcntl.F_SETFL, 0)
+    os.pwrite(fd, b" good", 3)
+    limit(100)
+    fails(errno.EDQUOT, os.pwrite, fd, b"x" * 1000, 8)
+    limit("none")
+    os.ftruncate(fd, 8)
+    os.close(fd)
+    assert stored("/q/switched") == b"old good"
+
+
 def rollback_among_appenders():
     """After a failed asynchronous write, the kernel sends the same truncation."""
     for flags in 0, os.O_DIRECT:

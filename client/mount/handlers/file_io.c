@@ -232,16 +232,18 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
         (appends && (uint64_t)offset != old_size))
         request.node->pages_suspect = true;
     int rc = buffer_write (&request, fi, buf, size, (uint64_t)offset);
-    handle->undo_length = rc == 0 && appends && !(fi->flags & O_DIRECT) ? size : 0;
+    const bool may_roll_back = rc == 0 && !(fi->flags & O_DIRECT);
+    const bool guards_undo =
+        may_roll_back ? direct && appends : direct || fi->flags & O_DIRECT;
+    handle->undo_length = may_roll_back ? size : 0;
     if (rc == 0 && needs_sync (request.mount, fi))
         rc = sync_file (&request, handle);
     /* If the mapping has outlived its descriptor, only a release will follow, for which
      * neither munmap nor umount waits. That release repeats a failed commit. */
     if (rc == 0 && fi->writepage && !handle->unflushed)
         open_files_commit_page (handle->file);
-    handle->undo_size = rc < 0 && (direct || fi->flags & O_DIRECT)
-                            ? (appends ? (uint64_t)offset : old_size) + 1
-                            : 0;
+    handle->undo_size =
+        rc < 0 && guards_undo ? (appends ? (uint64_t)offset : old_size) + 1 : 0;
     if (rc < 0) {
         request_reply (&request, rc);
         return;
