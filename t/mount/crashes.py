@@ -29,13 +29,13 @@ def until(condition: Callable[[], Any], failure: str = "the condition stays fals
     return result
 
 
-def find(mount: str, supervisor: bool) -> int:
+def find(mount: str, supervisor: bool, other_than: int = 0) -> int:
     """Returns the ID of a process of MOUNT in this mount namespace, or 0."""
     names = ["dfs-supervisor\n"] if supervisor else ["dfs-mount\n", "planted_mount\n"]
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
             if ((process / "comm").read_text() in names and (process / "ns/mnt").samefile("/proc/self/ns/mnt")
-                    and (process / "cmdline").read_text().endswith(f"\0{mount}\0")):
+                    and (process / "cmdline").read_text().endswith(f"\0{mount}\0") and int(process.name) != other_than):
                 return int(process.name)
     return 0
 
@@ -44,7 +44,7 @@ def kill(mount: str = str(A), supervisor: bool = False, number: int = signal.SIG
     """Returns when the replacement serves."""
     old = until(lambda: find(mount, supervisor))
     os.kill(old, number)
-    until(lambda: find(mount, supervisor) not in (0, old))
+    until(lambda: find(mount, supervisor, other_than=old))  # the old process can outlive the start of its replacement
     os.listdir(mount)
 
 
