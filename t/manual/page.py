@@ -148,7 +148,7 @@ def main() -> int:
     page = Path(sys.argv[1])
     real = len(sys.argv) > 2
     shells: dict[str, Shell] = {}
-    faults = 0
+    faults: list[str] = []
     with tempfile.TemporaryDirectory(dir="/run/shared" if real else None) as scratch:
         for step in parse(page.read_text()):
             if real == (step.place == SIMULATED):
@@ -157,13 +157,14 @@ def main() -> int:
                 shells[step.place] = Shell(step.place, Path(scratch))
             fault = check(shells[step.place], step)
             if fault:
-                faults += 1
-                print(f"FAULT {page}:{step.line}: {fault}", flush=True)
+                faults.append(f"FAULT {page}:{step.line}: {fault}")
             if fault and fault.startswith("the exit status"):
                 break  # the later commands depend on this one
         for shell in shells.values():
             shell.process.communicate()
-    return int(faults > 0)
+    for fault in faults:  # last, because a report of CI shows only the end
+        print(fault)
+    return int(bool(faults))
 
 
 if __name__ == "__main__":
