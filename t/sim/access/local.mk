@@ -6,6 +6,7 @@ t_sim_access_access_sim_SOURCES = \
 	t/sim/access/draw_files.c t/sim/access/draw_grants.c t/sim/access/model.c \
 	t/sim/access/model.h t/sim/access/model_history.c t/sim/access/observe.c \
 	t/sim/access/principles.c t/sim/access/principles.h t/sim/access/principles_content.c \
+	t/sim/access/principles_grants.c \
 	t/sim/access/policies.c t/sim/access/probe.c t/sim/access/script.c \
 	t/sim/access/searches.c t/sim/access/watches.c \
 	t/sim/access/directory.c broker/namespace/users/users_identity.c \

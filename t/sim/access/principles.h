@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The review of one step, which the two files of the principles share. */
+/* The review of one step, which the files of the principles share. */
 #ifndef T_SIM_ACCESS_PRINCIPLES_H
 #define T_SIM_ACCESS_PRINCIPLES_H
 
@@ -37,6 +37,15 @@ static inline bool owns (const review_t *r, unsigned inode)
     return r->actor & old_node (r, inode)->sets_mode;
 }
 
+static inline bool is_private (const node_t *dir)
+{
+    return dir->settings && dir->settings->private;
+}
+
+/* Returns true if any name of INODE lies in the tree TOP. */
+bool is_within (const state_t *s, unsigned inode, unsigned top);
+/* Returns the subjects that may gain ACTION on INODE by a grant. */
+set_t granted (const review_t *r, unsigned inode, enum action action);
 /* Returns the subjects that may gain ACTION on INODE by a grant or a move. */
 set_t entitled (const review_t *r, unsigned inode, enum action action);
 void principles_check_content (const review_t *r);
