@@ -43,6 +43,14 @@ test_expect_success 'it is stopped, killed and restarted like the others' '
     dfs-cluster stop "$PWD/home" l1 >out && grep -q "link l1: stopped" out
 '
 
+# The mirror polls its primary every second, so a request is waiting when it reports the outage.
+test_expect_success 'it stops although a request to the other cluster is waiting' '
+    dfs-cluster start "$PWD/home" l1 && away dfs-client put one /docs/polled && wait_until 60 dfs-client stat /docs/polled &&
+    away_broker=$(sed -n "s/^pid //p" away/run/b1.ready) && kill -STOP $away_broker &&
+    test_when_finished "kill -CONT $away_broker" && wait_until 60 eval "dfs-client trees --json | grep \"does not respond\"" &&
+    dfs-cluster stop --wait 18 "$PWD/home" l1 && grep " end_hangs " home/logs/l1.log
+'
+
 test_expect_success 'a name that leads to the other cluster: its files are read and changed there' '
     mkdir -p tree/deep && random_file tree/big 9000000 1 && random_file tree/deep/small 3000 2 && echo hello >tree/hello &&
     away dfs-client mkdir /plant && away dfs-client share /plant clusters --write &&

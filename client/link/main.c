@@ -204,6 +204,14 @@ static int start_reporter (void *ctx, dfs_error_t *err)
     return reporter_start (&options, err);
 }
 
+/* A request to a cluster that does not respond would delay the stop by its timeout. The
+ * next daemon resumes such work as it does after a crash. */
+static void stop_reporter (void *ctx)
+{
+    daemon_end_in_time ();
+    reporter_stop (ctx);
+}
+
 static const char *ready_text (void *ctx)
 {
     static char text[32];
@@ -247,7 +255,7 @@ static int serve (const cluster_t *cluster, const daemon_options_t *options,
     static const daemon_module_t modules[] = {
         {"links", start_supervisor, stop_supervisor},
         {"refresh", start_refresh, stop_refresh},
-        {"reporter", start_reporter, reporter_stop},
+        {"reporter", start_reporter, stop_reporter},
         {0}};
     supervisor_t self = {.cluster = cluster,
                          .name = options->node,

@@ -28,7 +28,7 @@
 #include "common/net/resolve.h"
 #include "common/units.h"
 
-#define END_MOST 10 /* s, for what is done after daemon_run */
+#define END_MOST 10 /* seconds, for daemon_end_in_time */
 
 static sigset_t taken_signals (void)
 {
@@ -278,6 +278,7 @@ static void *end_late (void *arg)
     (void)arg;
     sleep (END_MOST);
     log_warn ("end_hangs", "after_s=%d", END_MOST);
+    log_queue_flush (SEC);
     _exit (0);
 }
 

@@ -33,9 +33,8 @@ int daemon_run (const daemon_module_t *modules, void *ctx, int signal_fd, int fa
                 const char *ready_path, const char *(*ready_text) (void *ctx),
                 void (*reload) (void *ctx), dfs_error_t *err);
 
-/* After daemon_run, when all that counts is on disk. What is left is to give back
- * memory and to end the threads of libraries, which once in some thousand times wait
- * for each other: after 10 s the process ends as it is. */
+/* Makes the process exit with status 0 after 10 s. Call it when nothing is left that a
+ * crash would lose. The threads of libraries can deadlock while they end. */
 void daemon_end_in_time (void);
 
 /* A sign of life of the thread that serves: its loop calls this on every turn, at least
