@@ -101,8 +101,9 @@ class Benchmark:
         self.note("disk", sum(sizes))
         stores = [path for path in cluster.directory.glob("data/w*/**/*") if path.is_file() and path.name != "spare"]
         self.note("stores", sum(min(path.stat().st_size, 512 * path.stat().st_blocks) for path in stores) / cluster.files / 2)
-        cluster.start()
-        wait_until(lambda: len(cluster.workers(with_backup=True)) == 3, "three workers have a backup")
+        cluster.start_in_order()
+        wait_until(lambda: all(cluster.logged(name, "names_kept") for name in cluster.workers(with_backup=True)),
+                   "three workers have a backup")
         cluster.wait_until_healthy()
         run("dfs-client", "mkdir", "/new")
         run("dfs-client", "admin", "policy", "create", "three", "--replicas", 3)

@@ -81,7 +81,7 @@ class Cluster:
         """Leaves the cluster stopped."""
         run("dfs-cluster", "-q", "init", self.directory, "--base-port", 0, "--workers", workers, "--inline-max", 0, *options)
         os.environ["DFS_CONFIG"] = str(self.directory / "cluster.cfg")
-        self.control("start")
+        self.start_in_order()
         self.wait_until_healthy()
         wait_until((self.broker / "namespace/check").exists, "the first daily check has ended")
         self.control("stop")
@@ -94,6 +94,14 @@ class Cluster:
         self.control("start", *nodes)
         if self.cgroup:
             (self.cgroup / "cgroup.procs").write_text(str(self.pid("b1")))
+
+    def start_in_order(self) -> None:
+        """The first three workers to join keep the metadata backup, and others replace them while they are absent."""
+        first = self.workers(with_backup=True)
+        self.start("b1", *first)
+        wait_until(lambda: sum(worker["state"] == "up" for worker in self.status().get("workers", [])) == len(first),
+                   "the first workers are up")
+        self.start()
 
     @contextlib.contextmanager
     def configured(self, section: str) -> Iterator[None]:
@@ -138,7 +146,7 @@ class Cluster:
 
     def workers(self, with_backup: bool) -> list[str]:
         names = sorted(path.name for path in self.directory.glob("data/w*"))
-        return [name for name in names if bool(self.logged(name, "names_kept")) == with_backup]
+        return names[:3] if with_backup else names[3:]
 
     def faults(self, node: str = "b1") -> int:
         """Returns the pages that a node has read from its databases. LMDB reads one page for each major fault."""
