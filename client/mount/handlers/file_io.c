@@ -48,9 +48,10 @@ static void reply_bytes (const struct iovec *parts, int n, void *arg)
 static int place_appends (request_t *request, open_file_t *file, uint64_t offset,
                           size_t *size)
 {
-    const uint64_t end = dfs_file_size (file->file);
+    uint64_t end = dfs_file_size (file->file);
+    const bool appends = file->appenders > 0;
 
-    if (file_stable_size (file->file) < MIN (end, offset + *size)) {
+    if (appends && file_stable_size (file->file) < MIN (end, offset + *size)) {
         const int rc = open_files_commit (file, &request->err);
         const uint64_t now = clock_mono ();
         file->readers_wait_until =
@@ -58,8 +59,9 @@ static int place_appends (request_t *request, open_file_t *file, uint64_t offset
         if (rc < 0)
             return rc == DFS_ECANCELED ? rc : 0;
     }
-    const uint64_t stable = file_stable_size (file->file);
-    *size = offset < stable ? MIN (*size, stable - offset) : 0;
+    if (appends)
+        end = file_stable_size (file->file);
+    *size = offset < end ? MIN (*size, end - offset) : 0;
     return 0;
 }
 
@@ -84,7 +86,7 @@ static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
     if (n == 0 && handles_get (fi->fh)->direct) /* no getattr has preceded the read */
         n = open_files_refresh (mount->open_files, file_of (fi), mount->cache_ns,
                                 &request.err);
-    if (n == 0 && file_of (fi)->appenders > 0)
+    if (n == 0)
         n = place_appends (&request, file_of (fi), (uint64_t)offset, &size);
     if (n == 0)
         n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, reply_bytes,
