@@ -8,8 +8,8 @@ import sys
 import time
 from collections.abc import Callable
 
-from tools import (A, B, DIR, LONG, MIB, become_nobody, fails, fork, is_in_request, join, kill, read, run, run_case,
-                   try_run, wait_for, write)
+from tools import (A, B, DIR, LONG, MIB, become_nobody, fails, fork, is_in_request, join, kill, paused, read, run,
+                   run_case, try_run, wait_for, write)
 
 
 def allocate():
@@ -199,9 +199,7 @@ def kill_ends_waits():
     brokers = [int(word) for word in sys.argv[2:]]
     os.stat(LONG)  # the kernel lets only one program at a time look up a name
     signal.signal(signal.SIGUSR1, lambda *_: None)
-    for broker in brokers:
-        os.kill(broker, signal.SIGSTOP)
-    try:
+    with paused(*brokers):
         pids = [fork(os.stat, f"{LONG}/missing{number}") for number in range(70)]
         wait_for(lambda: all(map(is_in_request, pids)))
         for pid in pids:
@@ -211,9 +209,6 @@ def kill_ends_waits():
             os.kill(pid, signal.SIGKILL if pid % 2 else signal.SIGTERM)
         for pid in pids:
             kill(pid, 0)
-    finally:
-        for broker in brokers:
-            os.kill(broker, signal.SIGCONT)
 
 
 run_case(globals())

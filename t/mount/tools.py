@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Helpers for the tests of several mounts. The current directory holds the mounts."""
 import atexit
+import contextlib
 import ctypes
 import fcntl
 import multiprocessing
@@ -125,6 +126,19 @@ def join(*pids):
 def kill(pid, number=signal.SIGKILL):
     os.kill(pid, number)
     wait_for(lambda: os.waitpid(pid, os.WNOHANG)[0] == pid, 60)
+
+
+@contextlib.contextmanager
+def paused(*pids):
+    """Stops the processes PIDS. Their threads can run on for a while after the signal."""
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    try:
+        wait_for(lambda: all(b") T " in read(f"/proc/{pid}/task/{task}/stat") for pid in pids for task in os.listdir(f"/proc/{pid}/task")))
+        yield
+    finally:
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
 
 
 def become_nobody():
