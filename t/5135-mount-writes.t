@@ -31,6 +31,9 @@ writes 'ftruncate rolls back a failed append' rolled_back_append
 writes 'ftruncate rolls back a failed write after fcntl has cleared O_APPEND' rolled_back_write
 writes 'the rollback of an append cuts off no append of another machine' rollback_among_appenders
 writes 'the lines of two machines stay intact, and followers miss none' concurrent_appends
+writes 'cached followers see exactly the lines of several local processes' local_appends
+test_expect_success FIO_URING 'io_uring reads a log next to its appender, and never gets repeated bytes' 'check io_uring_reads'
+writes 'an open next to a busy appender sees the appends and the mode of another machine' busy_appenders
 writes 'no commit ends inside a large append' large_appends
 writes 'a reader does not pass the place of the appends of another machine' reader_order
 writes 'a descriptor with O_APPEND can be read, mapped, synchronous and switched' append_descriptors

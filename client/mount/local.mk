@@ -42,6 +42,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/request/watchdog.c client/mount/request/watchdog.h \
 	client/mount/handlers/attr.c client/mount/handlers/attr.h \
 	client/mount/handlers/export.c \
+	client/mount/handlers/read.c client/mount/handlers/read.h \
 	client/mount/handlers/file_io.c client/mount/handlers/file_io.h \
 	client/mount/handlers/handlers.h \
 	client/mount/handlers/history.c \

@@ -122,6 +122,7 @@ static struct fuse_session *new_session (mount_t *mount, const options_t *option
     namespace_register (&ops);
     readdir_register (&ops);
     open_register (&ops);
+    read_register (&ops);
     file_io_register (&ops);
     locks_register (&ops);
     xattr_register (&ops);

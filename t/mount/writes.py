@@ -7,13 +7,15 @@ import fcntl
 import json
 import mmap
 import os
+import re
 import signal
+import struct
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tools import (A, B, DIR, MIB, fails, fork, is_in_request, join, libc, noise, outlast_cache, put_by_client, read, run,
-                   run_case, wait_for, write)
+from tools import (A, B, DIR, MIB, become_nobody, fails, fork, is_in_request, join, kill, libc, noise, outlast_cache,
+                   paused, put_by_client, read, run, run_case, wait_for, write)
 
 SMALL, IDLE = "small" + DIR, "idle" + DIR
 PIDS = [int(word) for word in sys.argv[2:]]
@@ -48,16 +50,6 @@ def fill_buffer():
     for seed in 1, 2:
         write(SMALL + "/large", noise(3 * MIB, seed))
         assert read(B + "/large") == noise(3 * MIB, seed)
-
-
-@contextlib.contextmanager
-def paused(pid):
-    os.kill(pid, signal.SIGSTOP)
-    try:
-        wait_for(lambda: all(b") T " in read(f"/proc/{pid}/task/{task}/stat") for task in os.listdir(f"/proc/{pid}/task")))
-        yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
 
 
 def time_limit():
@@ -196,31 +188,112 @@ def rollback_among_appenders():
             assert stored(name).replace(b"x", b"") == b"old good other", (name, stored(name))
 
 
-def concurrent_appends():
+def append_lines(mounts, followers):
+    """Six processes append through MOUNTS. FOLLOWERS has a mount, open flags and a comparison for each reader."""
     def lines(number):
         return [f"{number} {index:03} ".encode().ljust(2999, b"abcdef"[number:][:1]) + b"\n" for index in range(60)]
 
     def append(number):
         for line in lines(number):
             mode = os.O_RDWR if MAPS_DIRECT and number % 3 == 0 else os.O_WRONLY
-            fd = os.open((A, B)[number % 2] + "/log", mode | os.O_APPEND)
+            fd = os.open(mounts[number % len(mounts)] + "/log", mode | os.O_APPEND)
             assert os.write(fd, line) == len(line)
             os.close(fd)
 
-    def follow(fd):
+    def follow(fd, matches):
         data = b""
         while len(data) < 6 * 60 * 3000:
             data += os.read(fd, MIB)
             time.sleep(0.002)
-        assert data == read(B + "/log")
+        log = read(B + "/log")
+        assert matches(data, log), [(at, data[at:at + 9]) for at in range(0, len(log), 3000) if data[at:at + 3000] != log[at:at + 3000]]
 
     write(A + "/log", b"")
-    followers = [fork(follow, os.open(mount + "/log", os.O_RDONLY)) for mount in (A, B)]
+    readers = [fork(follow, os.open(mount + "/log", flags), matches) for mount, flags, matches in followers]
     join(*[fork(append, number) for number in range(6)])
     found = stored("/log").splitlines(keepends=True)
-    join(*followers)
+    join(*readers)
     for number in range(6):
         assert [line for line in found if line.startswith(b"%d " % number)] == lines(number)
+
+
+def concurrent_appends():
+    def equal_or_padded(data, log):
+        """The kernel can return the padding of a cached page for bytes that another machine has appended."""
+        for gap in re.finditer(rb"\0+", data):
+            log = log[:gap.start()] + gap[0] + log[gap.end():]
+            assert gap.start() // mmap.PAGESIZE == (gap.end() - 1) // mmap.PAGESIZE
+        return data == log
+
+    direct = [(A, os.O_RDWR | os.O_APPEND, bytes.__eq__)] if MAPS_DIRECT else []
+    append_lines((A, B), [*direct, (A, os.O_RDONLY, equal_or_padded), (B, os.O_RDONLY, equal_or_padded)])
+
+
+def local_appends():
+    append_lines((A,), [(A, os.O_RDONLY, bytes.__eq__)] * 2)
+
+
+@contextlib.contextmanager
+def busy_appender(path, flags):
+    def append():
+        fd = os.open(path, os.O_WRONLY | os.O_APPEND | flags)
+        while True:
+            os.write(fd, b"x" * 99 + b"\n")
+
+    size, pid = os.stat(path).st_size, fork(append)
+    try:
+        wait_for(lambda: os.stat(path).st_size > size)
+        yield
+    finally:
+        kill(pid)
+
+
+def busy_appenders():
+    def is_refused(top):
+        become_nobody()
+        os.stat("log", dir_fd=top)
+        fails(errno.EACCES, lambda: os.open("log", os.O_RDONLY, dir_fd=top))
+
+    for flags in 0, os.O_DSYNC:
+        write(A + "/log", b"first\n")
+        os.chmod(A + "/log", 0o644)
+        with busy_appender(A + "/log", flags):
+            for number in range(10):
+                with open(B + "/log", "ab") as log:
+                    log.write(b"y" * 50000 + b"<%d>" % number)
+                mark = stored("/log").index(b"<%d>" % number)
+                fd = os.open(A + "/log", os.O_RDONLY)
+                assert os.pread(fd, 3, mark) == b"<%d>" % number
+                os.close(fd)
+            os.truncate(B + "/log", 0)
+            assert b"\0" not in (data := read(A + "/log")) and b"first" not in data
+            os.chmod(B + "/log", 0o600)
+            join(*[fork(is_refused, os.open(A, os.O_RDONLY)) for _ in range(5)])
+
+
+def io_uring_read(ring, parameters, fd, size):
+    """Returns the result of one IORING_OP_READ at offset 0 on an unused ring: bytes, or a negative errno."""
+    data = ctypes.create_string_buffer(size)
+    with mmap.mmap(ring, 4096) as queues, mmap.mmap(ring, 64, offset=0x10000000) as entry:
+        struct.pack_into("BBHiQQI", entry, 0, 22, 0, 0, fd, 0, ctypes.addressof(data), size)
+        struct.pack_into("I", queues, parameters[11], 1)  # sq_off.tail
+        assert libc.syscall(426, ring, 1, 1, 1, None, ctypes.c_long(0)) == 1  # io_uring_enter
+        result, = struct.unpack_from("i", queues, parameters[25] + 8)  # cq_off.cqes
+    return data.raw[:result] if result >= 0 else result
+
+
+def io_uring_reads():
+    def setup():
+        parameters = (ctypes.c_uint32 * 30)()
+        return libc.syscall(425, 1, parameters), parameters  # io_uring_setup
+
+    appender = os.open(A + "/log", os.O_RDWR | os.O_CREAT | os.O_APPEND)
+    os.write(appender, b"line")
+    earlier, rings = os.open(A + "/log", os.O_RDONLY), [setup() for _ in range(3)]
+    later, refused = os.open(A + "/log", os.O_RDONLY), -errno.EINVAL if MAPS_DIRECT else b"line"
+    found = [io_uring_read(*ring, fd, 20) for ring, fd in zip(rings, (appender, earlier, later), strict=True)]
+    assert found == [refused, refused, b"line"], found
+    assert os.pread(appender, 20, 0) == os.pread(earlier, 20, 0) == b"line"
 
 
 def large_appends():

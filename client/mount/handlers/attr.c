@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "client/mount/handlers/attr.h"
-#include "client/mount/handlers/file_io.h"
 #include "client/mount/handlers/handlers.h"
+#include "client/mount/handlers/read.h"
 #include "client/mount/request/content.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/invalidate.h"
@@ -117,7 +117,7 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     open_file_t *open = open_files_find (mount->open_files, request.node);
     if (open) {
         if (fi)
-            file_io_pace_reader (&request, open);
+            read_pace (&request, open);
         rc = open_files_refresh (mount->open_files, open,
                                  verdicts_attr_max_age (mount, request.node),
                                  &request.err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Handles the requests on open files in the FUSE threads. Written data stays in the
+/* Handles the changes of open files in the FUSE threads. Written data stays in the
  * buffer of libdfs until a writer closes, syncs or unlocks the file, until the buffer
  * is full, or for 30 seconds (background/writeback.h). close and fsync report an error
  * until the data is stored. */
@@ -24,77 +24,9 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define PACE_MAX (200 * MS)
-
 static open_file_t *file_of (const struct fuse_file_info *fi)
 {
     return handle_of (fi->fh)->file;
-}
-
-static void reply_bytes (const struct iovec *parts, int n, void *arg)
-{
-    request_t *request = arg;
-
-    for (int i = 0; i < n; i++)
-        request->node->read_bytes += parts[i].iov_len;
-    incomplete_files_note_read (request->mount->incomplete, request->node->inode);
-    request_end (request);
-    fuse_reply_iov (request->req, parts, n);
-}
-
-/* Another machine can append before the buffered appends, and a reader who had passed
- * them would miss those bytes. A read of such appends therefore commits them, and *SIZE
- * is cut before any later ones. If the commit fails, the reader gets the buffer. */
-static int place_appends (request_t *request, open_file_t *file, uint64_t offset,
-                          size_t *size)
-{
-    uint64_t end = dfs_file_size (file->file);
-    const bool appends = file->appenders > 0;
-
-    if (appends && file_stable_size (file->file) < MIN (end, offset + *size)) {
-        const int rc = open_files_commit (file, &request->err);
-        const uint64_t now = clock_mono ();
-        file->readers_wait_until =
-            now + MIN (4 * (now - request->started_at), PACE_MAX);
-        if (rc < 0)
-            return rc == DFS_ECANCELED ? rc : 0;
-    }
-    if (appends)
-        end = file_stable_size (file->file);
-    *size = offset < end ? MIN (*size, end - offset) : 0;
-    return 0;
-}
-
-void file_io_pace_reader (const request_t *request, const open_file_t *file)
-{
-    const uint64_t now = clock_mono (), until = file->readers_wait_until;
-
-    if (now < until && request->caller != file->last_appender)
-        usleep ((useconds_t)((until - now) / 1000));
-}
-
-static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
-                     struct fuse_file_info *fi)
-{
-    request_t request;
-
-    request_begin (&request, req, id);
-    mount_t *mount = request.mount;
-    extent_merge_note_read (mount->merge, request.node->inode, (uint64_t)offset, size);
-    ssize_t n = verdicts_require (&request, handle_of (fi->fh)->uid, DFS_CALLER_READ);
-    request.node->has_pages = true;
-    if (n == 0 && handles_get (fi->fh)->direct) /* no getattr has preceded the read */
-        n = open_files_refresh (mount->open_files, file_of (fi), mount->cache_ns,
-                                &request.err);
-    if (n == 0)
-        n = place_appends (&request, file_of (fi), (uint64_t)offset, &size);
-    if (n == 0)
-        n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, reply_bytes,
-                           &request, &request.err);
-    if (n < 0)
-        request_reply (&request, (int)n);
-    else
-        mount->counters.read += (uint64_t)n;
 }
 
 /* Records that REQ has changed the content of FI's file up to the offset END. */
@@ -233,6 +165,10 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
     if (fi->writepage || fi->flags & O_DIRECT ||
         (appends && (uint64_t)offset != old_size))
         request.node->pages_suspect = true;
+    if (direct && appends) {
+        request.node->append_base = old_size;
+        request.node->append_length = size;
+    }
     int rc = buffer_write (&request, fi, buf, size, (uint64_t)offset);
     const bool may_roll_back = rc == 0 && !(fi->flags & O_DIRECT);
     const bool guards_undo =
@@ -247,6 +183,8 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
     handle->undo_size =
         rc < 0 && guards_undo ? (appends ? (uint64_t)offset : old_size) + 1 : 0;
     if (rc < 0) {
+        if (direct)
+            request.node->append_length = 0;
         request_reply (&request, rc);
         return;
     }
@@ -254,8 +192,11 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
     /* The kernel drops the pages of a direct write too early, or not at all. */
     if (atomic_exchange (&request.node->has_pages, !(direct && appends)) && direct)
         invalidate_written (request.node, offset, req, size);
-    else
+    else {
+        if (direct)
+            request.node->append_length = 0;
         fuse_reply_write (req, size);
+    }
 }
 
 /* Commits for a close, and keeps the resulting attributes for the next getattr. */
@@ -481,7 +422,6 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
 
 void file_io_register (struct fuse_lowlevel_ops *ops)
 {
-    ops->read = do_read;
     ops->write = do_write;
     ops->flush = do_flush;
     ops->fsync = do_fsync;

@@ -8,10 +8,6 @@
 
 /* Commits the file of HANDLE. */
 int file_io_commit (request_t *request, handle_t *handle);
-/* Delays the getattr that precedes a cached read of FILE, if such a read has just
- * committed appends. The appender waits for the locked page during those commits, and
- * would otherwise write only a few lines for each of them. */
-void file_io_pace_reader (const request_t *request, const open_file_t *file);
 /* Replies to an lseek with SEEK_DATA or SEEK_HOLE in FILE. */
 void file_io_seek (request_t *request, dfs_file_t *file, off_t offset, int whence);
 

@@ -11,6 +11,7 @@ void attr_register (struct fuse_lowlevel_ops *ops);
 void namespace_register (struct fuse_lowlevel_ops *ops);
 void readdir_register (struct fuse_lowlevel_ops *ops);
 void open_register (struct fuse_lowlevel_ops *ops);
+void read_register (struct fuse_lowlevel_ops *ops);
 void file_io_register (struct fuse_lowlevel_ops *ops);
 void locks_register (struct fuse_lowlevel_ops *ops);
 void xattr_register (struct fuse_lowlevel_ops *ops);

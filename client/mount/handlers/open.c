@@ -23,6 +23,7 @@
 #include "common/units.h"
 
 #define PREFETCH_MAX (64 * KIB)
+#define OPEN_EXECUTES 040 /* __FMODE_EXEC of the kernel */
 #define CREATE_TRIES 64 /* while other machines create and remove the same name */
 
 /* Makes OPENED the open file of NODE, unless another thread has opened NODE
@@ -159,6 +160,29 @@ static open_file_t *open_listed (request_t *request, int flags)
                 : NULL;
 }
 
+/* The kernel ignores the attributes of a reply that overlaps a write. Next to a busy
+ * writer, it may therefore have checked this open against an earlier mode or owner. */
+static int check_changed_mode (request_t *request, const open_file_t *file, int flags)
+{
+    static const struct stat any_dir;
+    const uid_t uid = fuse_req_ctx (request->req)->uid;
+    acl_buffer_t buffer = {0};
+    dfs_attr_t attr;
+    struct stat st;
+
+    if (!file->written || !file->node->mode_changed || flags & OPEN_EXECUTES ||
+        caller_may_bypass_modes (fuse_req_ctx (request->req)->pid))
+        return 0;
+    dfs_file_stat (file->file, &attr, NULL);
+    entry_fill_stat (request->mount, &attr, &st);
+    const int rc =
+        uid == st.st_uid ? 0 : node_xattrs_acl (request, attr.inode, &buffer);
+    if (rc < 0)
+        return rc;
+    return caller_may_open (request->req, &any_dir, &st, buffer.acl, flags) ? 0
+                                                                            : DFS_EPERM;
+}
+
 static int check_caller (request_t *request, node_t *node, int flags)
 {
     const bool changes = (flags & O_ACCMODE) != O_RDONLY || flags & O_TRUNC;
@@ -173,16 +197,20 @@ static int check_caller (request_t *request, node_t *node, int flags)
 }
 
 /* The kernel splits a cached write at a page boundary, where the append of another
- * machine could enter. A direct write of up to 256 pages is one request. A reader next
- * to an appender is direct too, because its locked page would stall the appender during
- * each commit. */
-static bool is_direct (const mount_t *mount, const open_file_t *file, int flags)
+ * machine could enter. A direct write of up to 256 pages is one request.
+ *
+ * A reader next to an appender is direct too, because the kernel ignores the size in a
+ * reply that overlaps a write. That does not work for io_uring (see read.c). */
+static bool is_direct (const request_t *request, const open_file_t *file, int flags)
 {
     const int mode = flags & O_ACCMODE;
 
-    if (mode != O_WRONLY && !mount->maps_direct)
+    if (mode != O_WRONLY && !request->mount->maps_direct)
         return false;
-    return mode == O_RDONLY ? file->appenders > 0 : flags & O_APPEND;
+    if (mode != O_RDONLY)
+        return flags & O_APPEND;
+    return file->appenders > 0 &&
+           !caller_has_io_uring (fuse_req_ctx (request->req)->pid);
 }
 
 /* Gives FI a handle that takes the reference to FILE. The kernel keeps its pages if
@@ -192,9 +220,11 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
                         struct fuse_file_info *fi)
 {
     const bool truncate = !ready && fi->flags & O_TRUNC;
-    const int refusal = ready ? 0 : check_caller (request, file->node, fi->flags);
+    int refusal = ready ? 0 : check_caller (request, file->node, fi->flags);
     dfs_attr_t attr, reported;
 
+    if (!refusal && !ready)
+        refusal = check_changed_mode (request, file, fi->flags);
     if (refusal)
         return refusal;
     file_discard_if (file->file, truncate || (fi->flags & O_ACCMODE) != O_RDONLY
@@ -212,7 +242,7 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
     handle->uid = request->uid;
     handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
     handle->unflushed = true;
-    fi->direct_io = is_direct (request->mount, file, fi->flags);
+    fi->direct_io = is_direct (request, file, fi->flags);
     fi->fh = handle->fh = handles_add ((saved_handle_t){.kind = HANDLE_FILE,
                                                         .node = file->node->id,
                                                         .object = handle,

@@ -2,6 +2,7 @@
 /* Reads the signal and capability masks from /proc/TID/status. */
 #include "client/mount/request/caller.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
@@ -9,10 +10,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/stat.h>
 
 #include "common/memory.h"
 
+#define BLOCK_WAIT_MS      1000
 #define SIGNAL_BIT(number) (UINT64_C (1) << ((number)-1))
 
 enum mask { PENDING, SHARED, BLOCKED, IGNORED, CAUGHT, CAPABILITIES, MASKS };
@@ -74,7 +77,8 @@ uint32_t caller_process (pid_t thread, uint32_t guess)
     return (uint32_t)process;
 }
 
-bool caller_is_program (pid_t thread, const char *program)
+/* Returns true if THREAD has the name PROGRAM, alone or followed by SEPARATOR. */
+static bool has_name (pid_t thread, const char *program, char separator)
 {
     const size_t len = strlen (program);
     char path[64], name[32];
@@ -84,9 +88,59 @@ bool caller_is_program (pid_t thread, const char *program)
     if (!file)
         return false;
     bool found = fgets (name, sizeof name, file) && strncmp (name, program, len) == 0 &&
-                 (name[len] == '\n' || name[len] == '.');
+                 (name[len] == '\n' || name[len] == separator);
     fclose (file);
     return found;
+}
+
+bool caller_is_program (pid_t thread, const char *program)
+{
+    return has_name (thread, program, '.');
+}
+
+bool caller_has_io_uring (pid_t thread)
+{
+    static const char ring[] = "anon_inode:[io_uring]";
+    char path[64], target[sizeof ring];
+    const struct dirent *entry;
+    bool found = false;
+
+    snprintf (path, sizeof path, "/proc/%d/fd", (int)thread);
+    DIR *dir = opendir (path);
+    while (dir && !found && (entry = readdir (dir)))
+        found = readlinkat (dirfd (dir), entry->d_name, target, sizeof target) ==
+                    sizeof ring - 1 &&
+                memcmp (target, ring, sizeof ring - 1) == 0;
+    if (dir)
+        closedir (dir);
+    return found;
+}
+
+bool caller_is_io_uring (pid_t thread)
+{
+    char path[64], call[16] = "running";
+
+    snprintf (path, sizeof path, "/proc/%d/syscall", (int)thread);
+    /* The file shows the call only after the thread has begun to wait for its reply. */
+    for (int ms = 0; strcmp (call, "running") == 0 && ms < BLOCK_WAIT_MS; ms++) {
+        if (ms > 0)
+            usleep (1000);
+        FILE *file = fopen (path, "re");
+        if (!file || fscanf (file, "%15s", call) != 1)
+            *call = 0;
+        if (file)
+            fclose (file);
+    }
+    return strtol (call, NULL, 10) == SYS_io_uring_enter ||
+           has_name (thread, "iou", '-');
+}
+
+bool caller_may_bypass_modes (pid_t thread)
+{
+    uint64_t masks[MASKS];
+
+    return !read_masks (thread, masks) ||
+           masks[CAPABILITIES] & (1 << CAP_DAC_OVERRIDE | 1 << CAP_DAC_READ_SEARCH);
 }
 
 bool caller_is_ganesha (pid_t thread)

@@ -3,6 +3,7 @@
 #include "client/mount/request/entry.h"
 
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -90,6 +91,16 @@ void entry_narrow_mode (const mount_t *mount, uint64_t inode, struct stat *st)
         st->st_mode &= ~(mode_t)(S_IRWXG | S_IRWXO);
 }
 
+/* The kernel stores a larger size before it drops the last page, and a reader would
+ * take the padding of that page for data. A direct append therefore counts only after
+ * it has dropped the page itself. */
+static uint64_t size_without_append (const node_t *node, uint64_t size)
+{
+    const uint64_t length = node->append_length, base = node->append_base;
+
+    return length && size > base ? MAX (base + length, size) - length : size;
+}
+
 enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
 {
     enum report result;
@@ -104,6 +115,7 @@ enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
         if (open) {
             open_files_catch_up (open, attr, NULL);
             dfs_file_stat (open->file, attr, NULL);
+            attr->size = size_without_append (node, attr->size);
         }
         result = node_table_report_attr (mount->nodes, node, attr, open != NULL);
         if (open)

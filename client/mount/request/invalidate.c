@@ -52,7 +52,7 @@ void invalidate_pages (node_t *node, uint64_t version, fuse_req_t req,
 }
 
 typedef struct drop_written {
-    fuse_ino_t id;
+    node_t *node; /* the kernel holds a reference until the reply */
     off_t offset;
     fuse_req_t req;
     size_t size;
@@ -63,17 +63,18 @@ static void drop_written (void *arg)
     drop_written_t *self = arg;
     const mount_t *mount = fuse_req_userdata (self->req);
 
-    fuse_lowlevel_notify_inval_inode (mount->session, self->id, self->offset, 0);
+    fuse_lowlevel_notify_inval_inode (mount->session, self->node->id, self->offset, 0);
+    self->node->append_length = 0;
     fuse_reply_write (self->req, self->size);
     free (self);
 }
 
-void invalidate_written (const node_t *node, off_t offset, fuse_req_t req, size_t size)
+void invalidate_written (node_t *node, off_t offset, fuse_req_t req, size_t size)
 {
     const mount_t *mount = fuse_req_userdata (req);
     drop_written_t *self = memory_zalloc (sizeof *self);
 
-    *self = (drop_written_t){node->id, offset, req, size};
+    *self = (drop_written_t){node, offset, req, size};
     async_tasks_start (mount->tasks, drop_written, self);
 }
 

@@ -14,9 +14,9 @@ void invalidate_attr (mount_t *mount, const node_t *node);
  * those need the FUSE threads. */
 void invalidate_pages (node_t *node, uint64_t version, fuse_req_t req,
                        const struct stat *st);
-/* Makes the kernel drop the pages of NODE from OFFSET on, and then replies to the
+/* Makes the kernel drop the pages of NODE from OFFSET on, and then ends the
  * direct write REQ of SIZE bytes. This is an asynchronous task too. */
-void invalidate_written (const node_t *node, off_t offset, fuse_req_t req, size_t size);
+void invalidate_written (node_t *node, off_t offset, fuse_req_t req, size_t size);
 /* Makes the kernel drop the attributes of NODE now, and its pages asynchronously. */
 void invalidate_content (mount_t *mount, const node_t *node);
 /* Makes the kernel drop the name FORMER, and takes ownership of its path. An

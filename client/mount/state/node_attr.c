@@ -66,6 +66,9 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
                                                                : REPORT_STALE_PAGES;
         if (keeps_pages (entry))
             result = hide ? REPORT_OWN_WRITE : REPORT_OK;
+        if (entry->open && (entry->mode != attr->mode || entry->uid != attr->uid ||
+                            entry->gid != attr->gid))
+            node->mode_changed = true;
         entry->size = entry->kernel_size = attr->size;
         entry->version = attr->version;
         entry->mtime_ns = attr->mtime_ns;
@@ -150,6 +153,7 @@ void node_table_set_open (node_table_t *self, node_t *node, const dfs_file_t *fi
         entry->own_version = dfs_file_own_version (entry->open);
     else if (dfs_file_own_version (file) != entry->own_version)
         node->pages_suspect = true;
+    node->mode_changed = false;
     entry->open = file;
     entry->generation = generation;
     entry->silent_change = 0;

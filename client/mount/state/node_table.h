@@ -53,6 +53,10 @@ typedef struct node {
      */
     atomic_bool has_lost_handles;
     atomic_bool has_pages; /* the kernel may have cached the page at the file's end */
+    /* While a direct append has not dropped that page: its length, and the size before
+     * it. The kernel sends one such append at a time. */
+    atomic_ullong append_length, append_base;
+    atomic_bool mode_changed; /* or its owner or group, since it was last closed */
     /* See node_table_keeps_pages. */
     atomic_ullong read_bytes;  /* that the kernel has received */
     atomic_bool pages_suspect; /* the kernel may have missed a change; never cleared */

@@ -208,8 +208,11 @@ int open_files_catch_up (open_file_t *file, const dfs_attr_t *attr, dfs_error_t 
     dfs_attr_t cached;
 
     dfs_file_stat (file->file, &cached, NULL);
-    /* A cached time in the future proves nothing, because a clock was wrong. */
+    /* A cached time in the future proves nothing, because a clock was wrong. A buffered
+     * write has a later time than another machine's chmod. */
     return attr->layout > cached.layout || attr->ctime_ns > cached.ctime_ns ||
+                   attr->mode != cached.mode || attr->uid != cached.uid ||
+                   attr->gid != cached.gid ||
                    (attr->ctime_ns != cached.ctime_ns &&
                     cached.ctime_ns > (int64_t)clock_wall ())
                ? revalidate (file, err)

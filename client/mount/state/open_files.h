@@ -28,7 +28,7 @@ typedef struct open_file {
     atomic_ullong dirty_since;
     atomic_uint appenders;            /* the handles with APPENDS */
     atomic_int last_appender;         /* a thread */
-    atomic_ullong readers_wait_until; /* monotonic; see file_io_pace_reader */
+    atomic_ullong readers_wait_until; /* monotonic; see read_pace */
     /* The thread that has created the file plus 1, or 0 from the first commit on. */
     atomic_int creator;
     /* The monotonic time of the oldest change whose retention may not have started. */
