@@ -140,6 +140,7 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "expired", 5},
     {&dfs__object_lock__descriptor, "awaits_date", 5},
     {&dfs__moment_reply__descriptor, "confirmed_ns", LEVEL_FIRST},
+    {&dfs__rec_file_link__descriptor, "foreign", 6},
     {&dfs__rec_session__descriptor, "lock_token", 6},
     {&dfs__op_write__descriptor, "lock_token", 6},
     {&dfs__op_lock__descriptor, "former_session", 6},

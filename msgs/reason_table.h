@@ -751,6 +751,12 @@
        "a download link can last for at most {1}", NOT_FROZEN) \
     X (3253, DOWNLOAD_LINK_EXTENDED, (), \
        "a download link cannot be extended: create a new one", NOT_FROZEN) \
+    X (3270, LINK_OWNER_FIXED, (), \
+       "a link cannot change its owner: revoke it, and create a new one", NOT_FROZEN) \
+    X (3271, MOVE_REACHES_KEY, (NUMBER), \
+       "another user's key or link would gain access, so you must be able to read " \
+       "everything that moves{1?, and can move at most {1} entries at once}", \
+       NOT_FROZEN) \
     X (3254, DOWNLOAD_LINK_LIMIT, (NUMBER), \
        "a file can have at most {1} download links: revoke one first", NOT_FROZEN) \
     X (3900, LINK_TARGET, (NUMBER), \

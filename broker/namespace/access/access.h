@@ -174,6 +174,10 @@ static inline int access_transfer_op (op_t *op, enum transfer_effect kind,
     return access_transfer (op, op->scratch, SUBJECT_OF (op),
                             &(transfer_t){kind, from, to, false}, err);
 }
+/* Returns 0 unless the name TO would bring a file at or below FROM, which the author of
+ * OP may not read by its mode, within the reach of a key, a link or a public grant. */
+int access_check_keys (op_t *op, const place_t *from, const place_t *to,
+                       dfs_error_t *err);
 /* Returns 1 if the shares or public grants of the directory TO admit a reader whom
  * those of FROM do not, else 0 or a negative code. Both may be deleted. */
 int access_exposes (view_t *view, arena_t *arena, uint64_t from, uint64_t to,

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Finds out whether content gets other readers at a new place. The functions read no
  * file, and run on the thread that owns the view. */
+#include <string.h>
+
 #include "broker/namespace/access/transfer.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/file_link.h"
 #include "msgs/auth/key_grant.h"
 
 enum { SHARES_COMPARED = 1024, LINKS_EXAMINED = 10000 };
@@ -152,6 +156,112 @@ int access_exposes_to_keys (op_t *op, arena_t *arena, uint64_t from, uint64_t to
     }
     op->view->broken |= latest.broken;
     return inside ? 0 : rc;
+}
+
+/* --- moves into the reach of a key --- */
+
+/* Returns a set of bits for the ways in which KEY may read in DIR. */
+static int reach_in (op_t *op, const Dfs__User *key, uint64_t dir, dfs_error_t *err)
+{
+    const decision_t d = decision_begin (op->view, op->scratch, SUBJECT (key->id),
+                                         INSIDE (dir), ACCESS_READ_IN, err);
+
+    if (key->anonymous || key->has_linked_ns)
+        return credential_limit (&d, dir);
+    const int actions = credential_actions (&d, dir);
+    return actions < 0 ? actions : actions & (KEY_GET | KEY_LIST);
+}
+
+/* Returns 1 if a directory with the name TO would lie on the prefix of a grant of KEY.
+ */
+static int prefix_names (op_t *op, const Dfs__User *key, const place_t *to,
+                         dfs_error_t *err)
+{
+    const decision_t d = {.view = op->view, .arena = op->scratch, .err = err};
+    Dfs__KeyGrant grant;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && key_grant_at (key, i, &grant); i++) {
+        if (!grant.prefix || !(grant.actions & KEY_GET) ||
+            (rc = credential_resolve (&d, &grant)) < 0)
+            continue;
+        rc = grant.prefix && grant.dir == to->parent &&
+             strcspn (grant.prefix, "/") == to->name_len &&
+             memcmp (grant.prefix, to->name, to->name_len) == 0;
+        if (rc == 0 && place_is_directory (to))
+            rc = acl_is_below (op->view, op->scratch, grant.dir, to->inode, err);
+    }
+    return rc;
+}
+
+/* Returns 1 if the file FROM could succeed that of the download link KEY at TO. */
+static int link_names (op_t *op, const Dfs__User *key, const place_t *from,
+                       const place_t *to, dfs_error_t *err)
+{
+    Dfs__RecFileLink *link;
+    const int rc = file_link_read (op->view, op->scratch, key->id, &link, err);
+
+    if (rc <= 0 || link->dir != to->parent || link->inode == from->inode)
+        return rc < 0 ? rc : 0;
+    const ProtobufCBinaryData name =
+        link->has_former_name ? link->former_name : link->name;
+    return link->inode == to->inode ||
+           (name.len == to->name_len && memcmp (name.data, to->name, name.len) == 0);
+}
+
+/* The keys of MOVER cannot read more than that person, except for mount keys. */
+static int any_key_gains (op_t *op, uint32_t mover, const place_t *from,
+                          const place_t *to, dfs_error_t *err)
+{
+    const catalog_t *catalog = op->view->catalog;
+    const size_t mark = arena_mark (op->scratch);
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < catalog->n_users; i++) {
+        const Dfs__User *key = catalog->users[i];
+
+        if (!key->owner || key->removed || (key->owner == mover && !key->mount))
+            continue;
+        const int there =
+            from->parent == to->parent ? 0 : reach_in (op, key, to->parent, err);
+        const int here = there <= 0 ? there : reach_in (op, key, from->parent, err);
+        rc = here < 0 ? here : (there & ~here) != 0;
+        if (rc == 0 && place_is_directory (from))
+            rc = prefix_names (op, key, to, err);
+        else if (rc == 0 && key->has_linked_ns)
+            rc = link_names (op, key, from, to, err);
+        arena_rewind (op->scratch, mark);
+    }
+    return rc;
+}
+
+/* Only a directory or an unreadable file costs a scan of the keys. */
+int access_check_keys (op_t *op, const place_t *from, const place_t *to,
+                       dfs_error_t *err)
+{
+    const Dfs__Caller local = {
+        .uid = op->caller_uid, .n_gids = op->n_caller_gids, .gids = op->caller_gids};
+    const bool tree = place_is_directory (from);
+    subject_t subject = SUBJECT_OF (op);
+
+    if (subject.caller && local.n_gids)
+        subject = (subject_t){.user = subject.caller, .local = &local};
+    decision_t mover =
+        decision_begin (op->view, op->scratch, subject, from, ACCESS_MODE_READ, err);
+    if (op->view->level < FEATURE_OUTSIDERS || !modes_restrict (&mover) ||
+        PLANTED_HISTORY (ACCESS_BUG_MOVE_IGNORES_KEYS))
+        return 0;
+    int rc = tree ? acl_tree_enforces (op->view, op->scratch, from->inode, err)
+                  : modes_decide (&mover);
+    if (rc < 0 || (tree ? rc == 0 : rc > 0) ||
+        (rc = any_key_gains (op, mover.person, from, to, err)) <= 0)
+        return rc < 0 ? rc : 0;
+    rc = tree ? modes_read_tree (&mover) : 0;
+    return rc == 0 || rc == DFS_ETOOBIG
+               ? fail_reason (err, DFS_EPERM, REASON_MOVE_REACHES_KEY,
+                              reason_if (rc < 0, MODE_TREE_MAX))
+           : rc < 0 ? rc
+                    : 0;
 }
 
 int exposure_by_links (view_t *view, arena_t *arena, uint64_t top, dfs_error_t *err)

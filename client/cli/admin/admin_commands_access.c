@@ -149,7 +149,8 @@ const tool_verb_t admin_access_commands[] = {
      .run = admin_user_disable,
      .description = "Suspend the access of each user NAME immediately, including "
                     "transfers in progress. The user keeps all keys and permissions, "
-                    "and 'dfs-client admin user enable' restores access.",
+                    "and 'dfs-client admin user enable' restores access. The user's "
+                    "keys stop too, and the command names the mount keys among them.",
      .examples = "dfs-client admin user disable anna\n"},
     {.name = "user enable",
      .args = "NAME…",
@@ -188,10 +189,10 @@ const tool_verb_t admin_access_commands[] = {
          "grant TO each permission that was granted to FROM by name. Groups, quotas "
          "and the keys of vaults are not transferred. Run this command before 'admin "
          "user remove', which revokes the keys.",
-     .details =
-         "FROM may be a removed owner, such as 'anna~2'. "
-         "The download links of a disabled user are not transferred either. Repeat "
-         "the command to continue after an interruption.",
+     .details = "FROM may be a removed owner, such as 'anna~2'. "
+                "Links are not transferred either. A key loses its secret, as with "
+                "'key set --owner'. Repeat the command to continue after an "
+                "interruption.",
      .examples = "dfs-client admin user transfer anna ben\n"},
     {.name = "user remove",
      .args = "NAME…",

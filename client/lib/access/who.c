@@ -118,7 +118,7 @@ static void describe (const Dfs__RightsReply *page, dfs_who_info_t *info)
               "users have the access of its key, limited only by the file modes.";
     if (info->partial)
         info->notes[1] = "This list may be incomplete. Only a manager of the directory "
-                         "sees the keys, mounts and links of other users.";
+                         "sees the keys and mounts of other users.";
 }
 
 int dfs_who (dfs_t *dfs, const char *path, const char *who, dfs_who_info_t *info,

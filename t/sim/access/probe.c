@@ -7,7 +7,7 @@
 #include "msgs/access.h"
 #include "msgs/caller.h"
 #include "msgs/level.h"
-#include "t/sim/access/world.h"
+#include "t/sim/access/keys.h"
 
 enum { UNKNOWN = -1, SAMPLE = 2 };
 
@@ -367,8 +367,7 @@ static void check_old_name (world_t *w, const state_t *then, const name_t *name)
                      READ, world_text (w, "the inode of %s", name->path), when);
     }
     if (model_dir (w->now, name->dir)->enforced)
-        EACH (subject,
-              sample (w, ~readers >> (ANNA - CALLER_ANNA) & CALLERS & ~BIT (GUEST), 1))
+        EACH (subject, sample (w, model_callers (w->now, ~readers & PEOPLE), 1))
             compare (w, subject, opens (w, subject, path_of (name->path), then->index),
                      0, READ, name->path, when);
 }
@@ -479,6 +478,8 @@ void probe (world_t *w, const state_t *before)
     set_t affected = s->subjects;
     unsigned n = 0;
 
+    if (before)
+        principles_check_keys (w, before, &w->steps[w->index]);
     if (before && tentative_any (&w->tentative))
         check_tentative (w, before);
     for (const name_t *name = s->names; name < s->names + s->n_names; name++) {
