@@ -952,6 +952,13 @@
     X (3867, EXTERNAL_PASSWORD, (), \
        "an external user logs in through the organization's directory, and has no " \
        "password in dfs", NOT_FROZEN) \
+    X (3869, ID_RESERVED, (NUMBER, NUMBER, TEXT), \
+       "{1:U|G}ID {2n} is reserved, because it belonged to {3}: with 'dfs-client admin " \
+       "id set --force', its next holder gets the files, ACL entries and old versions " \
+       "that still have it", NOT_FROZEN) \
+    X (3859, EXTERNAL_REMOVED, (TEXT), \
+       "this external ID belonged to the removed user {1}: 'dfs-client admin user add " \
+       "--external' creates the user again", NOT_FROZEN) \
     X (3868, NOT_EXTERNAL, (), \
        "only an active external user who is not an administrator can log in this way", \
        NOT_FROZEN) \

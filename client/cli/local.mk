@@ -130,6 +130,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/settings/import_directories.c \
 	client/cli/settings/import_entries.c \
 	client/cli/settings/import_external.c \
+	client/cli/settings/removed.c \
 	client/cli/settings/job.c \
 	client/cli/settings/job.h \
 	client/cli/settings/settings.h \

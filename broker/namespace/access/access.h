@@ -126,7 +126,8 @@ typedef int (access_heir_f) (void *arg, const place_t *at, const Dfs__RecInode *
 int access_heirs (view_t *view, arena_t *arena, const place_t *file,
                   access_heir_f *visit, void *arg, dfs_error_t *err);
 /* Returns the user who narrows the key USER when it acts for the local user UID. That
- * is PRINCIPAL_ANYONE for an unmapped UID, and 0 if only the key counts. */
+ * is PRINCIPAL_ANYONE or PRINCIPAL_STRANGER for an unmapped UID, and 0 if only the key
+ * counts. */
 uint32_t access_caller (const view_t *view, uint32_t user, uint32_t uid);
 /* Adds the access of subject.local to ATTR, which describes AT with its settings. */
 int access_describe_caller (view_t *view, arena_t *arena, subject_t subject,

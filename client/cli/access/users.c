@@ -386,7 +386,11 @@ int admin_user_remove (tool_call_t *call)
 
 int admin_user_disable (tool_call_t *call)
 {
-    return change_all (call, DISABLE);
+    const int status = change_all (call, DISABLE);
+
+    if (!status)
+        share_warn_of_unchecked_callers (tool_cluster (call));
+    return status;
 }
 
 int admin_user_enable (tool_call_t *call)

@@ -224,20 +224,24 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "id set",
      .args = "NAME [IDS]",
      .help = "set the UID and GID of a user, or the GID of a group",
+     .options = admin_id_set_options,
      .run = admin_id_set,
      .description =
          "Map the user or group NAME to IDS, which has the form UID:GID for a user and "
          "GID for a group. Without IDS, use the numbers that NAME has on this machine.",
      .details = "The GID of a user is that of the primary group. A UID belongs to one "
                 "user, except for 0, which exempts users from enforced modes. Stored "
-                "UIDs and ACLs do not change.",
+                "UIDs and ACLs do not change, so a number stays reserved for its last "
+                "holder. With --force, NAME gets the files, ACL entries and old "
+                "versions that still have the number.",
      .examples = "dfs-client admin id set anna 1001:100\n"
                  "dfs-client admin id set design 2000\n"},
     {.name = "id remove",
      .args = "NAME",
      .help = "remove the UID and GID of a user or group",
      .run = admin_id_remove,
-     .description = "Remove the mapping of the user or group NAME.",
+     .description = "Remove the mapping of the user or group NAME. Its number stays "
+                    "reserved.",
      .examples = "dfs-client admin id remove anna\n"},
     {.name = "group",
      .args = "[" TOOL_SUBCOMMAND "]",
