@@ -472,4 +472,5 @@ t_bench_namespace_SOURCES = t/bench/namespace.c
 t_bench_namespace_LDADD = $(namespace_libs)
 
 include t/sim/access/local.mk
+include t/sim/people/local.mk
 include t/sim/namespace/local.mk
