@@ -662,8 +662,8 @@
        "permission denied: the directory has its own managed key, and exists at " \
        "another path: move it back first, or ask an administrator", NOT_FROZEN) \
     X (3156, RESTORE_NEW_READER, (NUMBER), \
-       "{1:a key or a link|another owner} would get access to content that it cannot " \
-       "read now: use --permissions to restore it nevertheless", NOT_FROZEN) \
+       "{1:a key or a link|another owner|another user} would get access to content " \
+       "that it cannot read now: use --permissions to restore it nevertheless", NOT_FROZEN) \
     X (251, RESTORE2_PATH_EXISTS, (), \
        "the path exists; choose a point in time with --at " \
        "(see 'dfs-client history')", \
@@ -798,8 +798,8 @@
     X (278, BUCKET_HAS_VERSIONS, (), \
        "the bucket still has versions or delete markers", NOT_FROZEN) \
     X (279, DIRECTORY_GUARDS_VERSIONS, (), \
-       "the directory is private, enforces modes or has its own encryption key, and " \
-       "versions of objects still lie below it", NOT_FROZEN) \
+       "the private flag, the modes or the encryption key of the directory still " \
+       "protect versions of objects below it", NOT_FROZEN) \
     X (280, BUCKET_KEY_ROOT, (), \
        "a directory inside a bucket with versioning or rules cannot have " \
        "its own encryption key", NOT_FROZEN) \
@@ -828,8 +828,8 @@
        "a bucket with versioning or rules has taken this path since the " \
        "restore point, and stays unchanged", NOT_FROZEN) \
     X (293, RESTORE_GUARD_STAYS, (), \
-       "the directory is private, enforces modes or has its own encryption key, and " \
-       "stays unchanged to protect the versions below it", NOT_FROZEN) \
+       "the directory stays unchanged, because its private flag, its modes or its " \
+       "encryption key protect the versions below it", NOT_FROZEN) \
     X (294, GATEWAY_LACKS_VERSIONS, (), \
        "the bucket has versioning, which this gateway does not support: upgrade the " \
        "gateway", NOT_FROZEN) \

@@ -127,6 +127,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/retention/snapshot_retain.c \
 	broker/namespace/ops/attr.c \
 	broker/namespace/ops/bucket_ops.c \
+	broker/namespace/ops/version_modes.c broker/namespace/ops/version_modes.h \
 	broker/namespace/ops/version_ops.c broker/namespace/ops/version_ops.h \
 	broker/namespace/ops/clone.c \
 	broker/namespace/ops/file.c \
@@ -180,7 +181,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/admin/seed.c \
 	broker/namespace/admin/upgrade.c broker/namespace/admin/upgrade.h \
 	broker/namespace/restore/restore.c broker/namespace/restore/restore.h \
-	broker/namespace/restore/restore_access.c broker/namespace/restore/restore_source.c \
+	broker/namespace/restore/restore_access.c broker/namespace/restore/restore_readers.c broker/namespace/restore/restore_source.c \
 	broker/namespace/restore/restore_apply.c \
 	broker/namespace/restore/restore_check.c \
 	broker/namespace/restore/restore_decide.c \

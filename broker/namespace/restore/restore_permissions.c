@@ -8,6 +8,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/planted.h"
+#include "broker/namespace/ops/version_modes.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -49,15 +50,29 @@ static void narrow (restore_t *r, const pair_t *pair, const Dfs__RecInode *limit
         file, (uint8_t *)(uintptr_t)file.acl.data, describe (r->op->view, limit));
 }
 
+/* A file that this restore has changed is an heir only if it existed before. */
+static int had_place (const heir_visit_t *v, const place_t *at)
+{
+    view_t before = v->r->then;
+    Dfs__RecInode *rec;
+
+    before.at = v->r->op->index - 1;
+    const int rc = before.level < FEATURE_RESTORE_EXPOSURE
+                       ? 0
+                       : inode_read (&before, v->r->arena, at->inode, &rec, v->err);
+    return rc == DFS_EPRUNED ? 1 : rc;
+}
+
 static int narrow_by_heir (void *arg, const place_t *at, const Dfs__RecInode *rec)
 {
     const heir_visit_t *v = arg;
     op_t *op = v->r->op;
-    /* A file that this restore has put at a name is no heir. */
-    const int rc = at->inode != v->pair->want.id && rec->restored == op->index
-                       ? 0
-                       : acl_enforces (op->view, v->r->arena, at->parent, v->err);
+    int rc = at->inode != v->pair->want.id && rec->restored == op->index
+                 ? had_place (v, at)
+                 : 1;
 
+    if (rc > 0)
+        rc = acl_enforces (op->view, v->r->arena, at->parent, v->err);
     op->records += at->inode != v->pair->want.id;
     if (rc > 0)
         narrow (v->r, v->pair, rec);
@@ -97,15 +112,9 @@ static bool loses_reader (const view_t *view, const pair_t *pair)
     return lost != 0;
 }
 
-/* Returns the user whom enforced modes treat as the owner of REC. */
 static uint32_t owner_by_mode (const restore_t *r, const Dfs__RecInode *rec)
 {
-    const uint32_t uid = inode_ids (r->then.catalog, rec).uid;
-    const Dfs__User *mapped = catalog_by_posix_id (r->then.catalog, false, uid);
-
-    return uid == UINT32_MAX ? inode_owner (rec)
-           : mapped          ? mapped->id
-                             : PRINCIPAL_ANYONE;
+    return version_modes_owner (r->then.catalog, rec);
 }
 
 /* Returns 1 if the owner of REC may read the source, as far as modes decide. */
