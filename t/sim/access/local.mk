@@ -13,6 +13,7 @@ t_sim_access_access_sim_SOURCES = \
 	t/sim/access/policies.c t/sim/access/probe.c t/sim/access/script.c \
 	t/sim/access/searches.c t/sim/access/watches.c \
 	t/sim/access/directory.c broker/namespace/users/users_identity.c \
+	t/sim/access/exceptions.c \
 	t/sim/access/sequences.c t/sim/access/sequences.h t/sim/access/sequences_readers.c \
 	t/sim/access/setup.c t/sim/access/world.c t/sim/access/world.h \
 	t/sim/access/tokens.c broker/namespace/access/token.c broker/namespace/access/links.c \
