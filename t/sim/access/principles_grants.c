@@ -174,19 +174,6 @@ static set_t granted_by_restore (const review_t *r, unsigned inode)
     return 0;
 }
 
-/* The first step of a move by names copies the shares of its source. As after a whole
- * move, they cover the versions below the new path if its manager has asked for it. */
-static set_t granted_by_twin (const review_t *r, unsigned inode)
-{
-    const node_t *node = old_node (r, inode);
-
-    if (r->op->rename->step != DFS__RENAME_STEP__RENAME_BEGIN || node->kind != VERSION)
-        return 0;
-    const unsigned dir = model_deepest (r->after, node->parent, node->name);
-    const node_t *parent = old_node (r, r->after->nodes[dir].parent);
-    return !old_node (r, dir)->kind && r->actor & parent->shared[MANAGE] ? ALL : 0;
-}
-
 set_t granted (const review_t *r, unsigned inode, enum action action)
 {
     const bool admin = r->actor & BIT (ADMIN);
@@ -222,8 +209,6 @@ set_t granted (const review_t *r, unsigned inode, enum action action)
                    : 0;
     case DFS__OP__OP_RESTORE:
         return granted_by_restore (r, inode);
-    case DFS__OP__OP_RENAME:
-        return granted_by_twin (r, inode);
     default:
         return 0;
     }
