@@ -159,6 +159,10 @@ int restore_choose_permissions (restore_t *r, pair_t *pair, bool keep,
  * another owner under enforced modes. That owner could then read the history of this
  * file. */
 int restore_needs_own_inode (restore_t *r, const pair_t *pair, dfs_error_t *err);
+/* Returns 1 if the source file of PAIR, which was deleted at the log index END, may
+ * return under its own number. Otherwise it is copied, because its heirs also protect
+ * the files that it has replaced, but only for as long as it is deleted. */
+int restore_may_revive (restore_t *r, pair_t *pair, uint64_t end, dfs_error_t *err);
 /* Copies the owning user, but not the stored UID and GID. */
 void restore_copy_owner (Dfs__RecInode *to, const Dfs__RecInode *from);
 

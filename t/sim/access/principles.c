@@ -142,7 +142,7 @@ static set_t moved (const review_t *r, unsigned inode, enum action action)
  * the parent may give them that path, by a move, a copy or a restore. */
 static set_t shared_over_version (const review_t *r, unsigned inode)
 {
-    const node_t *node = old_node (r, inode);
+    const node_t *node = &r->after->nodes[inode];
 
     if (node->kind != VERSION || !(IS (r, RENAME) || IS (r, RESTORE)))
         return 0;
@@ -161,10 +161,11 @@ static set_t shared_over_version (const review_t *r, unsigned inode)
 
 set_t entitled (const review_t *r, unsigned inode, enum action action)
 {
+    const set_t sharers = shared_over_version (r, inode);
+
     return old_node (r, inode)->kind
-               ? granted (r, inode, action) | shared_over_version (r, inode) |
-                     moved (r, inode, action)
-               : 0;
+               ? sharers | granted (r, inode, action) | moved (r, inode, action)
+               : sharers;
 }
 
 /* --- files and directories --- */

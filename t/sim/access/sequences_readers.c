@@ -262,6 +262,37 @@ static void revert_an_heir_first (world_t *w)
     must (w, ADMIN, restore);
 }
 
+/* Only the file /o/g, which has replaced the heir of /o/f, keeps ben from /o/f. */
+static void revive_the_heir_of_another_file (world_t *w)
+{
+    Dfs__OpCommit *secret = new_file (w, "/o/g");
+
+    message_set (secret, mode, 0600);
+    must (w, CLEO, secret);
+    FROM_TO (rename, ADMIN, "/o/g", "/o/h");
+    must (w, ANNA, new_file (w, "/o/f"));
+    must (w, BEN, new_file (w, "/o/e"));
+    Dfs__OpRestore *restore = restore_point (w, "/o/e");
+    FROM_TO (rename, ADMIN, "/o/e", "/o/f");
+    FROM_TO (rename, ADMIN, "/o/f", "/o/g");
+    FROM_TO (rename, ADMIN, "/o/h", "/o/g");
+    world_apply (w, ADMIN, restore);
+}
+
+/* The restore brings back the deleted heir /o/e before the content of /o/f. */
+static void revive_an_heir_first (world_t *w)
+{
+    must (w, ANNA, new_file (w, "/o/e"));
+    set_mode (w, "/o/e", 0600);
+    must (w, ANNA, new_file (w, "/o/f"));
+    Dfs__OpRestore *restore = restore_point (w, "/o");
+    FROM_TO (rename, ADMIN, "/o/e", "/o/f");
+    remove_tree (w, "/o/f");
+    must (w, ADMIN, restore);
+    const unsigned dir = model_deepest (w->now, ROOT, "o");
+    assert_int_equal (w->now->nodes[model_find (w->now, dir, "f")->inode].mode, 0600);
+}
+
 /* --- successors --- */
 
 static void open_a_newer_directory_to_an_old_key (world_t *w)
@@ -352,6 +383,8 @@ static const sequence_t further_sequences[] = {
     SEQUENCE (revert_a_directory_of_a_new_owner),
     SEQUENCE (revert_a_file_with_a_new_link),
     SEQUENCE (revert_an_heir_first),
+    SEQUENCE (revive_an_heir_first),
+    SEQUENCE (revive_the_heir_of_another_file),
     SEQUENCE (open_a_newer_directory_to_an_old_key),
     SEQUENCE (open_an_old_directory_to_a_newer_key),
     SEQUENCE (restore_shares_over_a_version),
