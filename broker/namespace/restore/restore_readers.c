@@ -282,6 +282,8 @@ int restore_find_new_reader (restore_t *r, const pair_t *pair, dfs_error_t *err)
         return rc > 0 ? NEW_KEY : rc;
     if ((rc = was_hidden_above (r, err)) == 0)
         rc = was_hidden_from_owner (r, pair, err);
+    if (rc == 0 && pair->top && pair->want.id == pair->have.id) /* it may have moved */
+        rc = exposes (r, pair, pair->source_dir, err);
     if (rc == 0 && keep && pair->top && pair->have.rec->nlink > 1)
         rc = shows_at_link (r, pair, err);
     return rc > 0 ? NEW_USER : rc;

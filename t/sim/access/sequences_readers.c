@@ -229,7 +229,8 @@ static void revert_a_directory_of_a_new_owner (world_t *w)
     needs_permissions (w, restore);
 }
 
-static void revert_a_file_with_a_new_link (world_t *w)
+/* Returns the restore of /p/f, which keeps its inode and gets other content. */
+static Dfs__OpRestore *write_in_place (world_t *w)
 {
     make_dir (w, "/p/a");
     must (w, ANNA, new_file (w, "/p/f"));
@@ -242,6 +243,24 @@ static void revert_a_file_with_a_new_link (world_t *w)
     range->length = content->size;
     message_add (w->arena, range, extents, content->extents[0]);
     must (w, ANNA, write);
+    return restore;
+}
+
+static void revert_a_file_at_its_new_place (world_t *w)
+{
+    Dfs__OpRestore *restore = write_in_place (w);
+
+    FROM_TO (rename, ANNA, "/p/f", "/p/a/f");
+    ns_text (&restore->to, "/p/a/f");
+    assert_ok (world_try (w, ANNA, restore)->code);
+    must (w, ADMIN, new_share (w, "/p/a", DAN, CAN_READ));
+    needs_permissions (w, restore);
+}
+
+static void revert_a_file_with_a_new_link (world_t *w)
+{
+    Dfs__OpRestore *restore = write_in_place (w);
+
     FROM_TO (link, ANNA, "/p/f", "/p/a/f");
     assert_ok (world_try (w, ANNA, restore)->code);
     must (w, ADMIN, new_share (w, "/p/a", DAN, CAN_READ));
@@ -381,6 +400,7 @@ static const sequence_t further_sequences[] = {
     SEQUENCE (copy_a_file_out_of_a_private_directory),
     SEQUENCE (revert_a_file_in_an_opened_directory),
     SEQUENCE (revert_a_directory_of_a_new_owner),
+    SEQUENCE (revert_a_file_at_its_new_place),
     SEQUENCE (revert_a_file_with_a_new_link),
     SEQUENCE (revert_an_heir_first),
     SEQUENCE (revive_an_heir_first),
