@@ -95,11 +95,12 @@ static int find_new_parent (restore_t *r, const pair_t *pair, uint64_t *to,
     return rc;
 }
 
-/* The shares of a returning directory cover the noncurrent versions below its path. In
- * a partial restore, a directory that still exists may stay, and is then copied. */
+/* The shares of a returning directory cover the noncurrent versions below its path. A
+ * directory that still exists is copied if it stays, for a bucket or a skipped name. */
 static int check_returning_shares (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
+    dirstat_t row;
     int rc;
 
     if (r->then.level < FEATURE_RESTORE_EXPOSURE)
@@ -109,9 +110,10 @@ static int check_returning_shares (restore_t *r, const pair_t *pair, dfs_error_t
                    ? 0
                    : transfer (r, TRANSFER_SETTINGS, pair->want.id, pair->source_dir,
                                restore_destination (r), err);
-    rc = r->state->partial
-             ? inode_read (r->op->view, r->arena, pair->want.id, &rec, err)
-             : 0;
+    rc = inode_read (r->op->view, r->arena, pair->want.id, &rec, err);
+    if (rc > 0 && !r->state->partial &&
+        (rc = dirstat_read (r->op->view, pair->want.id, &row, err)) >= 0)
+        rc = row.n[D_BUCKETS] > 0;
     return rc > 0 ? restore_drops_shares (r, pair, err) : rc;
 }
 

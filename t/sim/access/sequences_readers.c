@@ -367,6 +367,17 @@ static void copy_shares_in_a_partial_restore (world_t *w)
     world_apply (w, ANNA, restore);
 }
 
+static void copy_the_shares_of_a_bucket (world_t *w)
+{
+    make_dir (w, "/p/a");
+    make_private (w, "/p/a/b", ANNA);
+    Dfs__OpRestore *restore = restore_point (w, "/p/a");
+    FROM_TO (rename, ADMIN, "/p/a/b", "/p/a/c");
+    assert_ok (world_try (w, ANNA, restore)->code);
+    enable_versions (w, "/p/a/c");
+    must_refuse (w, ANNA, restore);
+}
+
 static void promote_the_version_of_another_user (world_t *w)
 {
     Dfs__OpVersionDelete *removal = NEW (op_version_delete);
@@ -409,6 +420,7 @@ static const sequence_t further_sequences[] = {
     SEQUENCE (open_an_old_directory_to_a_newer_key),
     SEQUENCE (restore_shares_over_a_version),
     SEQUENCE (copy_shares_in_a_partial_restore),
+    SEQUENCE (copy_the_shares_of_a_bucket),
     SEQUENCE (promote_the_version_of_another_user),
     SEQUENCE (delete_the_closed_directory_of_an_owner),
 };
