@@ -40,6 +40,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/history/history_view.c broker/namespace/history/history_view.h \
 	broker/namespace/history/lock.c broker/namespace/history/lock.h \
 	broker/namespace/history/object_lock.c broker/namespace/history/object_lock.h \
+	broker/namespace/history/heir_table.c broker/namespace/history/heir_table.h \
 	broker/namespace/history/past.c broker/namespace/history/past.h \
 	broker/namespace/history/past_record.c broker/namespace/history/past_record.h \
 	broker/namespace/history/policies_below.c broker/namespace/history/policies_below.h \
@@ -121,6 +122,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/retention/erase.c broker/namespace/retention/erase.h \
 	broker/namespace/retention/erase_report.c broker/namespace/retention/erase_report.h \
 	broker/namespace/retention/prune.c broker/namespace/retention/prune.h \
+	broker/namespace/retention/prune_heirs.c \
 	broker/namespace/retention/prune_level1.c \
 	broker/namespace/retention/retention.c broker/namespace/retention/retention.h \
 	broker/namespace/retention/snapshot.c broker/namespace/retention/snapshot.h \

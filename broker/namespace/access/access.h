@@ -119,7 +119,8 @@ int access_redact (view_t *view, arena_t *arena, subject_t subject, Dfs__Attr *a
                    const Dfs__RecInode *listed, bool settings, dfs_error_t *err);
 
 /* Receives the latest place and record of a file. Returns 1 to continue, 0 to stop, or
- * a negative code. Its allocations in the arena do not last. */
+ * a negative code. Its allocations in the arena do not last. For an heir that has
+ * only its place and permissions left, at->inode is 0. */
 typedef int (access_heir_f) (void *arg, const place_t *at, const Dfs__RecInode *rec);
 /* Visits the files whose permissions protect FILE as of view->at (see heirs.c). Returns
  * the result of the visit that has stopped, or 1. */

@@ -22,6 +22,9 @@ enum planted_history {
     LOCK_BUG_VERSIONS_LOSE_REPLICAS, /* so does a change of their policy */
     ACCESS_BUG_RESTORES_UNREADABLE,  /* a restore copies a private directory */
     ACCESS_BUG_RESTORES_MODES,       /* a restore rolls back enforced modes */
+    ACCESS_BUG_FORGETS_NAMES,        /* a deleted name no longer leads to its heir */
+    ACCESS_BUG_FORGETS_LAST_RECORD,  /* the last place and mode of an inode expire */
+    ACCESS_BUG_TRUSTS_GAPS,          /* missing records allow a read */
     ACCESS_BUG_MATCHES_NAME,         /* a reused external name takes over its account */
     ACCESS_BUG_DIRECTORY_ENABLES,    /* the directory overrides an administrator */
     ACCESS_BUG_CHECKS_ONLY_NAME,     /* a move ignores the settings of its tree */

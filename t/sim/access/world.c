@@ -197,11 +197,24 @@ static void run_leader (world_t *w)
     }
 }
 
+/* The earlier name of a file protects it only if the file is deleted by itself. */
+static void forget_renames (world_t *w, const state_t *before, const step_t *step)
+{
+    const bool all = step->op->op_case == DFS__OP__OP_RESTORE ||
+                     (step->op->op_case == DFS__OP__OP_UNLINK && before &&
+                      before->nodes[step->inode].kind == DIRECTORY);
+
+    for (tenancy_t *t = w->tenancies; all && t; t = t->next)
+        if (t->until == w->index)
+            t->renamed_from = NULL;
+}
+
 static void check (world_t *w, const step_t *step, uint64_t watched)
 {
     const state_t *before = w->now;
 
     observe (w);
+    forget_renames (w, before, step);
     watch_check (w, watched);
     principles_check (w, before, step);
     probe (w, before);
