@@ -48,8 +48,10 @@ static const char *run (uint64_t seed, tally_t *tally, bool script)
         seeds_setting ("SIM_EXHAUSTIVE", seed % EXHAUSTIVE_EVERY == 200);
     setup (running);
     draw_steps (running, DRAWS);
-    if (!script)
+    if (!script) {
         draw_move_by_names (running);
+        forgetting_run (running);
+    }
     return running->failure;
 }
 
@@ -184,6 +186,9 @@ int main (int argc, char **argv)
         PLANTED (ACCESS_BUG_MATCHES_NAME, 295, "identity of another"),
         PLANTED (ACCESS_BUG_DIRECTORY_ENABLES, 121, "wrongly enabled"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 19, "displaced the private"),
+        PLANTED (ACCESS_BUG_FORGETS_NAMES, 9, "pruning has let"),
+        PLANTED (ACCESS_BUG_FORGETS_LAST_RECORD, 8, "pruning has let"),
+        PLANTED (ACCESS_BUG_TRUSTS_GAPS, 47, "pruning has let"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 43, "given other managers"),
         PLANTED (ACCESS_BUG_TOKEN_OWNS_FILES, 116, "with the verbs"),
         PLANTED (ACCESS_BUG_TOKEN_SHOWS_WAYS, 1, " sees "),

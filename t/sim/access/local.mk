@@ -11,6 +11,8 @@ t_sim_access_access_sim_SOURCES = \
 	broker/namespace/access/exposure.c broker/namespace/users/program_keys.c \
 	broker/namespace/records/file_link.c \
 	t/sim/access/policies.c t/sim/access/probe.c t/sim/access/script.c \
+	t/sim/access/forgetting.c broker/namespace/access/heirs.c \
+	broker/namespace/retention/prune_heirs.c \
 	t/sim/access/searches.c t/sim/access/watches.c \
 	t/sim/access/directory.c broker/namespace/users/users_identity.c \
 	t/sim/access/exceptions.c \

@@ -215,6 +215,8 @@ static void check (world_t *w, const step_t *step, uint64_t watched)
 
     observe (w);
     forget_renames (w, before, step);
+    if (w->forgets)
+        return;
     watch_check (w, watched);
     principles_check (w, before, step);
     probe (w, before);
@@ -230,8 +232,8 @@ int world_apply (world_t *w, unsigned actor, void *body)
         check_op (op, true, NULL) < 0)
         return DFS_EINVAL;
     arena_reset (w->fx.arena);
-    const bool by_token = tokens_try (w, actor, op, body);
-    const uint64_t watched = w->now ? watch_begin (w) : 0;
+    const bool by_token = !w->forgets && tokens_try (w, actor, op, body);
+    const uint64_t watched = w->now && !w->forgets ? watch_begin (w) : 0;
     append (w, actor, op);
     const step_t *step = &w->steps[w->index];
     if (by_token && step->code == DFS_EPERM)
