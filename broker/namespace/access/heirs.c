@@ -423,6 +423,8 @@ static int may_read_heir (void *arg, const place_t *at, const Dfs__RecInode *rec
         self->owner = modes_grant (&heir, rec, MODE_OWNER);
     else if (self->owner) /* a colleague cannot lock the owner out by taking the name */
         return 1;
+    if (at->parent == d->at->parent && d->view->level >= FEATURE_KEPT_HEIRS)
+        self->readable = at->parent; /* it has passed, whatever the order of heirs */
     if (self->shares && at->parent != self->readable &&
         (rc = shares_allow (self, at->parent)) <= 0)
         return rc;
