@@ -303,7 +303,7 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
         return rc;
     if (!to.inode && rename->exchange)
         return refuse (err, DFS_ENOENT);
-    if (rename->step == DFS__RENAME_STEP__RENAME_COPY)
+    if (rename->step == DFS__RENAME_STEP__RENAME_COPY && !rename->inner)
         return twin_expect_copy (op, &from, &to, err);
     const int paired = twin_check (op, rename, &from, &to, err);
     if (paired < 0)

@@ -93,7 +93,8 @@ int twin_check (op_t *op, const Dfs__OpRename *rename, const place_t *from,
     if (same_name && parent->twin_of == from->inode)
         return fail_reason (err, DFS_ENOTEMPTY, REASON_MOVE_UNFINISHED_ABOVE);
     if (rename->exchange || (!whole && !directory) ||
-        (rename->step >= DFS__RENAME_STEP__RENAME_END && !paired) ||
+        rename->step > DFS__RENAME_STEP__RENAME_END ||
+        (rename->step == DFS__RENAME_STEP__RENAME_END && !paired) ||
         (rename->inner &&
          (parent->twin_of != from->parent || !same_name || !rename->no_replace)))
         return fail_reason (err, DFS_ECONFLICT, REASON_MOVE_NOT_TWIN);

@@ -202,6 +202,10 @@ static void use_an_abandoned_twin (world_t *w)
     must (w, ADMIN,
           new_move_step (w, "/o/a/b", "/o/a/c", DFS__RENAME_STEP__RENAME_BEGIN, false));
     assert_code (enter_twin (w), DFS_EPERM);
+    assert_code (world_apply (w, ANNA,
+                              new_move_step (w, "/o/a/b/f", "/p/f",
+                                             DFS__RENAME_STEP__RENAME_COPY, true)),
+                 DFS_ECONFLICT);
     set_mode (w, "/o/a", 0777);
     set_mode (w, "/o/a/b", 01755);
     assert_code (enter_twin (w), DFS_ECONFLICT);
