@@ -105,6 +105,11 @@ test_expect_success 'a colleague restores a tree that was deleted after a save' 
     ben restore --at $snap /team/project && ben cat /team/project/a/f >out && test_cmp old out
 '
 
+test_expect_success 'a file that takes the name of a renamed and deleted one protects it' '
+    create /team/draft && anna mv /team/draft /team/final && create /team/draft && anna rm /team/final &&
+    anna put -q new /team/final && anna mv /team/final /hr && stays_closed /team/final
+'
+
 test_expect_success OLD 'only the owner and administrators read a version whose heirs release 5 has lost' '
     { ! test -d m || fusermount3 -u m; } && dfs-cluster stop c && rm -r c &&
     release 5 cluster_up c --workers 1 --replicas 1 && release 5 start_office &&

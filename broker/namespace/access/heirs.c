@@ -190,7 +190,8 @@ static int visit_rows (heir_search_t *s, uint64_t id, bool tree, uint64_t delete
             name.tree = tree;
             name.tracked = true;
             *tracked |= !tree || !row.len;
-            if (!full && (!(row.flags & HEIR_OWN) || row.after >= deleted))
+            if (!full && (!(row.flags & HEIR_OWN) || row.after >= deleted) &&
+                (!(row.flags & HEIR_BACKUP) || id == s->seen[0]))
                 rc = visit_name (s, name, row.after);
         } else if (row.kind == HEIR_GUARD) {
             if ((rc = heir_table_unpack (s->view, s->arena, &row, &guard, s->err)) > 0)

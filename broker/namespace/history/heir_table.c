@@ -169,7 +169,7 @@ static int merge_name (op_t *op, heir_row_t old, heir_row_t new, dfs_error_t *er
             return 0;
         new = old;
     }
-    new.flags &= replaces ? 0xff : (uint8_t)~HEIR_OWN;
+    new.flags &= replaces ? 0xff : (uint8_t) ~(HEIR_OWN | HEIR_BACKUP);
     const int rc = heir_table_delete (op, &old, err);
     return rc < 0 ? rc : heir_table_put (op, &new, err);
 }

@@ -169,11 +169,9 @@ int last_name_note_deletion (op_t *op, const place_t *at, const Dfs__RecInode *r
     const bool saves = op->view->changing &&
                        op->index != op->ns->counters[C_RESTORE_INDEX] && !op->detached;
     const int rc = saves ? note_name_before (op, at, err) : 0;
-    if (rc != 0)
-        return rc < 0 ? rc : 0;
-    return heir_table_protect (op,
-                               heir_table_name (at->inode, at->parent, at->name,
-                                                at->name_len, op->index,
-                                                HEIR_OWN | HEIR_RELAYS),
-                               err);
+    const heir_row_t last =
+        heir_table_name (at->inode, at->parent, at->name, at->name_len, op->index,
+                         HEIR_OWN | HEIR_RELAYS | (rc ? HEIR_BACKUP : 0));
+
+    return rc < 0 ? rc : heir_table_protect (op, last, err);
 }

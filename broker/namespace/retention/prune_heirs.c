@@ -78,7 +78,8 @@ static int pass_on (op_t *op, uint64_t id, const Dfs__RecInode *rec, uint64_t ol
 
     while (rc == 0) {
         copy.owner = older;
-        if ((rc = heir_table_protect (op, copy, err)) < 0 ||
+        if ((!(row.flags & HEIR_BACKUP) &&
+             (rc = heir_table_protect (op, copy, err)) < 0) ||
             (rc = heir_table_next (op->view, &row, HEIR_LOST, err)) <= 0)
             break;
         copy = row;

@@ -58,7 +58,7 @@ static void add_heir (const search_t *search, unsigned inode)
     const name_t *before = last->renamed_from ? last->renamed_from->name : NULL;
     const bool saved = before && is_taken (search, before, last->until);
 
-    if (!saved || before->dir != last->name->dir ||
+    if (!saved || inode == heirs->inodes[0] || before->dir != last->name->dir ||
         is_taken (search, last->name, last->until))
         add_tenants (search, last->name, last->until);
     if (saved)
