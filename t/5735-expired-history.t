@@ -110,6 +110,14 @@ test_expect_success 'a file that takes the name of a renamed and deleted one pro
     anna put -q new /team/final && anna mv /team/final /hr && stays_closed /team/final
 '
 
+test_expect_success FUSE 'the deletion of many rotated logs closes no other file of their directory' '
+    create /team/logs/log /team/logs/notes &&
+    (cd m/team/logs && for i in $(seq 300); do mv log log.$i && echo $i >log || exit 1; done) &&
+    create /team/logs/other && rm m/team/logs/log.* m/team/logs/notes && anna mv /team/logs/log /team/logs/a &&
+    anna put -q new /team/logs/log && anna mv /team/logs/log /team/logs/b &&
+    expire && is_open /team/logs/notes
+'
+
 test_expect_success OLD 'only the owner and administrators read a version whose heirs release 5 has lost' '
     { ! test -d m || fusermount3 -u m; } && dfs-cluster stop c && rm -r c &&
     release 5 cluster_up c --workers 1 --replicas 1 && release 5 start_office &&

@@ -79,7 +79,8 @@ static void check_last_record (heir_search_t *s, uint32_t policy, uint64_t end)
 /* Checks that all files are known that have had NAME. Returns 1 or a negative code. */
 static int check_name (heir_search_t *s, const heir_name_t *name)
 {
-    heir_row_t gap = {.owner = name->dir, .kind = HEIR_GAP, .id = GAP_UNRECORDED};
+    heir_row_t gap = {
+        .owner = name->dir, .kind = HEIR_GAP, .id = GAP_OF (name->text, name->len)};
     Dfs__RecInode *dir;
     uint64_t end;
     int rc = heir_table_get (s->view, &gap, s->err);

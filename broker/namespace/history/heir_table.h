@@ -6,6 +6,7 @@
 #define BROKER_NAMESPACE_HISTORY_HEIR_TABLE_H
 
 #include "broker/namespace/db/state.h"
+#include "common/hash/digest.h"
 #include "msgs/path.h"
 
 /* These values are stored. The kinds up to HEIR_LOST protect the owner of the row. */
@@ -17,10 +18,9 @@ enum heir_kind {
     HEIR_OF,       /* the reverse of HEIR_INODE */
     HEIR_RECORD,   /* the last record of the owner, without its content */
     HEIR_MOVED,    /* a snapshot retains a name that the owner left at log index ID */
-    HEIR_GAP,      /* the directory has lost a name: ID is an enum heir_gap */
+    HEIR_GAP,      /* the directory has lost a name: ID is GAP_ERASED or GAP_OF */
     HEIR_WAITER,   /* the reverse of HEIR_NAME; ID is the waiting inode */
 };
-enum heir_gap { GAP_ERASED, GAP_UNRECORDED };
 enum heir_flags {
     HEIR_OWN = 1,       /* the deletion of the waiting inode has added the name */
     HEIR_RELAYS = 2,    /* that inode is an heir of all earlier waiters for the name */
@@ -28,6 +28,10 @@ enum heir_flags {
     HEIR_BACKUP = 8,    /* a backup name, which protects only the waiting inode */
 };
 enum { HEIR_ROWS_MAX = 32 }; /* that protect one inode, and likewise of HEIR_OF */
+
+#define GAP_ERASED 0
+/* Not all waiters for this name have learned of an heir. */
+#define GAP_OF(name, len) (1ULL + digest_crc32c (0, name, len))
 
 /* A deleted directory waits for this name in its successor. */
 #define HEIR_SUCCESSOR "/"

@@ -57,6 +57,6 @@ int prune_heirs_inode (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t end,
 int prune_heirs_name (op_t *op, const past_row_t *name, const Dfs__RecDentry *dentry,
                       dfs_error_t *err);
 /* Records that DIR has lost a name which may have protected an old version. */
-int prune_heirs_gap (op_t *op, uint64_t dir, enum heir_gap gap, dfs_error_t *err);
+int prune_heirs_gap (op_t *op, uint64_t dir, uint64_t gap, dfs_error_t *err);
 
 #endif

@@ -12,7 +12,6 @@
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/retention/prune.h"
-#include "common/map.h"
 #include "common/memory.h"
 #include "msgs/posix_acl.h"
 
@@ -64,7 +63,7 @@ static heir_row_t make_guard (arena_t *arena, const Dfs__RecInode *rec)
     guard.n_xattrs = rec->n_xattrs;
     set_field (&guard, parent, rec->orphan ? rec->last_parent : rec->parent);
     pack (arena, guard, &row);
-    row.id = map_hash_bytes (row.record.mv_data, row.record.mv_size);
+    row.id = digest_crc32c (0, row.record.mv_data, row.record.mv_size);
     return row;
 }
 
@@ -226,13 +225,13 @@ int prune_heirs_name (op_t *op, const past_row_t *name, const Dfs__RecDentry *de
             (heir_row_t){.kind = rc ? HEIR_INODE : HEIR_LOST, .id = rc ? id : 0},
             &budget, err);
     if (rc >= 0 && budget <= 0)
-        rc = prune_heirs_gap (op, dir, GAP_UNRECORDED, err);
+        rc = prune_heirs_gap (op, dir, GAP_OF (waiter.name, waiter.len), err);
     if (rc >= 0 && (rc = heir_table_get (op->view, &moved, err)) > 0)
         rc = heir_table_delete (op, &moved, err);
     return rc < 0 ? rc : release (op, id, err);
 }
 
-int prune_heirs_gap (op_t *op, uint64_t dir, enum heir_gap gap, dfs_error_t *err)
+int prune_heirs_gap (op_t *op, uint64_t dir, uint64_t gap, dfs_error_t *err)
 {
     heir_row_t row = {.owner = dir, .kind = HEIR_GAP, .id = gap};
     int rc = heir_table_get (op->view, &row, err);
