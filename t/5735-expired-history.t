@@ -118,9 +118,15 @@ test_expect_success FUSE 'the deletion of many rotated logs closes no other file
     expire && is_open /team/logs/notes
 '
 
+test_expect_success 'an erasure leaves no target of a symlink' '
+    ln -s password link && anna put -q -r link /team/link && create /team/other && anna mv /team/link /team/moved && expire &&
+    dfs-client rm --purge /team/moved && { ! test -d m || fusermount3 -u m; } && dfs-cluster stop c &&
+    dfs-broker --node b1 --fsck && dfs-broker --node b1 --dump >dump && grep -q ^heir dump &&
+    ! grep -e password -e 70617373776f7264 dump
+'
+
 test_expect_success OLD 'only the owner and administrators read a version whose heirs release 5 has lost' '
-    { ! test -d m || fusermount3 -u m; } && dfs-cluster stop c && rm -r c &&
-    release 5 cluster_up c --workers 1 --replicas 1 && release 5 start_office &&
+    rm -r c && release 5 cluster_up c --workers 1 --replicas 1 && release 5 start_office &&
     create /team/lost /team/current && save /team/lost && anna mv /team/lost /hr && anna put -q new /team/current && expire &&
     is_open /team/lost && dfs-cluster stop c && dfs-cluster start c && dfs-client admin upgrade &&
     is_closed /team/lost && anna cat --at $snap /team/lost && is_open /team/current

@@ -169,7 +169,7 @@ int prune_heirs_inode (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t end,
         !PLANTED_HISTORY (ACCESS_BUG_FORGETS_LAST_RECORD)) {
         rec->has_root = rec->has_size = rec->has_extents = rec->has_chunks = false;
         rec->has_chain = rec->has_tree = rec->has_hole_bytes = false;
-        rec->has_layout = rec->has_recount_from = false;
+        rec->has_layout = rec->has_recount_from = rec->has_target = false;
         rec->since = end;
         if (rec->type != DFS__FILE_TYPE__FILE_DIRECTORY)
             rec->version = end; /* no version has this content */
