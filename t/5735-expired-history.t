@@ -96,7 +96,8 @@ test_expect_success FUSE 'a colleague restores a deleted file after more saves t
     (cd m/team && for i in $(seq 300); do
         echo $i >report.$i && mv report.$i report && mv letter letter.$i && echo $i >letter && rm letter.$i || exit 1
     done && rm report letter) && is_open /team/report /team/letter && expire && is_open /team/report /team/letter &&
-    ben ls --deleted /team >out && grep report out && ben restore --at $snap /team/letter &&
+    ben ls --deleted /team >out && grep report out && grep letter out &&
+    ben restore --at $snap /team/letter &&
     ben restore /team/report && ben cat /team/report >out && test_cmp old out
 '
 
