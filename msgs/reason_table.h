@@ -642,8 +642,8 @@
        "permission denied: you lack access to the source, so ask one of its users or " \
        "an administrator to restore it", NOT_FROZEN) \
     X (3150, RESTORE_EXPOSES, (), \
-       "it is now in a place that fewer users can read: use --permissions to bring " \
-       "it back nevertheless", NOT_FROZEN) \
+       "it is, or may be, in a place that fewer users can read: use --permissions " \
+       "to bring it back nevertheless", NOT_FROZEN) \
     X (3151, RESTORE_PERMISSIONS, (NUMBER, NUMBER), \
        "the mode, ACL, owner or group of {1n} {1:entries|entry|entries} " \
        "{2:is not rolled back: use --permissions for that|is rolled back}", \

@@ -133,4 +133,9 @@ test_expect_success OLD 'only the owner and administrators read a version whose 
     is_closed /team/lost && anna cat --at $snap /team/lost && is_open /team/current
 '
 
+test_expect_success OLD 'they restore it in place only with --permissions' '
+    ! anna restore --at $snap /team/lost && ! dfs-client restore --at $snap /team/lost 2>err && grep -e --permissions err &&
+    anna restore --at $snap --to /hr/found /team/lost && anna restore --at $snap --permissions /team/lost
+'
+
 test_done

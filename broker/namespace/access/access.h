@@ -123,7 +123,7 @@ int access_redact (view_t *view, arena_t *arena, subject_t subject, Dfs__Attr *a
  * only its place and permissions left, at->inode is 0. */
 typedef int (access_heir_f) (void *arg, const place_t *at, const Dfs__RecInode *rec);
 /* Visits the files whose permissions protect FILE as of view->at (see heirs.c). Returns
- * the result of the visit that has stopped, or 1. */
+ * the result of the visit that has stopped, 0 if an heir is unknown, or 1. */
 int access_heirs (view_t *view, arena_t *arena, const place_t *file,
                   access_heir_f *visit, void *arg, dfs_error_t *err);
 /* Returns the user who narrows the key USER when it acts for the local user UID. That

@@ -26,6 +26,7 @@
 
 enum { HEIRS_MAX = 256 }; /* after these, only the last file of each name counts */
 enum { ROWS_MAX = 1024 }; /* of HEIR_INODE, and copied trees, in one search */
+enum { UNKNOWN = INT32_MAX };
 
 /* A name whose later files are being visited. */
 typedef struct heir_name {
@@ -206,8 +207,7 @@ static int visit_rows (heir_search_t *s, uint64_t id, bool tree, uint64_t delete
     return rc;
 }
 
-/* A deleted directory passes its last permissions on to its files. Returns 1 if their
- * records are missing, too. */
+/* A deleted directory passes its last permissions on to its files. */
 static int visit_ancestors (heir_search_t *s, uint64_t dir)
 {
     if (!s->kept || dir == s->parent)
@@ -351,9 +351,9 @@ static int visit_file (heir_search_t *s, const place_t *file)
     return rc > 0 && end && last.len ? visit_name_before (s, &last, end) : rc;
 }
 
-/* Works like access_heirs, and sets *LOST if an heir is unknown. */
+/* Works like access_heirs, but returns UNKNOWN if an heir is unknown. */
 static int search (view_t *view, arena_t *arena, const place_t *file,
-                   access_heir_f *visit, void *arg, bool *lost, dfs_error_t *err)
+                   access_heir_f *visit, void *arg, dfs_error_t *err)
 {
     heir_search_t s = {view, arena, arena_mark (arena), visit, arg, .err = err};
     uint64_t dir = file->parent ? file->parent : file->inode;
@@ -365,14 +365,15 @@ static int search (view_t *view, arena_t *arena, const place_t *file,
         rc = rc < 0 ? rc : visit_ancestors (&s, dir);
     }
     arena_rewind (arena, s.mark);
-    *lost = s.lost && !PLANTED_HISTORY (ACCESS_BUG_TRUSTS_GAPS);
-    return rc;
+    return rc > 0 && s.lost && !PLANTED_HISTORY (ACCESS_BUG_TRUSTS_GAPS) ? UNKNOWN : rc;
 }
 
 int access_heirs (view_t *view, arena_t *arena, const place_t *file,
                   access_heir_f *visit, void *arg, dfs_error_t *err)
 {
-    return search (view, arena, file, visit, arg, &(bool){0}, err);
+    const int rc = search (view, arena, file, visit, arg, err);
+
+    return rc == UNKNOWN ? 0 : rc;
 }
 
 /* --- the decision --- */
@@ -484,13 +485,12 @@ int heirs_decide (decision_t *d, bool shares)
                           .latest = *d->view,
                           .shares = shares && (!d->admin || d->subject.caller),
                           .readable = d->at->parent};
-    bool lost;
 
     if (!check.shares && d->exempt && (d->admin || d->view->level < FEATURE_KEPT_HEIRS))
         return 1;
     check.latest.at = INT64_MAX; /* includes deleted directories */
-    int rc = search (d->view, d->arena, d->at, may_read_heir, &check, &lost, d->err);
-    if (rc > 0 && lost)
+    int rc = search (d->view, d->arena, d->at, may_read_heir, &check, d->err);
+    if (rc == UNKNOWN)
         rc = may_read_without_heirs (d);
     if (rc > 0 && d->view->level >= FEATURE_KEPT_HEIRS && !place_is_directory (d->at) &&
         modes_restrict (d) && (rc = has_old_modes (d)) == 0)
