@@ -248,12 +248,15 @@ static int visit_name_before (heir_search_t *s, const heir_name_t *last, uint64_
     int rc =
         dentry_read (&then, s->arena, last->dir, last->text, last->len, &own, s->err);
     if (rc <= 0 || !own->has_from_name)
-        return rc < 0 ? rc : 1;
-    const heir_name_t name =
+        return rc < 0 ? rc : rc == 0 ? lose (s) : 1;
+    heir_name_t name =
         copy_name (own->from_dir, own->from_name.data, own->from_name.len);
     then.at = end;
     rc = dentry_read (&then, s->arena, name.dir, name.text, name.len, &next, s->err);
-    return rc < 0 ? rc : rc == 0 ? 1 : visit_name (s, name, end);
+    name.after = end;
+    if (rc == 0) /* the name was free, unless its record is missing */
+        return s->kept ? check_name (s, &name) : 1;
+    return rc < 0 ? rc : visit_name (s, name, end);
 }
 
 /* One name of a hard-linked file is enough. */
