@@ -95,7 +95,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/links.c \
 	broker/namespace/access/decide.c \
 	broker/namespace/access/decision.h \
-	broker/namespace/access/heirs.c \
+	broker/namespace/access/heirs.c broker/namespace/access/heirs_decide.c \
 	broker/namespace/access/modes.c \
 	broker/namespace/access/operations.c \
 	broker/namespace/access/permissions.c \

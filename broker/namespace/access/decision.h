@@ -143,8 +143,12 @@ int modes_read_tree (const decision_t *d);
 /* Does AT lie in a tree with enforced modes? */
 int modes_cover (view_t *view, arena_t *arena, const place_t *at, dfs_error_t *err);
 
-/* --- heirs.c --- */
+/* --- heirs.c and heirs_decide.c --- */
 
+enum { HEIRS_UNKNOWN = INT32_MAX };
+/* Works like access_heirs, but returns HEIRS_UNKNOWN if an heir is unknown. */
+int heirs_search (view_t *view, arena_t *arena, const place_t *file,
+                  access_heir_f *visit, void *arg, dfs_error_t *err);
 /* May the subject read all heirs of the old file? Without SHARES, only modes count. */
 int heirs_decide (decision_t *d, bool shares);
 
