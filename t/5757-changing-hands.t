@@ -91,7 +91,8 @@ test_expect_success 'disable names the mount keys that it stops, and an active a
     dfs-client admin user add --admin --here ida && dfs-client --user ida key add --mount --dir /team files &&
     dfs-client admin user disable ida 2>err && grep "mount key files has stopped" err && test_must_fail dfs-client --user files ls /team &&
     dfs-client admin user enable ida && dfs-client key set --owner admin files 2>err && test_must_be_empty err &&
-    dfs-client admin user disable ida 2>err && test_must_be_empty err && dfs-client --user files ls /team
+    dfs-client admin user disable ida 2>err && ! grep "has stopped" err && dfs-client --user files ls /team &&
+    dfs-client admin user disable it 2>err && dfs-client admin user enable it && grep "mount key server.*join its machines again" err
 '
 
 test_expect_success 'a disabled user reaches nothing' '

@@ -101,7 +101,6 @@ static Dfs__KeyOrigin *origin_of (const admission_t *self)
     return origin;
 }
 
-/* A new owner would revive the download link of a disabled user. */
 static int admit_key_edit (const admission_t *self, Dfs__OpKeyEdit *edit,
                            dfs_error_t *err)
 {

@@ -15,7 +15,7 @@
 typedef struct search {
     const char *name; /* or NULL, to search for ID */
     uint32_t id, owner;
-    bool disabled;
+    bool disabled, admin;
 } search_t;
 
 static int find (const dfs_user_t *user, void *arg)
@@ -27,7 +27,7 @@ static int find (const dfs_user_t *user, void *arg)
           : dfs_user_external (user) ? user_name_equal (user->name, self->name)
                                      : strcmp (user->name, self->name) == 0))
         return 0;
-    *self = (search_t){self->name, user->id, user->owner, user->disabled};
+    *self = (search_t){self->name, user->id, user->owner, user->disabled, user->admin};
     return 1;
 }
 
@@ -50,9 +50,10 @@ static int warn_of_mount (const dfs_user_t *key, void *arg)
     if (key->mount && key->owner == owner->id && !key->removed && !key->disabled)
         tool_error (owner->name,
                     "warning: mount key %s has stopped too, and so have its mounts; to "
-                    "keep them, enable the user, run 'dfs-client key set --owner "
-                    "ADMINISTRATOR %s', and disable the user again",
-                    key->name, key->name);
+                    "keep them, %srun 'dfs-client key set --owner USER %s', and %s",
+                    key->name, owner->admin ? "enable the user, " : "", key->name,
+                    owner->admin ? "disable the user again"
+                                 : "join its machines again");
     return 0;
 }
 

@@ -321,8 +321,7 @@ const tool_verb_t directory_commands[] = {
      .help = "take users and groups from Active Directory or LDAP",
      .description =
          "Take the users and groups of the cluster, and their first UIDs and GIDs, "
-         "from a "
-         "directory. Run the subcommands as root, with an administrator's key.",
+         "from a directory. Run the subcommands as root, with an administrator's key.",
      .examples = "dfs-client admin directory run --dry-run\n"},
     {.name = "directory setup",
      .args = "URL…",

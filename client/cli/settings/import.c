@@ -115,9 +115,8 @@ static void expect_synchronization (settings_job_t *self)
 {
     static const char text[] =
         "no host synchronizes the imported users of the directory: run 'dfs-client "
-        "admin "
-        "directory setup', or 'dfs-client admin directory remove " SETTINGS_LOST_HOST
-        "'";
+        "admin directory setup', or 'dfs-client admin directory "
+        "remove " SETTINGS_LOST_HOST "'";
 
     if (self->pass == PASS_CHECK || !has_roster (self->wanted) ||
         has_roster (self->now))

@@ -113,9 +113,8 @@ static void describe (const Dfs__RightsReply *page, dfs_who_info_t *info)
     info->notes[0] =
         page->modes_apply
             ? "Modes and ACLs are enforced here. If a mount serves NFS, only the modes "
-              "keep "
-              "its clients from reading and truncating files, even those of a disabled "
-              "user."
+              "keep its clients from reading and truncating files, even those of a "
+              "disabled user."
             : "Modes are not enforced here, so a mount does not check its callers: its "
               "local "
               "users have the access of its key, limited only by the file modes.";
