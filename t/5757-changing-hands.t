@@ -95,6 +95,17 @@ test_expect_success 'disable names the mount keys that it stops, and an active a
     dfs-client admin user disable it 2>err && dfs-client admin user enable it && grep "mount key server.*join its machines again" err
 '
 
+import_remote_key () { # OWNER
+    echo "{\"dfs_settings\": 1, \"credentials\": {\"users\": [], \"keys\": [{\"name\": \"job@away\", \"origin\": 7, \"owner\": \"$1\",
+        \"id\": \"job\", \"secret\": \"secret of job\", \"grants\": [{\"permission\": \"read\", \"dir\": \"/\"}]}]}}" |
+        dfs-client admin settings import -
+}
+test_expect_success 'an import gives a remote key a new owner only if it had an administrator' '
+    AWS_ACCESS_KEY_ID=job AWS_SECRET_ACCESS_KEY="secret of job" && import_remote_key admin && import_remote_key carl &&
+    import_remote_key carl && test_must_fail import_remote_key ben && test_must_fail import_remote_key admin &&
+    test "$(s3_status "$s3/bens/diary")" = 403
+'
+
 test_expect_success 'a disabled user reaches nothing' '
     dfs-client share --write /team carl && dfs-client share --reach carl | grep "write */team" && dfs-client admin user disable carl &&
     dfs-client share --reach carl >out 2>err && ! grep team out && grep disabled err &&
