@@ -138,6 +138,25 @@ test_expect_success FUSE 'nor can a user of a shared mount' '
     as_ben mv mnt/wages mnt/plain/ && as_anna mv mnt/plain/wages mnt/plain/dir mnt/keyed/ && umount mnt
 '
 
+test_expect_success FUSE,OLD 'nor can a user of a mount that sends no groups' '
+    release 4 office_mount mnt && save anna 600 /office/bonus && save anna 640 /office/note && ! as_ben mv mnt/bonus mnt/keyed/ &&
+    anna stat /office/bonus && as_ben mv mnt/note mnt/keyed/ && as_anna mv mnt/bonus mnt/keyed/ && umount mnt
+'
+
+test_expect_success 'a colleague cannot give an unreadable file a name that the policy of a key covers' '
+    anna mkdir /office/web /office/web/all /office/web/pub-old /office/web/dir && anna chmod -R 2770 /office/web &&
+    save anna 600 /office/web/pay && save anna 600 /office/web/dir/pay &&
+    echo "{\"Statement\": [{\"Effect\": \"Allow\", \"Action\": \"s3:GetObject\",
+        \"Resource\": [\"arn:aws:s3:::office/web/pub*\", \"arn:aws:s3:::office/web/logo\"]},
+        {\"Effect\": \"Allow\", \"Action\": \"s3:*\", \"Resource\": \"arn:aws:s3:::office/web/all/*\"}]}" >policy &&
+    s3_key ruled --user anna --policy policy && test "$(s3_status "$s3/office/web/pay")" = 403 &&
+    for to in pub-pay pub-old/pay logo all/pay; do unreadable ben mv /office/web/pay /office/web/$to || return 1; done &&
+    unreadable ben mv /office/web/dir /office/web/pub-dir && ben mv /office/web/dir /office/web/dir2 &&
+    ben mkdir /office/web/dir2/sub && ben mv /office/web/dir2/pay /office/web/dir2/sub/ &&
+    ben mv /office/web/pay /office/web/logo2 && ben mv /office/web/logo2 /office/plain/ &&
+    anna mv /office/plain/logo2 /office/web/pub-pay && s3_curl "$s3/office/web/pub-pay" && anna key remove ruled
+'
+
 test_expect_success 'a linked file can have mode 600, but a successor from a colleague must admit others' '
     save anna 600 /office/offer && new_link anna file /office/offer && unsigned 200 "$web/$url" &&
     save anna 600 /office/new && unreadable ben mv /office/new /office/offer && anna mv /office/new /office/offer && unsigned 200 "$web/$url" &&

@@ -172,26 +172,64 @@ static int reach_in (op_t *op, const Dfs__User *key, uint64_t dir, dfs_error_t *
     return actions < 0 ? actions : actions & (KEY_GET | KEY_LIST);
 }
 
-/* Returns 1 if a directory with the name TO would lie on the prefix of a grant of KEY.
- */
-static int prefix_names (op_t *op, const Dfs__User *key, const place_t *to,
-                         dfs_error_t *err)
+/* Extends the prefix of GRANT to all directories that its S3 resource names. Returns
+ * the rest of the resource, such as "*", "report-*" or "logo". */
+static const char *narrow_to_resource (op_t *op, Dfs__KeyGrant *grant)
 {
-    const decision_t d = {.view = op->view, .arena = op->scratch, .err = err};
-    Dfs__KeyGrant grant;
+    const char *bucket = strchr (grant->s3, ':'), *head = grant->prefix;
+    const char *rest = bucket ? bucket + 1 : "", *dirs = NULL;
+
+    for (size_t len; rest[len = strcspn (rest, "/*")] == '/'; rest += len + 1)
+        dirs = dirs ? dirs : rest + len + 1;
+    /* The prefix of a grant that manages ends at the bucket. */
+    if (head && dirs && grant->actions & KEY_MANAGE) {
+        const size_t len = (size_t)(rest - dirs);
+
+        grant->prefix = arena_need (op->scratch, strlen (head) + len + 1);
+        *(char *)mempcpy (stpcpy (grant->prefix, head), dirs, len) = 0;
+    }
+    return rest;
+}
+
+/* Replaces *DIR with its ancestor directly below TOP, or with 0 if it is outside TOP.
+ * TOP itself stays. */
+static int find_branch (op_t *op, uint64_t top, uint64_t *dir, dfs_error_t *err)
+{
+    uint64_t at = *dir;
     int rc = 0;
 
-    for (size_t i = 0; rc == 0 && key_grant_at (key, i, &grant); i++) {
-        if (!grant.prefix || !(grant.actions & KEY_GET) ||
-            (rc = credential_resolve (&d, &grant)) < 0)
-            continue;
-        rc = grant.prefix && grant.dir == to->parent &&
-             strcspn (grant.prefix, "/") == to->name_len &&
-             memcmp (grant.prefix, to->name, to->name_len) == 0;
-        if (rc == 0 && place_is_directory (to))
-            rc = acl_is_below (op->view, op->scratch, grant.dir, to->inode, err);
+    for (unsigned depth = 0; rc >= 0 && at && at != top && depth < DEPTH_MAX; depth++) {
+        *dir = at;
+        rc = acl_to_parent (op->view, op->scratch, &at, err);
     }
-    return rc;
+    *dir = at == top ? *dir : 0;
+    return rc < 0 ? rc : 0;
+}
+
+/* Returns 1 if GRANT, which is a copy, could cover FROM because of the name TO. A
+ * directory does not record its name, so "report-*" stands for each subdirectory. */
+static int grant_names (op_t *op, Dfs__KeyGrant *grant, const place_t *from,
+                        const place_t *to, dfs_error_t *err)
+{
+    const decision_t d = {.view = op->view, .arena = op->scratch, .err = err};
+    const char *rest = grant->s3 ? narrow_to_resource (op, grant) : "";
+    int rc = credential_resolve (&d, grant);
+
+    if (rc == 0 && place_is_directory (to)) /* FROM would take its place */
+        rc = acl_is_below (op->view, op->scratch, grant->dir, to->inode, err);
+    if (rc != 0 || (grant->prefix && !place_is_directory (from)))
+        return rc;
+    const char *name = grant->prefix ? grant->prefix : rest;
+    const size_t len = strcspn (name, grant->prefix ? "/" : "*");
+    const bool star = name[len] == '*';
+    if (len > 0 && grant->dir == to->parent)
+        return (star ? len <= to->name_len : len == to->name_len) &&
+               memcmp (name, to->name, len) == 0;
+    uint64_t old = from->parent, new = to->parent;
+    if (!star || old == new || (rc = find_branch (op, grant->dir, &new, err)) < 0 ||
+        (rc = find_branch (op, grant->dir, &old, err)) < 0)
+        return rc;
+    return new && (len > 0 ? new != old : !old);
 }
 
 /* Returns 1 if the file FROM could succeed that of the download link KEY at TO. */
@@ -215,6 +253,7 @@ static int any_key_gains (op_t *op, uint32_t mover, const place_t *from,
 {
     const catalog_t *catalog = op->view->catalog;
     const size_t mark = arena_mark (op->scratch);
+    Dfs__KeyGrant grant;
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < catalog->n_users; i++) {
@@ -226,9 +265,10 @@ static int any_key_gains (op_t *op, uint32_t mover, const place_t *from,
             from->parent == to->parent ? 0 : reach_in (op, key, to->parent, err);
         const int here = there <= 0 ? there : reach_in (op, key, from->parent, err);
         rc = here < 0 ? here : (there & ~here) != 0;
-        if (rc == 0 && place_is_directory (from))
-            rc = prefix_names (op, key, to, err);
-        else if (rc == 0 && key->has_linked_ns)
+        for (size_t k = 0; rc == 0 && key_grant_at (key, k, &grant); k++)
+            if ((grant.prefix || grant.s3) && grant.actions & KEY_GET)
+                rc = grant_names (op, &grant, from, to, err);
+        if (rc == 0 && key->has_linked_ns && !place_is_directory (from))
             rc = link_names (op, key, from, to, err);
         arena_rewind (op->scratch, mark);
     }
@@ -244,7 +284,7 @@ int access_check_keys (op_t *op, const place_t *from, const place_t *to,
     const bool tree = place_is_directory (from);
     subject_t subject = SUBJECT_OF (op);
 
-    if (subject.caller && local.n_gids)
+    if (subject.caller) /* an older mount sends no groups, so those of dfs count */
         subject = (subject_t){.user = subject.caller, .local = &local};
     decision_t mover =
         decision_begin (op->view, op->scratch, subject, from, ACCESS_MODE_READ, err);
