@@ -170,6 +170,15 @@ test_expect_success 'an upload link needs only the modes of its creator' '
     unsigned 204 -T content "$web/api/1/shared/file?${url#link.html#}&name=cv" && anna cat /office/in/cv
 '
 
+# A request for the history of a file commits the metadata, and a move does not.
+test_expect_success 'without enforced modes too, a move protects old versions before it is committed' '
+    dfs-client unshare --enforce-modes /office && for i in 1 2 3 4 5; do save admin 644 /team/pay$i || return 1; done &&
+    dfs-client snapshot create early && for i in 1 2 3 4 5; do
+        carl cat --at early /team/pay$i && dfs-client history /team/pay$i && dfs-client mv /team/pay$i /bens/ &&
+            test_must_fail carl cat --at early /team/pay$i || return 1
+    done
+'
+
 test_expect_success 'the metadata is consistent' '
     cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '

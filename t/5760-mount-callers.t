@@ -106,6 +106,15 @@ test_expect_success FUSE,ACL 'a move into enforced modes protects the old path o
     only_anna cat all/scans/.at/v/contract && as_ben cat all/scans/.at/v/menu
 '
 
+# A request for the history of a file commits the metadata, and a move does not.
+test_expect_success FUSE,ACL 'a move protects the old path before the brokers have committed it' '
+    for i in 1 2 3 4 5; do echo x >all/scans/pay$i || return 1; done && dfs-client snapshot create w &&
+    for i in 1 2 3 4 5; do
+        as_ben cat all/scans/.at/w/pay$i && dfs-client history /scans/pay$i && dfs-client mv /scans/pay$i /office/hr/ &&
+            denied as_ben cat all/scans/.at/w/pay$i || return 1
+    done
+'
+
 test_expect_success FUSE,ACL 'a descriptor keeps the access of the user who opened it' '
     as_guest sh -c "echo x" >n/hr/log && as_guest cat <n/hr/log >out && grep x out
 '
