@@ -311,4 +311,5 @@ void principles_check (world_t *w, const state_t *before, const step_t *step)
     }
     for (unsigned i = 0; i < r.before->n_names; i++)
         check_old_name (&r, &r.before->names[i]);
+    principles_check_keys (&r);
 }

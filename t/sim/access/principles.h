@@ -61,6 +61,8 @@ set_t granted_earlier (const review_t *r, unsigned inode, set_t grantors);
 /* Returns the subjects that may gain ACTION on INODE by a grant or a move. */
 set_t entitled (const review_t *r, unsigned inode, enum action action);
 void principles_check_content (const review_t *r);
+/* Checks which files the step has moved to keys and links. */
+void principles_check_keys (const review_t *r);
 
 /* exceptions.c: These return the subjects whose gain needs no entitlement. OLD is the
  * entry that NAME continues. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks that no move brings a file to a key or a link unless the mover can read it.
  * The owner of a credential has chosen its directory, but not what others put there. */
-#include "t/sim/access/keys.h"
 #include "t/sim/access/principles.h"
 
 /* Returns the credentials whose owner could read OLD, and that have gained it. */
@@ -36,26 +35,26 @@ static set_t captured (const review_t *r, const name_t *name)
     return links;
 }
 
-void principles_check_keys (world_t *w, const state_t *before, const step_t *step)
+void principles_check_keys (const review_t *r)
 {
-    const review_t r = {w, before, w->now, step, step->op, .actor = BIT (step->actor)};
+    world_t *w = r->w;
 
-    if (!IS (&r, RENAME) && !IS (&r, LINK))
+    if (!IS (r, RENAME) && !IS (r, LINK))
         return;
     for (const name_t *name = w->now->names; name < w->now->names + w->now->n_names;
          name++) {
-        const node_t *old = old_node (&r, name->inode);
+        const node_t *old = old_node (r, name->inode);
 
         if (old->kind != REGULAR)
             continue;
         /* The kernel of a mount checks the modes, so a caller passes them here. */
         const set_t keys =
-            r.actor & (old->may[READ] | CALLERS) ? 0 : reached (&r, old, name);
+            r->actor & (old->may[READ] | CALLERS) ? 0 : reached (r, old, name);
         if (keys)
             world_fail (w, "%s has moved the unreadable %s to %s",
-                        first_name (&r, r.actor), name->path, first_name (&r, keys));
-        if (captured (&r, name))
+                        first_name (r, r->actor), name->path, first_name (r, keys));
+        if (captured (r, name))
             world_fail (w, "%s serves %s, which its owner has not chosen",
-                        first_name (&r, captured (&r, name)), name->path);
+                        first_name (r, captured (r, name)), name->path);
     }
 }

@@ -7,7 +7,7 @@
 #include "msgs/access.h"
 #include "msgs/caller.h"
 #include "msgs/level.h"
-#include "t/sim/access/keys.h"
+#include "t/sim/access/world.h"
 
 enum { UNKNOWN = -1, SAMPLE = 2 };
 
@@ -478,8 +478,6 @@ void probe (world_t *w, const state_t *before)
     set_t affected = s->subjects;
     unsigned n = 0;
 
-    if (before)
-        principles_check_keys (w, before, &w->steps[w->index]);
     if (before && tentative_any (&w->tentative))
         check_tentative (w, before);
     for (const name_t *name = s->names; name < s->names + s->n_names; name++) {
