@@ -662,8 +662,8 @@
        "permission denied: the directory has its own managed key, and exists at " \
        "another path: move it back first, or ask an administrator", NOT_FROZEN) \
     X (3156, RESTORE_NEW_READER, (NUMBER), \
-       "{1:a key or a link|another owner|another user} would get access to content " \
-       "that it cannot read now: use --permissions to restore it nevertheless", NOT_FROZEN) \
+       "{1:a key or a link|another owner|another user} would get access " \
+       "that it does not have now: use --permissions to restore it nevertheless", NOT_FROZEN) \
     X (251, RESTORE2_PATH_EXISTS, (), \
        "the path exists; choose a point in time with --at " \
        "(see 'dfs-client history')", \

@@ -189,9 +189,9 @@ int access_exposes (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
 int access_exposes_with_guests (view_t *view, arena_t *arena, uint64_t from,
                                 uint64_t to, dfs_error_t *err);
 /* Works like access_exposes for the keys and folder links that reach TO, but not FROM.
- */
+ * Without ANY_ACTION, only reading counts. */
 int access_exposes_to_keys (op_t *op, arena_t *arena, uint64_t from, uint64_t to,
-                            dfs_error_t *err);
+                            bool any_action, dfs_error_t *err);
 int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err);
 int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err);
 

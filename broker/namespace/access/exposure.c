@@ -124,21 +124,22 @@ int access_exposes_with_guests (view_t *view, arena_t *arena, uint64_t from,
     return rc;
 }
 
-/* Returns 1 if the grants of KEY allow more reading in TO than in FROM. */
+/* Returns 1 if the grants of KEY allow more of ACTIONS in TO than in FROM. */
 static int reaches_further (view_t *view, arena_t *arena, const Dfs__User *key,
-                            uint64_t from, uint64_t to, dfs_error_t *err)
+                            uint64_t from, uint64_t to, int actions, dfs_error_t *err)
 {
     const decision_t d =
         decision_begin (view, arena, SUBJECT (key->id), NULL, ACCESS_READ_IN, err);
     const int there = credential_actions (&d, to);
     const int here = there <= 0 ? there : credential_actions (&d, from);
 
-    return here < 0 ? here : (there & ~here & (KEY_GET | KEY_LIST)) != 0;
+    return here < 0 ? here : (there & ~here & actions) != 0;
 }
 
 int access_exposes_to_keys (op_t *op, arena_t *arena, uint64_t from, uint64_t to,
-                            dfs_error_t *err)
+                            bool any_action, dfs_error_t *err)
 {
+    const int actions = any_action ? ~0 : KEY_GET | KEY_LIST;
     view_t latest = *op->view;
 
     latest.at = INT64_MAX; /* includes deleted directories */
@@ -152,7 +153,7 @@ int access_exposes_to_keys (op_t *op, arena_t *arena, uint64_t from, uint64_t to
             (key->has_linked_ns && (!key->link || key->link->kind != LINK_FOLDER)))
             continue;
         op->records += op->records < op->limit;
-        rc = reaches_further (&latest, arena, key, from, to, err);
+        rc = reaches_further (&latest, arena, key, from, to, actions, err);
     }
     op->view->broken |= latest.broken;
     return inside ? 0 : rc;

@@ -171,14 +171,14 @@ static int reaches_key (restore_t *r, const pair_t *pair, dfs_error_t *err)
             inherits = false;
             if ((rc = restore_returns (r, pair, err)) > 0 &&
                 (rc = has_held_entries (r, to, err)) > 0) /* keys follow a successor */
-                rc = access_exposes_to_keys (r->op, r->arena, to, from, err);
+                rc = access_exposes_to_keys (r->op, r->arena, to, from, true, err);
             if (rc != 0)
                 return rc;
         }
     }
     return inherits || !from || !to
                ? 0
-               : access_exposes_to_keys (r->op, r->arena, from, to, err);
+               : access_exposes_to_keys (r->op, r->arena, from, to, false, err);
 }
 
 /* Returns 1 if the target of PAIR has a hard link at which it has further readers. */
@@ -194,7 +194,7 @@ static int shows_at_link (restore_t *r, const pair_t *pair, dfs_error_t *err)
             return rc;
         if ((rc = exposes (r, &link, pair->source_dir, err)) == 0)
             rc = access_exposes_to_keys (r->op, r->arena, pair->source_dir,
-                                         link.source_dir, err);
+                                         link.source_dir, false, err);
         arena_rewind (r->arena, mark);
     }
     return rc < 0 ? rc : 1;

@@ -127,6 +127,31 @@ static void rename_a_directory_to_the_prefix_of_a_key (world_t *w)
     assert_ok (move (w, BEN, "/o/b", "/o/c"));
 }
 
+/* --- restores --- */
+
+static void let_an_old_key_change_a_newer_directory (world_t *w)
+{
+    Dfs__OpKeyEdit *key = NEW (op_key_edit);
+
+    make_dir (w, "/p/a");
+    key->name = world_text (w, "writer");
+    message_set (key, key, pick_bytes (w, 32));
+    for (int i = 0; i < 2; i++) {
+        Dfs__KeyGrant *grant = message_add (w->arena, key, grants, NEW (key_grant));
+
+        grant->path = world_text (w, i ? "/p/a" : "/p");
+        grant->actions = verbs_of (i ? CAN_WRITE : CAN_READ);
+    }
+    must (w, ANNA, key);
+    Dfs__OpRestore *restore = restore_point (w, "/p/a");
+    remove_tree (w, "/p/a");
+    make_dir (w, "/p/a");
+    put (w, BEN, "/p/a/f", 0644);
+    assert_code (world_apply (w, ADMIN, restore), DFS_EPERM);
+    message_set (restore, permissions, true);
+    assert_ok (world_try (w, ADMIN, restore)->code);
+}
+
 /* --- links --- */
 
 static void link_a_folder_as_an_administrator (world_t *w)
@@ -163,6 +188,7 @@ const sequence_t key_sequences[KEY_SEQUENCES] = {
     SEQUENCE (transfer_keys_and_links),
     SEQUENCE (move_unreadable_files_to_a_key),
     SEQUENCE (rename_a_directory_to_the_prefix_of_a_key),
+    SEQUENCE (let_an_old_key_change_a_newer_directory),
     SEQUENCE (link_a_folder_as_an_administrator),
     SEQUENCE (replace_a_linked_file),
 };
