@@ -119,7 +119,9 @@ static int check_upward (decision_t *d, uint64_t dir, uint64_t inode, unsigned n
         needed = MODE_X;
         arena_rewind (d->arena, mark);
     }
-    return inode <= ROOT_INODE;
+    /* Old records can form a cycle after moves. A denial for that reason would end with
+     * the erasure of one of them, even where no mode is enforced. */
+    return inode <= ROOT_INODE || (old && d->view->level >= FEATURE_KEPT_HEIRS);
 }
 
 /* Does the subject have NEEDED on INODE, and may it search all enforcing ancestors? DIR

@@ -127,6 +127,30 @@ static void rename_a_directory_to_the_prefix_of_a_key (world_t *w)
     assert_ok (move (w, BEN, "/o/b", "/o/c"));
 }
 
+static bool reads_at (world_t *w, unsigned subject, const char *path, uint64_t at)
+{
+    Dfs__Attr *attr;
+
+    assert_string_equal (w->failure, "");
+    namespace_ask_as (w->fx.ns, subject);
+    return namespace_stat_at (w->fx.ns, at, &(where_t){0, path, strlen (path)},
+                              STAT_OPEN, w->fx.arena, &attr, &(dfs_error_t){0}) == 0;
+}
+
+/* The old record of /p/a/b names its old parent, which has since moved below it. The
+ * result must not depend on that record, because an erasure can delete it. */
+static void swap_a_directory_with_its_parent (world_t *w)
+{
+    make_dir (w, "/p/a");
+    make_dir (w, "/p/a/b");
+    put (w, ANNA, "/p/a/b/f", 0644);
+    const uint64_t at = w->index;
+    set_mode (w, "/p/a/b", 0777);
+    assert_ok (move (w, ADMIN, "/p/a/b", "/p/b"));
+    assert_ok (move (w, ADMIN, "/p/a", "/p/b/a"));
+    assert_true (reads_at (w, BEN, "/p/a/b/f", at));
+}
+
 /* --- restores --- */
 
 static void let_an_old_key_change_a_newer_directory (world_t *w)
@@ -188,6 +212,7 @@ const sequence_t key_sequences[KEY_SEQUENCES] = {
     SEQUENCE (transfer_keys_and_links),
     SEQUENCE (move_unreadable_files_to_a_key),
     SEQUENCE (rename_a_directory_to_the_prefix_of_a_key),
+    SEQUENCE (swap_a_directory_with_its_parent),
     SEQUENCE (let_an_old_key_change_a_newer_directory),
     SEQUENCE (link_a_folder_as_an_administrator),
     SEQUENCE (replace_a_linked_file),
