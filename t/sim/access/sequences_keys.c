@@ -151,6 +151,17 @@ static void swap_a_directory_with_its_parent (world_t *w)
     assert_true (reads_at (w, BEN, "/p/a/b/f", at));
 }
 
+/* The entries of this simulation name no groups of a caller. */
+static void expose_a_file_through_an_older_mount (world_t *w)
+{
+    make_private (w, "/o/a", BEN);
+    set_mode (w, "/o/a", 0777);
+    put (w, ADMIN, "/o/a/f", 0600);
+    assert_code (move (w, CALLER_BEN, "/o/a/f", "/o/f"), DFS_EPERM);
+    set_mode (w, "/o/a/f", 0644);
+    assert_ok (move (w, CALLER_BEN, "/o/a/f", "/o/f"));
+}
+
 /* --- restores --- */
 
 static void let_an_old_key_change_a_newer_directory (world_t *w)
@@ -213,6 +224,7 @@ const sequence_t key_sequences[KEY_SEQUENCES] = {
     SEQUENCE (move_unreadable_files_to_a_key),
     SEQUENCE (rename_a_directory_to_the_prefix_of_a_key),
     SEQUENCE (swap_a_directory_with_its_parent),
+    SEQUENCE (expose_a_file_through_an_older_mount),
     SEQUENCE (let_an_old_key_change_a_newer_directory),
     SEQUENCE (link_a_folder_as_an_administrator),
     SEQUENCE (replace_a_linked_file),
