@@ -7,7 +7,7 @@ t_sim_access_access_sim_SOURCES = \
 	t/sim/access/model.h t/sim/access/model_history.c t/sim/access/observe.c \
 	t/sim/access/principles.c t/sim/access/principles.h t/sim/access/principles_content.c \
 	t/sim/access/principles_grants.c \
-	t/sim/access/keys.h t/sim/access/principles_keys.c t/sim/access/sequences_keys.c \
+	t/sim/access/keys.h t/sim/access/sequences_keys.c \
 	broker/namespace/access/exposure.c broker/namespace/users/program_keys.c \
 	broker/namespace/records/file_link.c \
 	t/sim/access/policies.c t/sim/access/probe.c t/sim/access/script.c \
