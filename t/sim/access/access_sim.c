@@ -186,7 +186,7 @@ int main (int argc, char **argv)
         PLANTED (ACCESS_BUG_MATCHES_NAME, 295, "identity of another"),
         PLANTED (ACCESS_BUG_DIRECTORY_ENABLES, 121, "wrongly enabled"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 19, "displaced the private"),
-        PLANTED (ACCESS_BUG_FORGETS_NAMES, 9, "pruning has let"),
+        PLANTED (ACCESS_BUG_FORGETS_NAMES, 13, "pruning has let"),
         PLANTED (ACCESS_BUG_FORGETS_LAST_RECORD, 8, "pruning has let"),
         PLANTED (ACCESS_BUG_TRUSTS_GAPS, 47, "pruning has let"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 43, "given other managers"),
