@@ -22,6 +22,7 @@
 
 #define CMDLINE_MAX (64 * 1024)
 #define POLL_MS     20
+#define EXEC_MS     3000
 #define LOCK_MS     30000
 
 void process_pause (unsigned ms)
@@ -99,7 +100,12 @@ bool process_is (const cluster_t *cluster, const node_t *node, pid_t pid)
     char *line = malloc (CMDLINE_MAX);
     if (!line)
         abort ();
-    size_t len = read_proc (pid, "cmdline", line, CMDLINE_MAX);
+    const uint64_t deadline = clock_mono () + EXEC_MS * MS;
+    size_t len;
+    /* The command line is empty during an exec. That of a kernel thread stays so. */
+    while ((len = read_proc (pid, "cmdline", line, CMDLINE_MAX)) == 0 &&
+           is_alive (pid) && clock_mono () < deadline)
+        process_pause (POLL_MS);
     bool program = false, name = false, config = false;
     for (size_t i = 0; i < len; i += strlen (line + i) + 1) {
         const char *arg = line + i;
