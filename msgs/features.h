@@ -94,10 +94,16 @@ enum {
 
     FEATURE_RESTORE_EXPOSURE = 6, /* a restore checks keys, guests and new owners */
     FEATURE_RECENT_OWNER = 6,    /* the one-day rule of a key needs its owner's entry */
+    FEATURE_REISSUED_KEYS = 6,   /* a key loses its secret when its owner changes */
+    FEATURE_OUTSIDERS = 6,       /* links have the modes of others; moves check keys */
+    FEATURE_RESERVED_IDS = 6,    /* numbers and external IDs keep their person */
+    FEATURE_STRANGERS = 6,       /* a directory's cluster limits unmapped UIDs */
     FEATURE_TERM_TABLE = 6,      /* a log position settles an early reply */
     FEATURE_MOUNT_RESULTS = 6,   /* the expired session of a mount keeps its results */
+    FEATURE_KEPT_HEIRS = 6,      /* deleting history gives nobody access */
     FEATURE_LOCK_FENCING = 6,    /* a commit under a lock that was freed is refused */
     FEATURE_UNSEEN_REQUESTS = 6, /* an expired session knows which requests are new */
+    FEATURE_VERSION_MODES = 6,   /* no deletion lifts a mode that protects a version */
 };
 
 #endif

@@ -23,5 +23,6 @@ const level_value_t level_values[] = {
     {&dfs__user_step__descriptor, "USER_EXTERNAL", 5},
     {&dfs__account_step__descriptor, "ACCOUNT_PAM_LOGIN", 5},
     {&dfs__account_step__descriptor, "ACCOUNT_SSO_LOGIN", 5},
+    {&dfs__rename_step__descriptor, "RENAME_COPY", 6},
 };
 const size_t level_n_values = sizeof level_values / sizeof level_values[0];

@@ -67,6 +67,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/auth/session_token.c msgs/auth/session_token.h \
 	msgs/auth/text_token.c msgs/auth/text_token.h \
 	msgs/auth/user_name.c msgs/auth/user_name.h \
+	msgs/auth/user_numbers.c msgs/auth/user_numbers.h \
 	msgs/auth/account.c msgs/auth/account.h \
 	msgs/auth/token.c msgs/auth/token.h \
 	msgs/frames/aead.c msgs/frames/aead.h \

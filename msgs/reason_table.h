@@ -642,8 +642,8 @@
        "permission denied: you lack access to the source, so ask one of its users or " \
        "an administrator to restore it", NOT_FROZEN) \
     X (3150, RESTORE_EXPOSES, (), \
-       "it is now in a place that fewer users can read: use --permissions to bring " \
-       "it back nevertheless", NOT_FROZEN) \
+       "it is, or may be, in a place that fewer users can read: use --permissions " \
+       "to bring it back nevertheless", NOT_FROZEN) \
     X (3151, RESTORE_PERMISSIONS, (NUMBER, NUMBER), \
        "the mode, ACL, owner or group of {1n} {1:entries|entry|entries} " \
        "{2:is not rolled back: use --permissions for that|is rolled back}", \
@@ -662,8 +662,8 @@
        "permission denied: the directory has its own managed key, and exists at " \
        "another path: move it back first, or ask an administrator", NOT_FROZEN) \
     X (3156, RESTORE_NEW_READER, (NUMBER), \
-       "{1:a key or a link|another owner} would get access to content that it cannot " \
-       "read now: use --permissions to restore it nevertheless", NOT_FROZEN) \
+       "{1:a key or a link|another owner|another user} would get access " \
+       "that it does not have now: use --permissions to restore it nevertheless", NOT_FROZEN) \
     X (251, RESTORE2_PATH_EXISTS, (), \
        "the path exists; choose a point in time with --at " \
        "(see 'dfs-client history')", \
@@ -751,6 +751,12 @@
        "a download link can last for at most {1}", NOT_FROZEN) \
     X (3253, DOWNLOAD_LINK_EXTENDED, (), \
        "a download link cannot be extended: create a new one", NOT_FROZEN) \
+    X (3270, LINK_OWNER_FIXED, (), \
+       "a link cannot change its owner: revoke it, and create a new one", NOT_FROZEN) \
+    X (3271, MOVE_REACHES_KEY, (NUMBER), \
+       "another user's key or link would gain access, so you must be able to read " \
+       "everything that moves{1?, and can move at most {1} entries at once}", \
+       NOT_FROZEN) \
     X (3254, DOWNLOAD_LINK_LIMIT, (NUMBER), \
        "a file can have at most {1} download links: revoke one first", NOT_FROZEN) \
     X (3900, LINK_TARGET, (NUMBER), \
@@ -792,8 +798,8 @@
     X (278, BUCKET_HAS_VERSIONS, (), \
        "the bucket still has versions or delete markers", NOT_FROZEN) \
     X (279, DIRECTORY_GUARDS_VERSIONS, (), \
-       "the directory is private, enforces modes or has its own encryption key, and " \
-       "versions of objects still lie below it", NOT_FROZEN) \
+       "the private flag, the modes or the encryption key of the directory still " \
+       "protect versions of objects below it", NOT_FROZEN) \
     X (280, BUCKET_KEY_ROOT, (), \
        "a directory inside a bucket with versioning or rules cannot have " \
        "its own encryption key", NOT_FROZEN) \
@@ -822,8 +828,8 @@
        "a bucket with versioning or rules has taken this path since the " \
        "restore point, and stays unchanged", NOT_FROZEN) \
     X (293, RESTORE_GUARD_STAYS, (), \
-       "the directory is private, enforces modes or has its own encryption key, and " \
-       "stays unchanged to protect the versions below it", NOT_FROZEN) \
+       "the directory stays unchanged, because its private flag, its modes or its " \
+       "encryption key protect the versions below it", NOT_FROZEN) \
     X (294, GATEWAY_LACKS_VERSIONS, (), \
        "the bucket has versioning, which this gateway does not support: upgrade the " \
        "gateway", NOT_FROZEN) \
@@ -946,6 +952,13 @@
     X (3867, EXTERNAL_PASSWORD, (), \
        "an external user logs in through the organization's directory, and has no " \
        "password in dfs", NOT_FROZEN) \
+    X (3869, ID_RESERVED, (NUMBER, NUMBER, TEXT), \
+       "{1:U|G}ID {2n} is reserved, because it belonged to {3}: with 'dfs-client admin " \
+       "id set --force', its next holder gets the files, ACL entries and old versions " \
+       "that still have it", NOT_FROZEN) \
+    X (3859, EXTERNAL_REMOVED, (TEXT), \
+       "this external ID belonged to the removed user {1}: 'dfs-client admin user add " \
+       "--external' creates the user again", NOT_FROZEN) \
     X (3868, NOT_EXTERNAL, (), \
        "only an active external user who is not an administrator can log in this way", \
        NOT_FROZEN) \

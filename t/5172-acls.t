@@ -124,7 +124,8 @@ test_expect_success FUSE,ACL 'admin id refuses duplicates and typos, and is audi
     ! dfs-client admin id set ben 1001:1 2>err && grep "UID 1001 is already mapped to anna" err &&
     ! dfs-client admin id set ben 1002 && ! dfs-client admin id set team 1:1 &&
     test_expect_code 2 dfs-client admin id set ben x:1 && test_expect_code 3 dfs-client admin id set bne 5:5 &&
-    ! ben admin id set ben 5:5 && dfs-client admin id remove it && dfs-client admin id set carl 1004:100 &&
+    ! ben admin id set ben 5:5 && dfs-client admin id remove it &&
+    ! dfs-client admin id set carl 1004:100 2>err && grep "UID 1004 is reserved" err && dfs-client admin id set --force carl 1004:100 &&
     dfs-client admin user add daemon --here && dfs-client admin id set daemon &&
     dfs-client admin id >out && grep "^daemon *user *1 *1$" out && grep "^it *user *- *-$" out &&
     dfs-client admin audit >out && grep "carl has UID 1004 and GID 100" out

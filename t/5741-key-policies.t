@@ -144,6 +144,11 @@ test_expect_success 'only --delete removes the keys that the export lacks' '
     iam 0 --delete && test "$(grep ^removed out)" = "removed timed"
 '
 
+test_expect_success 'an import does not bring back a removed user' '
+    dfs-client admin user remove minio.ann && iam 1 && grep "minio.ann.*removed" out && ! dfs-client admin user list | grep "^minio.ann " &&
+    dfs-client admin user add minio.ann >/dev/null && dfs-client admin user uninvite minio.ann && iam 0 && grep "^created ann" out
+'
+
 test_expect_success 'an import takes over no user and no key' '
     dfs-client admin user add minio.cleo >/dev/null && echo secret-3 | dfs-client key add --s3 --id dora dora &&
     sed -i "s/ann/cleo/; s/ben/dora/" export/*.json && iam 1 && grep "cleo.*own login" out && grep "already has this ID" out &&

@@ -106,6 +106,15 @@ test_expect_success FUSE,ACL 'a move into enforced modes protects the old path o
     only_anna cat all/scans/.at/v/contract && as_ben cat all/scans/.at/v/menu
 '
 
+# A request for the history of a file commits the metadata, and a move does not.
+test_expect_success FUSE,ACL 'a move protects the old path before the brokers have committed it' '
+    for i in 1 2 3 4 5; do echo x >all/scans/pay$i || return 1; done && dfs-client snapshot create w &&
+    for i in 1 2 3 4 5; do
+        as_ben cat all/scans/.at/w/pay$i && dfs-client history /scans/pay$i && dfs-client mv /scans/pay$i /office/hr/ &&
+            denied as_ben cat all/scans/.at/w/pay$i || return 1
+    done
+'
+
 test_expect_success FUSE,ACL 'a descriptor keeps the access of the user who opened it' '
     as_guest sh -c "echo x" >n/hr/log && as_guest cat <n/hr/log >out && grep x out
 '
@@ -126,14 +135,24 @@ test_expect_success FUSE,ACL 'a disabled or removed user has no access, but lose
     while_open n/docs/draft dfs-client admin user disable ben && test "$(dfs-client cat /office/docs/draft)" = accepted &&
     denied as_ben cat m/docs/memo && denied as_ben mkdir m/docs/late &&
     wait_until 60 eval "stat m/docs/memo && denied as_ben stat m/docs/memo" &&
+    dfs-client admin user disable ben 2>err && grep "still read and truncate files through NFS" err &&
+    dfs-client share --who /office/docs >out && grep "NFS.*disabled user" out &&
     dfs-client admin user enable ben && as_ben cat m/docs/memo &&
     dfs-client admin user remove ben && denied as_ben cat m/docs/memo && denied as_ben ls n && denied as_ben mkdir m/docs/late &&
-    dfs-client admin id set it 1002:1002 && as_ben cat m/docs/memo
+    test_must_fail dfs-client admin id set it 1002:1002 && dfs-client admin id set --force it 1002:1002 && as_ben cat m/docs/memo
 '
 
 test_expect_success FUSE,ACL 'a key for the private directory itself admits unmapped users' '
     dfs-client key add payroll --mount --dir /office/hr && mkdir p && dfs-mount -u payroll /office/hr "$PWD/p" &&
     as_guest cat p/pay && denied as_carl stat p/pay && dfs-client share --private /office/hr 2>err && grep unmapped err
+'
+
+test_expect_success FUSE,ACL 'in a cluster with a directory, an unmapped user has only the permission of everyone' '
+    echo "{\"dfs_settings\": 1, \"groups\": [{\"name\": \"directory-users\", \"external\": \"dfs-directory\"}]}" >roster.json &&
+    as_guest cat m/docs/memo && dfs-client admin settings import roster.json && denied as_guest cat n/docs/memo &&
+    wait_until 60 eval "as_anna cat m/docs/memo && denied as_guest cat m/docs/memo" &&
+    wait_until 60 eval "as_anna stat m/docs/memo && denied as_guest stat m/docs/memo" && denied as_guest mkdir m/docs/stranger &&
+    dfs-client share /office/docs everyone && wait_until 60 as_guest cat n/docs/memo && denied as_guest mkdir n/docs/stranger
 '
 
 test_done

@@ -77,14 +77,28 @@ test_expect_success 'an unchanged run only records its success, and an unchanged
     test "$(log_index)" = $((index + 1)) && dfs-client admin audit >out && test_cmp audit out
 '
 
-test_expect_success 'renames and swaps keep the permissions with the person' '
+test_expect_success 'renames keep the permissions with the person' '
     dfs-client mkdir /hr && dfs-client share --private --write /hr carl && carl=$(id_of uid=carl) && {
         ldif_rename uid=carl uid=swap && ldif_rename uid=dora uid=carl && ldif_rename uid=swap uid=dora &&
-        ldif_set uid=anna uidNumber 1002 && ldif_set uid=Ben uidNumber 1001 && ldif_rename uid=Ben uid=ben &&
-        ldif_set cn=sales gidNumber 2003 && ldif_set cn=empty gidNumber 2001 && ldif_rename cn=sales cn=Verkäufer
-    } | ldap && run && accounts && has dora external "$carl" && has dora uid 1005 && has carl uid 1006 &&
-    has anna uid 1002 && has ben uid 1001 && has Verkäufer gid 2003 && has empty gid 2001 && members outer ben jürgen &&
+        ldif_rename uid=Ben uid=ben && ldif_rename cn=sales cn=Verkäufer
+    } | ldap && run && accounts && has dora external "$carl" && has dora uid 1005 && has carl uid 1006 && members outer ben jürgen &&
     dfs-client share /hr >out && grep dora out && ! grep carl out && run >out && grep "changed 0 settings" out
+'
+
+reads () { dfs-client --user "$1" cat /office/pay; }
+test_expect_success 'swapped numbers leave the files with their owner, until an administrator renumbers them' '
+    dfs-client admin user invite --here anna && dfs-client admin user invite --here ben && dfs-client mkdir /office &&
+    dfs-client share --enforce-modes /office everyone && dfs-client put password /office/pay &&
+    dfs-client chmod 600 /office/pay && dfs-client chown 1001:2001 /office/pay && {
+        ldif_set uid=anna uidNumber 1002 && ldif_set uid=ben uidNumber 1001 &&
+        ldif_set cn=Verkäufer gidNumber 2003 && ldif_set cn=empty gidNumber 2001
+    } | ldap && changes_nothing "user anna: it keeps its UID 1001 instead of 1002.*chown -R --from anna 1002: /" run &&
+    grep "group empty: it keeps its GID 2003" err && reads anna && test_expect_code 5 reads ben &&
+    dfs-client admin id remove ben && dfs-client admin id remove empty && fails_with "UID 1002 is reserved" dfs-client admin id set anna 1002:2000 &&
+    dfs-client admin id set --force anna 1002:2000 && dfs-client chown -R --from anna 1002: / &&
+    dfs-client admin id set --force Verkäufer 2003 && fails_with "its UID 1001 belongs to anna, who had it before" run &&
+    dfs-client admin id set --force ben 1001:2000 && dfs-client admin id set --force empty 2001 &&
+    run && reads anna && test_expect_code 5 reads ben
 '
 
 test_expect_success 'locked, expired and deleted people are disabled, but other external users are not' '
@@ -128,7 +142,7 @@ test_expect_success 'only an explicit adoption converts local accounts, and neve
 '
 
 test_expect_success 'a failed, limited, cut, ranged, empty or filtered reply changes nothing' '
-    ldif_set uid=jürgen shadowExpire 1 | ldap && slapd_down && changes_nothing "contact LDAP server" run &&
+    slapd_down && changes_nothing "contact LDAP server" run &&
     slapd_up "limits dn.exact=cn=reader,$base size=5 size.prtotal=5" && changes_nothing "Size limit exceeded" run &&
     slapd_up "access to filter=(uid=*) by * none" && changes_nothing "has no users" run &&
     slapd_up "access to filter=(uidNumber>=1002) by * none" && changes_nothing "lacks 4 of 5 users" run &&
@@ -139,8 +153,22 @@ test_expect_success 'a failed, limited, cut, ranged, empty or filtered reply cha
     printf "#!/bin/sh\n%s \"\$@\" | sed \"/^uid: anna/a memberOf;range=0-1499: cn=outer,$base\"\n" "$(command -v ldapsearch)" >bin/ldapsearch &&
     changes_nothing "uid=anna.*only memberof;range=0-1499" env PATH="$PWD/bin:$PATH" dfs-client admin directory run &&
     wait_until 60 raises DIRECTORY_SYNC_FAILED &&
-    slapd_up "access to attrs=uidNumber by * none" && fails_with "no valid UID" run && accounts && has anna uid 1002 &&
-    has jürgen disabled true && slapd_up && run && wait_until 60 health_is ok
+    slapd_up "access to attrs=uidNumber by * none" && fails_with "no valid UID" run && accounts && has anna uid 1002
+'
+
+test_expect_success 'a lock applies although the reply is refused' '
+    slapd_up "access to filter=(!(|(uid=*)(sn=*)(o=*))) by * none" && ldif_set uid=jürgen shadowExpire 1 | ldap &&
+    fails_with "lacks . of . groups" run && accounts && has jürgen disabled true && slapd_up && run && wait_until 60 health_is ok
+'
+
+test_expect_success 'neither the directory nor an old export brings a person back' '
+    { ldif_person fred 1030 && ldif_person gina 1031; } | ldap && run && dfs-client admin user invite --here fred &&
+    dfs-client share /office fred && dfs-client admin settings export --secrets early.json && dfs-client admin user remove fred &&
+    ldif_set uid=gina shadowExpire 1 | ldap && run && fails_with "fred: not imported" dfs-client admin settings import early.json &&
+    accounts && lacks fred && has gina disabled true && has removed-uid-1030 external "$(id_of uid=fred)" &&
+    dfs-client admin settings import accounts.json >out && grep "changed 0 settings" out &&
+    dfs-client admin user add --external "$(id_of uid=fred)" fred && run && accounts && has fred uid 1030 &&
+    ldif_delete uid=fred uid=gina | ldap && run
 '
 
 test_expect_success 'a very long value does not delay the disabling of another person' '
@@ -178,7 +206,9 @@ test_expect_success 'an export carries the external accounts to a new cluster' '
         dfs-client admin user remove anna && dfs-client admin settings import old.json && accounts &&
         for list in users groups directories; do
             test "$(json $list old.json)" = "$(json $list accounts.json)" || return 1
-        done
+        done &&
+        wait_until 60 raises "DIRECTORY_SYNC_FAILED.*no host synchronizes" &&
+        DFS_DIRECTORY_DIR=$PWD/new-setup && setup_tls && wait_until 60 health_is ok
     )
 '
 

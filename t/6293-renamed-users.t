@@ -42,7 +42,9 @@ test_expect_success 'an import does not bring back a machine that was revoked un
     dfs-client admin user rename ida ida.berg && dfs-client admin user list --json >users &&
     label=$(python3 -c "import json; print(*[u[\"keys\"][0][\"label\"] for u in json.load(open(\"users\")) if u[\"name\"] == \"ida.berg\"])") &&
     dfs-client admin user revoke ida.berg "$label" && test_expect_code 5 on lost ls / &&
-    test_might_fail dfs-client admin settings import secrets.json 2>err && test_expect_code 5 on lost ls / && grep "a machine of ida" err
+    test_must_fail dfs-client admin settings import secrets.json 2>err && test_expect_code 5 on lost ls / && grep "ida: not imported" err &&
+    dfs-client admin user rename ida.berg ida &&
+    test_must_fail dfs-client admin settings import secrets.json 2>err && test_expect_code 5 on lost ls / && grep "a machine of ida" err
 '
 
 test_expect_success 'a key cannot stand in for an external user whose name has another case' '

@@ -98,6 +98,14 @@ test_expect_success 'a signal does not split the tree on a mount' '
     dfs-client admin limit it --ops 100000 && is_gone w && anna cat $top/x/sub/b
 '
 
+test_expect_success 'a closed directory stays only while it keeps out the owner of a version' '
+    as_anna mkdir -m 700 m/files/own && as_anna touch m/files/own/f && rename own own2 && is_gone own &&
+    as_anna rm -r m/files/own2 && is_gone own2 &&
+    as_anna mkdir -m 770 m/files/shut && as_ben touch m/files/shut/f && as_anna chmod 700 m/files/shut &&
+    anna mv $top/shut $top/shut2 2>err && grep "protect the old versions" err &&
+    test_must_fail as_anna rmdir m/files/shut && as_anna chmod 770 m/files/shut && as_anna rmdir m/files/shut
+'
+
 test_expect_success 'only a manager moves a private folder, whose old versions stay private' '
     dfs-client share /b anna --manage && dfs-client share /b ben --write && dfs-client share /b carl &&
     anna mkdir -p /b/team/hr && anna share --private /b/team/hr && anna share /b/team/hr ben --write && anna quota /b/team/hr 1M &&

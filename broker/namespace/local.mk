@@ -40,6 +40,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/history/history_view.c broker/namespace/history/history_view.h \
 	broker/namespace/history/lock.c broker/namespace/history/lock.h \
 	broker/namespace/history/object_lock.c broker/namespace/history/object_lock.h \
+	broker/namespace/history/heir_table.c broker/namespace/history/heir_table.h \
 	broker/namespace/history/past.c broker/namespace/history/past.h \
 	broker/namespace/history/past_record.c broker/namespace/history/past_record.h \
 	broker/namespace/history/policies_below.c broker/namespace/history/policies_below.h \
@@ -94,7 +95,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/links.c \
 	broker/namespace/access/decide.c \
 	broker/namespace/access/decision.h \
-	broker/namespace/access/heirs.c \
+	broker/namespace/access/heirs.c broker/namespace/access/heirs_decide.c \
 	broker/namespace/access/modes.c \
 	broker/namespace/access/operations.c \
 	broker/namespace/access/permissions.c \
@@ -121,12 +122,14 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/retention/erase.c broker/namespace/retention/erase.h \
 	broker/namespace/retention/erase_report.c broker/namespace/retention/erase_report.h \
 	broker/namespace/retention/prune.c broker/namespace/retention/prune.h \
+	broker/namespace/retention/prune_heirs.c \
 	broker/namespace/retention/prune_level1.c \
 	broker/namespace/retention/retention.c broker/namespace/retention/retention.h \
 	broker/namespace/retention/snapshot.c broker/namespace/retention/snapshot.h \
 	broker/namespace/retention/snapshot_retain.c \
 	broker/namespace/ops/attr.c \
 	broker/namespace/ops/bucket_ops.c \
+	broker/namespace/ops/version_modes.c broker/namespace/ops/version_modes.h \
 	broker/namespace/ops/version_ops.c broker/namespace/ops/version_ops.h \
 	broker/namespace/ops/clone.c \
 	broker/namespace/ops/file.c \
@@ -180,7 +183,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/admin/seed.c \
 	broker/namespace/admin/upgrade.c broker/namespace/admin/upgrade.h \
 	broker/namespace/restore/restore.c broker/namespace/restore/restore.h \
-	broker/namespace/restore/restore_access.c broker/namespace/restore/restore_source.c \
+	broker/namespace/restore/restore_access.c broker/namespace/restore/restore_readers.c broker/namespace/restore/restore_source.c \
 	broker/namespace/restore/restore_apply.c \
 	broker/namespace/restore/restore_check.c \
 	broker/namespace/restore/restore_decide.c \
@@ -472,4 +475,5 @@ t_bench_namespace_SOURCES = t/bench/namespace.c
 t_bench_namespace_LDADD = $(namespace_libs)
 
 include t/sim/access/local.mk
+include t/sim/people/local.mk
 include t/sim/namespace/local.mk

@@ -588,8 +588,8 @@ void namespace_reader_end (namespace_reader_t *self);
  * It is committed, and so is each change of who may see it and of what is kept of the
  * past. */
 bool namespace_readers_know (const namespace_t *self, uint64_t at);
-/* Returns false if modes restrict USER, and a change of them may be uncommitted. */
-bool namespace_modes_committed (namespace_t *self, uint32_t user);
+/* Returns false if an uncommitted move or mode may protect an old file from USER. */
+bool namespace_access_committed (namespace_t *self, uint32_t user);
 /* Returns true if a reader would give USER the same listing as after a commit. Only the
  * owner of the namespace may call this function. */
 bool namespace_listing_committed (namespace_t *self, const Dfs__List *asked,

@@ -18,8 +18,8 @@ static uint64_t moment_of (const Dfs__Envelope *env)
     switch (env->body_case) {
     case DFS__ENVELOPE__BODY_LIST:
         return env->list->removed ? 0 : env->list->at;
-    case DFS__ENVELOPE__BODY_STAT:
-        return env->stat->has_changed_after ? 0 : env->stat->at;
+    case DFS__ENVELOPE__BODY_STAT: /* a caller can have less access than the session */
+        return env->stat->has_changed_after || env->stat->caller ? 0 : env->stat->at;
     case DFS__ENVELOPE__BODY_OPEN:
         return env->open->at;
     default:
@@ -35,7 +35,7 @@ bool storage_reader_knows (const storage_t *self, const job_t *job)
 
     if (at)
         return namespace_readers_know (self->tables.ns, at) &&
-               namespace_modes_committed (self->tables.ns, job->user);
+               namespace_access_committed (self->tables.ns, job->user);
     const bool durable = job->index <= namespace_durable (self->tables.ns);
     if (job->env->body_case == DFS__ENVELOPE__BODY_LIST)
         return durable ||

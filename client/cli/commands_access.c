@@ -49,8 +49,13 @@ static const tool_verb_t key_commands[] = {
      .help = "change the expiry, the owner or the policy of a key",
      .options = key_set_options,
      .run = verb_key_set,
-     .description = "Change the key NAME without changing its secret. A later expiry "
-                    "makes an expired key work again.",
+     .description =
+         "Change the key NAME. A later expiry makes an expired key work again.",
+     .details =
+         "A key that gets another owner loses its secret, its temporary credentials "
+         "and its public ACLs, unless it belonged to an active administrator. 'key "
+         "renew' then prints a new secret for an access key, and 'admin user invite "
+         "NAME' a token for any other key. A link cannot change its owner.",
      .examples = "dfs-client key set --expires 1y nightly\n"},
     {.name = "renew",
      .args = "NAME",

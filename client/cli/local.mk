@@ -33,6 +33,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/access/encryption.c client/cli/access/encryption.h \
 	client/cli/access/join.c \
 	client/cli/access/key.c \
+	client/cli/access/key_owners.c client/cli/access/key_owners.h \
 	client/cli/access/users_web.c client/cli/access/login.c \
 	client/cli/access/losses.c client/cli/access/losses.h \
 	client/cli/access/quota.c client/cli/access/quota.h \
@@ -129,6 +130,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/settings/import_directories.c \
 	client/cli/settings/import_entries.c \
 	client/cli/settings/import_external.c \
+	client/cli/settings/removed.c \
 	client/cli/settings/job.c \
 	client/cli/settings/job.h \
 	client/cli/settings/settings.h \

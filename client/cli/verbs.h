@@ -20,7 +20,7 @@ extern const tool_option_t put_options[], update_options[], get_options[], ls_op
     sync_options[], key_set_options[], key_remove_options[], chmod_options[],
     chown_options[], rmdir_options[];
 extern const tool_option_t bucket_set_options[], bucket_rule_options[],
-    version_lock_options[], version_remove_options[];
+    version_lock_options[], version_remove_options[], admin_id_set_options[];
 
 /* The command tables, by topic. They hold the help text, too. */
 extern const tool_verb_t file_verbs[], history_verbs[], access_verbs[], status_verbs[],

@@ -256,7 +256,9 @@ int dfs_program_invite (dfs_t *dfs, const char *name,
                         dfs_error_t *err);
 /* Changes the OWNER (NULL: unchanged; only for administrators) and the expiry time (0:
  * never, UINT64_MAX: unchanged) of a key. A later time makes an expired key work again.
- */
+ * With a new owner, a key loses its secret unless it belonged to an active
+ * administrator: call dfs_access_renew or dfs_user_invite then. A link cannot change
+ * its owner. */
 int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
                      uint64_t expires_ns, dfs_error_t *err);
 /* Replaces the grants of the key NAME with N others. All old and new grants need `s3`.

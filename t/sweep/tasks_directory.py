@@ -42,14 +42,15 @@ def changed_directory(place: Place) -> None:
 
 def accounts(place: Place) -> Facts:
     settings = json.loads(place.shell("dfs-client admin settings export", "admin"))
-    users = {user["name"]: user for user in settings["users"] if "external" in user}
+    # An export also reserves the IDs of the users that earlier runs have removed.
+    users = {user["name"]: user for user in settings["users"] if "external" in user and not user["name"].startswith("removed-")}
     facts: Facts = {}
     for name, user in users.items():
         facts["name", user["external"]] = name
         facts["disabled", user["external"]] = user.get("disabled", False)
         facts["uid", user["external"]] = user.get("uid", 0) - first_number(place)
     for group in settings["groups"]:
-        facts |= {("exposed", group["name"], users[name]["external"]): True for name in group.get("members", [])}
+        facts |= {("exposed", group["name"], users[name]["external"]): True for name in group.get("members", []) if name in users}
     return facts
 
 

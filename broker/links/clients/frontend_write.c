@@ -101,7 +101,6 @@ static Dfs__KeyOrigin *origin_of (const admission_t *self)
     return origin;
 }
 
-/* A new owner would revive the download link of a disabled user. */
 static int admit_key_edit (const admission_t *self, Dfs__OpKeyEdit *edit,
                            dfs_error_t *err)
 {
@@ -123,15 +122,25 @@ static int admit_key_edit (const admission_t *self, Dfs__OpKeyEdit *edit,
                      "a key with the manage permission needs format level %d: run "
                      "'dfs-client admin upgrade'",
                      FEATURE_MANAGE_KEYS);
-    if (!edit->update || !edit->owner || !names_is_download_link (edit->name))
+    if (!edit->update || !edit->owner || self->links->level >= FEATURE_REISSUED_KEYS)
         return DFS_OK;
-    const Dfs__User *key = registry_user (registry, edit->name);
-    const Dfs__User *owner = key ? registry_user_by_id (registry, key->owner) : NULL;
-    if (owner && owner->disabled)
+    if (names_is_download_link (names_short (edit->name)))
         return fail (err, DFS_EPERM,
-                     "cannot transfer a download link of a disabled user: remove it "
-                     "with 'dfs-client key remove %s'",
-                     key->name);
+                     "a link cannot change its owner: revoke it, and create a new one");
+    /* The key would keep its secret. The name may stand for any key that shares it. */
+    for (size_t i = 0; i < registry->directory->n_users; i++) {
+        const Dfs__User *key = registry->directory->users[i];
+
+        if (!key->owner || key->removed ||
+            strcmp (names_short (key->name), names_short (edit->name)) != 0)
+            continue;
+        const Dfs__User *owner = registry_user_by_id (registry, key->owner);
+        if (!owner || !owner->admin || owner->disabled)
+            return fail (err, DFS_EVERSION,
+                         "a new owner for this key needs format level %d: run "
+                         "'dfs-client admin upgrade'",
+                         FEATURE_REISSUED_KEYS);
+    }
     return DFS_OK;
 }
 

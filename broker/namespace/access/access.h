@@ -119,14 +119,16 @@ int access_redact (view_t *view, arena_t *arena, subject_t subject, Dfs__Attr *a
                    const Dfs__RecInode *listed, bool settings, dfs_error_t *err);
 
 /* Receives the latest place and record of a file. Returns 1 to continue, 0 to stop, or
- * a negative code. Its allocations in the arena do not last. */
+ * a negative code. Its allocations in the arena do not last. For an heir that has
+ * only its place and permissions left, at->inode is 0. */
 typedef int (access_heir_f) (void *arg, const place_t *at, const Dfs__RecInode *rec);
 /* Visits the files whose permissions protect FILE as of view->at (see heirs.c). Returns
- * the result of the visit that has stopped, or 1. */
+ * the result of the visit that has stopped, 0 if an heir is unknown, or 1. */
 int access_heirs (view_t *view, arena_t *arena, const place_t *file,
                   access_heir_f *visit, void *arg, dfs_error_t *err);
 /* Returns the user who narrows the key USER when it acts for the local user UID. That
- * is PRINCIPAL_ANYONE for an unmapped UID, and 0 if only the key counts. */
+ * is PRINCIPAL_ANYONE or PRINCIPAL_STRANGER for an unmapped UID, and 0 if only the key
+ * counts. */
 uint32_t access_caller (const view_t *view, uint32_t user, uint32_t uid);
 /* Adds the access of subject.local to ATTR, which describes AT with its settings. */
 int access_describe_caller (view_t *view, arena_t *arena, subject_t subject,
@@ -174,6 +176,10 @@ static inline int access_transfer_op (op_t *op, enum transfer_effect kind,
     return access_transfer (op, op->scratch, SUBJECT_OF (op),
                             &(transfer_t){kind, from, to, false}, err);
 }
+/* Returns 0 unless the name TO would bring a file at or below FROM, which the author of
+ * OP may not read by its mode, within the reach of a key, a link or a public grant. */
+int access_check_keys (op_t *op, const place_t *from, const place_t *to,
+                       dfs_error_t *err);
 /* Returns 1 if the shares or public grants of the directory TO admit a reader whom
  * those of FROM do not, else 0 or a negative code. Both may be deleted. */
 int access_exposes (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
@@ -183,9 +189,9 @@ int access_exposes (view_t *view, arena_t *arena, uint64_t from, uint64_t to,
 int access_exposes_with_guests (view_t *view, arena_t *arena, uint64_t from,
                                 uint64_t to, dfs_error_t *err);
 /* Works like access_exposes for the keys and folder links that reach TO, but not FROM.
- */
+ * Without ANY_ACTION, only reading counts. */
 int access_exposes_to_keys (op_t *op, arena_t *arena, uint64_t from, uint64_t to,
-                            dfs_error_t *err);
+                            bool any_action, dfs_error_t *err);
 int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err);
 int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err);
 

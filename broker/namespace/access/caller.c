@@ -10,13 +10,24 @@
 #include "msgs/caller.h"
 #include "msgs/transport/envelope.h"
 
+/* A directory maps all of its people, so any other person was skipped or has left. */
+static uint32_t unmapped_person (const view_t *view)
+{
+    return view->level >= FEATURE_STRANGERS && catalog_roster (view->catalog)
+               ? PRINCIPAL_STRANGER
+               : PRINCIPAL_ANYONE;
+}
+
+/* UINT32_MAX is not a person, but an NFS server that reads for its clients. */
 uint32_t access_caller (const view_t *view, uint32_t user, uint32_t uid)
 {
     if (uid == 0 || view->level < FEATURE_MAPPED_CALLERS ||
         !principal_may_chown (view->catalog, user))
         return 0;
     const Dfs__User *found = catalog_last_with_uid (view->catalog, uid);
-    return found ? found->id : PRINCIPAL_ANYONE;
+    return found               ? found->id
+           : uid == UINT32_MAX ? PRINCIPAL_ANYONE
+                               : unmapped_person (view);
 }
 
 /* A key for a private directory was made to serve it, so only the private directories
@@ -61,13 +72,19 @@ static int all_may_enter (view_t *view, arena_t *arena, uint32_t key, uint64_t d
     const catalog_t *catalog = view->catalog;
     const size_t n = catalog->n_users;
     bool everyone = false, *admitted = memset (arena_need (arena, n + 1), 0, n);
-    int rc = may_enter (view, arena, guest_of (view, key), dir, NULL, err);
+    subject_t unmapped = guest_of (view, key);
 
+    if (unmapped.caller)
+        unmapped.caller = unmapped_person (view);
+    int rc = may_enter (view, arena, unmapped, dir, NULL, err);
     for (size_t i = 0; rc > 0 && i < n; i++) {
         const Dfs__User *user = catalog->users[i];
         access_verdict_t verdict;
 
-        if (access_caller (view, key, user->uid) != user->id)
+        bool mapped = access_caller (view, key, user->uid) == user->id;
+        for (size_t k = 0; k < user->n_former_numbers; k++)
+            mapped |= access_caller (view, key, user->former_numbers[k]) == user->id;
+        if (!mapped)
             continue;
         if (user->disabled || user->removed || user->gateway)
             return 0;

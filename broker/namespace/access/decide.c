@@ -59,7 +59,9 @@ decision_t decision_begin (view_t *view, arena_t *arena, subject_t subject,
     const Dfs__User *key = principal_program_key (view->catalog, subject.user);
     const uint32_t person = key ? key->owner : subject.user;
     const bool admin = principal_is_admin (view->catalog, person);
-    const bool anonymous = key && key->anonymous;
+    const bool folder =
+        key && view->level >= FEATURE_OUTSIDERS && link_opens_folder (key);
+    const bool anonymous = folder || (key && key->anonymous);
     const Dfs__User *ids = anonymous ? NULL : catalog_user (view->catalog, person);
 
     return (decision_t){
@@ -74,6 +76,7 @@ decision_t decision_begin (view_t *view, arena_t *arena, subject_t subject,
         .exempt = action & ACCESS_NO_MODES || (admin && !anonymous) ||
                   (key && key->mount) || (ids && ids->has_uid && ids->uid == 0),
         .ids = ids,
+        .top = folder ? key->dir : ROOT_INODE,
         .at = at,
         .action = action & ~(unsigned)(ACCESS_NO_MODES | ACCESS_ONLY_MODES)};
 }
@@ -283,7 +286,8 @@ static int is_caller_permitted (decision_t *d)
     return rc;
 }
 
-/* The public passes the modes both as one of the others, and as its author. */
+/* An outsider passes the modes both as one of the others, and as the author of its
+ * grant or link. The author alone decides about the folder that a link names. */
 static int passes_modes (decision_t *d)
 {
     const int rc = modes_decide (d);

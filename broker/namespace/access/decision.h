@@ -8,6 +8,7 @@
 
 enum { READ = DFS__RIGHT__RIGHT_READ, ADD, WRITE, MANAGE };
 enum { MODE_X = 1, MODE_W = 2, MODE_R = 4, MODE_OWNER = 8 /* only the owner has it */ };
+enum { MODE_TREE_MAX = 20000 }; /* entries that one check of a tree visits */
 enum {
     MODE_LINKS_MAX = 100
 };                            /* directories whose modes count for a hard-linked file */
@@ -40,6 +41,7 @@ typedef struct decision {
     bool admin;           /* the role of PERSON */
     bool exempt;          /* modes do not apply */
     const Dfs__User *ids; /* whose UID and groups count; NULL: one of the others */
+    uint64_t top;         /* the modes of this directory and above do not count */
     const place_t *at;    /* NULL if the decision is about no single object */
     enum access_action action;
     access_verdict_t verdict;
@@ -91,6 +93,8 @@ int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant);
 
 /* --- links.c --- */
 
+/* Returns true if KEY is a link that serves files which its owner has not named. */
+bool link_opens_folder (const Dfs__User *key);
 /* Works like credential_limit if d->key is a link. */
 int link_limit (const decision_t *d, uint64_t dir);
 
@@ -134,11 +138,17 @@ bool modes_restrict (const decision_t *d);
 bool modes_grant (const decision_t *d, const Dfs__RecInode *rec, unsigned needed);
 /* Do the modes allow the action? The subject must be restricted. */
 int modes_decide (decision_t *d);
+/* Do they allow reading each entry below the directory d->at? */
+int modes_read_tree (const decision_t *d);
 /* Does AT lie in a tree with enforced modes? */
 int modes_cover (view_t *view, arena_t *arena, const place_t *at, dfs_error_t *err);
 
-/* --- heirs.c --- */
+/* --- heirs.c and heirs_decide.c --- */
 
+enum { HEIRS_UNKNOWN = INT32_MAX };
+/* Works like access_heirs, but returns HEIRS_UNKNOWN if an heir is unknown. */
+int heirs_search (view_t *view, arena_t *arena, const place_t *file,
+                  access_heir_f *visit, void *arg, dfs_error_t *err);
 /* May the subject read all heirs of the old file? Without SHARES, only modes count. */
 int heirs_decide (decision_t *d, bool shares);
 

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/walk.h"
@@ -12,6 +13,8 @@
 #include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/file_link.h"
+#include "broker/namespace/records/inode.h"
+#include "msgs/auth/names.h"
 #include "msgs/path.h"
 
 enum {
@@ -29,20 +32,39 @@ const Dfs__User *access_link_of_kind (const catalog_t *catalog, uint32_t user,
 
 /* --- the reach of a link --- */
 
+/* A download link of dfs 0.4 knows only the directory of its file. */
+bool link_opens_folder (const Dfs__User *key)
+{
+    if (key->has_linked_ns)
+        return key->link && key->link->kind == LINK_FOLDER &&
+               !PLANTED_HISTORY (ACCESS_BUG_LINK_HAS_OWN_MODES);
+    return key->access && (int)key->most == READ && names_is_download_link (key->name);
+}
+
 static bool reads_object (const decision_t *d)
 {
     return d->action == ACCESS_STAT || d->action == ACCESS_READ ||
            d->action == ACCESS_KEY;
 }
 
+/* The owner of the link has not chosen a file that another user has put in its place,
+ * so enforced modes must admit others to that file. */
 static int limit_of_file (const decision_t *d, uint64_t dir)
 {
     Dfs__RecFileLink *link;
-    const int rc = reads_object (d)
-                       ? file_link_read (d->view, d->arena, d->key->id, &link, d->err)
-                       : 0;
+    Dfs__RecInode *rec;
+    int rc = reads_object (d)
+                 ? file_link_read (d->view, d->arena, d->key->id, &link, d->err)
+                 : 0;
 
-    return rc <= 0 ? rc : link->inode == d->at->inode && link->dir == dir ? READ : 0;
+    if (rc <= 0 || link->inode != d->at->inode || link->dir != dir)
+        return rc < 0 ? rc : 0;
+    if (!link->foreign)
+        return READ;
+    if ((rc = inode_must (d->view, d->arena, link->inode, &rec, d->err)) == 0 &&
+        !(rec->mode & S_IROTH))
+        rc = acl_enforces (d->view, d->arena, dir, d->err);
+    return rc < 0 ? rc : rc == 0 ? READ : 0;
 }
 
 static int limit_of_folder (const decision_t *d, uint64_t dir)

@@ -17,8 +17,6 @@
 #include "broker/namespace/versions/version_key.h"
 #include "common/units.h"
 
-enum { TREE_MAX = 20000 }; /* entries that one check visits */
-
 bool modes_restrict (const decision_t *d)
 {
     return !d->exempt && acl_any_enforces (d->view, d->arena);
@@ -99,8 +97,10 @@ static int check_upward (decision_t *d, uint64_t dir, uint64_t inode, unsigned n
 
     for (unsigned depth = 0; inode > ROOT_INODE && depth <= DEPTH_MAX; depth++) {
         Dfs__RecInode *rec;
-        int rc = old ? inode_read (d->view, d->arena, inode, &rec, d->err) : 0;
 
+        if (inode == d->top)
+            return 1;
+        int rc = old ? inode_read (d->view, d->arena, inode, &rec, d->err) : 0;
         if (rc == 0 || rc == DFS_EPRUNED)
             rc = dir_settings_latest (d->view, d->arena, &inode, &rec, d->err);
         if (rc <= 0)
@@ -119,7 +119,9 @@ static int check_upward (decision_t *d, uint64_t dir, uint64_t inode, unsigned n
         needed = MODE_X;
         arena_rewind (d->arena, mark);
     }
-    return inode <= ROOT_INODE;
+    /* Old records can form a cycle after moves. A denial for that reason would end with
+     * the erasure of one of them, even where no mode is enforced. */
+    return inode <= ROOT_INODE || (old && d->view->level >= FEATURE_KEPT_HEIRS);
 }
 
 /* Does the subject have NEEDED on INODE, and may it search all enforcing ancestors? DIR
@@ -221,18 +223,19 @@ static int allow_old_version (const decision_t *then)
     return allow (&d, dir, current->inode, MODE_R);
 }
 
-/* --- removing a tree --- */
+/* --- removing or reading a tree --- */
 
 typedef struct tree_check {
     uint64_t *pending; /* directories */
     size_t n_pending, visited;
+    bool reads;
 } tree_check_t;
 
-/* Checks that the user could empty DIR, and adds its subdirectories to the pending
- * ones. */
+/* Checks that the user could empty DIR, or read its entries, and adds its
+ * subdirectories to the pending ones. */
 static int check_directory (decision_t *d, tree_check_t *self, uint64_t dir)
 {
-    const unsigned all = MODE_R | MODE_W | MODE_X;
+    const unsigned all = MODE_R | MODE_X | (self->reads ? 0 : MODE_W);
     uint8_t key[KEY_MAX + 1];
     Dfs__RecInode *rec;
     MDB_val k, v;
@@ -245,21 +248,23 @@ static int check_directory (decision_t *d, tree_check_t *self, uint64_t dir)
         (rc = acl_enforces (d->view, d->arena, dir, d->err)) != 0)
         return rc < 0 ? rc : 0;
     const bool sticky = rec->mode & S_ISVTX && !modes_grant (d, rec, MODE_OWNER);
+    const unsigned each = self->reads ? MODE_R : sticky ? MODE_OWNER : 0;
     uint64_t subdirs = rec->has_subdirs ? rec->subdirs : UINT64_MAX;
-    for (size_t len = key_id (key, dir); sticky || subdirs > 0; len = k.mv_size + 1) {
+    for (size_t len = key_id (key, dir); each || subdirs > 0; len = k.mv_size + 1) {
         Dfs__RecDentry *entry;
 
         rc = table_seek (d->view, T_DENTRY, key, len, &k, &v, d->err);
         if (rc <= 0 || get_be64 (k.mv_data) != dir || k.mv_size > KEY_MAX)
             return rc < 0 ? rc : 1;
-        if (++self->visited > TREE_MAX)
-            return fail_reason (d->err, DFS_ETOOBIG, REASON_MODES_TREE_LIMIT, TREE_MAX);
+        if (++self->visited > MODE_TREE_MAX)
+            return fail_reason (d->err, DFS_ETOOBIG, REASON_MODES_TREE_LIMIT,
+                                MODE_TREE_MAX);
         *(uint8_t *)mempcpy (key, k.mv_data, k.mv_size) = 0;
         arena_reset (d->arena);
         rc = dentry_read (d->view, d->arena, dir, (const char *)key + 8, k.mv_size - 8,
                           &entry, d->err);
-        if (rc > 0 && sticky)
-            rc = allow (d, dir, entry->inode, MODE_OWNER);
+        if (rc > 0 && each)
+            rc = allow (d, dir, entry->inode, each);
         if (rc <= 0)
             return rc;
         if (entry->type == DFS__FILE_TYPE__FILE_DIRECTORY) {
@@ -270,16 +275,17 @@ static int check_directory (decision_t *d, tree_check_t *self, uint64_t dir)
     return 1;
 }
 
-/* One entry removes the whole tree, so every directory in it is checked first. */
-static int allow_remove_tree (const decision_t *top)
+/* One log entry acts on the whole tree, so every directory in it is checked first. */
+static int allow_tree (const decision_t *top, bool reads)
 {
     decision_t d = *top;
     int rc = acl_tree_enforces (d.view, d.arena, d.at->inode, d.err);
 
     if (rc <= 0)
         return rc < 0 ? rc : 1;
-    tree_check_t check = {.pending =
-                              arena_alloc (d.arena, TREE_MAX * sizeof (uint64_t))};
+    tree_check_t check = {.reads = reads,
+                          .pending =
+                              arena_alloc (d.arena, MODE_TREE_MAX * sizeof (uint64_t))};
     if (!check.pending)
         return refuse (d.err, DFS_ENOMEM);
     d.arena = arena_new (16 * MIB); /* reset for each entry */
@@ -288,6 +294,11 @@ static int allow_remove_tree (const decision_t *top)
         rc = check_directory (&d, &check, check.pending[--check.n_pending]);
     arena_destroy (&d.arena);
     return rc;
+}
+
+int modes_read_tree (const decision_t *d)
+{
+    return allow_tree (d, true);
 }
 
 int modes_decide (decision_t *d)
@@ -308,7 +319,7 @@ int modes_decide (decision_t *d)
         return allow_inode (d, MODE_OWNER);
     if (rule->flags & ON_NAME || (put && at->type != DFS__FILE_TYPE__FILE_REGULAR)) {
         const int rc = allow_name (d, at->inode);
-        return rc > 0 && directory && rule->flags & ON_TREE ? allow_remove_tree (d)
+        return rc > 0 && directory && rule->flags & ON_TREE ? allow_tree (d, false)
                                                             : rc;
     }
     if (rule->mode != MODE_R)

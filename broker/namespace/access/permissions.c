@@ -290,12 +290,9 @@ bool namespace_reads_all (namespace_t *self, uint32_t user)
            access_everywhere (&self->view, self->leaf, SUBJECT (user), ACCESS_READ);
 }
 
-bool namespace_modes_committed (namespace_t *self, uint32_t user)
+bool namespace_access_committed (namespace_t *self, uint32_t user)
 {
-    arena_reset (self->leaf);
-    return self->applied <= self->durable ||
-           (state_begin (self, NULL) == 0 &&
-            access_everywhere (&self->view, self->leaf, SUBJECT (user), ACCESS_OWN));
+    return self->applied <= self->durable || namespace_reads_all (self, user);
 }
 
 uint64_t namespace_rights_lost (namespace_t *self)

@@ -189,15 +189,17 @@ static int writes_source (check_t *self)
 }
 
 /* The kernel of a mount moves an entry that its caller cannot read, so the mode of REC
- * is checked here, with the groups that the mount has sent. The kernel has checked the
- * path. In a move name by name, only the top counts, as in a single rename. */
+ * is checked here. An older mount sends no groups, so only those of dfs count then. The
+ * kernel has checked the path. In a move name by name, only the top counts, as in a
+ * single rename. */
 static int caller_reads (check_t *self, const Dfs__RecInode *rec)
 {
     const Dfs__Caller local = {.uid = self->op->caller_uid,
                                .n_gids = self->op->n_caller_gids,
                                .gids = self->op->caller_gids};
 
-    if (!self->subject.caller || !local.n_gids || self->inner)
+    if (!self->subject.caller || self->inner ||
+        (!local.n_gids && self->now->level < FEATURE_OUTSIDERS))
         return 1;
     const decision_t caller =
         decision_begin (self->now, self->arena,

@@ -247,7 +247,8 @@ static int fill_row (roster_t *s, const Dfs__User *user, Dfs__AccessRow *row)
 static bool may_see (const roster_t *s, const Dfs__User *user)
 {
     return s->manages || user->id == s->asker || user->owner == s->asker ||
-           (s->reads && (!user->owner || user->anonymous));
+           (s->reads &&
+            (!user->owner || user->anonymous || holder_of (user) == HOLDER_LINK));
 }
 
 static int report_one (roster_t *s, char *name, Dfs__RightsReply *out)

@@ -6,6 +6,7 @@
 #include "broker/namespace/db/tables.h"
 #include "common/map.h"
 #include "msgs/auth/grant.h"
+#include "msgs/auth/user_numbers.h"
 
 #define TEXT_MAX 255 /* of names */
 /* Policies and users are read into so much at once, and, with the members of the
@@ -17,6 +18,7 @@
 #define KEY_BYTES    320
 #define MEMBER_BYTES 4
 #define GRANT_BYTES  384
+#define FORMER_BYTES 96
 
 int catalog_all (view_t *view, enum table table, const ProtobufCMessageDescriptor *type,
                  arena_t *arena, size_t max, void ***out, size_t *n, dfs_error_t *err)
@@ -46,20 +48,16 @@ int catalog_all (view_t *view, enum table table, const ProtobufCMessageDescripto
 }
 
 #define REMOVED_KEY (1ULL << 33) /* marks the ID of a removed principal */
+#define FORMER_KEY  (1ULL << 34) /* marks an earlier ID */
+#define ROSTER_KEY  (1ULL << 35)
 
 static uint64_t posix_key (bool group, uint32_t id)
 {
     return (uint64_t)group << 32 | id;
 }
 
-/* Adds USER to the index of POSIX IDs, or with REMOVE takes it out. */
-static void index_user (catalog_t *self, Dfs__User *user, bool remove)
+static void index_key (catalog_t *self, uint64_t key, Dfs__User *user, bool remove)
 {
-    const uint64_t key = posix_key (user->group, user->group ? user->gid : user->uid) |
-                         (user->removed ? REMOVED_KEY : 0);
-
-    if (!(user->group ? user->has_gid : user->uid != 0))
-        return;
     if (!self->by_posix_id)
         self->by_posix_id = map_new (0);
     if (remove)
@@ -68,18 +66,45 @@ static void index_user (catalog_t *self, Dfs__User *user, bool remove)
         map_put (self->by_posix_id, key, user);
 }
 
+/* Adds USER to the index of POSIX IDs, or with REMOVE takes it out. */
+static void index_user (catalog_t *self, Dfs__User *user, bool remove)
+{
+    if (user_has_number (user))
+        index_key (self,
+                   posix_key (user->group, user_number (user)) |
+                       (user->removed ? REMOVED_KEY : 0),
+                   user, remove);
+    for (size_t i = 0; i < user->n_former_numbers; i++)
+        index_key (self, posix_key (user->group, user->former_numbers[i]) | FORMER_KEY,
+                   user, remove);
+    if (user->group && !user->removed && user->external &&
+        strcmp (user->external, USER_ROSTER_ID) == 0)
+        index_key (self, ROSTER_KEY, user, remove);
+}
+
+static const Dfs__User *indexed (const catalog_t *self, uint64_t key)
+{
+    return self->by_posix_id ? map_get (self->by_posix_id, key) : NULL;
+}
+
 const Dfs__User *catalog_by_posix_id (const catalog_t *self, bool group, uint32_t id)
 {
-    return self->by_posix_id ? map_get (self->by_posix_id, posix_key (group, id))
-                             : NULL;
+    return indexed (self, posix_key (group, id));
 }
 
 const Dfs__User *catalog_last_with_uid (const catalog_t *self, uint32_t uid)
 {
-    const Dfs__User *user = catalog_by_posix_id (self, false, uid);
+    const Dfs__User *user = indexed (self, uid);
 
-    return user || !self->by_posix_id ? user
-                                      : map_get (self->by_posix_id, REMOVED_KEY | uid);
+    if (user || (user = indexed (self, REMOVED_KEY | uid)))
+        return user;
+    user = indexed (self, FORMER_KEY | uid);
+    return user && (user->disabled || user->removed) ? user : NULL;
+}
+
+const Dfs__User *catalog_roster (const catalog_t *self)
+{
+    return indexed (self, ROSTER_KEY);
 }
 
 int catalog_load (catalog_t *self, view_t *view, uint64_t index, dfs_error_t *err)
@@ -168,6 +193,7 @@ static uint64_t size_of (const Dfs__User *user)
         rules += user->grants[i]->s3 ? strlen (user->grants[i]->s3) : 0;
     return rules + GRANT_BYTES * (uint64_t)user->n_grants +
            KEY_BYTES * (uint64_t)user->n_keys +
+           FORMER_BYTES * (uint64_t)(user->n_former_numbers + user->n_former_names) +
            MEMBER_BYTES * (uint64_t)user->n_members;
 }
 

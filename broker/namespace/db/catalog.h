@@ -37,8 +37,10 @@ uint32_t catalog_base (const catalog_t *self, uint32_t id);
 /* Returns the user whose UID is ID or, with GROUP, the group whose GID it is, or NULL.
  */
 const Dfs__User *catalog_by_posix_id (const catalog_t *self, bool group, uint32_t id);
-/* Returns the user with UID, or else any removed user who had it, or NULL. */
+/* Returns the user with UID, or else a disabled or removed user who had it, or NULL. */
 const Dfs__User *catalog_last_with_uid (const catalog_t *self, uint32_t uid);
+/* Returns the group that lists the users of a synchronized directory, or NULL. */
+const Dfs__User *catalog_roster (const catalog_t *self);
 /* Returns true if the policy TO may keep less redundancy or history than FROM. */
 bool catalog_is_weaker (const catalog_t *catalog, uint32_t from, uint32_t to);
 

@@ -14,7 +14,7 @@ const uint32_t format_level_tables[T_COUNT] = {
     [T_INLINE_DATA] = 3, [T_POLICY_BELOW] = 4, [T_ERASURE] = 4,     [T_PUBLIC] = 4,
     [T_BUCKET] = 4,      [T_ALIAS] = 4,        [T_LOCKED] = 4,      [T_EXPIRY] = 4,
     [T_FILE_LINK] = 5,   [T_CARRIED] = 5,      [T_EVENT_QUEUE] = 5, [T_EVENT] = 5,
-    [T_TERM] = 6,
+    [T_TERM] = 6,        [T_HEIR] = 6,
 };
 
 const uint32_t format_level_counters[C_COUNT] = {

@@ -10,6 +10,8 @@
 
 #define PRINCIPAL_ANYONE                                                               \
     UINT32_MAX /* a user who has only the permissions of everyone */
+/* Works like PRINCIPAL_ANYONE, but a mount does not lend it the access of its key. */
+#define PRINCIPAL_STRANGER (UINT32_MAX - 1)
 
 /* Returns the principal called NAME, or NULL if it does not exist or was removed. The
  * name of an external principal matches in any case. */

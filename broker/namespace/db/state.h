@@ -74,6 +74,7 @@ enum table {
     T_EVENT_QUEUE,  /* name of a target */
     T_EVENT,        /* ID of a queue, sequence number */
     T_TERM,         /* last log index, incarnation, term */
+    T_HEIR,         /* inode, kind u8, and more: see heir_table.c */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];

@@ -22,7 +22,7 @@ const char *const table_names[T_COUNT] = {
     "copied",    "successor",  "dirkey",      "inline_data", "policy_below",
     "erasure",   "public",     "bucket",      "alias",       "locked",
     "expiry",    "file_link",  "carried",     "event_queue", "event",
-    "term",
+    "term",      "heir",
 };
 
 uint8_t *put32 (uint8_t *p, uint32_t v)

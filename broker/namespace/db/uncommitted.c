@@ -46,7 +46,7 @@ bool uncommitted_never_listed (int table)
         [T_MOMENT] = true,   [T_DUE] = true,        [T_KEPT] = true,
         [T_AUDIT] = true,    [T_USAGE] = true,      [T_POLICY_BELOW] = true,
         [T_CARRIED] = true,  [T_EVENT] = true,      [T_EVENT_QUEUE] = true,
-        [T_TERM] = true,
+        [T_TERM] = true,     [T_HEIR] = true,
     };
 
     return never[table];

@@ -234,6 +234,10 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
         for (size_t at = 0; at + 8 <= len; at += 8)
             fprintf (file, "%s%" PRIu64, at ? " " : "", get_be64 (key + at));
         return;
+    case T_HEIR:
+        fprintf (file, "%" PRIu64 " ", get_be64 (key));
+        print_hex (file, key + 8, len - 8);
+        return;
     case T_POLICY_BELOW:
         fprintf (file, "%" PRIu64 " %" PRIu32, get_be64 (key), get_be32 (key + 8));
         return;
@@ -293,7 +297,8 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
             else
                 fputs (" cannot be decoded", file);
             protobuf_c_message_free_unpacked (rec, NULL);
-        } else if (table == T_INLINE_DATA || table == T_CARRIED || table == T_META) {
+        } else if (table == T_INLINE_DATA || table == T_CARRIED || table == T_META ||
+                   table == T_HEIR) {
             fputs (": ", file);
             print_hex (file, v.mv_data, v.mv_size);
         } else if (table == T_ALIAS && v.mv_size == 8)

@@ -40,7 +40,7 @@ static uint64_t read_complete_from (view_t *view, uint32_t policy)
     return rc > 0 && len == 8 ? get_be64 (value) : 0;
 }
 
-static uint64_t complete_from (view_t *view, uint32_t policy)
+uint64_t history_complete_from (view_t *view, uint32_t policy)
 {
     uint64_t all = read_complete_from (view, 0),
              own = read_complete_from (view, catalog_base (view->catalog, policy));
@@ -73,7 +73,7 @@ static void format_time (uint64_t time_ns, char out[32])
 int history_refuse_pruned (view_t *view, uint32_t policy, dfs_error_t *err)
 {
     char name[256];
-    uint64_t complete = complete_from (view, policy);
+    uint64_t complete = history_complete_from (view, policy);
     const bool later = complete > view->at;
     uint64_t time = time_index_time (view, complete);
     snapshot_nearest (view, view->at, policy, name);
@@ -84,7 +84,7 @@ int history_refuse_pruned (view_t *view, uint32_t policy, dfs_error_t *err)
 
 bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy)
 {
-    return view->at >= complete_from (view, policy) ||
+    return view->at >= history_complete_from (view, policy) ||
            snapshot_covers (view, arena, view->at, policy);
 }
 

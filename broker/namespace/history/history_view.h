@@ -22,5 +22,7 @@ bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy);
 /* Returns DFS_EPRUNED for a pruned record of POLICY (0: any policy). The error names
  * the oldest complete version and the nearest snapshot, if there are any. */
 int history_refuse_pruned (view_t *view, uint32_t policy, dfs_error_t *err);
+/* Returns the log index after which no record of POLICY has expired. */
+uint64_t history_complete_from (view_t *view, uint32_t policy);
 
 #endif

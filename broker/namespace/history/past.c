@@ -6,6 +6,7 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/heir_table.h"
 #include "msgs/features.h"
 
 #define DEFAULT_POLICY 1
@@ -168,6 +169,8 @@ int past_inode_has_records (view_t *view, uint64_t id, dfs_error_t *err)
     uint64_t end;
     int rc = table_fetch (view, T_INODE, key, len, &value, &n, err);
 
+    if (rc == 0)
+        rc = heir_table_get (view, HEIR_ROW (id, .kind = HEIR_RECORD), err);
     return rc != 0 ? rc
                    : past_last (view, T_PAST_INODE, key, len, UINT64_MAX, &value, &n,
                                 &end, err);

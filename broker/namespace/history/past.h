@@ -27,8 +27,8 @@ int past_last (const view_t *view, enum table table, const void *key, size_t key
                uint64_t until, const void **value, size_t *len, uint64_t *end,
                dfs_error_t *err);
 
-/* Returns 1 if inode ID has a current record or a history record, else 0 or a negative
- * code. */
+/* Returns 1 if inode ID has a current record, a history record or a HEIR_RECORD, else 0
+ * or a negative code. */
 int past_inode_has_records (view_t *view, uint64_t id, dfs_error_t *err);
 /* Returns 1 if DIR contains a current or former name, 0 if not, or a negative code. */
 int past_has_names (view_t *view, uint64_t dir, dfs_error_t *err);

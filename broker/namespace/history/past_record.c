@@ -117,6 +117,7 @@ static int read_lifetime (op_t *op, past_record_t *record, dfs_error_t *err)
     record->since = inode ? inode->since : dentry->since;
     record->is_directory =
         (inode ? inode->type : dentry->type) == DFS__FILE_TYPE__FILE_DIRECTORY;
+    record->moved = !inode && dentry->has_to_name;
     record->inode = inode ? get_be64 (row->key + 9) : dentry->inode;
     return 0;
 }

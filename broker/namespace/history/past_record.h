@@ -20,6 +20,7 @@ typedef struct past_record {
     uint64_t since, end; /* it was current from the log index SINCE until before END */
     uint64_t inode;      /* of which it is a version or a name */
     bool is_directory;
+    bool moved;             /* it is a name that ended with a rename */
     policy_list_t policies; /* begins with QUEUE */
     uint32_t queue;         /* the policy under which it waits, or waited last */
     enum table table;       /* T_DUE or T_KEPT, and the key of its row there: */

@@ -22,11 +22,18 @@ enum planted_history {
     LOCK_BUG_VERSIONS_LOSE_REPLICAS, /* so does a change of their policy */
     ACCESS_BUG_RESTORES_UNREADABLE,  /* a restore copies a private directory */
     ACCESS_BUG_RESTORES_MODES,       /* a restore rolls back enforced modes */
+    ACCESS_BUG_FORGETS_NAMES,        /* a deleted name no longer leads to its heir */
+    ACCESS_BUG_FORGETS_LAST_RECORD,  /* the last place and mode of an inode expire */
+    ACCESS_BUG_TRUSTS_GAPS,          /* missing records allow a read */
     ACCESS_BUG_MATCHES_NAME,         /* a reused external name takes over its account */
     ACCESS_BUG_DIRECTORY_ENABLES,    /* the directory overrides an administrator */
     ACCESS_BUG_CHECKS_ONLY_NAME,     /* a move ignores the settings of its tree */
     ACCESS_BUG_TOKEN_OWNS_FILES,     /* the one-day rule widens a session policy */
     ACCESS_BUG_TOKEN_SHOWS_WAYS,     /* a token sees the directories of its parent */
+    ACCESS_BUG_KEY_KEEPS_SECRET,     /* a transferred key follows its new owner */
+    ACCESS_BUG_LINK_HAS_OWN_MODES,   /* a folder link has the modes of its creator */
+    ACCESS_BUG_LINK_TAKES_ANY_FILE,  /* a link passes to a file that others moved in */
+    ACCESS_BUG_MOVE_IGNORES_KEYS,    /* an unreadable file moves to a key */
     ACCESS_BUG_LINK_ENTERS_PRIVATE,  /* a folder link opens private subdirectories */
     ACCESS_BUG_LINK_UPLOADS_BELOW,   /* an upload link also adds to subdirectories */
 };

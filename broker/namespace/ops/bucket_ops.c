@@ -12,6 +12,7 @@
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/label.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_modes.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_path.h"
@@ -255,7 +256,7 @@ int bucket_is_guard (op_t *op, const place_t *at, dfs_error_t *err)
 
     return rc < 0                            ? rc
            : acl.closed || acl.enforce_modes ? has_versions_below (op, at, err)
-                                             : 0;
+                                             : version_modes_protect (op, at, err);
 }
 
 int bucket_check_rmdir (op_t *op, const place_t *at, dfs_error_t *err)

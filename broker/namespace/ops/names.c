@@ -312,6 +312,8 @@ int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
     if (rc == 0)
         rc = access_transfer_op (op, TRANSFER_LINK, &from, to.parent, err);
     if (rc == 0)
+        rc = access_check_keys (op, &from, &to, err);
+    if (rc == 0)
         rc = dirkey_check_name (op, rec, 0, &to, err);
     if (rc == 0)
         rc = quota_check (op, to.parent, rec->parent, &its, err);

@@ -13,6 +13,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_modes.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
@@ -136,7 +137,8 @@ static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
              acl.anonymous;
     if (rc != 0 || (rc = dirstat_read (op->view, at->inode, &row, err)) < 0 ||
         (rc = inherited_policy (op, at, &policy, err)) < 0 ||
-        (rc = inherit_is_narrower (op, at, rec, err)) != 0)
+        (rc = inherit_is_narrower (op, at, rec, err)) != 0 ||
+        (rc = version_modes_protect (op, at, err)) != 0)
         return rc;
     for (size_t i = 0; i < catalog->n_users; i++)
         if (key_grant_names (catalog->users[i], at->inode) &&

@@ -303,6 +303,8 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
         return rc;
     if (!to.inode && rename->exchange)
         return refuse (err, DFS_ENOENT);
+    if (rename->step == DFS__RENAME_STEP__RENAME_COPY && !rename->inner)
+        return twin_expect_copy (op, &from, &to, err);
     const int paired = twin_check (op, rename, &from, &to, err);
     if (paired < 0)
         return paired;
@@ -317,8 +319,12 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     rc = access_transfer (op, op->scratch, SUBJECT_OF (op),
                           &(transfer_t){TRANSFER_MOVE, &from, to.parent, rename->inner},
                           err);
-    if (rc == 0 && rename->exchange)
-        rc = access_transfer_op (op, TRANSFER_MOVE, &to, from.parent, err);
+    /* The later steps of a move by names check each name. */
+    if (rc == 0 && !paired)
+        rc = access_check_keys (op, &from, &to, err);
+    if (rc == 0 && rename->exchange &&
+        (rc = access_transfer_op (op, TRANSFER_MOVE, &to, from.parent, err)) == 0)
+        rc = access_check_keys (op, &to, &from, err);
     if (rc < 0)
         return rc;
     if (rename->exchange)

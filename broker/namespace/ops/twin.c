@@ -8,6 +8,7 @@
 
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/history/heir_table.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/acl.h"
@@ -92,7 +93,8 @@ int twin_check (op_t *op, const Dfs__OpRename *rename, const place_t *from,
     if (same_name && parent->twin_of == from->inode)
         return fail_reason (err, DFS_ENOTEMPTY, REASON_MOVE_UNFINISHED_ABOVE);
     if (rename->exchange || (!whole && !directory) ||
-        (rename->step >= DFS__RENAME_STEP__RENAME_END && !paired) ||
+        rename->step > DFS__RENAME_STEP__RENAME_END ||
+        (rename->step == DFS__RENAME_STEP__RENAME_END && !paired) ||
         (rename->inner &&
          (parent->twin_of != from->parent || !same_name || !rename->no_replace)))
         return fail_reason (err, DFS_ECONFLICT, REASON_MOVE_NOT_TWIN);
@@ -190,4 +192,19 @@ int twin_end (op_t *op, const place_t *from, const place_t *to, dfs_error_t *err
         return rc;
     rc = bucket_forget (op, from->inode, err);
     return rc < 0 ? rc : take_away (op, from, err);
+}
+
+int twin_expect_copy (op_t *op, const place_t *from, const place_t *to,
+                      dfs_error_t *err)
+{
+    const unsigned flags =
+        from->type == DFS__FILE_TYPE__FILE_DIRECTORY ? HEIR_DIRECTORY : 0;
+    const int rc = access_transfer_op (op, TRANSFER_MOVE, from, to->parent, err);
+
+    if (rc < 0 && rc != DFS_EXDEV)
+        return rc;
+    return heir_table_protect (op,
+                               heir_table_name (from->inode, to->parent, to->name,
+                                                to->name_len, op->index, flags),
+                               err);
 }

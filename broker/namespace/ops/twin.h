@@ -18,6 +18,10 @@ int twin_begin (op_t *op, const place_t *from, const Dfs__RecInode *rec,
                 const place_t *to, dfs_error_t *err);
 /* Removes FROM, unless it has names or protects old versions. */
 int twin_end (op_t *op, const place_t *from, const place_t *to, dfs_error_t *err);
+/* Makes the next entries with the name TO heirs of FROM, which a client will copy there
+ * and then delete. */
+int twin_expect_copy (op_t *op, const place_t *from, const place_t *to,
+                      dfs_error_t *err);
 /* Refuses the current name of WALK if it would have no object key below TO. */
 int twin_check_key (op_t *op, const Dfs__OpRename *rename, place_t to,
                     const tree_walk_t *walk, Dfs__FileType type, dfs_error_t *err);

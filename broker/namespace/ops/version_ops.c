@@ -94,6 +94,12 @@ int version_delete (op_t *op, const version_key_t *key, const version_t *version
         return promotes;
     if (promotes && !reachable)
         return fail_reason (err, DFS_EEXIST, REASON_VERSION_BLOCKED);
+    /* The version gets the readers of its mode, like a copy. */
+    if (promotes && op->user && op->view->level >= FEATURE_VERSION_MODES &&
+        (rc = access_require (op->view, op->scratch, SUBJECT_OF (op),
+                              &(place_t){.inode = next.inode}, ACCESS_MODE_READ, err)) <
+            0)
+        return rc;
     version_end_draft (op, &key->bucket, &final);
     rc = object_lock_check_delete (op, &final, bypass, err);
     if (rc == 0 && !promotes)

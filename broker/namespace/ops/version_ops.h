@@ -57,8 +57,8 @@ int version_mark_missing (op_t *op, const place_t *at, const where_t *hint,
 /* Checks that the empty directory AT may be removed. Call bucket_forget before it is.
  */
 int bucket_check_rmdir (op_t *op, const place_t *at, dfs_error_t *err);
-/* Returns 1 if the private flag or the enforced modes of AT protect versions, else 0 or
- * a negative code. */
+/* Returns 1 if the private flag, the enforced modes or the mode of AT protect versions,
+ * else 0 or a negative code. */
 int bucket_is_guard (op_t *op, const place_t *at, dfs_error_t *err);
 /* Deletes the row and the empty version tree of DIR, if it is a tracked bucket. */
 int bucket_forget (op_t *op, uint64_t dir, dfs_error_t *err);

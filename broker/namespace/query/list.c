@@ -155,6 +155,19 @@ bool list_may_enter (lister_t *l, uint64_t dir)
            list_may_read (l, dir);
 }
 
+/* A folder link lists only the files that it can serve. */
+static bool link_serves (lister_t *l, uint64_t dir, const Dfs__RecDentry *entry)
+{
+    const place_t at = {.parent = dir, .inode = entry->inode, .type = entry->type};
+    int rc = entry->type == DFS__FILE_TYPE__FILE_REGULAR;
+
+    if (rc && l->modes)
+        rc = access_decide (l->view, l->scratch, SUBJECT (l->asker), &at,
+                            ACCESS_MODE_READ, NULL, l->err);
+    l->view->broken |= rc < 0;
+    return rc > 0;
+}
+
 /* Looks at the record of a name. 0 go on, 1 the page ends before it, 2 go down into it:
  * *BELOW. */
 static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *below)
@@ -186,7 +199,7 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     /* The cursor of a search also advances over the names that do not match. */
     const bool advanced =
         l->n_listed > 0 || (l->asked->has_search && !l->view->at && l->visited > 0);
-    if (!open && (level->hidden || (l->link && type != DFS__FILE_TYPE__FILE_REGULAR)))
+    if (!open && (level->hidden || (l->link && !link_serves (l, level->dir, dentry))))
         return ++l->hidden >= LIST_VISITED && advanced
                    ? 1
                    : list_check_hidden (l->hidden, l->err);

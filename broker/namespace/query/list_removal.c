@@ -106,9 +106,8 @@ int removal_read_older (deleted_lister_t *r, removal_t *gone)
 int removal_complete (deleted_lister_t *r, removal_t *gone, bool latest)
 {
     const Dfs__RecDentry *dentry = gone->dentry;
-    const bool restorable = r->asked->restorable;
 
-    if (dentry->since >= gone->end || (dentry->has_to_name && !restorable) ||
+    if (dentry->since >= gone->end ||
         (!latest && (dentry->has_to_name || dentry->replaced)))
         return 0;
     int rc = latest
@@ -118,7 +117,7 @@ int removal_complete (deleted_lister_t *r, removal_t *gone, bool latest)
         return MIN (rc, 0);
     gone->then.at = gone->end - 1;
     rc = inode_read (&gone->then, r->scratch, gone->dentry->inode, &gone->rec, r->err);
-    if (rc >= 0 && restorable)
+    if (rc >= 0 && (r->asked->restorable || dentry->has_to_name))
         rc = use_snapshot (r, gone, rc);
     return rc <= 0 || !gone->dentry->has_to_name ? rc
            : gone->snapshot_ns                   ? is_last_trace (r, gone)

@@ -4,6 +4,7 @@
 #include "broker/namespace/records/dir_settings.h"
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/heir_table.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
@@ -74,6 +75,8 @@ int dir_settings_latest (view_t *view, arena_t *arena, uint64_t *id,
 int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t successor,
                                 dfs_error_t *err)
 {
+    const heir_row_t waits = heir_table_name (dir, successor, HEIR_SUCCESSOR, 1,
+                                              op->index, HEIR_OWN | HEIR_DIRECTORY);
     lineage_t old, new;
     int rc = read_lineage (op->view, dir, &old, err);
 
@@ -86,6 +89,8 @@ int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t successor,
     rc = write_lineage (op, dir, old, err);
     if (rc == 0)
         rc = write_lineage (op, successor, new, err);
+    if (rc == 0)
+        rc = heir_table_put (op, &waits, err);
     if (rc == 0)
         rc = acl_delete (op, dir, err);
     return rc < 0 ? rc : acl_update_totals (op, 0, true, err);

@@ -9,8 +9,10 @@
 
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 #define LINKS_MAX   256             /* of one file */
@@ -50,6 +52,7 @@ typedef struct name_event {
     place_t at;
     bool replaced;
     Dfs__RecInode *rec;
+    uint32_t key; /* of the link */
 } name_event_t;
 
 /* Applies EVENT, if there is one, to the links of INODE. Returns their number. */
@@ -76,6 +79,7 @@ static int visit (op_t *op, uint64_t inode, name_event_t *event, dfs_error_t *er
                               err)) <= 0)
             return rc;
         Dfs__RecFileLink link = *old;
+        event->key = id;
         if (event->apply (op, event, &link) &&
             ((rc = set_rows (op, id, old, false, err)) < 0 ||
              (rc = set_rows (op, id, &link, true, err)) < 0))
@@ -167,14 +171,29 @@ static bool is_successor (const op_t *op, const name_event_t *event,
            (!deleted || (op->from && event->rec->born_ns < link->renamed_ns));
 }
 
+/* A mount without a mapped caller acts for somebody else than the owner of its key. */
+static bool is_by_owner (const op_t *op, uint32_t link)
+{
+    const Dfs__User *key =
+        principal_program_key (op->view->catalog, principal_author (op));
+
+    return !(key && key->mount) &&
+           principal_creator (op) == principal_owner (op->view->catalog, link);
+}
+
 static bool end_wait (const op_t *op, const name_event_t *event, Dfs__RecFileLink *link)
 {
     const bool late = op->time - link->renamed_ns > WAIT_NS;
 
     if (!late && !has_name (&event->at, link->former_name))
         return false;
-    if (!late && is_successor (op, event, link))
+    if (!late && is_successor (op, event, link)) {
         set_place (link, event->at.inode, &event->at);
+        /* An overwritten file keeps its mode, and needs the permission to write it. */
+        if (op->view->level >= FEATURE_OUTSIDERS && (op->from || !event->replaced) &&
+            !PLANTED_HISTORY (ACCESS_BUG_LINK_TAKES_ANY_FILE))
+            link->has_foreign = link->foreign = !is_by_owner (op, event->key);
+    }
     link->has_former_name = false;
     return true;
 }
@@ -208,7 +227,8 @@ int file_link_note_arrival (op_t *op, place_t at, bool replaced, dfs_error_t *er
 {
     if (table_size (op->view, T_FILE_LINK) == 0)
         return 0;
-    int rc = visit (op, at.parent, &(name_event_t){end_wait, at, replaced, NULL}, err);
+    int rc =
+        visit (op, at.parent, &(name_event_t){end_wait, at, replaced, NULL, 0}, err);
     if (rc >= 0 && at.type == DFS__FILE_TYPE__FILE_REGULAR)
         rc = visit (op, at.inode, &(name_event_t){.apply = come_back, .at = at}, err);
     return rc < 0 ? rc : 0;

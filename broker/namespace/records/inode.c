@@ -5,6 +5,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/heir_table.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/history/past.h"
@@ -14,6 +15,7 @@
 #include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/last_name.h"
 #include "broker/namespace/records/open_files.h"
 #include "broker/namespace/records/recent_versions.h"
 #include "broker/namespace/records/recount.h"
@@ -77,6 +79,11 @@ int inode_latest (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out
     *end = 0;
     if (rc == 0)
         rc = past_last (view, T_PAST_INODE, key, n, UINT64_MAX, &value, &len, end, err);
+    const int kept = !rc || *end ? heir_table_record (view, arena, id, out, err) : 0;
+    if (kept < 0 || (kept > 0 && (*out)->since > *end)) {
+        *end = kept < 0 ? 0 : (*out)->since;
+        return kept;
+    }
     return rc <= 0 ? rc : unpack (view, arena, id, value, len, out, err);
 }
 
@@ -482,6 +489,8 @@ int inode_unlink (op_t *op, const place_t *at, dfs_error_t *err)
         inode_stamp (op, rec, false);
         return inode_amend (op, id, rec, err);
     }
+    if ((rc = last_name_note_deletion (op, at, rec, err)) < 0)
+        return rc;
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         return inode_remove (op, id, err);
     rec->has_last_name = namespace_level (op->ns) >= FEATURE_HISTORY_HEIRS;

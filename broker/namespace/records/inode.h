@@ -12,7 +12,8 @@ int inode_read (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
 int inode_must (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
                 dfs_error_t *err);
 /* Reads the current record of inode ID, or else its last one, whatever view->at is.
- * *END is the log index of its deletion, or 0. Returns 1, 0 or negative. */
+ * That record may have lost its content. *END is the log index of its deletion, or 0.
+ * Returns 1, 0 or negative. */
 int inode_latest (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
                   uint64_t *end, dfs_error_t *err);
 /* The current or past record of inode ID whose inode_layout is VERSION. Returns 1, 0 or

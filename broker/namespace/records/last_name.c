@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/heir_table.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/last_name.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 enum { OLD_DIRS_MAX = 1000 }; /* former directories that one deep search may examine */
@@ -121,4 +123,55 @@ int last_name_filtered (const view_t *view, arena_t *arena, const where_t *where
     path_search_t s = {view, arena, NULL, OLD_DIRS_MAX, filter, user, err};
 
     return search (&s, where, at, out);
+}
+
+/* Some editors rename a file, write a new one, and delete the old one. If another file
+ * has the name that AT had before, this function records that name. It returns 1 if AT
+ * is then only a backup name. Some editors invent one for each save. */
+static int note_name_before (op_t *op, const place_t *at, dfs_error_t *err)
+{
+    view_t then = *op->view;
+    Dfs__RecDentry *own, *next;
+
+    then.at = op->index - 1;
+    int rc =
+        dentry_read (&then, op->scratch, at->parent, at->name, at->name_len, &own, err);
+    op->view->broken |= then.broken;
+    if (rc <= 0 || own->inode != at->inode || !own->has_from_name ||
+        (rc = dentry_read (op->view, op->scratch, own->from_dir, own->from_name.data,
+                           own->from_name.len, &next, err)) <= 0)
+        return rc < 0 ? rc : 0;
+    heir_row_t name = heir_table_name (at->inode, own->from_dir, own->from_name.data,
+                                       own->from_name.len, op->index, HEIR_OWN);
+    heir_row_t waiter = name;
+    waiter.owner = own->from_dir;
+    waiter.kind = HEIR_WAITER;
+    if ((rc = heir_table_previous (op->view, &waiter, err)) < 0)
+        return rc;
+    name.flags |= rc == 0 || waiter.after < own->since ? HEIR_RELAYS : 0;
+    rc = heir_table_protect (op, name, err);
+    return rc < 0 ? rc : !own->replaced && own->from_dir == at->parent;
+}
+
+int last_name_note_deletion (op_t *op, const place_t *at, const Dfs__RecInode *rec,
+                             dfs_error_t *err)
+{
+    if (namespace_level (op->ns) < FEATURE_KEPT_HEIRS)
+        return 0;
+    /* The empty name keeps the record of the parent, whose permissions it inherits. */
+    if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        return heir_table_protect (op,
+                                   heir_table_name (at->inode, rec->parent, "", 0,
+                                                    op->index,
+                                                    HEIR_OWN | HEIR_DIRECTORY),
+                                   err);
+    /* No editor saves by a restore, or by removing a tree. */
+    const bool saves = op->view->changing &&
+                       op->index != op->ns->counters[C_RESTORE_INDEX] && !op->detached;
+    const int rc = saves ? note_name_before (op, at, err) : 0;
+    const heir_row_t last =
+        heir_table_name (at->inode, at->parent, at->name, at->name_len, op->index,
+                         HEIR_OWN | HEIR_RELAYS | (rc ? HEIR_BACKUP : 0));
+
+    return rc < 0 ? rc : heir_table_protect (op, last, err);
 }

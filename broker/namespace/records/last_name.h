@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Finds the directory entry that a path has now or had most recently, and the log entry
- * that removed the path. The functions change nothing, and run on the thread that owns
- * the view. */
+ * that removed the path. The lookups run on the thread that owns the view. */
 #ifndef BROKER_NAMESPACE_RECORDS_LAST_NAME_H
 #define BROKER_NAMESPACE_RECORDS_LAST_NAME_H
 
@@ -37,5 +36,10 @@ typedef int (last_name_filter_f) (const view_t *view, arena_t *arena, uint32_t u
 int last_name_filtered (const view_t *view, arena_t *arena, const where_t *where,
                         uint64_t at, last_name_filter_f *filter, uint32_t user,
                         last_name_t *out, dfs_error_t *err);
+
+/* Records the names whose later files protect the history of REC, which has just lost
+ * its last name AT. Returns 0 or a negative code. */
+int last_name_note_deletion (op_t *op, const place_t *at, const Dfs__RecInode *rec,
+                             dfs_error_t *err);
 
 #endif

@@ -308,6 +308,8 @@ static int add_file (restore_t *r, pair_t *pair, dfs_error_t *err)
     uint64_t id = 0, end = 0;
     int deleted = can_revive (r, pair->want.id, &latest, &end, err), rc = 0;
 
+    if (deleted > 0)
+        deleted = restore_may_revive (r, pair, end, err);
     if (deleted < 0 ||
         (shared && (rc = find_link (r, pair, end ? NULL : latest, &id, err)) < 0))
         return deleted < 0 ? deleted : rc;

@@ -7,7 +7,9 @@
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/history/past.h"
 #include "broker/namespace/history/planted.h"
+#include "broker/namespace/ops/version_modes.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -49,15 +51,34 @@ static void narrow (restore_t *r, const pair_t *pair, const Dfs__RecInode *limit
         file, (uint8_t *)(uintptr_t)file.acl.data, describe (r->op->view, limit));
 }
 
+/* Returns 1 if the file AT, which this restore has changed or brought back, counts as
+ * an heir of the source. Both a new copy and the restore's own deletions make no heir.
+ */
+static int is_earlier_heir (const heir_visit_t *v, const place_t *at)
+{
+    op_t *op = v->r->op;
+    Dfs__RecInode *rec;
+    uint64_t end;
+    const int rc = op->view->level < FEATURE_RESTORE_EXPOSURE
+                       ? 0
+                       : inode_latest (op->view, v->r->arena, v->pair->want.id, &rec,
+                                       &end, v->err);
+
+    if (rc <= 0 || !end || end == op->index)
+        return rc < 0 ? rc : 0;
+    return past_inode_has_records (op->view, at->inode, v->err);
+}
+
 static int narrow_by_heir (void *arg, const place_t *at, const Dfs__RecInode *rec)
 {
     const heir_visit_t *v = arg;
     op_t *op = v->r->op;
-    /* A file that this restore has put at a name is no heir. */
-    const int rc = at->inode != v->pair->want.id && rec->restored == op->index
-                       ? 0
-                       : acl_enforces (op->view, v->r->arena, at->parent, v->err);
+    int rc = at->inode != v->pair->want.id && rec->restored == op->index
+                 ? is_earlier_heir (v, at)
+                 : 1;
 
+    if (rc > 0)
+        rc = acl_enforces (op->view, v->r->arena, at->parent, v->err);
     op->records += at->inode != v->pair->want.id;
     if (rc > 0)
         narrow (v->r, v->pair, rec);
@@ -97,15 +118,9 @@ static bool loses_reader (const view_t *view, const pair_t *pair)
     return lost != 0;
 }
 
-/* Returns the user whom enforced modes treat as the owner of REC. */
 static uint32_t owner_by_mode (const restore_t *r, const Dfs__RecInode *rec)
 {
-    const uint32_t uid = inode_ids (r->then.catalog, rec).uid;
-    const Dfs__User *mapped = catalog_by_posix_id (r->then.catalog, false, uid);
-
-    return uid == UINT32_MAX ? inode_owner (rec)
-           : mapped          ? mapped->id
-                             : PRINCIPAL_ANYONE;
+    return version_modes_owner (r->then.catalog, rec);
 }
 
 /* Returns 1 if the owner of REC may read the source, as far as modes decide. */
@@ -173,6 +188,12 @@ static int keep_current (restore_t *r, pair_t *pair, bool keep,
     int rc = keep && !unchanged && r->state->in_place && pair->have.id != pair->want.id
                  ? owner_may_read (r, pair, pair->have.rec, err)
                  : keep;
+    /* The earlier passes have kept this file for its owner. The changes of the restore
+     * must not overturn that. */
+    if (rc == 0 && keep && !directory && r->then.level >= FEATURE_RESTORE_EXPOSURE &&
+        r->state->pass == DFS__RESTORE_PASS__RESTORE_ADD &&
+        owner_by_mode (r, latest) != owner_by_mode (r, pair->have.rec))
+        rc = 1;
     const Dfs__RecInode *base = rc > 0 ? pair->have.rec : latest;
 
     if (rc < 0 || (rc = xattrs_keep_acls (r->arena, base, want, err)) < 0)
@@ -215,6 +236,28 @@ static int is_enforced (restore_t *r, const pair_t *pair, bool keep, dfs_error_t
     return rc != 0 || source == target
                ? rc
                : acl_enforces (r->op->view, r->arena, target, err);
+}
+
+static int is_only_heir (void *arg, const place_t *at, const Dfs__RecInode *rec)
+{
+    const heir_visit_t *v = arg;
+
+    if (at->inode == v->pair->want.id)
+        return 1;
+    const int rc = rec->restored == v->r->op->index ? is_earlier_heir (v, at) : 1;
+    return rc < 0 ? rc : !rc;
+}
+
+int restore_may_revive (restore_t *r, pair_t *pair, uint64_t end, dfs_error_t *err)
+{
+    const int rc = r->then.level < FEATURE_RESTORE_EXPOSURE || end == r->op->index ? 0
+                   : r->state->permissions                                         ? 1
+                                           : is_enforced (r, pair, false, err);
+
+    if (rc <= 0)
+        return rc < 0 ? rc : 1;
+    return access_heirs (&r->then, r->arena, SOURCE_OF (pair), is_only_heir,
+                         &(heir_visit_t){r, pair, err, 0}, err);
 }
 
 int restore_needs_own_inode (restore_t *r, const pair_t *pair, dfs_error_t *err)

@@ -27,6 +27,7 @@ typedef struct restore {
     /* The last two directories between which a file can move without gaining readers.
      */
     uint64_t safe_from, safe_to;
+    bool open_above; /* no old mode above the target keeps a reader out */
 } restore_t;
 
 /* The flags of one directory on the stack. */
@@ -123,8 +124,6 @@ bool restore_preview_refuses (restore_t *r, const pair_t *pair);
 
 /* Returns DFS_EPERM if the decision for PAIR would give away access. */
 int restore_check_transfer (restore_t *r, pair_t *pair, dfs_error_t *err);
-/* Does the same if the source's parents do not return, but are created anew in DIR. */
-int restore_check_new_parents (restore_t *r, uint64_t dir, dfs_error_t *err);
 /* Makes the later passes skip PAIR, which has failed, and leave its source in place. */
 int restore_skip (restore_t *r, pair_t *pair, dfs_error_t *err);
 /* Returns the nearest directory above the current name that the restore keeps. */
@@ -136,6 +135,20 @@ int restore_returns (restore_t *r, const pair_t *pair, dfs_error_t *err);
  * DFS_EPERM if the copy would need them. */
 int restore_drops_shares (restore_t *r, const pair_t *pair, dfs_error_t *err);
 
+/* --- restore_readers.c --- */
+
+/* Returns the directory to which the source of PAIR returns. */
+uint64_t restore_new_parent (const pair_t *pair);
+/* Returns 1 if a restore in place would undo the protection that the inode *BY gives
+ * to the source of PAIR. */
+int restore_is_protected (restore_t *r, pair_t *pair, uint64_t *by, dfs_error_t *err);
+/* Looks for a subject who gains that source for another reason. Returns 0, 1 plus the
+ * argument of REASON_RESTORE_NEW_READER, or a negative code. */
+int restore_find_new_reader (restore_t *r, const pair_t *pair, dfs_error_t *err);
+/* Returns DFS_EPERM if the source gains readers because its parents do not return, but
+ * are created again in DIR. */
+int restore_check_new_parents (restore_t *r, uint64_t dir, dfs_error_t *err);
+
 /* --- restore_permissions.c --- */
 
 /* Gives pair->want.rec the permissions of the result. KEEP says that the target stays.
@@ -146,6 +159,10 @@ int restore_choose_permissions (restore_t *r, pair_t *pair, bool keep,
  * another owner under enforced modes. That owner could then read the history of this
  * file. */
 int restore_needs_own_inode (restore_t *r, const pair_t *pair, dfs_error_t *err);
+/* Returns 1 if the source file of PAIR, which was deleted at the log index END, may
+ * return under its own number. Otherwise it is copied, because its heirs also protect
+ * the files that it has replaced, but only for as long as it is deleted. */
+int restore_may_revive (restore_t *r, pair_t *pair, uint64_t end, dfs_error_t *err);
 /* Copies the owning user, but not the stored UID and GID. */
 void restore_copy_owner (Dfs__RecInode *to, const Dfs__RecInode *from);
 

@@ -3,6 +3,7 @@
  * only adds versions and delete markers. It never removes a bucket, and copies no
  * label, version ID or lock from the history. */
 #include "broker/namespace/access/access.h"
+#include "broker/namespace/ops/version_modes.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
@@ -71,6 +72,10 @@ static int must_stay (restore_t *r, pair_t *pair, dfs_error_t *err)
         if (rc == 0 && now->level >= FEATURE_RESTORE_READERS &&
             (rc = acl_get (now, r->arena, pair->have.id, &acl, err)) > 0)
             rc = acl->enforce_modes;
+        if (rc == 0) /* the restore itself turns the files in it into versions */
+            rc = version_modes_exclude (
+                r->op, r->arena,
+                &(place_t){.parent = pair->dir, .inode = pair->have.id}, err);
         if (rc > 0)
             fail_reason (&pair->why, DFS_ENOTEMPTY, REASON_RESTORE_GUARD_STAYS);
         return rc;

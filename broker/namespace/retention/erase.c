@@ -75,9 +75,9 @@ static int drop (const erase_t *e, enum table table, const uint8_t *key, size_t 
     if (e->state)
         message_tell (e->state->report, erased, e->state->report->erased + 1);
     rc = past_record_dequeue (e->op, &record, err);
-    if (rc == 0)
-        rc = past_drop (e->op, &record.row, err);
-    return rc < 0 ? rc : 1;
+    if (rc == 0 && table == T_PAST_DENTRY)
+        rc = prune_heirs_gap (e->op, get_be64 (key), GAP_ERASED, err);
+    return rc < 0 || (rc = past_drop (e->op, &record.row, err)) < 0 ? rc : 1;
 }
 
 /* Deletes the old versions of inode ID that ended at or before job->at. Returns 1 when

@@ -41,8 +41,14 @@ int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
     size_t n = past_prefix (table, row->key + 9, row->len - 9, key);
     put64 (key + n, ~index);
     n += 8;
+    const bool keeps_heirs = namespace_level (op->ns) >= FEATURE_KEPT_HEIRS;
+    Dfs__RecInode *rec = NULL;
+    Dfs__RecDentry *dentry = NULL;
+    if (table == T_PAST_DENTRY && keeps_heirs &&
+        table_read (op->view, table, key, n, &dfs__rec_dentry__descriptor, op->ns->leaf,
+                    &dentry, err) < 0)
+        return DFS_EDAMAGED;
     if (table == T_PAST_INODE) {
-        Dfs__RecInode *rec;
         int rc = table_read (op->view, table, key, n, &dfs__rec_inode__descriptor,
                              op->ns->leaf, &rec, err);
         if (rc == 0)
@@ -56,6 +62,9 @@ int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
     int rc = table_del (op, table, key, n, err);
     past_alter (op);
     op->ns->counters[C_PAST]--;
+    if (rc == 0 && keeps_heirs)
+        rc = rec ? prune_heirs_inode (op, get_be64 (row->key + 9), rec, index, err)
+                 : prune_heirs_name (op, row, dentry, err);
     if (rc == 0 && table == T_PAST_INODE)
         rc = dir_settings_prune (op, get_be64 (row->key + 9), err);
     if (rc == 0 && (directory || table == T_PAST_DENTRY)) /* the key begins with it */

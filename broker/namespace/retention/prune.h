@@ -16,6 +16,7 @@
 #define BROKER_NAMESPACE_RETENTION_PRUNE_H
 
 #include "broker/namespace/db/state.h"
+#include "broker/namespace/history/heir_table.h"
 #include "broker/namespace/history/past_record.h"
 
 /* Applies OpPrune at level 1. Deletes the expired records from the position PRUNE->from
@@ -46,5 +47,16 @@ int prune_record (op_t *op, const past_record_t *record, enum prune_age age,
  * record of a deleted directory also releases the directory's settings. The caller
  * removes the record's row from `past_log`, `due` or `kept`. */
 int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err);
+
+/* past_drop calls the next two functions after it has deleted a record, from
+ * FEATURE_KEPT_HEIRS on. They reset the arena ns->leaf. */
+
+/* REC is the version of inode ID that ended at log index END. */
+int prune_heirs_inode (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t end,
+                       dfs_error_t *err);
+int prune_heirs_name (op_t *op, const past_row_t *name, const Dfs__RecDentry *dentry,
+                      dfs_error_t *err);
+/* Records that DIR has lost a name which may have protected an old version. */
+int prune_heirs_gap (op_t *op, uint64_t dir, uint64_t gap, dfs_error_t *err);
 
 #endif

@@ -30,6 +30,9 @@ int snapshot_retain (op_t *op, const past_record_t *record, dfs_error_t *err)
     memcpy (put64 (key, snapshot.index), record->row.key, record->row.len);
     op->ns->counters[C_KEPT_BYTES] += kept.bytes;
     rc = table_write (op, T_KEPT, key, 8 + record->row.len, &kept.base, PUT_ANY, err);
+    if (rc == 0 && record->moved)
+        rc = heir_table_put (
+            op, HEIR_ROW (record->inode, .kind = HEIR_MOVED, .id = record->end), err);
     return rc < 0 ? rc : 1;
 }
 

@@ -14,6 +14,7 @@
 #include "msgs/auth/credentials.h"
 #include "msgs/auth/key_grant.h"
 #include "msgs/auth/names.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 /* Adds the machines of GIVEN that USER lacks. The key from a new keys directory is the
@@ -169,6 +170,10 @@ static int import_key (op_t *op, const Dfs__OpCredentials *request, Dfs__User *k
     const Dfs__User *old = find_earlier (catalog, key);
     if (old && !(given->access ? old->access && strcmp (old->access, given->access) == 0
                                : key_machine_label (old, &given->keys[0]->key) != NULL))
+        return fail_reason (err, DFS_EEXIST, REASON_IMPORT_SUPERSEDED);
+    /* The key would keep its secret, and get the access of another person. */
+    if (old && old->owner != owner->id && !principal_is_admin (catalog, old->owner) &&
+        op->view->level >= FEATURE_REISSUED_KEYS)
         return fail_reason (err, DFS_EEXIST, REASON_IMPORT_SUPERSEDED);
     if (old && !key->origin)
         return 0;

@@ -2,6 +2,7 @@
 /* Creates and removes program keys, which are rows of the table `user`. */
 #include "broker/namespace/users/program_keys.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,6 +11,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/file_link.h"
@@ -228,10 +230,36 @@ static int add_key (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     return rc < 0 ? rc : catalog_reload_user (op, user.id, err);
 }
 
+/* Revokes OLD, and stores its copy KEY as a new key whose secret nobody has. Whatever
+ * depends on OLD ends with it: sessions, tokens, presigned URLs and public ACLs. */
+static int reissue_key (op_t *op, const Dfs__User *old, Dfs__User *key,
+                        dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    char access[32];
+
+    /* The secret follows from this ID, which no user can get for a generated secret. */
+    snprintf (access, sizeof access, "moved-%" PRIu64, op->index);
+    key->id = catalog->users[catalog->n_users - 1]->id + 1;
+    key->access = old->access ? access : NULL;
+    key->n_keys = 0;
+    key->has_secret = key->has_origin = false;
+    key->created_on = NULL;
+    int rc = program_keys_check_new (op, key, err);
+    if (rc < 0 || (rc = catalog_check_room (catalog, key, err)) < 0 ||
+        (rc = program_keys_remove (op, old, err)) < 0 ||
+        (rc = catalog_write (op, T_USER, key->id, &key->base, err)) < 0 ||
+        (rc = catalog_reload (op, err)) < 0)
+        return rc;
+    return key_names_separate (op, key->id, err);
+}
+
 static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *request,
                        dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
+    const bool guards = op->view->level >= FEATURE_REISSUED_KEYS &&
+                        !PLANTED_HISTORY (ACCESS_BUG_KEY_KEEPS_SECRET);
     Dfs__User user = *old;
 
     if (request->n_grants) {
@@ -245,6 +273,9 @@ static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *req
     if (request->owner) {
         const Dfs__User *owner = NULL;
         int rc = check_owner (op, request, &owner, err);
+        if (rc == 0 && owner->id != old->owner && guards &&
+            names_is_download_link (old->name))
+            rc = fail_reason (err, DFS_EPERM, REASON_LINK_OWNER_FIXED);
         if (rc == 0 && owner->id != old->owner && strchr (old->name, '/'))
             rc = key_names_check (op, old->name, owner, err);
         if (rc == 0)
@@ -267,6 +298,9 @@ static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *req
         set_field (&user, disabled, true);
         set_field (&user, expired, true);
     }
+    /* No owner can give a key more access than an active administrator does. */
+    if (guards && user.owner != old->owner && !principal_is_admin (catalog, old->owner))
+        return reissue_key (op, old, &user, err);
     return users_write (op, &user, err);
 }
 

@@ -396,6 +396,8 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
         user.has_secret = false;
         if (!admin && user.id != asker)
             user.external = NULL;
+        if (!admin)
+            user.n_former_names = user.n_former_numbers = 0;
         if (!admin && user.limit && !limit_concerns (catalog, &user, asker))
             user.limit = NULL;
         if (!admin && request->keys && !user.owner && !user.gateway)

@@ -44,6 +44,24 @@ static bool has_fixed_name (const Dfs__User *user)
            strcmp (user->name, CLUSTER_LINK_USER) == 0;
 }
 
+/* An export identifies a local user only by name. An import needs the earlier names to
+ * recognize a user who has since left. USER is a copy that is about to lose its name.
+ */
+static void keep_name (op_t *op, Dfs__User *user)
+{
+    const size_t n = user->n_former_names;
+
+    if (user->group || user->external || user->has_origin ||
+        namespace_level (op->ns) < FEATURE_RESERVED_IDS)
+        return;
+    char **names = arena_need (op->scratch, (n + 1) * sizeof *names);
+    for (size_t i = 0; i < n; i++)
+        if (strcmp (names[i] = user->former_names[i], user->name) == 0)
+            return;
+    names[user->n_former_names++] = user->name;
+    user->former_names = names;
+}
+
 /* Writes USER, which is a copy, under NAME. */
 static int write_as (op_t *op, Dfs__User *user, const char *name, dfs_error_t *err)
 {
@@ -84,6 +102,7 @@ int users_rename (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     if (twin || strcmp (name, CLUSTER_LINK_USER) == 0)
         return fail_reason (err, DFS_EEXIST, REASON_USER_NAME_TAKEN);
     Dfs__User user = *old;
+    keep_name (op, &user);
     return write_as (op, &user, name, err);
 }
 
@@ -150,6 +169,47 @@ static int find_target (const catalog_t *catalog, const Dfs__OpUserEdit *request
                : 0;
 }
 
+static bool was_removed (const Dfs__User *user, const char *external)
+{
+    return user && user->removed && !user->group && user->external &&
+           strcmp (user->external, external) == 0;
+}
+
+/* Only an explicit request gives the ID of a removed user to an account again. */
+static int check_removed (const op_t *op, const Dfs__OpUserEdit *request,
+                          dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+
+    if (request->reuse || request->group ||
+        namespace_level (op->ns) < FEATURE_RESERVED_IDS)
+        return 0;
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (was_removed (catalog->users[i], request->external))
+            return fail_reason (err, DFS_EEXIST, REASON_EXTERNAL_REMOVED,
+                                catalog->users[i]->name);
+    return 0;
+}
+
+/* The directory disables only the users of its roster, so the new account ID takes the
+ * place of the removed one there. */
+static int rejoin_roster (op_t *op, uint32_t id, const char *external, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    const Dfs__User *old = catalog_roster (catalog);
+
+    for (size_t i = 0; old && i < old->n_members; i++) {
+        if (!was_removed (catalog_user (catalog, old->members[i]), external))
+            continue;
+        Dfs__User roster = *old;
+        roster.members = arena_dup (op->scratch, old->members,
+                                    old->n_members * sizeof *old->members);
+        roster.members[i] = id;
+        return users_write (op, &roster, err);
+    }
+    return 0;
+}
+
 int users_set_external (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
@@ -165,6 +225,8 @@ int users_set_external (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *e
         rc = fail_reason (err, DFS_EEXIST, REASON_USER_NAME_TAKEN);
     if (rc < 0 || (rc = find_target (catalog, request, &old, err)) < 0)
         return rc;
+    if ((!old || !old->external) && (rc = check_removed (op, request, err)) < 0)
+        return rc;
     const uint32_t id = old ? old->id : catalog->users[catalog->n_users - 1]->id + 1;
     const Dfs__User *holder = find_twin (catalog, request->name, old);
     if (holder && (rc = displace (op, holder, err)) < 0)
@@ -174,6 +236,8 @@ int users_set_external (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *e
     Dfs__User user = old ? *old : (Dfs__User)DFS__USER__INIT;
     user.id = id;
     const bool was_local = !user.external;
+    if (old)
+        keep_name (op, &user);
     if (was_local) /* the password, invitation and sessions of a local user end */
         user.web = NULL;
     user.external = request->external;
@@ -182,6 +246,8 @@ int users_set_external (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *e
     else
         set_state (op, &user, request->disabled);
     rc = write_as (op, &user, request->name, err);
+    if (rc == 0 && request->reuse && was_local && !request->group)
+        rc = rejoin_roster (op, id, request->external, err);
     /* The name now matches in any case, so further keys can share it. */
     return rc < 0 || !was_local || !old ? rc : key_names_separate (op, id, err);
 }

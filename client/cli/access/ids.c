@@ -11,6 +11,7 @@
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
+#include "msgs/features.h"
 
 typedef struct lister {
     table_t *table;
@@ -62,7 +63,7 @@ int admin_id_list (tool_call_t *call)
 
 typedef struct mapping {
     const char *name;
-    bool found, group;
+    bool force, found, group;
     uint32_t uid, gid;
 } mapping_t;
 
@@ -104,6 +105,22 @@ static void parse_ids (mapping_t *self, char *text)
         (uint32_t)tool_number ("GID", colon ? colon + 1 : text, DFS_ID_NONE - 1);
 }
 
+static int reuse_ids (dfs_t *dfs, const mapping_t *self, dfs_error_t *err)
+{
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    body.name = (char *)(uintptr_t)self->name;
+    body.step = DFS__USER_STEP__USER_MAP;
+    body.has_uid = !self->group;
+    body.uid = self->uid;
+    body.has_gid = body.has_reuse = body.reuse = true;
+    body.gid = self->gid;
+    op.op_case = DFS__OP__OP_USER_EDIT;
+    op.user_edit = &body;
+    return client_raw_change (dfs, &op, err);
+}
+
 static int set (dfs_t *dfs, mapping_t *self, bool given, dfs_error_t *err)
 {
     const bool only_gid = self->group;
@@ -117,12 +134,21 @@ static int set (dfs_t *dfs, mapping_t *self, bool given, dfs_error_t *err)
                                : "a user needs two numbers, in the form UID:GID");
     if (rc == 0 && !given)
         rc = take_local_ids (self, err);
+    if (rc == 0 && self->force && client_has_level (dfs, FEATURE_RESERVED_IDS))
+        return reuse_ids (dfs, self, err);
     return rc < 0 ? rc : dfs_map_ids (dfs, self->name, self->uid, self->gid, err);
 }
 
+const tool_option_t admin_id_set_options[] = {
+    {0, "force", NULL, "accept a number that another user or group has had",
+     TOOL_FLAG (mapping_t, force)},
+    {0},
+};
+
 int admin_id_set (tool_call_t *call)
 {
-    mapping_t mapping = {.name = call->operands[0]};
+    mapping_t mapping = {.name = call->operands[0],
+                         .force = TOOL_ARGS (call, mapping_t)->force};
     dfs_error_t err = {0};
 
     if (call->n > 1)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "client/cli/access/gateways.h"
+#include "client/cli/access/key_owners.h"
 #include "client/cli/access/losses.h"
 #include "client/cli/access/users.h"
 #include "client/cli/verbs.h"
@@ -413,8 +414,8 @@ int verb_key_set (tool_call_t *call)
         args->policy
             ? dfs_program_set_grants (tool_cluster (call), call->operands[0],
                                       policy->grants, policy->n_grants, &err)
-            : dfs_program_set (tool_cluster (call), call->operands[0],
-                               args->options.owner, args->options.expires_ns, &err);
+            : key_owners_set (tool_cluster (call), call->operands[0],
+                              args->options.owner, args->options.expires_ns, &err);
 
     return rc < 0 ? tool_fail (call->operands[0], &err) : 0;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/access/key_owners.h"
 #include "client/cli/access/share_modes.h"
 #include "client/cli/access/share_public.h"
 #include "client/cli/util/settings_scan.h"
@@ -283,11 +284,18 @@ static int show_reach (dfs_t *dfs, const char *top, const char *who, dfs_error_t
 
     if (rc < 0 && rc != DFS_EPERM) /* such as a mistyped name */
         return rc;
+    const int disabled = key_owners_is_disabled (dfs, who, err);
+    if (disabled < 0)
+        return disabled;
+    if (disabled)
+        tool_error (who, "warning: this account is disabled, so it has no access");
     if (!tool_common.json) {
         self.table = table_new ("ll", stdout);
         table_row (self.table, "PERMISSION", "TREE", NULL);
     }
-    rc = settings_scan (dfs, top, SETTING_SHARES, show_if_changed, &self, err);
+    rc = disabled
+             ? 0
+             : settings_scan (dfs, top, SETTING_SHARES, show_if_changed, &self, err);
     table_destroy (&self.table);
     if (tool_common.json)
         out_array_end (&self.json);

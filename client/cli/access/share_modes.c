@@ -93,6 +93,23 @@ void share_warn_of_mounts (dfs_t *dfs, const char *path)
                   "that with 'dfs-client share --enforce-modes'");
 }
 
+static int find_mount_key (const dfs_user_t *user, void *found)
+{
+    *(bool *)found |= user->mount && !user->removed && !user->disabled;
+    return 0;
+}
+
+void share_warn_of_unchecked_callers (dfs_t *dfs)
+{
+    bool found = false;
+
+    if (dfs_users (dfs, find_mount_key, &found, &(dfs_error_t){0}) < 0 || found)
+        tool_error (
+            NULL, "warning: a disabled user can still read and truncate files through "
+                  "NFS, and can use a shared mount where modes are not enforced: also "
+                  "lock the account on the file servers and NFS clients");
+}
+
 int share_stop_enforcing (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *err)
 {
     dfs_rights_t rights = {0};

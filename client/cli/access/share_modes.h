@@ -11,6 +11,8 @@
 void share_warn_of_private_files (dfs_t *dfs, const char *path);
 /* Warns if the private directory PATH is open to the users of a shared mount. */
 void share_warn_of_mounts (dfs_t *dfs, const char *path);
+/* Warns, if the cluster has a mount key, that a disabled user keeps some access. */
+void share_warn_of_unchecked_callers (dfs_t *dfs);
 /* Runs "unshare --enforce-modes". */
 int share_stop_enforcing (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *err);
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/access/key_owners.h"
 #include "client/cli/access/losses.h"
 #include "client/cli/access/share_modes.h"
 #include "client/cli/verbs.h"
@@ -310,8 +311,13 @@ enum action { ADD, INVITE, UNINVITE, REMOVE, DISABLE, ENABLE };
 static int change (dfs_t *dfs, const users_options_t *args, enum action action,
                    char *name, dfs_error_t *err)
 {
-    if (action == DISABLE || action == ENABLE)
-        return dfs_user_disable (dfs, name, action == DISABLE, err);
+    if (action == DISABLE || action == ENABLE) {
+        const int rc = dfs_user_disable (dfs, name, action == DISABLE, err);
+
+        if (rc == 0 && action == DISABLE)
+            key_owners_warn_of_mounts (dfs, name);
+        return rc;
+    }
     if (user_names_check_local (dfs, name, err) < 0 ||
         (action == ADD && user_names_check_new (dfs, name, err) < 0) ||
         (args->dry_run && user_names_respell (dfs, name, MATCH_EXTERNAL, err) < 0))
@@ -380,7 +386,11 @@ int admin_user_remove (tool_call_t *call)
 
 int admin_user_disable (tool_call_t *call)
 {
-    return change_all (call, DISABLE);
+    const int status = change_all (call, DISABLE);
+
+    if (!status)
+        share_warn_of_unchecked_callers (tool_cluster (call));
+    return status;
 }
 
 int admin_user_enable (tool_call_t *call)

@@ -5,8 +5,10 @@
 #include "client/cli/access/users.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/tool/tool.h"
 #include "msgs/auth/user_name.h"
+#include "msgs/features.h"
 
 typedef struct search {
     dfs_external_t wanted;
@@ -41,7 +43,17 @@ int users_make_external (dfs_t *dfs, const char *name, const char *id, bool adop
         return fail_from (err, search.conflict.code, &search.conflict);
     if (adopt && !search.found)
         return fail (err, DFS_ENOENT, "no such user");
-    return dfs_external_set (dfs, &search.wanted, err);
+    /* The administrator has typed the ID, so it may be that of a removed user. */
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+    body.step = DFS__USER_STEP__USER_EXTERNAL;
+    body.name = (char *)(uintptr_t)name;
+    body.external = (char *)(uintptr_t)id;
+    body.has_adopt = body.adopt = adopt;
+    body.has_reuse = body.reuse = client_has_level (dfs, FEATURE_RESERVED_IDS);
+    op.op_case = DFS__OP__OP_USER_EDIT;
+    op.user_edit = &body;
+    return client_raw_change (dfs, &op, err);
 }
 
 int admin_user_set (tool_call_t *call)

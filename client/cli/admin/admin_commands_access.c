@@ -149,7 +149,8 @@ const tool_verb_t admin_access_commands[] = {
      .run = admin_user_disable,
      .description = "Suspend the access of each user NAME immediately, including "
                     "transfers in progress. The user keeps all keys and permissions, "
-                    "and 'dfs-client admin user enable' restores access.",
+                    "and 'dfs-client admin user enable' restores access. The user's "
+                    "keys stop too, and the command names the mount keys among them.",
      .examples = "dfs-client admin user disable anna\n"},
     {.name = "user enable",
      .args = "NAME…",
@@ -188,10 +189,10 @@ const tool_verb_t admin_access_commands[] = {
          "grant TO each permission that was granted to FROM by name. Groups, quotas "
          "and the keys of vaults are not transferred. Run this command before 'admin "
          "user remove', which revokes the keys.",
-     .details =
-         "FROM may be a removed owner, such as 'anna~2'. "
-         "The download links of a disabled user are not transferred either. Repeat "
-         "the command to continue after an interruption.",
+     .details = "FROM may be a removed owner, such as 'anna~2'. "
+                "Links are not transferred either. A key loses its secret, as with "
+                "'key set --owner'. Repeat the command to continue after an "
+                "interruption.",
      .examples = "dfs-client admin user transfer anna ben\n"},
     {.name = "user remove",
      .args = "NAME…",
@@ -223,20 +224,24 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "id set",
      .args = "NAME [IDS]",
      .help = "set the UID and GID of a user, or the GID of a group",
+     .options = admin_id_set_options,
      .run = admin_id_set,
      .description =
          "Map the user or group NAME to IDS, which has the form UID:GID for a user and "
          "GID for a group. Without IDS, use the numbers that NAME has on this machine.",
      .details = "The GID of a user is that of the primary group. A UID belongs to one "
                 "user, except for 0, which exempts users from enforced modes. Stored "
-                "UIDs and ACLs do not change.",
+                "UIDs and ACLs do not change, so a number stays reserved for its last "
+                "holder. With --force, NAME gets the files, ACL entries and old "
+                "versions that still have the number.",
      .examples = "dfs-client admin id set anna 1001:100\n"
                  "dfs-client admin id set design 2000\n"},
     {.name = "id remove",
      .args = "NAME",
      .help = "remove the UID and GID of a user or group",
      .run = admin_id_remove,
-     .description = "Remove the mapping of the user or group NAME.",
+     .description = "Remove the mapping of the user or group NAME. Its number stays "
+                    "reserved.",
      .examples = "dfs-client admin id remove anna\n"},
     {.name = "group",
      .args = "[" TOOL_SUBCOMMAND "]",

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Derives users, flat groups and numbers from the entries of a directory, and passes
- * them to the import of external accounts. Nothing changes before the reply has passed
- * all checks. The group ROSTER_ID lists every user who came from the directory, so
- * that other external users are never taken for missing ones. */
+ * them to the import of external accounts. Only explicit locks are applied before the
+ * reply has passed all checks. The group USER_ROSTER_ID lists every user who came from
+ * the directory, so that other external users are never taken for missing ones. */
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,9 +11,9 @@
 
 #include "client/cli/directory/directory.h"
 #include "client/cli/settings/job.h"
+#include "msgs/auth/user_numbers.h"
 #include "msgs/features.h"
 
-#define ROSTER_ID   "dfs-directory"
 #define ROSTER_NAME "directory-users"
 #define DOMAIN_SID  "S-1-5-21-"
 enum { FIRST_ORDINARY_RID = 1000 };
@@ -225,7 +225,10 @@ static void list_user (sync_t *self, entry_t *user, const entry_t *scope,
         for (size_t k = 0; k < groups[i]->n_parents; k++)
             if (groups[i]->parents[k]->reached_by != user)
                 (groups[n++] = groups[i]->parents[k])->reached_by = user;
+    const char *id = user->account.wanted->external;
     if ((!is_present (self, user) && user->account.wanted->disabled) ||
+        (!json_object_get (self->known, id) &&
+         json_object_get (self->known, key_of (self, "removed", id))) ||
         (scope && scope->reached_by != user))
         return;
     list_entry (self, user);
@@ -259,7 +262,7 @@ static void list_entries (sync_t *self)
     if (scope)
         json_object_set_new (self->source, "group",
                              json_string (scope->account.wanted->external));
-    self->roster = list_account (self, ROSTER_ID, true);
+    self->roster = list_account (self, USER_ROSTER_ID, true);
     char **own = &self->roster->wanted->name;
     *own = settings_text (job, ROSTER_NAME);
     for (int n = 2; json_object_get (self->known, key_of (self, "local", *own)); n++)
@@ -292,13 +295,23 @@ static void check_loss (sync_t *self, size_t lost, size_t all, const char *what)
                        lost, all, what);
 }
 
+static bool has_enabled_member (const settings_job_t *job, const Dfs__User *group)
+{
+    for (size_t i = 0; i < group->n_members; i++) {
+        const Dfs__User *user = map_get (job->principals, group->members[i]);
+        if (user && !user->disabled && !user->removed)
+            return true;
+    }
+    return false;
+}
+
 /* Lists the users and groups that came from the directory, and are missing now. */
 static void list_missing (sync_t *self)
 {
     settings_job_t *job = &self->job;
     const Dfs__User *roster =
                         map_get (job->principals,
-                                 (uint64_t)member_number (self->known, ROSTER_ID)),
+                                 (uint64_t)member_number (self->known, USER_ROSTER_ID)),
                     *now;
     size_t users = 0, lost_users = 0, groups = 0, lost_groups = 0;
 
@@ -322,8 +335,9 @@ static void list_missing (sync_t *self)
         if (!now->group || !now->external || now->removed || now == roster)
             continue;
         const entry_t *entry = find (self, "id", now->external);
-        groups += now->n_members > 0;
-        lost_groups += now->n_members > 0 && (!entry || entry->account.n_members == 0);
+        const bool used = has_enabled_member (job, now);
+        groups += used;
+        lost_groups += used && (!entry || entry->account.n_members == 0);
         if (!entry || !entry->account.group)
             list_account (self, now->external, true);
     }
@@ -390,6 +404,11 @@ static void complete_entries (sync_t *self)
 
 static void add_known (sync_t *self, const Dfs__User *now)
 {
+    if (now->removed && now->external && !now->group)
+        json_object_set_new_nocheck (
+            self->known, key_of (self, "removed", now->external), json_true ());
+    if (now->removed || now->owner)
+        return;
     json_object_set_new_nocheck (
         self->known, now->external ? now->external : key_of (self, "local", now->name),
         json_integer (now->id));
@@ -398,16 +417,30 @@ static void add_known (sync_t *self, const Dfs__User *now)
                                      json_true ());
 }
 
+/* A lock is a fact even in a reply that is refused, because it grants nothing. */
+static void apply_locks (sync_t *self, const json_t *users)
+{
+    for (size_t i = 0; i < json_array_size (users); i++) {
+        const json_t *user = json_array_get (users, i);
+        const char *id =
+            directory_value (user, self->active ? "objectguid" : "entryuuid");
+
+        if (is_disabled (user) && json_object_get (self->known, id))
+            list_account (self, id, false);
+    }
+    settings_name_externals (&self->job);
+    self->job.n_externals = 0;
+}
+
 int directory_sync (dfs_t *dfs, json_t *source, directory_run_t *run, dfs_error_t *err)
 {
     json_t *users = directory_search (source, false, err);
-    json_t *groups = users ? directory_search (source, true, err) : NULL;
+    dfs_error_t why = {0};
     const Dfs__User *now;
 
-    if (!groups) {
-        json_decref (users);
+    if (!users)
         return err->code;
-    }
+    json_t *groups = directory_search (source, true, &why);
     sync_t self = {.job = {.dfs = dfs,
                            .arena = arena_new (SIZE_MAX),
                            .pass = run->dry_run ? PASS_SHOW : PASS_APPLY},
@@ -423,8 +456,10 @@ int directory_sync (dfs_t *dfs, json_t *source, directory_run_t *run, dfs_error_
             job, DFS_EVERSION,
             "external users need format level 5: run 'dfs-client admin upgrade'");
     for (size_t cursor = 0; (now = map_next (job->principals, &cursor));)
-        if (!now->removed && !now->owner)
-            add_known (&self, now);
+        add_known (&self, now);
+    apply_locks (&self, users);
+    if (!groups)
+        settings_fail (job, why.code, "%s", why.text);
     for (size_t i = 0; i < json_array_size (users); i++)
         add_entry (&self, json_array_get (users, i), false);
     for (size_t i = 0; i < json_array_size (groups); i++)
@@ -437,6 +472,7 @@ int directory_sync (dfs_t *dfs, json_t *source, directory_run_t *run, dfs_error_
     run->applied = !job->err.code;
     settings_name_externals (job);
     settings_admit_externals (job);
+    settings_report_skipped (job);
     if (run->applied)
         tool_say ("read %zu users and %zu groups; %s %" PRIu64 " setting%s\n",
                   self.n_users, self.n_entries - self.n_users,

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client/cli/directory/directory.h"
+#include "client/cli/settings/job.h"
 #include "client/cli/util/preview.h"
 #include "common/config/text.h"
 #include "common/memory.h"
@@ -170,6 +171,12 @@ static int install (dfs_t *dfs, const schedule_names_t *names, json_t *source,
     if (schedule_store (dfs, names, source, max_age (source), err) < 0 ||
         schedule_set_timer (names, seconds ? timer : NULL, err) < 0)
         return err->code;
+    dfs_error_t why = {0};
+    if (client_report_backup (dfs, SETTINGS_LOST_HOST, true,
+                              DFS__BACKUP_EVENT__BACKUP_UNSCHEDULED, 0, NULL,
+                              &why) < 0 &&
+        why.code != DFS_ENOENT)
+        return fail_from (err, why.code, &why);
     if (seconds)
         tool_say ("this host now synchronizes every %" PRId64 " seconds\n", seconds);
     else
@@ -313,8 +320,8 @@ const tool_verb_t directory_commands[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "take users and groups from Active Directory or LDAP",
      .description =
-         "Keep the users, groups, UIDs and GIDs of the cluster equal to those of a "
-         "directory. Run the subcommands as root, with an administrator's key.",
+         "Take the users and groups of the cluster, and their first UIDs and GIDs, "
+         "from a directory. Run the subcommands as root, with an administrator's key.",
      .examples = "dfs-client admin directory run --dry-run\n"},
     {.name = "directory setup",
      .args = "URL…",

@@ -62,13 +62,13 @@ static int note_user (const dfs_user_t *user, void *arg)
     importer_t *self = arg;
 
     self->admin |= user->admin && dfs_user_is_self (user);
-    if (!user->removed && !user->owner &&
-        strncmp (user->name, USER_PREFIX, strlen (USER_PREFIX)) == 0)
+    if (!user->owner && strncmp (user->name, USER_PREFIX, strlen (USER_PREFIX)) == 0 &&
+        !(user->removed && json_object_get (self->users, user->name)))
         json_object_set_new (
             self->users, user->name,
             json_boolean (!(user->admin || user->group || user->gateway ||
-                            user->disabled || user->n_keys || user->password ||
-                            user->invited)));
+                            user->removed || user->disabled || user->n_keys ||
+                            user->password || user->invited)));
     return 0;
 }
 
@@ -293,7 +293,8 @@ static int store_account (importer_t *self, const iam_account_t *account,
     make_name (USER_PREFIX, account->user, owner);
     if (json_is_false (json_object_get (self->users, owner)))
         return fail (err, DFS_EEXIST,
-                     "the user %s is disabled, or has its own login or role", owner);
+                     "the user %s is disabled or removed, or has its own login or role",
+                     owner);
     if (old && (!is_imported (self, old) || strcmp (old->owner, owner) != 0))
         return fail (err, DFS_EEXIST, "the key %s already has this ID", old->name);
     const int rc = old ? update_key (self, account, old, err)

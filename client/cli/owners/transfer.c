@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "admin user transfer", which hands the permissions, keys and files of one
- * user to another, in that order, so that the keys never stop working. The command runs
- * on the main thread, and can be repeated after an interruption. */
+ * user to another, in that order. The command runs on the main thread, and can be
+ * repeated after an interruption. */
 #include <inttypes.h>
 #include <string.h>
 
+#include "client/cli/access/key_owners.h"
 #include "client/cli/access/users.h"
 #include "client/cli/owners/attributes.h"
 #include "client/cli/util/settings_scan.h"
@@ -16,7 +17,7 @@
 typedef struct handover {
     const char *from, *to;
     enum dfs_right from_right, to_right; /* as set on the current directory */
-    bool dry_run, disabled;              /* DISABLED applies to FROM */
+    bool dry_run, admin;                 /* ADMIN: FROM is an active administrator */
     uint64_t shares, keys, links_left;
 } handover_t;
 
@@ -49,12 +50,18 @@ static int move_key (dfs_t *dfs, handover_t *self, const access_key_t *key,
 {
     dfs_rights_t rights = {0};
 
-    if (self->disabled && names_is_download_link (key->name)) {
-        self->links_left++; /* a new owner would revive the link */
+    if (names_is_download_link (key->name)) {
+        self->links_left++;
         return 0;
     }
-    if (!self->dry_run &&
-        dfs_program_set (dfs, key->name, self->to, UINT64_MAX, err) < 0)
+    const int rc =
+        self->dry_run ? 0 : key_owners_set (dfs, key->name, self->to, UINT64_MAX, err);
+    if (rc == DFS_EVERSION) {
+        tool_error (key->name, "warning: this key stays with %s: %s", self->from,
+                    err->text);
+        return 0;
+    }
+    if (rc < 0)
         return wrap (err, "key %s", key->name);
     self->keys++;
     if (!self->dry_run && json_array_size (key->grants) == 1 &&
@@ -71,7 +78,7 @@ static int note_state (const dfs_user_t *user, void *arg)
     handover_t *self = arg;
 
     if (!user->removed && strcmp (user->name, self->from) == 0)
-        self->disabled = user->disabled;
+        self->admin = user->admin && !user->disabled;
     return 0;
 }
 
@@ -108,12 +115,14 @@ static void report (const handover_t *self, uint64_t entries)
                   self->dry_run ? "would transfer" : "transferred", self->to, entries,
                   self->keys, self->shares);
     if (self->links_left > 0)
-        tool_say ("download links that stay with the disabled user: %" PRIu64 "\n",
+        tool_say ("links that stay with %s: %" PRIu64 "\n", self->from,
                   self->links_left);
-    if (self->keys > 0 && !self->dry_run)
-        tool_say ("the secrets of the keys are unchanged: replace each key that %s "
-                  "could still use\n",
+    if (self->keys > 0 && self->admin)
+        tool_say ("the keys of an active administrator keep their secrets: replace "
+                  "each key that %s could still use\n",
                   self->from);
+    else if (self->keys > 0 && self->dry_run)
+        tool_say ("the keys would lose their secrets\n");
 }
 
 static void need_two_users (const char *from, const char *to)

@@ -16,6 +16,7 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/auth/names.h"
+#include "msgs/auth/user_numbers.h"
 #include "msgs/health/mirror_summary.h"
 #include "msgs/public_grant.h"
 #include "msgs/reason.h"
@@ -131,33 +132,21 @@ static void list_omissions (exporter_t *self)
     }
 }
 
-/* A mount denies the UID of a removed user, but would admit an unknown UID. */
-static void keep_removed_uid (settings_job_t *job, uint32_t uid)
-{
-    for (size_t i = 0; i < job->now->n_users; i++)
-        if (job->now->users[i]->uid == uid)
-            return;
-    Dfs__Doc__Account *user = message_new (job->arena, doc__account);
-    user->name = settings_text (job, "removed-uid-%u", uid);
-    message_set (user, disabled, true);
-    message_set (user, uid, uid);
-    message_add (job->arena, job->now, users, user);
-}
-
 static void review_principals (exporter_t *self)
 {
     settings_job_t *job = &self->job;
     const Dfs__User *user;
 
     for (size_t cursor = 0; (user = map_next (job->principals, &cursor));)
-        if (user->removed && user->uid)
-            keep_removed_uid (job, user->uid);
-        else if (user->removed || user->disabled)
+        if (user->removed || user->disabled)
             continue;
+        else if (user->external && strcmp (user->external, USER_ROSTER_ID) == 0)
+            add_omission ("the setup of the directory synchronization", job);
         else if (names_is_download_link (user->name))
             omit (self, "download links", user->name);
         else if (user->group && !SETTINGS_FIND (job->now, groups, user->name))
             omit (self, "groups without members", user->name);
+    settings_export_reserved (job);
     if (!job->options->secrets)
         job->now->n_key_limits = 0;
     settings_sort (job, job->now);

@@ -10,6 +10,7 @@
 #include "common/config/text.h"
 #include "common/hash/digest.h"
 #include "msgs/auth/user_name.h"
+#include "msgs/auth/user_numbers.h"
 #include "msgs/features.h"
 #include "msgs/reason.h"
 
@@ -99,12 +100,41 @@ static void import_credentials (settings_job_t *self)
     }
 }
 
+static bool has_roster (const Dfs__Doc__Settings *all)
+{
+    for (size_t i = 0; i < all->n_groups; i++)
+        if (all->groups[i]->external &&
+            strcmp (all->groups[i]->external, USER_ROSTER_ID) == 0)
+            return true;
+    return false;
+}
+
+/* The file has the users of a directory, but not the setup that would disable them. The
+ * record of a failed run raises a condition until an administrator has decided. */
+static void expect_synchronization (settings_job_t *self)
+{
+    static const char text[] =
+        "no host synchronizes the imported users of the directory: run 'dfs-client "
+        "admin directory setup', or 'dfs-client admin directory "
+        "remove " SETTINGS_LOST_HOST "'";
+
+    if (self->pass == PASS_CHECK || !has_roster (self->wanted) ||
+        has_roster (self->now))
+        return;
+    tool_error (NULL, "warning: %s", text);
+    if (self->pass == PASS_APPLY)
+        SETTINGS_TRY (self, client_report_backup (self->dfs, SETTINGS_LOST_HOST, true,
+                                                  DFS__BACKUP_EVENT__BACKUP_FAILED,
+                                                  INT64_MAX, text, &why));
+}
+
 static const struct {
     settings_step_f *run;
     bool before_files;
 } steps[] = {
     {settings_import_policies, true},
     {settings_import_protection, true},
+    {expect_synchronization, true},
     {settings_import_accounts, true}, /* a new member of a group can gain access */
     {settings_import_buckets, false},
     {settings_import_entries, false},    /* object locks need their bucket */
@@ -152,18 +182,6 @@ static void load_file (settings_job_t *self)
     free (text);
 }
 
-static void drop_credentials (settings_job_t *self, const char *list, const char *key)
-{
-    json_t *rows = json_object_get (self->credentials, list);
-
-    for (size_t i = json_array_size (rows); i-- > 0;) {
-        const char *name =
-            json_string_value (json_object_get (json_array_get (rows, i), key));
-        if (name && strcmp (name, self->user) == 0)
-            json_array_remove (rows, i);
-    }
-}
-
 /* The running administrator stays enabled, which must not revive blocked credentials.
  */
 static void spare_administrator (settings_job_t *self)
@@ -173,8 +191,7 @@ static void spare_administrator (settings_job_t *self)
     if (!own || !own->disabled)
         return;
     own->disabled = false;
-    drop_credentials (self, "users", "name");
-    drop_credentials (self, "keys", "owner");
+    settings_drop_credentials (self, self->user);
     for (size_t i = 0; i < self->wanted->n_directories; i++) {
         Dfs__Doc__Directory *dir = self->wanted->directories[i];
         if (dir->public_ && strcmp (dir->public_->author, self->user) == 0)
@@ -195,8 +212,10 @@ int settings_import (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
         settings_fail (
             &self, DFS_EVERSION,
             "an import needs format level 5: run 'dfs-client admin upgrade'");
-    if (!self.err.code)
+    if (!self.err.code) {
         spare_administrator (&self);
+        settings_drop_removed (&self);
+    }
     run_steps (&self, PASS_CHECK);
     run_steps (&self, options->dry_run ? PASS_SHOW : PASS_APPLY);
     if (!self.err.code)
@@ -204,5 +223,6 @@ int settings_import (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
                   options->dry_run ? "would change" : "changed", self.changes,
                   self.changes == 1 ? "" : "s");
     json_decref (self.credentials);
+    json_decref (self.dropped);
     return settings_finish (&self, err);
 }

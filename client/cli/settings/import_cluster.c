@@ -206,9 +206,22 @@ static void each_account (settings_job_t *self,
     }
 }
 
-static void check_unique_id (settings_job_t *self, const Dfs__Doc__Settings *all,
-                             account_t *wanted, bool group)
+/* Returns the record of a local account, or an empty one if it is missing. */
+static const Dfs__User *find_principal (settings_job_t *self, char *name, bool group)
 {
+    Dfs__User *user;
+
+    for (size_t cursor = 0; (user = map_next (self->principals, &cursor));)
+        if (!user->removed && !user->owner && strcmp (user->name, name) == 0)
+            return user;
+    return arena_dup (self->arena, MESSAGE (User, user, .name = name, .group = group),
+                      sizeof *user);
+}
+
+static void check_unique_id (settings_job_t *self, account_t *wanted, bool group)
+{
+    const Dfs__Doc__Settings *all = self->wanted;
+
     for (size_t i = 0; i < (group ? all->n_groups : all->n_users); i++) {
         account_t *other = group ? all->groups[i] : all->users[i];
         if ((group ? wanted->has_gid && other->has_gid && wanted->gid == other->gid
@@ -263,8 +276,13 @@ static void check_account (settings_job_t *self, account_t *wanted, account_t *n
     if ((wanted->has_uid && now->has_uid && wanted->uid != now->uid) ||
         (wanted->has_gid && now->has_gid && wanted->gid != now->gid))
         settings_fail (self, DFS_ECONFLICT, "it exists with another UID or GID");
-    check_unique_id (self, self->wanted, wanted, group);
-    check_unique_id (self, self->now, wanted, group);
+    check_unique_id (self, wanted, group);
+    if ((group ? wanted->has_gid && !now->has_gid : wanted->uid && !now->has_uid) &&
+        (other =
+             settings_number_holder (self, find_principal (self, wanted->name, group),
+                                     group ? wanted->gid : wanted->uid)))
+        settings_fail (self, DFS_ECONFLICT, "%s has or had the same %s", other->name,
+                       group ? "GID" : "UID");
 }
 
 /* Adds or removes the members of GROUP that EXCEPT lacks. Both lists are sorted. */
@@ -300,10 +318,9 @@ static void import_account (settings_job_t *self, account_t *wanted, account_t *
                      .principal =
                          MESSAGE (User, user, .name = wanted->name, WITH (group, true),
                                   WITH (origin, wanted->origin))));
-    else if (group) {
+    else if (group)
         edit_members (self, wanted, now, false);
-        edit_members (self, now, wanted, true);
-    } else if (!now->name)
+    else if (!now->name)
         settings_change (self, wanted->admin ? "create an administrator" : "create it",
                          wanted->origin
                              ? EDIT_USER (wanted, GUEST, WITH (origin, wanted->origin))
@@ -317,6 +334,13 @@ static void import_account (settings_job_t *self, account_t *wanted, account_t *
                          EDIT_USER (wanted, MAP, .has_uid = uid->has_uid,
                                     .uid = uid->uid, .has_gid = gid->has_gid,
                                     .gid = gid->gid));
+}
+
+static void remove_members (settings_job_t *self, account_t *wanted, account_t *now,
+                            bool group)
+{
+    if (group && !wanted->external)
+        edit_members (self, now, wanted, true);
 }
 
 static settings_external_t *wrap_account (settings_job_t *self, account_t *account,
@@ -345,7 +369,8 @@ static void list_external (settings_job_t *self, account_t *wanted, account_t *n
     }
 }
 
-/* Local and external groups can both have members of either kind. */
+/* Local and external groups can both have members of either kind. A member who moves
+ * between two groups must not lose access meanwhile, because that revokes links. */
 void settings_import_accounts (settings_job_t *self)
 {
     if (self->pass == PASS_CHECK) {
@@ -354,8 +379,12 @@ void settings_import_accounts (settings_job_t *self)
         return;
     }
     settings_name_externals (self);
+    const bool edits_groups = !self->skipped;
     each_account (self, import_account);
     settings_admit_externals (self);
+    if (edits_groups)
+        each_account (self, remove_members);
+    settings_report_skipped (self);
 }
 
 /* --- limits --- */

@@ -205,10 +205,13 @@ static void read_batch (reader_t *self, FILE *file)
         snprintf (job->place, sizeof job->place, "entries[%" PRIu64 "]", self->lines++);
         json_t *json = settings_parse (
             job, line + (strncmp (line, "\xef\xbb\xbf", 3) ? 0 : 3), self->lines);
-        entry_t *entry = settings_decode (job, json, &dfs__doc__entry__descriptor);
+        Dfs__Doc__Entry *entry =
+            settings_decode (job, json, &dfs__doc__entry__descriptor);
         json_decref (json);
         if (job->err.code)
             break;
+        if (entry->owner && json_object_get (job->dropped, entry->owner))
+            entry->owner = NULL;
         check_entry (job, entry);
         self->paths[self->n] = BYTES (entry->path);
         self->batch[self->n++] = entry;

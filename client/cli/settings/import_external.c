@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Imports external users and groups, which are matched by their permanent ID. Access is
- * removed before it is granted. An account that the cluster cannot hold is skipped, so
- * that it cannot delay the others. Predictable refusals are found here, because a
+/* Imports external users and groups, which are matched by their permanent ID. Users are
+ * disabled first, and enabled last. An account that the cluster cannot hold is skipped,
+ * so that it cannot delay the others. Predictable refusals are found here, because a
  * refused request would add a log entry in every run. */
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +9,7 @@
 #include "client/cli/settings/job.h"
 #include "client/tool/credentials.h"
 #include "msgs/auth/user_name.h"
+#include "msgs/auth/user_numbers.h"
 
 enum { MEMBERS_PER_REQUEST = 500 };
 
@@ -18,7 +19,8 @@ typedef settings_external_t external_t;
 typedef struct index {
     settings_job_t *job;
     json_t *by_external, *by_local, *by_name, *claimed;
-    map_t *by_number, *listed; /* LISTED has the external_t of a principal's ID */
+    map_t *listed;   /* the external_t of a principal's ID */
+    map_t *disputed; /* the GIDs that stand for another group in the cluster */
 } index_t;
 
 char *settings_fold (settings_job_t *self, const char *name)
@@ -45,11 +47,6 @@ void settings_skip (settings_job_t *self)
         self->first_skipped = self->err;
     tool_error (NULL, "skipped: %s", self->err.text);
     self->err = (dfs_error_t){0};
-}
-
-static uint64_t number_key (bool group, uint32_t number)
-{
-    return (uint64_t)group << 32 | number;
 }
 
 static Dfs__User *find (const index_t *self, const json_t *by, const char *key)
@@ -82,7 +79,7 @@ static index_t index_open (settings_job_t *job)
                     .by_local = json_object (),
                     .by_name = json_object (),
                     .claimed = json_object (),
-                    .by_number = map_new (0),
+                    .disputed = map_new (0),
                     .listed = map_new (0)};
     Dfs__User *user;
 
@@ -94,10 +91,6 @@ static index_t index_open (settings_job_t *job)
                                      json_integer (user->id));
         json_object_set_new_nocheck (self.by_name, settings_fold (job, user->name),
                                      json_integer (user->id));
-        if (user->group ? user->has_gid : user->uid != 0)
-            map_put (self.by_number,
-                     number_key (user->group, user->group ? user->gid : user->uid),
-                     user);
     }
     for (size_t i = 0; i < job->n_externals; i++)
         if ((job->externals[i]->now = find_account (&self, job->externals[i])))
@@ -111,7 +104,7 @@ static void index_close (index_t *self)
     json_decref (self->by_local);
     json_decref (self->by_name);
     json_decref (self->claimed);
-    map_destroy (&self->by_number, NULL);
+    map_destroy (&self->disputed, NULL);
     map_destroy (&self->listed, NULL);
 }
 
@@ -259,7 +252,9 @@ static void edit_members (index_t *self, external_t *group, bool remove)
     const Dfs__User *now = group->now;
     Dfs__User *user;
 
-    if (!now || !group->group)
+    /* A user who is missing from the roster would never be disabled. */
+    if (!now || !group->group ||
+        (remove && job->wanted && strcmp (now->external, USER_ROSTER_ID) == 0))
         return;
     Dfs__OpGroupEdit *edit =
         MESSAGE (OpGroupEdit, op_group_edit, .name = now->name, WITH (remove, remove));
@@ -298,86 +293,130 @@ static void add_members (index_t *self, external_t *group)
     edit_members (self, group, false);
 }
 
-/* Returns true if ACCOUNT gets another UID, or another GID if it is a group. */
-static bool is_renumbered (const external_t *account)
+const Dfs__User *settings_number_holder (const settings_job_t *self,
+                                         const Dfs__User *account, uint32_t number)
 {
-    const Dfs__Doc__Account *wanted = account->wanted;
-    const Dfs__User *now = account->now;
+    const Dfs__User *user;
 
-    return account->group
-               ? wanted->has_gid && (!now->has_gid || now->gid != wanted->gid)
-               : wanted->has_uid && (!now->has_uid || now->uid != wanted->uid);
+    for (size_t cursor = 0; (user = map_next (self->principals, &cursor));)
+        if (user_holds_number (user, account->group, number) &&
+            !user_succeeds (account, user))
+            return user;
+    return NULL;
 }
 
-/* The holder of a number gives it up only if it gets another one. Otherwise a new
- * person would own the files of a person who has left. */
-static void take_number (index_t *self, external_t *account)
+/* Files and ACLs store numbers. A changed number would take them from their owner, and
+ * a reused one would give them to another person. */
+static void check_number (settings_job_t *job, const Dfs__User *now, uint32_t number)
 {
-    const bool group = account->group;
-    const uint32_t number = group ? account->wanted->gid : account->wanted->uid;
-    Dfs__User *holder = map_get (self->by_number, number_key (group, number));
-    const external_t *other = holder ? map_get (self->listed, holder->id) : NULL;
+    const char *kind = now->group ? "GID" : "UID";
+    const Dfs__User *holder = settings_number_holder (job, now, number);
 
-    if (holder && (group ? holder->gid : holder->uid) == number) {
-        if (other && is_renumbered (other))
-            settings_change (
-                self->job,
-                settings_text (self->job, "take the number of %s", holder->name),
-                EDIT_USER (holder, MAP, .has_gid = !group && holder->has_gid,
-                           .gid = holder->gid));
-        else
-            settings_fail (self->job, DFS_EEXIST, "its %s %u belongs to %s",
-                           group ? "GID" : "UID", number, holder->name);
-    }
-    if (!self->job->err.code)
-        map_put (self->by_number, number_key (group, number), account->now);
+    if (now->group ? now->has_gid : now->has_uid)
+        settings_fail (
+            job, DFS_EEXIST,
+            "it keeps its %s %u instead of %u, because files store that number: to "
+            "change it, run 'dfs-client admin id set', and %s",
+            kind, user_number (now), number,
+            now->group ? "chgrp on its files"
+                       : settings_text (job, "'dfs-client chown -R --from %s %u: /'",
+                                        now->name, number));
+    else if (holder)
+        settings_fail (job, DFS_EEXIST, "its %s %u belongs to %s%s", kind, number,
+                       holder->name,
+                       holder->removed || user_number (holder) != number
+                           ? ", who had it before: see 'dfs-client admin id set --help'"
+                           : "");
 }
 
-static void set_numbers (index_t *self, external_t *account)
+static void set_gid (index_t *self, external_t *group)
 {
-    const Dfs__Doc__Account *wanted = account->wanted;
-    Dfs__User *now = account->now;
+    const Dfs__Doc__Account *wanted = group->wanted;
+    Dfs__User *now = group->now;
 
-    if (now && is_renumbered (account))
-        take_number (self, account);
-    else if (!now || !wanted->has_gid || (now->has_gid && now->gid == wanted->gid))
+    if (!group->group || !wanted->has_gid || !wanted->name ||
+        (now && now->has_gid && now->gid == wanted->gid))
         return;
-    if (self->job->err.code)
+    const Dfs__User *holder = settings_number_holder (
+        self->job,
+        now ? now : MESSAGE (User, user, .name = wanted->name, .group = true),
+        wanted->gid);
+    if (holder && !user_name_equal (holder->name, wanted->name))
+        map_put (self->disputed, wanted->gid, group);
+    if (now)
+        check_number (self->job, now, wanted->gid);
+    if (!now || self->job->err.code)
         return;
-    if (wanted->has_uid)
-        message_set (now, uid, wanted->uid);
-    if (wanted->has_gid)
-        message_set (now, gid, wanted->gid);
+    message_set (now, gid, wanted->gid);
     settings_change (self->job,
-                     settings_text (self->job, "map it to the %s %u",
-                                    now->has_uid ? "UID" : "GID",
-                                    now->has_uid ? now->uid : now->gid),
-                     EDIT_USER (now, MAP, .has_uid = now->has_uid, .uid = now->uid,
-                                .has_gid = now->has_gid, .gid = now->gid));
+                     settings_text (self->job, "map it to the GID %u", now->gid),
+                     EDIT_USER (now, MAP, WITH (gid, now->gid)));
 }
 
-/* User.expired means that only the directory has disabled the user. */
+/* The GID of a user is a membership, which follows the directory, but not a file. */
+static void set_uid (index_t *self, external_t *user)
+{
+    settings_job_t *job = self->job;
+    const Dfs__Doc__Account *wanted = user->wanted;
+    Dfs__User *now = user->now;
+
+    if (user->group || !now)
+        return;
+    Dfs__OpUserEdit *edit =
+        EDIT_USER (now, MAP, .has_uid = now->has_uid, .uid = now->uid,
+                   .has_gid = now->has_gid, .gid = now->gid);
+    if (wanted->has_uid && (!now->has_uid || now->uid != wanted->uid)) {
+        check_number (job, now, wanted->uid);
+        if (!job->err.code)
+            message_set (edit, uid, wanted->uid);
+        settings_skip (job);
+    }
+    if (wanted->has_gid &&
+        !(now->has_gid && (job->wanted || now->gid == wanted->gid))) {
+        edit->has_gid = !map_get (self->disputed, wanted->gid);
+        edit->gid = edit->has_gid ? wanted->gid : 0;
+    }
+    if (edit->has_uid == now->has_uid && edit->has_gid == now->has_gid &&
+        edit->gid == now->gid)
+        return;
+    settings_change (job,
+                     edit->has_uid != now->has_uid
+                         ? settings_text (job, "map it to the UID %u", edit->uid)
+                         : "set its primary group",
+                     edit);
+    now->has_uid = edit->has_uid;
+    now->uid = edit->uid;
+}
+
+/* User.expired means that only the directory has disabled the user. A file can be old,
+ * so it enables nobody. */
 static void set_state (index_t *self, external_t *account)
 {
     const Dfs__User *now = account->now;
 
     if (now && account->wanted->blocked && (!now->disabled || now->expired))
         settings_change (self->job, "block it", EDIT_USER (now, DISABLE, ));
-    else if (now && now->expired && !account->wanted->disabled)
+    else if (now && now->expired && !account->wanted->disabled && !self->job->wanted)
         settings_change (self->job, "enable it",
                          SET_EXTERNAL (account, .name = now->name));
 }
 
+/* Members are added first, because a short loss of access would revoke their links. */
 void settings_admit_externals (settings_job_t *self)
 {
     if (self->n_externals > 0 && self->wanted) /* a file can have local members */
         refresh (self, 0);
     index_t index = index_open (self);
-    each_external (&index, remove_members);
     each_external (&index, add_members);
-    each_external (&index, set_numbers);
+    each_external (&index, remove_members);
+    each_external (&index, set_gid);
+    each_external (&index, set_uid);
     each_external (&index, set_state);
     index_close (&index);
+}
+
+void settings_report_skipped (settings_job_t *self)
+{
     if (self->skipped > 0 && !self->err.code)
         fail (&self->err, self->first_skipped.code, "skipped %zu change%s: %s",
               self->skipped, self->skipped > 1 ? "s, including" : "",

@@ -15,6 +15,9 @@
 #include "msgs/settings.pb-c.h"
 #include "msgs/transport/envelope.h"
 
+/* The host in the record of a synchronization that an import has left without one. */
+#define SETTINGS_LOST_HOST "the-old-cluster"
+
 enum { SETTINGS_FORMAT = 1, SETTINGS_SIZE_MAX = 64 * MIB };
 
 /* An import runs its steps twice: to validate them, and then to show or apply them. */
@@ -34,6 +37,8 @@ typedef struct settings_job {
     /* Only an import uses the remaining members. */
     Dfs__Doc__Settings *wanted;
     json_t *credentials;
+    json_t
+        *dropped; /* its keys are the accounts that settings_drop_removed has removed */
     struct settings_directory *directories;
     map_t *warned; /* the IDs of the policies whose paths get fewer snapshots */
     enum settings_pass pass;
@@ -138,9 +143,27 @@ char *settings_fold (settings_job_t *self, const char *name);
 void settings_skip (settings_job_t *self);
 /* Disables, creates and renames the job's external accounts, in this order. */
 void settings_name_externals (settings_job_t *self);
-/* Then sets their members and numbers, and enables them. The job fails afterwards if
- * it has skipped an account. */
+/* Then sets their members and their missing numbers. A synchronization also enables
+ * them. */
 void settings_admit_externals (settings_job_t *self);
+/* Fails the job if it has skipped a change. */
+void settings_report_skipped (settings_job_t *self);
+/* Returns a user or group whose present or earlier NUMBER is not for ACCOUNT, or NULL.
+ */
+const Dfs__User *settings_number_holder (const settings_job_t *self,
+                                         const Dfs__User *account, uint32_t number);
+
+/* --- removed.c --- */
+
+/* Adds disabled accounts to an export, which reserve the numbers and the external IDs
+ * that no account has any more. */
+void settings_export_reserved (settings_job_t *self);
+/* Removes the users who have left the cluster from the file of an import, together with
+ * their permissions and credentials. */
+void settings_drop_removed (settings_job_t *self);
+/* Removes the credentials of the user NAME from the file. Returns true if it had any.
+ */
+bool settings_drop_credentials (settings_job_t *self, const char *name);
 
 /* --- the steps of an import --- */
 

@@ -11,7 +11,7 @@ import {count, size} from "./words.js";
 
 const KINDS = {
     file: {title: "Download link", allows: "download the file, including its later versions", place: "“Who has access” in the menu of the file"},
-    folder: {title: "Folder link", allows: "browse the folder and download its files, including later ones. Private subfolders stay hidden", place: "“Sharing and quota” in the menu of the folder"},
+    folder: {title: "Folder link", allows: "browse the folder and download its files, including later ones. Private subfolders stay hidden. Where modes are enforced, so does everything whose mode excludes others", place: "“Sharing and quota” in the menu of the folder"},
     upload: {title: "Upload link", allows: "add files to the folder, but cannot see or replace any. The new files belong to you", place: "“Sharing and quota” in the menu of the folder"},
 };
 

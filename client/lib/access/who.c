@@ -112,13 +112,15 @@ static void describe (const Dfs__RightsReply *page, dfs_who_info_t *info)
     info->modes_apply = page->modes_apply;
     info->notes[0] =
         page->modes_apply
-            ? "Modes and ACLs are enforced here."
+            ? "Modes and ACLs are enforced here. If a mount serves NFS, only the modes "
+              "keep its clients from reading and truncating files, even those of a "
+              "disabled user."
             : "Modes are not enforced here, so a mount does not check its callers: its "
               "local "
               "users have the access of its key, limited only by the file modes.";
     if (info->partial)
         info->notes[1] = "This list may be incomplete. Only a manager of the directory "
-                         "sees the keys, mounts and links of other users.";
+                         "sees the keys and mounts of other users.";
 }
 
 int dfs_who (dfs_t *dfs, const char *path, const char *who, dfs_who_info_t *info,

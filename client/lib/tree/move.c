@@ -237,6 +237,9 @@ static int copy_and_delete (mover_t *self, move_marker_t *marker, dfs_error_t *e
         "%s/.dfs-mv-%" PRIu64, strcmp (parent, "/") ? parent : "", self->top.inode);
     dfs_t *then = NULL;
 
+    if (rc == 0)
+        rc = move_announce_copy (self->dfs, (dfs_at_t){0, self->from.path},
+                                 (dfs_at_t){0, self->to}, err);
     if (rc == 0 && self->top.type != DFS_DIRECTORY)
         rc = copy_leaf (self, temporary, err);
     else if (rc == 0 &&

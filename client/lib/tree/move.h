@@ -44,5 +44,8 @@ int move_after_rename (dfs_t *dfs, const char *from, const char *to,
  * TO must be the directory of the refused destination. */
 int move_by_names (dfs_t *dfs, dfs_at_t from, dfs_at_t to,
                    const move_options_t *options, dfs_error_t *err);
+/* Tells the brokers that a copy will move FROM to TO, so that the permissions of the
+ * copy protect the history of FROM. */
+int move_announce_copy (dfs_t *dfs, dfs_at_t from, dfs_at_t to, dfs_error_t *err);
 
 #endif

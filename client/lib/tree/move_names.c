@@ -236,3 +236,14 @@ int move_by_names (dfs_t *dfs, dfs_at_t from, dfs_at_t to,
     options->stays (from.path, options->arg);
     return 0;
 }
+
+int move_announce_copy (dfs_t *dfs, dfs_at_t from, dfs_at_t to, dfs_error_t *err)
+{
+    const renamer_t self = {.dfs = dfs, .options = &(move_options_t){0}, .err = err};
+    const int rc = client_has_level (dfs, FEATURE_KEPT_HEIRS)
+                       ? send_step (&self, &(twins_t){.from = from, .to = to},
+                                    DFS__RENAME_STEP__RENAME_COPY, &(step_result_t){0})
+                       : 0;
+
+    return rc == DFS_EXDEV || rc == DFS_EELSEWHERE ? 0 : rc; /* between clusters */
+}

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "client/lib/tree/move.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/request.h"
@@ -217,6 +218,9 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
         vaults_log_refused_move (&request, name);
     if (rc == DFS_EXDEV && !exchange)
         rc = vaults_refuse_rename (&request, from, to.inode);
+    if (rc == DFS_EXDEV && !exchange &&
+        (rc = move_announce_copy (request.mount->dfs, from, to, &request.err)) == 0)
+        rc = DFS_EXDEV;
     if (rc == 0 &&
         (exchange || node_table_may_be_directory (request.mount->nodes, from)))
         vaults_follow_rename (&request, name, to_dir, new_name, exchange);

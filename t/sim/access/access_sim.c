@@ -13,6 +13,7 @@
 #include "broker/namespace/history/planted.h"
 #include "t/lib/seeds.h"
 #include "t/sim/access/draw.h"
+#include "t/sim/access/keys.h"
 
 enum {
     DRAWS = 40,
@@ -47,8 +48,10 @@ static const char *run (uint64_t seed, tally_t *tally, bool script)
         seeds_setting ("SIM_EXHAUSTIVE", seed % EXHAUSTIVE_EVERY == 200);
     setup (running);
     draw_steps (running, DRAWS);
-    if (!script)
+    if (!script) {
         draw_move_by_names (running);
+        forgetting_run (running);
+    }
     return running->failure;
 }
 
@@ -176,18 +179,25 @@ static int print_script (uint64_t seed)
 int main (int argc, char **argv)
 {
     struct CMUnitTest tests[] = {
-        [SEQUENCES + READER_SEQUENCES] =
+        [SEQUENCES + READER_SEQUENCES + KEY_SEQUENCES] =
             cmocka_unit_test_teardown (each_gain_is_entitled, report_failure),
-        PLANTED (ACCESS_BUG_RESTORES_UNREADABLE, 9, "the actor can now read"),
+        PLANTED (ACCESS_BUG_RESTORES_UNREADABLE, 25, "the actor can now read"),
         PLANTED (ACCESS_BUG_RESTORES_MODES, 122, "may now read"),
-        PLANTED (ACCESS_BUG_MATCHES_NAME, 269, "identity of another"),
-        PLANTED (ACCESS_BUG_DIRECTORY_ENABLES, 25, "wrongly enabled"),
-        PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 2, "displaced the private"),
+        PLANTED (ACCESS_BUG_MATCHES_NAME, 295, "identity of another"),
+        PLANTED (ACCESS_BUG_DIRECTORY_ENABLES, 121, "wrongly enabled"),
+        PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 19, "displaced the private"),
+        PLANTED (ACCESS_BUG_FORGETS_NAMES, 13, "pruning has let"),
+        PLANTED (ACCESS_BUG_FORGETS_LAST_RECORD, 8, "pruning has let"),
+        PLANTED (ACCESS_BUG_TRUSTS_GAPS, 47, "pruning has let"),
         PLANTED (ACCESS_BUG_CHECKS_ONLY_NAME, 43, "given other managers"),
-        PLANTED (ACCESS_BUG_TOKEN_OWNS_FILES, 16, "with the verbs"),
+        PLANTED (ACCESS_BUG_TOKEN_OWNS_FILES, 116, "with the verbs"),
         PLANTED (ACCESS_BUG_TOKEN_SHOWS_WAYS, 1, " sees "),
-        PLANTED (ACCESS_BUG_LINK_ENTERS_PRIVATE, 23, "download-link-"),
-        PLANTED (ACCESS_BUG_LINK_UPLOADS_BELOW, 108, "download-link-"),
+        PLANTED (ACCESS_BUG_KEY_KEEPS_SECRET, 9, "unentitled gain: k"),
+        PLANTED (ACCESS_BUG_LINK_HAS_OWN_MODES, 16, "download-link-"),
+        PLANTED (ACCESS_BUG_LINK_TAKES_ANY_FILE, 270, "has not chosen"),
+        PLANTED (ACCESS_BUG_MOVE_IGNORES_KEYS, 113, "moved the unreadable"),
+        PLANTED (ACCESS_BUG_LINK_ENTERS_PRIVATE, 31, "download-link-"),
+        PLANTED (ACCESS_BUG_LINK_UPLOADS_BELOW, 41, "download-link-"),
     };
 
     if (argc == 3 && strcmp (argv[1], "--script") == 0)
@@ -199,6 +209,10 @@ int main (int argc, char **argv)
         tests[i] = (struct CMUnitTest){sequence->name, the_sequence_passes, NULL,
                                        report_failure, (void *)(uintptr_t)sequence};
     }
+    for (int i = 0; i < KEY_SEQUENCES; i++)
+        tests[SEQUENCES + READER_SEQUENCES + i] =
+            (struct CMUnitTest){key_sequences[i].name, the_sequence_passes, NULL,
+                                report_failure, (void *)(uintptr_t)&key_sequences[i]};
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("access_sim", tests, NULL, NULL);
 }

@@ -56,6 +56,8 @@ const name_t *pick_name (world_t *w, const state_t *s, unsigned kinds,
         weight *= s != w->now && has_changed (w, name) ? 8 : 1;
         weight *= name->path[1] == "-oop"[w->seed % 4] ? 12 : 1; /* its favorite tree */
         weight *= name->dir == ROOT && action == REMOVE ? 1 : 6;
+        if (w->forgets && name->path[1] == 't') /* the tree of forgetting.c */
+            continue;
         if (below (w, sum += weight) < weight)
             chosen = name;
     }
@@ -124,7 +126,7 @@ static void *draw_snapshot (world_t *w)
     return body;
 }
 
-/* The model forgets no history, so the erasure ends before the first file. */
+/* This erasure ends before the first file. forgetting.c draws the others. */
 static void *draw_erase (world_t *w)
 {
     Dfs__OpErase *body = NEW (op_erase);

@@ -222,17 +222,63 @@ Dfs__OpKeyEdit *new_key (world_t *w, const char *const dirs[GRANTS_MAX])
     return exotic (w, 25) ? with_policy (w, body) : body;
 }
 
+/* Gives a link to a file, or a link or a key to its folder. Then any user moves a new
+ * file of any user to that name. */
+static void *draw_move_to_key (world_t *w)
+{
+    static const uint32_t modes[] = {0600, 0600, 0604, 0640};
+    const unsigned owner = w->actor = chance (w, 30) ? ADMIN : pick_member (w, PEOPLE);
+    const name_t *file = pick_name (w, w->now, FILES, READ);
+    const char *dir =
+        world_text (w, "%.*s", (int)(file->text - file->path), file->path);
+    const bool folder = chance (w, 60);
+    const char *source = !folder ? world_text (w, "%sh", dir)
+                         : file->path[0] && chance (w, 70)
+                             ? world_text (w, "%.2s/h", file->path)
+                             : pick_target (w, FILES);
+    Dfs__OpRename *body = NEW (op_rename);
+
+    world_apply (w, owner,
+                 !folder          ? new_link (w, file->path, LINK_FILE)
+                 : chance (w, 40) ? new_link (w, dir, LINK_FOLDER)
+                                  : new_key (w, (const char *[]){dir, dir, dir}));
+    const unsigned author = chance (w, 60) ? owner : pick_member (w, PEOPLE);
+    Dfs__OpCommit *secret = new_file (w, source);
+    message_set (secret, mode, PICK (w, modes));
+    world_apply (w, author, secret);
+    ns_text (&body->from, source);
+    ns_text (&body->to, file->path);
+    w->actor = chance (w, 30) ? author : pick_member (w, PEOPLE);
+    return body;
+}
+
+static Dfs__OpKeyEdit *new_transfer (world_t *w, unsigned key, unsigned owner)
+{
+    Dfs__OpKeyEdit *body = NEW (op_key_edit);
+
+    body->name = name_of (w, key);
+    body->owner = name_of (w, owner);
+    message_set (body, update, true);
+    return body;
+}
+
 void *draw_key_edit (world_t *w)
 {
     const set_t keys = w->now->subjects & ~(BIT (MOUNT + 1) - 1);
     Dfs__OpKeyEdit *body = NEW (op_key_edit);
     const char *dirs[GRANTS_MAX];
 
-    if (keys && chance (w, 25)) {
+    if (exotic (w, 15))
+        return draw_move_to_key (w);
+    if (keys && exotic (w, 5))
+        w->actor = ADMIN;
+    if (keys && chance (w, w->actor == ADMIN ? 50 : 25)) {
         body->name = name_of (w, pick_member (w, keys));
         message_tell (body, update, exotic (w, 50));
         message_tell (body, remove, !body->update);
-        body->owner = body->update && chance (w, 50) ? pick_user (w) : NULL;
+        body->owner = body->update && chance (w, 50)
+                          ? name_of (w, pick_member (w, PEOPLE))
+                          : NULL;
         body->has_expires_ns = body->update && !body->owner;
         return body;
     }
@@ -302,10 +348,71 @@ void *draw_limit_set (world_t *w)
 
 /* --- accounts --- */
 
+static Dfs__OpUserEdit *new_step (world_t *w, unsigned who, Dfs__UserStep step)
+{
+    Dfs__OpUserEdit *body = NEW (op_user_edit);
+
+    body->name = name_of (w, who);
+    body->step = step;
+    return body;
+}
+
+/* Follows the steps for a person who leaves, and skips some of them. */
+static void *draw_departure (world_t *w)
+{
+    const unsigned leaver = ANNA + below (w, 4), successor = pick_member (w, PEOPLE);
+
+    if (chance (w, 60))
+        world_apply (w, ADMIN, new_step (w, leaver, DFS__USER_STEP__USER_DISABLE));
+    EACH (key, w->now->family[leaver] & ~PEOPLE)
+        world_apply (w, ADMIN, new_transfer (w, key, successor));
+    for (unsigned i = 1, n = 0; i < w->now->n_names && n < 2; i++)
+        if (w->now->nodes[w->now->names[i].inode].owner == leaver && chance (w, 50)) {
+            Dfs__OpSetattr *chown = NEW (op_setattr);
+
+            ns_text (&chown->path, w->now->names[i].path);
+            chown->owner = name_of (w, successor);
+            world_apply (w, ADMIN, chown);
+            n++;
+        }
+    if (chance (w, 30))
+        return draw_directory_edit (w);
+    return new_step (w, leaver,
+                     chance (w, 40) ? DFS__USER_STEP__USER_REMOVE
+                                    : DFS__USER_STEP__USER_ENABLE);
+}
+
+/* Gives a person any UID, or takes the numbers of an active one. */
+static void *draw_numbers (world_t *w)
+{
+    const unsigned user = ANNA + below (w, 4);
+    Dfs__OpUserEdit *body = new_step (w, user, DFS__USER_STEP__USER_MAP);
+
+    if (w->now->active & BIT (user)) {
+        message_tell (body, uid, chance (w, 70) ? FIRST_UID + below (w, 4) : 0);
+        message_tell (body, gid, body->uid ? 2000 + below (w, 3) : 0);
+    } else
+        body->step = DFS__USER_STEP__USER_ENABLE;
+    return body;
+}
+
 void *draw_user_edit (world_t *w)
 {
+    const set_t keys = w->now->subjects & ~(BIT (MOUNT + 1) - 1);
+
     if (!w->script && chance (w, 50))
         return draw_directory_edit (w);
+    if (w->actor == ADMIN && exotic (w, 30))
+        return draw_departure (w);
+    if (exotic (w, 30))
+        return draw_numbers (w);
+    if (keys && exotic (w, 10)) {
+        const unsigned key = pick_member (w, keys);
+
+        return new_step (w, key,
+                         w->now->principals[key].active ? DFS__USER_STEP__USER_DISABLE
+                                                        : DFS__USER_STEP__USER_ENABLE);
+    }
     const set_t disabled = PEOPLE & ~w->now->active;
     const unsigned user = pick_member (w, disabled ? disabled : PEOPLE & ~BIT (ADMIN));
     Dfs__OpUserEdit *body = NEW (op_user_edit);
@@ -314,7 +421,8 @@ void *draw_user_edit (world_t *w)
     body->step = disabled         ? DFS__USER_STEP__USER_ENABLE
                  : exotic (w, 10) ? DFS__USER_STEP__USER_REMOVE
                                   : DFS__USER_STEP__USER_DISABLE;
-    if (user != DAN && chance (w, 40)) {
+    if (user != DAN && chance (w, 40) &&
+        (!disabled || w->now->principals[user].uid == FIRST_UID + user - ANNA)) {
         body->step = DFS__USER_STEP__USER_MAP;
         message_set (body, uid, FIRST_UID + user - ANNA);
         message_set (body, gid, 2000 + below (w, 3));

@@ -7,9 +7,15 @@ t_sim_access_access_sim_SOURCES = \
 	t/sim/access/model.h t/sim/access/model_history.c t/sim/access/observe.c \
 	t/sim/access/principles.c t/sim/access/principles.h t/sim/access/principles_content.c \
 	t/sim/access/principles_grants.c \
+	t/sim/access/keys.h t/sim/access/sequences_keys.c \
+	broker/namespace/access/exposure.c broker/namespace/users/program_keys.c \
+	broker/namespace/records/file_link.c \
 	t/sim/access/policies.c t/sim/access/probe.c t/sim/access/script.c \
+	t/sim/access/forgetting.c broker/namespace/access/heirs.c \
+	broker/namespace/retention/prune_heirs.c \
 	t/sim/access/searches.c t/sim/access/watches.c \
 	t/sim/access/directory.c broker/namespace/users/users_identity.c \
+	t/sim/access/exceptions.c \
 	t/sim/access/sequences.c t/sim/access/sequences.h t/sim/access/sequences_readers.c \
 	t/sim/access/setup.c t/sim/access/world.c t/sim/access/world.h \
 	t/sim/access/tokens.c broker/namespace/access/token.c broker/namespace/access/links.c \

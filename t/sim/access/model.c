@@ -51,7 +51,7 @@ unsigned model_deepest (const state_t *s, unsigned dir, const char *path)
 
 /* --- modes and ACLs --- */
 
-static bool is_in_group (const state_t *s, unsigned person, uint32_t gid)
+bool model_in_group (const state_t *s, unsigned person, uint32_t gid)
 {
     const principal_t *all = s->principals;
 
@@ -67,7 +67,9 @@ static bool mode_allows (const state_t *s, const node_t *node, unsigned person,
 {
     const bool mask = (node->mode >> 3 & bits) == bits;
     const size_t n = node->mode & 070 ? node->n_acl : 0; /* as on Linux */
-    bool in_class = is_in_group (s, person, node->gid);
+    const uint32_t gid =
+        node->awaits_gid ? s->principals[node->owner].first_gid : node->gid;
+    bool in_class = model_in_group (s, person, gid);
 
     for (size_t i = 0; i < n; i++) {
         const acl_entry_t *entry = &node->acl[i];
@@ -76,7 +78,7 @@ static bool mode_allows (const state_t *s, const node_t *node, unsigned person,
         if (entry->tag == TAG_USER && entry->id == s->principals[person].uid)
             return enough && mask;
         if (entry->tag & (TAG_GROUP | TAG_OWN_GROUP) &&
-            is_in_group (s, person, entry->tag == TAG_GROUP ? entry->id : node->gid)) {
+            model_in_group (s, person, entry->tag == TAG_GROUP ? entry->id : gid)) {
             if (enough)
                 return mask;
             in_class = true;
@@ -116,6 +118,22 @@ static set_t mode_in (const state_t *s, const node_t *dir, const node_t *node,
 
 /* --- shares and keys --- */
 
+set_t model_callers (const state_t *s, set_t people)
+{
+    set_t callers = 0;
+
+    EACH (caller, CALLERS)
+        callers |= people & BIT (s->mapped[caller]) ? BIT (caller) : 0;
+    return callers;
+}
+
+/* A folder link passes the modes below its folder also as one of the others. */
+static set_t outsiders_in (const node_t *parent, const node_t *dir, const node_t *node,
+                           unsigned bits)
+{
+    return dir->enforced && (node->mode & bits) != bits ? ~parent->browsers : ALL;
+}
+
 static set_t covered_by (const state_t *s, unsigned who)
 {
     set_t covered = who ? 0 : BIT (GUEST);
@@ -137,7 +155,8 @@ static void derive_directory (state_t *s, node_t *dir)
     derive_directory (s, parent);
     dir->enforced = own->enforces || parent->enforced;
     dir->enclosed = own->private || parent->enclosed;
-    dir->enters = parent->enters & mode_in (s, dir, dir, X);
+    dir->enters =
+        parent->enters & mode_in (s, dir, dir, X) & outsiders_in (parent, dir, dir, X);
     dir->browsers |= own->private ? 0 : parent->browsers;
     for (int can = CAN_READ; can < PERMISSIONS; can++)
         dir->holds[can] = s->family[ADMIN] | (own->private ? 0 : parent->holds[can]);
@@ -163,19 +182,16 @@ static void place_grant (state_t *s, unsigned key, const struct grant *grant)
 set_t model_holders (const state_t *s, const node_t *dir, enum permission permission)
 {
     const set_t holders = dir->holds[permission] & s->active;
-    const set_t mapped = holders >> (ANNA - CALLER_ANNA) & CALLERS & ~BIT (GUEST);
+    const bool guests = !dir->enclosed || holders & BIT (GUEST);
 
-    return holders | (!dir->enforced  ? CALLERS
-                      : dir->enclosed ? mapped
-                                      : mapped | BIT (GUEST));
+    return holders |
+           (dir->enforced ? model_callers (s, (holders & PEOPLE) | guests) : CALLERS);
 }
 
 /* Returns the subjects for whom NODE is their own, and less than a day old. */
 static set_t recent_authors (const state_t *s, const node_t *node)
 {
-    const set_t caller = node->owner >= ANNA && node->owner <= CLEO
-                             ? BIT (node->owner - ANNA + CALLER_ANNA)
-                             : 0;
+    const set_t caller = model_callers (s, BIT (node->owner) & PEOPLE);
     const bool own_key =
         node->writer == MOUNT || s->principals[node->writer].owner == node->owner;
 
@@ -222,12 +238,14 @@ static set_t tree_removers (const state_t *s, unsigned top, const node_t *parent
 
 static set_t links_to (const state_t *s, const name_t *name)
 {
+    const bool closed =
+        model_dir (s, name->dir)->enforced && !(s->nodes[name->inode].mode & R);
     set_t links = 0;
 
     EACH (key, s->subjects & ~(BIT (MOUNT) - 1)) {
         const principal_t *link = &s->principals[key];
         if (link->file == name->inode && link->grants[0].dir == name->dir &&
-            s->linkers & BIT (link->owner))
+            s->linkers & BIT (link->owner) && !(link->foreign && closed))
             links |= BIT (key);
     }
     return links;
@@ -285,7 +303,8 @@ static void derive_name (state_t *s, name_t *name)
                              ? model_owners (s, parent) | model_owners (s, node)
                              : ALL;
     const set_t modes[ACTIONS] = {
-        [READ] = dir->enters & mode_in (s, dir, node, R),
+        [READ] = dir->enters & mode_in (s, dir, node, R) &
+                 outsiders_in (parent, dir, node, R),
         [ADD] = is_dir ? mode_in (s, dir, node, W | X) : 0,
         [CHANGE] = mode_in (s, dir, node, W),
         [REMOVE] = mode_in (s, parent, parent, W | X) & sticky,

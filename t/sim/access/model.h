@@ -77,6 +77,7 @@ typedef struct principal {
     bool active, link;
     unsigned owner; /* of a key */
     uint32_t uid, gid;
+    uint32_t first_gid; /* the group of the files that store none */
     set_t members;
     struct grant {
         unsigned dir, verbs;
@@ -86,6 +87,7 @@ typedef struct principal {
     unsigned file; /* of a link; it lies in the directory of the first grant */
     unsigned folder; /* of a folder link or an upload link, which has no grant */
     bool uploads, has_terms;
+    bool foreign; /* another user has put FILE in the place of the linked one */
 } principal_t;
 
 typedef struct settings {
@@ -102,7 +104,8 @@ typedef struct node {
     unsigned parent, successor;
     const char *name; /* a version has its key here, and its bucket as the parent */
     unsigned mode, owner, writer;
-    uint32_t uid, gid;
+    uint32_t uid, gid; /* UID is NO_ID unless the record stores one */
+    bool awaits_gid;   /* it gets the first GID of its owner */
     const acl_entry_t *acl;
     size_t n_acl;
     uint64_t born, key, number;
@@ -142,6 +145,7 @@ typedef struct state {
     set_t subjects;
     set_t family[DAN + 1]; /* a person, with all credentials */
     set_t active, linkers;
+    unsigned mapped[GUEST + 1]; /* the person who has the UID of each caller, or 0 */
     node_t *nodes; /* by inode number */
     name_t *names; /* parents come first */
     unsigned n_nodes, n_names;
@@ -164,8 +168,11 @@ bool model_is_below (const state_t *s, unsigned inode, unsigned top);
 const name_t *model_find (const state_t *s, unsigned dir, const char *text);
 /* Returns the deepest existing directory of PATH, which begins in DIR. */
 unsigned model_deepest (const state_t *s, unsigned dir, const char *path);
+/* Returns the callers whose UIDs belong to PEOPLE. Bit 0 selects the unmapped ones. */
+set_t model_callers (const state_t *s, set_t people);
 /* Returns the subjects whose person has PERMISSION in DIR. */
 set_t model_holders (const state_t *s, const node_t *dir, enum permission permission);
+bool model_in_group (const state_t *s, unsigned person, uint32_t gid);
 /* Returns the subjects that an enforced mode would treat as the owner of NODE. */
 set_t model_owners (const state_t *s, const node_t *node);
 /* Returns the subjects to whom it would give all BITS, which are those of "others". */

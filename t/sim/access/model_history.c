@@ -20,6 +20,15 @@ static bool has_name (const search_t *search, const tenancy_t *t, const name_t *
            strcmp (t->name->text, name->text) == 0;
 }
 
+static bool is_taken (const search_t *search, const name_t *name, uint64_t at)
+{
+    for (const tenancy_t *t = search->tenancies; t; t = t->next)
+        if (t->from <= at && t->until > at && t->name->dir == name->dir &&
+            strcmp (t->name->text, name->text) == 0)
+            return true;
+    return false;
+}
+
 static void add_tenants (const search_t *search, const name_t *name, uint64_t after)
 {
     for (const tenancy_t *t = search->tenancies; t; t = t->next)
@@ -45,12 +54,15 @@ static void add_heir (const search_t *search, unsigned inode)
             last = t;
     if (!last)
         return;
-    add_tenants (search, last->name, last->until);
     /* An editor may rename the file, write the new one, and then delete the backup. */
-    for (const tenancy_t *t = search->tenancies; t && last->renamed_from; t = t->next)
-        if (t->from <= last->until && t->until > last->until &&
-            has_name (search, t, last->renamed_from->name))
-            add_tenants (search, t->name, last->until);
+    const name_t *before = last->renamed_from ? last->renamed_from->name : NULL;
+    const bool saved = before && is_taken (search, before, last->until);
+
+    if (!saved || inode == heirs->inodes[0] || before->dir != last->name->dir ||
+        is_taken (search, last->name, last->until))
+        add_tenants (search, last->name, last->until);
+    if (saved)
+        add_tenants (search, before, last->until);
 }
 
 set_t model_old_readers (const state_t *now, const tenancy_t *tenancies,

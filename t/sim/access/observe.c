@@ -60,6 +60,7 @@ static void read_grants (world_t *w, const Dfs__User *user, principal_t *out)
                            key_pair (key, 0, user->id), &dfs__rec_file_link__descriptor,
                            w->fx.arena, &link, NULL) > 0) {
         out->file = (unsigned)link->inode;
+        out->foreign = link->foreign;
         out->grants[0] = (struct grant){.dir = (unsigned)link->dir};
     }
 }
@@ -85,7 +86,10 @@ static void read_principals (world_t *w, state_t *s)
                           .link = user->has_linked_ns,
                           .owner = user->owner,
                           .uid = user->has_uid ? user->uid : NO_ID,
-                          .gid = user->has_gid ? user->gid : NO_ID};
+                          .gid = user->has_gid ? user->gid : NO_ID,
+                          .first_gid = user->has_first_gid          ? user->first_gid
+                                       : user->uid && user->has_gid ? user->gid
+                                                                    : NO_ID};
         for (size_t k = 0; k < user->n_members; k++)
             self->members |= BIT (user->members[k]);
         if (user->owner && !user->anonymous && !user->removed) {
@@ -94,6 +98,11 @@ static void read_principals (world_t *w, state_t *s)
         }
     }
     s->principals = all;
+    EACH (caller, CALLERS) {
+        const Dfs__User *holder = catalog_last_with_uid (catalog, world_uid (caller));
+
+        s->mapped[caller] = holder ? holder->id : 0;
+    }
     s->linkers = limits && limits->forbidden ? 0
                  : limits && limits->who ? BIT (limits->who) | all[limits->who].members
                                          : ALL;
@@ -149,20 +158,23 @@ static void read_inode (world_t *w, state_t *s, unsigned id, MDB_val key, MDB_va
         return;
     const Dfs__RecInode *rec = UNPACK (rec_inode, value);
     const inode_ids_t ids = inode_ids (&w->fx.ns->catalog, rec);
-    *node = (node_t){.kind = rec->hidden ? ABSENT : (enum kind)rec->type,
-                     .parent = node->parent,
-                     .name = node->name,
-                     .moved = node->moved,
-                     .mode = rec->mode,
-                     .owner = inode_owner (rec),
-                     .writer = rec->via ? rec->via : rec->by,
-                     .uid = ids.uid,
-                     .gid = ids.gid,
-                     .born = rec->born_ns,
-                     .key = rec->key_id,
-                     .number = rec->number,
-                     .content = rec->root ? read_content (w, id, rec) : 0,
-                     .hash = hash};
+    *node = (node_t){
+        .kind = rec->hidden ? ABSENT : (enum kind)rec->type,
+        .parent = node->parent,
+        .name = node->name,
+        .moved = node->moved,
+        .mode = rec->mode,
+        .owner = inode_owner (rec),
+        .writer = rec->via ? rec->via : rec->by,
+        .uid = rec->has_uid ? ids.uid : NO_ID,
+        .gid = ids.gid,
+        .awaits_gid = ids.gid == NO_ID && !rec->has_owner_gid &&
+                      !(rec->type == DFS__FILE_TYPE__FILE_REGULAR && rec->mode & 06000),
+        .born = rec->born_ns,
+        .key = rec->key_id,
+        .number = rec->number,
+        .content = rec->root ? read_content (w, id, rec) : 0,
+        .hash = hash};
     for (size_t i = 0; i < rec->n_xattrs; i++)
         read_xattr (w, rec->xattrs[i], node);
     if (rec->hidden && rec->type == DFS__FILE_TYPE__FILE_REGULAR) {

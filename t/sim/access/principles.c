@@ -4,11 +4,13 @@
  *
  * - A grant. The actor asks for the gain, and is in charge: an administrator of
  * accounts, a manager of shares, an owner of modes, and everyone of their own
- * credentials.
+ * credentials. A credential also keeps its grant while its directory is deleted.
  * - A move. Whoever may read and delete something may give it the permissions of
- * another directory. Its own mode still applies. A plain restore in place adds no
- * reader.
+ * another directory. Its own mode still applies.
  * - A copy. Whoever can read content may pass it on.
+ *
+ * A plain restore in place is neither a move nor a copy for the subjects that can read
+ * the history. exceptions.c lists the gains that have no entitlement.
  *
  * Three limits hold regardless. No step reveals content to its own actor. A step
  * changes only what its actor may change. The settings of a directory get other
@@ -29,6 +31,46 @@ bool is_within (const state_t *s, unsigned inode, unsigned top)
                                ? model_deepest (s, node->parent, node->name)
                                : inode,
                            top);
+}
+
+/* --- grants that wait for their directory --- */
+
+static bool appears (const review_t *r, unsigned inode)
+{
+    return r->after->nodes[inode].exists && !old_node (r, inode)->exists;
+}
+
+set_t granted_earlier (const review_t *r, unsigned inode, set_t grantors)
+{
+    const state_t *s = r->after;
+    set_t allowed = 0;
+
+    if (!r->in_place)
+        return 0;
+    EACH (key, r->before->subjects & ~(BIT (MOUNT) - 1)) {
+        const principal_t *self = &s->principals[key];
+        bool waits = self->file == inode && appears (r, inode);
+
+        waits |= appears (r, self->folder) && is_within (s, inode, self->folder);
+        for (const struct grant *g = self->grants; g < self->grants + GRANTS_MAX; g++) {
+            const unsigned top = (unsigned)(model_dir (s, g->dir) - s->nodes);
+            const unsigned dir = g->prefix ? model_deepest (s, top, g->prefix) : g->dir;
+
+            waits |= g->verbs && appears (r, dir) && is_within (s, inode, dir);
+        }
+        allowed |= waits && grantors & BIT (self->owner) ? BIT (key) : 0;
+    }
+    /* The public may list or fill a directory that returns below a public grant. */
+    for (unsigned at = inode; at > ROOT; at = s->nodes[at].parent) {
+        const node_t *dir = &s->nodes[at];
+        const set_t authors = (dir->settings ? BIT (dir->settings->publisher) : 0) |
+                              BIT (s->principals[dir->public.key].owner);
+
+        if (dir->kind == DIRECTORY && old_node (r, at)->kind && authors & grantors &&
+            appears (r, s->nodes[inode].kind == DIRECTORY ? inode : at))
+            allowed |= BIT (PUBLIC);
+    }
+    return allowed;
 }
 
 /* --- moves --- */
@@ -57,7 +99,9 @@ static bool deletes (const review_t *r, const node_t *node)
                        node->shared[REMOVE] | node->shared[CHANGE]);
 }
 
-/* A mover who may delete only the top of a tree changes nobody's permission in it. */
+/* A mover who may delete only the top of a tree changes no user's permission in it. If
+ * that mover can read an entry, the credentials of its users may gain it, like a copy.
+ */
 static set_t moved (const review_t *r, unsigned inode, enum action action)
 {
     static const unsigned bits[ACTIONS] = {[READ] = 4, [ADD] = 3, [CHANGE] = 2};
@@ -68,17 +112,12 @@ static set_t moved (const review_t *r, unsigned inode, enum action action)
         model_dir (r->before, old->kind == DIRECTORY ? inode : old->parent);
     set_t admitted = dir->enforced ? model_mode (r->before, old, bits[action]) : ALL;
 
-    /* A deleted file that returns outside enforced modes is as writable as a copy. */
-    if (action == CHANGE && old->kind == REGULAR && !old->exists &&
-        r->actor & old->keeps &&
-        !model_dir (r->after, r->after->nodes[inode].parent)->enforced)
-        admitted = ALL;
-    if (!deletes (r, old->kind == VERSION ? dir : old) ||
-        !(r->actor & (old->shared[READ] | (old->exists ? 0 : old->keeps))))
+    if (!(r->actor & (old->shared[READ] | (old->exists ? 0 : old->keeps))))
+        admitted &= old->shared[action];
+    else if (!deletes (r, old->kind == VERSION ? old_node (r, old->parent) : old))
         admitted &=
-            old->shared[action] |
-            (model_holders (r->before, dir, needed[action]) & ~PEOPLE & ~r->actor) |
-            (r->actor & old->shared[READ] ? BIT (PUBLIC) : 0);
+            old->shared[action] | BIT (PUBLIC) |
+            (model_holders (r->before, dir, needed[action]) & ~PEOPLE & ~r->actor);
     if (r->rolls_back && action == READ)
         admitted &= ~PEOPLE;
     for (const name_t *name = r->after->names;
@@ -86,49 +125,64 @@ static set_t moved (const review_t *r, unsigned inode, enum action action)
         if (is_new (r->before, name) && is_within (r->after, inode, name->inode) &&
             (deletes (r, old_node (r, name->inode)) || keeps_key (r, name)))
             return admitted;
+    /* --permissions moves a deleted directory and its successor into each other. */
+    for (unsigned i = ROOT; IS (r, RESTORE) && !r->rolls_back && i < r->before->n_nodes;
+         i++) {
+        const unsigned successor = r->after->nodes[i].successor;
+
+        if (successor != old_node (r, i)->successor &&
+            is_within (r->after, inode, successor) &&
+            deletes (r, old_node (r, successor)))
+            return admitted;
+    }
     return 0;
+}
+
+/* The shares of a directory cover the noncurrent versions below its path. A manager of
+ * the parent may give them that path, by a move, a copy or a restore. */
+static set_t shared_over_version (const review_t *r, unsigned inode)
+{
+    const node_t *node = &r->after->nodes[inode];
+
+    if (node->kind != VERSION || !(IS (r, RENAME) || IS (r, RESTORE)))
+        return 0;
+    const unsigned dir = model_deepest (r->after, node->parent, node->name);
+    set_t holders = 0;
+    unsigned at = dir;
+
+    for (; at != node->parent &&
+           is_new (r->before, model_find (r->after, r->after->nodes[at].parent,
+                                          r->after->nodes[at].name));
+         at = r->after->nodes[at].parent)
+        if (r->after->nodes[at].settings)
+            holders = model_holders (r->after, &r->after->nodes[dir], CAN_READ);
+    return r->actor & old_node (r, at)->shared[MANAGE] ? holders : 0;
 }
 
 set_t entitled (const review_t *r, unsigned inode, enum action action)
 {
+    const set_t sharers = shared_over_version (r, inode);
+
     return old_node (r, inode)->kind
-               ? granted (r, inode, action) | moved (r, inode, action)
-               : 0;
+               ? sharers | granted (r, inode, action) | moved (r, inode, action)
+               : sharers;
 }
 
 /* --- files and directories --- */
 
-/* Returns the subjects for whom ACTION on the restored NAME is not new. The entry that
- * had the name may live on in a newer inode. Links, prefixes and policies pause while
- * their target is deleted. */
-static set_t resumed (const review_t *r, const name_t *name, enum action action)
+/* Returns the subjects that had ACTION on the source of the restored NAME, which may
+ * have another inode. */
+static set_t had_on_source (const review_t *r, const name_t *name, enum action action)
 {
-    const bool returns =
-        !old_node (r, name->inode)->exists && !r->after->nodes[name->inode].public.key;
-    set_t had = returns ? ~(PEOPLE | CALLERS) : 0;
+    set_t had = 0;
 
-    if (!r->in_place)
-        return 0;
-    for (unsigned i = ROOT; i < r->before->n_nodes; i++) { /* keys follow a successor */
-        const unsigned successor = r->after->nodes[i].successor;
-
-        if (successor != old_node (r, i)->successor &&
-            is_within (r->after, name->inode, successor))
-            had |= ~(PEOPLE | CALLERS | BIT (PUBLIC));
-    }
-    for (unsigned i = 0; i < r->then->n_names; i++) {
+    for (unsigned i = 0; r->in_place && i < r->then->n_names; i++) {
         const name_t *source = &r->then->names[i];
 
         if (strcmp (source->path, name->path) == 0 ||
             (source->dir == name->dir && strcmp (source->text, name->text) == 0))
             had |= model_dir (r->before, source->inode)->may[action];
     }
-    /* The source may have left the directory of a key whose owner has kept it. */
-    for (unsigned person = ANNA; person <= DAN; person++)
-        if (action == CHANGE && had & BIT (person))
-            had |= r->before->family[person] & old_node (r, name->inode)->may[REMOVE];
-        else if (action == READ && had & BIT (person))
-            had |= r->before->family[person] & old_node (r, name->inode)->shared[READ];
     return had;
 }
 
@@ -144,11 +198,13 @@ static void check_gains (const review_t *r, const name_t *name)
     for (int action = 0; old->kind && action < ACTIONS; action++) {
         set_t gain = name->may[action] & ~old->may[action];
 
-        /* The one-day rule lets a key delete what it was allowed to overwrite. */
-        if (action == REMOVE && r->after->nodes[name->inode].writer == r->step->actor)
-            gain &= ~(r->actor & ~PEOPLE & old->may[CHANGE]);
+        gain &= ~excepted_on_name (r, name, old, action);
         r->w->tally->gains += gain != 0;
-        if (gain && (gain &= ~entitled (r, inode, action) & ~resumed (r, name, action)))
+        if (!gain)
+            continue;
+        const set_t had = old->may[action] | had_on_source (r, name, action);
+        if ((gain &=
+             ~had & ~entitled (r, inode, action) & ~granted_earlier (r, inode, had)))
             world_fail (r->w, "unentitled gain: %s may now %s %s", first_name (r, gain),
                         action_names[action], name->path);
     }
@@ -255,4 +311,5 @@ void principles_check (world_t *w, const state_t *before, const step_t *step)
     }
     for (unsigned i = 0; i < r.before->n_names; i++)
         check_old_name (&r, &r.before->names[i]);
+    principles_check_keys (&r);
 }

@@ -17,6 +17,15 @@ typedef struct review {
     bool rolls_back; /* in place, and without --permissions */
 } review_t;
 
+/* One way to read content: the file INODE in the directory DIR, now or in the past. */
+typedef struct source {
+    const state_t *state;
+    unsigned inode, dir;
+    const char *path;
+    set_t readers;
+    const heirs_t *heirs;
+} source_t;
+
 #define IS(r, KIND) ((r)->op->op_case == DFS__OP__OP_##KIND)
 
 static inline const node_t *old_node (const review_t *r, unsigned inode)
@@ -46,8 +55,19 @@ static inline bool is_private (const node_t *dir)
 bool is_within (const state_t *s, unsigned inode, unsigned top);
 /* Returns the subjects that may gain ACTION on INODE by a grant. */
 set_t granted (const review_t *r, unsigned inode, enum action action);
+/* Returns the credentials of the GRANTORS that name a directory or a file which a
+ * restore in place has brought back, if INODE lies in it. */
+set_t granted_earlier (const review_t *r, unsigned inode, set_t grantors);
 /* Returns the subjects that may gain ACTION on INODE by a grant or a move. */
 set_t entitled (const review_t *r, unsigned inode, enum action action);
 void principles_check_content (const review_t *r);
+/* Checks which files the step has moved to keys and links. */
+void principles_check_keys (const review_t *r);
+
+/* exceptions.c: These return the subjects whose gain needs no entitlement. OLD is the
+ * entry that NAME continues. */
+set_t excepted_on_name (const review_t *r, const name_t *name, const node_t *old,
+                        enum action action);
+set_t excepted_on_content (const review_t *r, const source_t *source);
 
 #endif

@@ -367,8 +367,7 @@ static void check_old_name (world_t *w, const state_t *then, const name_t *name)
                      READ, world_text (w, "the inode of %s", name->path), when);
     }
     if (model_dir (w->now, name->dir)->enforced)
-        EACH (subject,
-              sample (w, ~readers >> (ANNA - CALLER_ANNA) & CALLERS & ~BIT (GUEST), 1))
+        EACH (subject, sample (w, model_callers (w->now, ~readers & PEOPLE), 1))
             compare (w, subject, opens (w, subject, path_of (name->path), then->index),
                      0, READ, name->path, when);
 }

@@ -202,6 +202,10 @@ static void use_an_abandoned_twin (world_t *w)
     must (w, ADMIN,
           new_move_step (w, "/o/a/b", "/o/a/c", DFS__RENAME_STEP__RENAME_BEGIN, false));
     assert_code (enter_twin (w), DFS_EPERM);
+    assert_code (world_apply (w, ANNA,
+                              new_move_step (w, "/o/a/b/f", "/p/f",
+                                             DFS__RENAME_STEP__RENAME_COPY, true)),
+                 DFS_ECONFLICT);
     set_mode (w, "/o/a", 0777);
     set_mode (w, "/o/a/b", 01755);
     assert_code (enter_twin (w), DFS_ECONFLICT);
@@ -233,13 +237,24 @@ static void move_shares_over_a_version (world_t *w)
 
 static void delete_the_directory_of_a_version (world_t *w)
 {
+    Dfs__OpRmdir *removal = NEW (op_rmdir);
+
     enable_versions (w, "/o");
+    Dfs__OpRestore *restore = restore_point (w, "/o");
     make_dir (w, "/o/a");
     set_mode (w, "/o/a", 0777);
     must (w, ANNA, new_file (w, "/o/a/f"));
     remove_tree (w, "/o/a/f");
     set_mode (w, "/o/a", 0700);
-    remove_tree (w, "/o/a");
+    ns_text (&removal->path, "/o/a");
+    assert_code (world_apply (w, ADMIN, removal), DFS_ENOTEMPTY);
+    assert_code (world_apply (w, ADMIN,
+                              new_move_step (w, "/o/a", "/o/b",
+                                             DFS__RENAME_STEP__RENAME_WHOLE, false)),
+                 DFS_ENOTEMPTY);
+    assert_code (world_apply (w, ADMIN, restore), DFS_OK);
+    set_mode (w, "/o/a", 0755);
+    must (w, ADMIN, removal);
 }
 
 /* Returns the subject of the new link. */

@@ -51,6 +51,7 @@ typedef struct world {
     Dfs__SessionToken *token; /* of the entries of world_try, or NULL */
     bool script, exhaustive;
     bool fixed;         /* it runs one of the sequences, on two empty trees */
+    bool forgets;       /* records are being removed, so only forgetting.c checks */
     unsigned actor;     /* of the operation that is being drawn */
     const char *focus;  /* operations prefer this path and its surroundings */
     unsigned contents;  /* written so far */
@@ -95,6 +96,8 @@ void world_print_trace (world_t *w);
 void setup (world_t *w);
 /* draw.c: Runs N random steps. */
 void draw_steps (world_t *w, int n);
+/* forgetting.c: Removes records, and checks that nobody gains access. */
+void forgetting_run (world_t *w);
 /* observe.c: Makes the stored facts the new w->now, and derives their access. */
 void observe (world_t *w);
 /* principles.c: Checks that the actor of STEP was entitled to all changes since BEFORE,
