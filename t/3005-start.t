@@ -43,6 +43,30 @@ test_expect_success 'concurrent starts create each node once' '
     done && cluster_down c
 '
 
+# A killed broker is in this state while one of its threads waits for the disk.
+cat >last-thread.py <<'EOF'
+import ctypes, fcntl, os, sys, threading, time
+
+def hold():
+    while "State:\tZ" not in open("/proc/self/status").read():
+        time.sleep(0.01)
+    with open("exiting", "w") as out:
+        out.write(str(os.getpid()))
+    open("proceed").read()
+    os._exit(0)
+
+lock = open(sys.argv[1], "r+")
+fcntl.lockf(lock, fcntl.LOCK_EX)
+threading.Thread(target=hold).start()
+ctypes.CDLL(None).pthread_exit(None)
+EOF
+test_expect_success STRACE 'start waits for the last thread of a node that is exiting' '
+    { python3 last-thread.py c/data/b1/lock & } && wait_until 30 test -s exiting && cp exiting c/run/b1.pid &&
+    { strace -o trace -e trace=openat dfs-cluster start c b1 & start=$!; } &&
+    wait_until 60 sh -c "test \$(grep -c /proc/$(cat exiting)/cmdline trace) -ge 3" &&
+    echo >proceed && wait $start && cluster_down c
+'
+
 test_expect_success 'a program that cannot be executed is named, and leaves no pid file' '
     wrap_broker : && echo "#!/missing/interpreter" >wrapped/dfs-broker &&
     test_must_fail wrapped/dfs-cluster start c b1 2>err && grep "b1: cannot start .*wrapped/dfs-broker" err &&

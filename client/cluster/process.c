@@ -22,8 +22,9 @@
 
 #define CMDLINE_MAX (64 * 1024)
 #define POLL_MS     20
-#define EXEC_MS     3000
+#define CHANGE_MS   30000 /* the longest wait for an exec or an exit */
 #define LOCK_MS     30000
+#define PF_KTHREAD  0x00200000u
 
 void process_pause (unsigned ms)
 {
@@ -50,14 +51,26 @@ static size_t read_proc (pid_t pid, const char *name, char *buf, size_t cap)
     return len;
 }
 
-/* A zombie has ended already: nobody may ever reap it. */
+/* Returns field NUMBER of /proc/PID/stat. TEXT is the end of its second field. */
+static unsigned long stat_field (const char *text, int number)
+{
+    for (int i = 2; text && i < number; i++)
+        text = strchr (text + 1, ' ');
+    return text ? strtoul (text, NULL, 10) : 0;
+}
+
+/* A zombie has ended, and may never be reaped. However, a process is shown as a zombie
+ * as soon as its main thread ends, while another thread can still hold its files. */
 static bool is_alive (pid_t pid)
 {
     char stat_text[512];
     if (read_proc (pid, "stat", stat_text, sizeof stat_text) == 0)
         return false;
     const char *p = strrchr (stat_text, ')');
-    return p && p[1] == ' ' && p[2] != 'Z' && p[2] != 'X';
+    if (!p || p[1] != ' ')
+        return false;
+    return !(stat_field (p, 9) & PF_KTHREAD) &&
+           ((p[2] != 'Z' && p[2] != 'X') || stat_field (p, 20) > 1);
 }
 
 static bool same_file (const char *a, const char *b)
@@ -100,9 +113,9 @@ bool process_is (const cluster_t *cluster, const node_t *node, pid_t pid)
     char *line = malloc (CMDLINE_MAX);
     if (!line)
         abort ();
-    const uint64_t deadline = clock_mono () + EXEC_MS * MS;
+    const uint64_t deadline = clock_mono () + CHANGE_MS * MS;
     size_t len;
-    /* The command line is empty during an exec. That of a kernel thread stays so. */
+    /* The command line is empty during an exec, and while the process exits. */
     while ((len = read_proc (pid, "cmdline", line, CMDLINE_MAX)) == 0 &&
            is_alive (pid) && clock_mono () < deadline)
         process_pause (POLL_MS);
