@@ -163,12 +163,11 @@ static int is_full (view_t *view, uint64_t owner, uint8_t first, uint8_t last,
 static int merge_name (op_t *op, heir_row_t old, heir_row_t new, dfs_error_t *err)
 {
     const bool replaces = old.flags & new.flags &HEIR_OWN;
+    const uint8_t copy = (old.flags | new.flags) & HEIR_COPY;
 
-    if (!replaces && old.after <= new.after) {
-        if (!(old.flags & HEIR_OWN))
-            return 0;
+    if (!replaces && old.after <= new.after)
         new = old;
-    }
+    new.flags |= copy;
     new.flags &= replaces ? 0xff : (uint8_t) ~(HEIR_OWN | HEIR_BACKUP);
     const int rc = heir_table_delete (op, &old, err);
     return rc < 0 ? rc : heir_table_put (op, &new, err);

@@ -26,6 +26,7 @@ enum heir_flags {
     HEIR_RELAYS = 2,    /* that inode is an heir of all earlier waiters for the name */
     HEIR_DIRECTORY = 4, /* it is a directory, and waits for directories */
     HEIR_BACKUP = 8,    /* a backup name, which protects only the waiting inode */
+    HEIR_COPY = 16,     /* the destination of a move by a copy, which may be running */
 };
 enum { HEIR_ROWS_MAX = 32 }; /* that protect one inode, and likewise of HEIR_OF */
 

@@ -198,7 +198,7 @@ int twin_expect_copy (op_t *op, const place_t *from, const place_t *to,
                       dfs_error_t *err)
 {
     const unsigned flags =
-        from->type == DFS__FILE_TYPE__FILE_DIRECTORY ? HEIR_DIRECTORY : 0;
+        HEIR_COPY | (from->type == DFS__FILE_TYPE__FILE_DIRECTORY ? HEIR_DIRECTORY : 0);
     const int rc = access_transfer_op (op, TRANSFER_MOVE, from, to->parent, err);
 
     if (rc < 0 && rc != DFS_EXDEV)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Moves the protection that a history record gives to older versions (access/heirs.c)
  * into the table `heir` when the record is deleted. The rows of an inode go with its
- * last record, and pass to the inodes that it protects. Equal rows merge, so their
- * number does not grow with the number of saves. */
+ * last history record, and pass to the inodes that it protects. Equal rows merge, so
+ * their number does not grow with the number of saves. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,14 +67,17 @@ static heir_row_t make_guard (arena_t *arena, const Dfs__RecInode *rec)
     return row;
 }
 
-/* Gives OLDER the protection that it has had through the inode ID. */
-static int pass_on (op_t *op, uint64_t id, const Dfs__RecInode *rec, uint64_t older,
+/* Gives OLDER the protection that it has had through the inode ID. GONE is the last
+ * record of that inode, or NULL if it still exists. */
+static int pass_on (op_t *op, uint64_t id, const Dfs__RecInode *gone, uint64_t older,
                     dfs_error_t *err)
 {
-    heir_row_t row = {.owner = id}, copy = make_guard (op->ns->leaf, rec);
-    int rc =
-        heir_table_delete (op, HEIR_ROW (older, .kind = HEIR_INODE, .id = id), err);
+    heir_row_t row = {.owner = id},
+               copy = {.owner = older, .kind = HEIR_INODE, .id = id};
+    int rc = gone ? heir_table_delete (op, &copy, err) : 0;
 
+    if (gone)
+        copy = make_guard (op->ns->leaf, gone);
     while (rc == 0) {
         copy.owner = older;
         if ((!(row.flags & HEIR_BACKUP) &&
@@ -91,51 +94,75 @@ static int pass_on (op_t *op, uint64_t id, const Dfs__RecInode *rec, uint64_t ol
     return rc;
 }
 
-/* Returns 1 if a record or a row leads to the deleted inode ID, whose last one is REC.
- */
-static int is_needed (view_t *view, uint64_t id, const Dfs__RecInode *rec,
+/* Returns 1 if the history has the record of NAME in DIR that ended at END. */
+static int has_old_name (view_t *view, uint64_t dir, const void *name, size_t len,
+                         uint64_t end, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    uint64_t found = 0;
+    const int rc =
+        len ? past_end (view, T_PAST_DENTRY, key, key_dentry (key, dir, name, len),
+                        end - 1, &found, err)
+            : 0;
+
+    return rc <= 0 ? rc : found == end;
+}
+
+/* Returns 1 if a record or a row needs the rows of inode ID. GONE is as for pass_on. */
+static int is_needed (view_t *view, uint64_t id, const Dfs__RecInode *gone,
                       dfs_error_t *err)
 {
+    heir_row_t row = {.owner = id};
     uint8_t key[KEY_MAX];
     uint64_t end = 0;
     int rc = past_end (view, T_PAST_INODE, key, key_id (key, id), 0, &end, err);
 
     if (rc == 0)
         rc = heir_table_next (view, HEIR_ROW (id, .kind = HEIR_MOVED), HEIR_MOVED, err);
-    if (rc == 0)
+    if (rc == 0 && gone)
         rc = heir_table_next (view, HEIR_ROW (id, .kind = HEIR_WAITER), HEIR_WAITER,
                               err);
-    if (rc != 0 || !rec->last_name.len)
-        return rc;
-    rc = past_end (
-        view, T_PAST_DENTRY, key,
-        key_dentry (key, rec->parent, rec->last_name.data, rec->last_name.len),
-        rec->since - 1, &end, err);
-    return rc <= 0 ? rc : end == rec->since;
+    if (rc == 0 && gone)
+        return has_old_name (view, gone->parent, gone->last_name.data,
+                             gone->last_name.len, gone->since, err);
+    while (rc == 0 && (rc = heir_table_next (view, &row, HEIR_NAME, err)) > 0) {
+        if (!(row.flags & HEIR_COPY))
+            rc = has_old_name (view, row.id, row.name, row.len, row.after, err);
+        if (rc != 0)
+            return rc;
+    }
+    return rc;
 }
 
-/* Deletes the rows of inode ID if only they remain, and nothing needs them. */
+/* Deletes the rows of inode ID if nothing needs them. An inode that a restore has
+ * brought back keeps the rows of the kinds after HEIR_LOST. */
 static int release_one (op_t *op, uint64_t id, released_t *pending, dfs_error_t *err)
 {
     heir_row_t row = {.owner = id, .kind = HEIR_OF};
-    Dfs__RecInode *rec, *current;
-    int rc = heir_table_record (op->view, op->ns->leaf, id, &rec, err);
+    Dfs__RecInode *current, *gone = NULL;
+    int rc = heir_table_next (op->view, HEIR_ROW (id), HEIR_RECORD, err);
 
-    if (rc <= 0 || (rc = inode_read (op->view, op->ns->leaf, id, &current, err)) != 0 ||
-        (rc = is_needed (op->view, id, rec, err)) != 0)
+    if (rc <= 0 || (rc = inode_read (op->view, op->ns->leaf, id, &current, err)) < 0)
+        return rc;
+    rc = rc == 0           ? heir_table_record (op->view, op->ns->leaf, id, &gone, err)
+         : current->orphan ? 0
+                           : heir_table_next (op->view, HEIR_ROW (id), HEIR_LOST, err);
+    if (rc <= 0 || (rc = is_needed (op->view, id, gone, err)) != 0)
         return rc < 0 ? rc : 0;
     const size_t mark = arena_mark (op->ns->leaf);
     while (rc == 0 && (rc = heir_table_next (op->view, &row, HEIR_OF, err)) > 0) {
-        rc = pass_on (op, id, rec, row.id, err);
+        add_pending (pending, row.id);
+        rc = pass_on (op, id, gone, row.id, err);
         arena_rewind (op->ns->leaf, mark);
     }
     row = (heir_row_t){.owner = id};
-    while (rc == 0 && (rc = heir_table_next (op->view, &row, HEIR_GAP, err)) > 0) {
+    while (rc == 0 && (rc = heir_table_next (op->view, &row,
+                                             gone ? HEIR_GAP : HEIR_LOST, err)) > 0) {
         if (row.kind == HEIR_NAME)
             add_pending (pending, row.id);
         rc = heir_table_delete (op, &row, err);
     }
-    if (rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+    if (rc < 0 || !gone || gone->type != DFS__FILE_TYPE__FILE_DIRECTORY)
         return rc;
     rc = dir_settings_prune (op, id, err);
     return rc < 0 ? rc : policies_below_prune (op, id, err);
@@ -155,6 +182,22 @@ static int release (op_t *op, uint64_t id, dfs_error_t *err)
     return rc;
 }
 
+/* A directory that was restored and deleted again needs only its last PARENT. Its
+ * earlier parents could otherwise form a cycle that keeps all their rows. */
+static int leave_earlier_parents (op_t *op, uint64_t id, uint64_t parent,
+                                  dfs_error_t *err)
+{
+    heir_row_t row = {.owner = id};
+    int rc;
+
+    while ((rc = heir_table_next (op->view, &row, HEIR_NAME, err)) > 0)
+        if (!row.len && row.id != parent &&
+            ((rc = heir_table_delete (op, &row, err)) < 0 ||
+             (rc = release (op, row.id, err)) < 0))
+            break;
+    return rc;
+}
+
 int prune_heirs_inode (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t end,
                        dfs_error_t *err)
 {
@@ -163,9 +206,9 @@ int prune_heirs_inode (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t end,
     uint64_t deleted;
     int rc = inode_latest (op->view, op->ns->leaf, id, &latest, &deleted, err);
 
-    if (rc < 0 || (rc > 0 && !deleted))
-        return rc < 0 ? rc : 0;
-    if ((rc == 0 || deleted < end) &&
+    if (rc < 0)
+        return rc;
+    if ((rc == 0 || (deleted && deleted < end)) &&
         !PLANTED_HISTORY (ACCESS_BUG_FORGETS_LAST_RECORD)) {
         rec->has_root = rec->has_size = rec->has_extents = rec->has_chunks = false;
         rec->has_chain = rec->has_tree = rec->has_hole_bytes = false;
@@ -175,6 +218,8 @@ int prune_heirs_inode (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t end,
             rec->version = end; /* no version has this content */
         pack (op->ns->leaf, *rec, &row);
         rc = heir_table_put (op, &row, err);
+        if (rc == 0)
+            rc = leave_earlier_parents (op, id, rec->parent, err);
     }
     return rc < 0 ? rc : release (op, id, err);
 }

@@ -197,6 +197,7 @@ static void run (uint64_t seed)
     while (namespace_oldest_past (w->fx.ns) != UINT64_MAX)
         assert_ok (ns_code (ns_prune (&w->fx, w->fx.time, 4096)));
     assert_int_equal (table_size (&w->fx.ns->view, T_SUCCESSOR), 0);
+    assert_int_equal (table_size (&w->fx.ns->view, T_HEIR), 0);
     assert_int_equal (ns_faults (&w->fx), 0);
     ns_unmake (&w->fx);
     free (w);
