@@ -96,6 +96,7 @@ enum {
     FEATURE_RECENT_OWNER = 6,    /* the one-day rule of a key needs its owner's entry */
     FEATURE_REISSUED_KEYS = 6,   /* a key loses its secret when its owner changes */
     FEATURE_OUTSIDERS = 6,       /* links have the modes of others; moves check keys */
+    FEATURE_KEY_HISTORY = 6,     /* a move brings no old version to a key */
     FEATURE_RESERVED_IDS = 6,    /* numbers and external IDs keep their person */
     FEATURE_STRANGERS = 6,       /* a directory's cluster limits unmapped UIDs */
     FEATURE_TERM_TABLE = 6,      /* a log position settles an early reply */

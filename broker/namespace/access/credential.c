@@ -8,6 +8,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/inode.h"
 #include "msgs/auth/key_grant.h"
 
 int credential_resolve (const decision_t *d, Dfs__KeyGrant *grant)
@@ -73,6 +74,62 @@ int credential_actions (const decision_t *d, uint64_t dir)
         arena_rewind (d->arena, mark);
     }
     return (int)actions;
+}
+
+/* Replaces the directory of GRANT with the one that its prefix named at the point in
+ * time of the view, or with the successor of that one. Returns 0 if it is unknown. */
+static int find_old_top (const decision_t *d, Dfs__KeyGrant *grant)
+{
+    int rc = dir_settings_resolve (d->view, &grant->dir, d->err);
+
+    for (const char *name = grant->prefix; rc >= 0 && name && *name;) {
+        const size_t len = strcspn (name, "/");
+        Dfs__RecDentry *entry;
+
+        rc = dentry_read (d->view, d->arena, grant->dir, name, len, &entry, d->err);
+        if (rc <= 0)
+            return rc == DFS_EPRUNED ? 0 : rc; /* another grant may cover the file */
+        grant->dir = entry->inode;
+        name += len + 1;
+    }
+    if (rc >= 0)
+        rc = dir_settings_resolve (d->view, &grant->dir, d->err);
+    return rc < 0 ? rc : 1;
+}
+
+/* Returns 1 if DIR lay in TOP at the point in time of the view. A directory records
+ * only the last parent that it has left, so the result is 0 after two moves. */
+static int was_below (const decision_t *d, uint64_t dir, uint64_t top)
+{
+    const size_t mark = arena_mark (d->arena);
+    const uint64_t at = d->view->at;
+
+    for (unsigned depth = 0; dir && depth <= DEPTH_MAX; depth++) {
+        uint64_t successor = dir, end;
+        Dfs__RecInode *rec;
+        int rc = dir_settings_resolve (d->view, &successor, d->err);
+
+        if (rc < 0 || successor == top || top == ROOT_INODE)
+            return rc < 0 ? rc : 1;
+        if ((rc = inode_latest (d->view, d->arena, dir, &rec, &end, d->err)) <= 0)
+            return rc;
+        dir = dir == ROOT_INODE || rec->moved_before > at ? 0
+              : rec->moved > at                           ? rec->moved_from
+                                                          : rec->parent;
+        arena_rewind (d->arena, mark);
+    }
+    return 0;
+}
+
+int credential_covered (const decision_t *d, uint64_t dir)
+{
+    Dfs__KeyGrant grant;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && key_grant_at (d->key, i, &grant); i++)
+        if (grant.actions & KEY_GET && (rc = find_old_top (d, &grant)) > 0)
+            rc = was_below (d, dir, grant.dir);
+    return rc;
 }
 
 /* Returns the highest permission whose actions are all in MAY. */

@@ -85,6 +85,8 @@ int caller_any_guest_gains (view_t *view, arena_t *arena, uint64_t from, uint64_
 int credential_limit (const decision_t *d, uint64_t dir);
 /* Returns the actions (enum key_action) that d->key has in DIR, or a negative code. */
 int credential_actions (const decision_t *d, uint64_t dir);
+/* Did a grant of d->key that can read cover DIR at the point in time of the view? */
+int credential_covered (const decision_t *d, uint64_t dir);
 /* Decides ACCESS_S3. */
 bool credential_allows_s3 (const decision_t *d);
 /* Moves the copy GRANT to the deepest existing directory of its prefix. The prefix

@@ -106,17 +106,44 @@ static int has_old_modes (const decision_t *d)
     return 1;
 }
 
+/* A directory takes its history along, and its mover may be unable to read that. A key
+ * therefore needs a grant that has covered the old file at its time too. Links and
+ * public grants have no history, and a noncurrent version lies at its key. */
+static int was_in_grant (const decision_t *d)
+{
+    uint64_t dir = d->at->parent;
+    Dfs__RecInode *rec;
+    Dfs__User key;
+
+    if (!d->key || d->key->anonymous || d->key->has_linked_ns ||
+        d->view->at == INT64_MAX || d->view->level < FEATURE_KEY_HISTORY ||
+        place_is_directory (d->at))
+        return 1;
+    int rc = dir ? 1 : inode_read (d->view, d->arena, d->at->inode, &rec, d->err);
+    if (rc <= 0 || (!dir && rec->hidden))
+        return rc;
+    if (!dir)
+        dir = rec->orphan ? rec->last_parent : rec->parent;
+    if ((rc = credential_covered (d, dir ? dir : ROOT_INODE)) <= 0 ||
+        !token_narrows (d))
+        return rc;
+    const decision_t narrow = token_decision (d, &key);
+    return credential_covered (&narrow, dir ? dir : ROOT_INODE);
+}
+
 int heirs_decide (decision_t *d, bool shares)
 {
     heir_check_t check = {.d = d,
                           .latest = *d->view,
                           .shares = shares && (!d->admin || d->subject.caller),
                           .readable = d->at->parent};
+    int rc = shares ? was_in_grant (d) : 1;
 
-    if (!check.shares && d->exempt && (d->admin || d->view->level < FEATURE_KEPT_HEIRS))
-        return 1;
+    if (rc <= 0 || (!check.shares && d->exempt &&
+                    (d->admin || d->view->level < FEATURE_KEPT_HEIRS)))
+        return rc;
     check.latest.at = INT64_MAX; /* includes deleted directories */
-    int rc = heirs_search (d->view, d->arena, d->at, may_read_heir, &check, d->err);
+    rc = heirs_search (d->view, d->arena, d->at, may_read_heir, &check, d->err);
     if (rc == HEIRS_UNKNOWN)
         rc = may_read_without_heirs (d);
     if (rc > 0 && d->view->level >= FEATURE_KEPT_HEIRS && !place_is_directory (d->at) &&

@@ -8,6 +8,7 @@
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -169,6 +170,7 @@ static int leave (op_t *op, const keys_t *keys, const place_t *from, Dfs__RecIno
                  : hardlinks_move (op, from->inode, rec, from->parent, to->parent, err);
     if (rc == 0 && ((elsewhere && subdirs) ||
                     namespace_level (op->ns) >= FEATURE_POSIX_ATTRIBUTES)) {
+        dir_settings_note_move (op, rec, to->parent);
         if (subdirs)
             set_field (rec, parent, to->parent);
         rc = write_moved (op, keys, to, from->inode, rec, err);

@@ -124,6 +124,18 @@ int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err)
     }
 }
 
+/* --- moves --- */
+
+void dir_settings_note_move (const op_t *op, Dfs__RecInode *rec, uint64_t to)
+{
+    if (rec->type != DFS__FILE_TYPE__FILE_DIRECTORY || rec->parent == to ||
+        namespace_level (op->ns) < FEATURE_KEY_HISTORY)
+        return;
+    message_tell (rec, moved_before, rec->moved);
+    set_field (rec, moved, op->index);
+    set_field (rec, moved_from, rec->parent);
+}
+
 /* --- permissions --- */
 
 /* Reads the row of DIR, or of its successor. Returns 1, 0 or a negative code. */

@@ -45,4 +45,7 @@ int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t successor,
  * directory has it as its successor. Call this after pruning a history record of ID. */
 int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err);
 
+/* Notes in REC, if it is a directory, that it is about to get the parent TO. */
+void dir_settings_note_move (const op_t *op, Dfs__RecInode *rec, uint64_t to);
+
 #endif

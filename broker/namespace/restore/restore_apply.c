@@ -118,7 +118,6 @@ static int copy_from_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
 static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, const pair_t *pair,
                       dfs_error_t *err)
 {
-    const uint64_t dir = pair->dir;
     op_t *op = r->op;
 
     rec->nlink = 1;
@@ -130,7 +129,7 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, const pair_
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         set_field (rec, subdirs, 0);
     set_field (rec, restored, op->index);
-    hardlinks_set_parent (op, rec, dir);
+    hardlinks_set_parent (op, rec, pair->dir);
     inode_touch (op, id);
     int rc = restore_new_version (r, pair, 0, id, rec, err);
     if (rc == 0)
@@ -139,7 +138,7 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, const pair_
         rc = inode_add (op, id, rec, err);
     return rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
                ? rc
-               : key_roots_add (op, r->arena, rec->key_id, id, dir, err);
+               : key_roots_add (op, r->arena, rec->key_id, id, pair->dir, err);
 }
 
 /* Brings back the deleted inode ID, whose last record is LATEST. */
@@ -150,6 +149,7 @@ static int revive (restore_t *r, const pair_t *pair, uint64_t id, Dfs__RecInode 
 
     inode_part_owner (r->op, latest);
     message_tell (latest, key_id, pair->want.rec->key_id);
+    dir_settings_note_move (r->op, latest, pair->dir);
     revived.have = (side_t){id, latest->type, latest};
     int rc = copy_from_source (r, &revived, err);
     if (rc == 0)

@@ -5,7 +5,7 @@
 
 #include "t/sim/access/world.h"
 
-enum { KEY_SEQUENCES = 8 };
+enum { KEY_SEQUENCES = 10 };
 extern const sequence_t key_sequences[KEY_SEQUENCES];
 
 #endif

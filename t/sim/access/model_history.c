@@ -65,13 +65,36 @@ static void add_heir (const search_t *search, unsigned inode)
         add_tenants (search, before, last->until);
 }
 
+/* Returns the keys none of whose grants for reading has covered DIR in the state THEN.
+ */
+static set_t keys_outside (const state_t *now, const state_t *then, unsigned dir)
+{
+    set_t outside = now->subjects & ~(BIT (MOUNT) - 1);
+
+    EACH (key, outside)
+        for (int i = 0; i < GRANTS_MAX; i++) {
+            const struct grant *grant = &now->principals[key].grants[i];
+            const node_t *top = model_dir (now, grant->dir);
+
+            if (grant->prefix) {
+                const name_t *name =
+                    model_find (then, (unsigned)(top - now->nodes), grant->prefix);
+                top = name ? model_dir (now, name->inode) : NULL;
+            }
+            for (unsigned at = dir; at; at = then->nodes[at].parent)
+                if (grant->verbs & BIT (GETS) && model_dir (now, at) == top)
+                    outside &= ~BIT (key);
+        }
+    return outside;
+}
+
 set_t model_old_readers (const state_t *now, const tenancy_t *tenancies,
                          const state_t *then, const name_t *name, heirs_t *heirs)
 {
     const search_t search = {now, tenancies, heirs};
     const node_t *file = &now->nodes[name->inode], *dir = model_dir (now, name->dir);
     set_t readers = model_holders (now, dir, CAN_READ) & dir->verbs[GETS] &
-                    dir->enters & file->keeps;
+                    dir->enters & file->keeps & ~keys_outside (now, then, name->dir);
 
     if (dir->enforced)
         readers &=

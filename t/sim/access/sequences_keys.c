@@ -137,6 +137,44 @@ static bool reads_at (world_t *w, unsigned subject, const char *path, uint64_t a
                               STAT_OPEN, w->fx.arena, &attr, &(dfs_error_t){0}) == 0;
 }
 
+/* Returns the last log index at which the file existed. */
+static uint64_t delete_a_secret (world_t *w, const char *path)
+{
+    put (w, ANNA, path, 0600);
+    const uint64_t at = w->index;
+    remove_tree (w, path);
+    return at;
+}
+
+static void move_history_to_a_key (world_t *w)
+{
+    open_dir (w, "/o/a");
+    open_dir (w, "/o/a/c");
+    open_dir (w, "/o/b");
+    const uint64_t before = delete_a_secret (w, "/o/b/f");
+    const unsigned inner = add_key (w, ANNA, "/o/a", NULL),
+                   outer = add_key (w, ANNA, "/o", NULL);
+
+    assert_ok (move (w, BEN, "/o/b", "/o/a/b"));
+    assert_false (reads_at (w, inner, "/o/b/f", before));
+    assert_true (reads_at (w, outer, "/o/b/f", before));
+    const uint64_t after = delete_a_secret (w, "/o/a/b/g");
+    assert_ok (move (w, BEN, "/o/a/b", "/o/a/c/b"));
+    assert_false (reads_at (w, inner, "/o/b/f", before));
+    assert_true (reads_at (w, inner, "/o/a/b/g", after));
+}
+
+static void rename_history_to_the_prefix_of_a_key (world_t *w)
+{
+    open_dir (w, "/o/b");
+    const uint64_t before = delete_a_secret (w, "/o/b/f");
+    const unsigned key = add_key (w, ANNA, "/o", world_text (w, "a/"));
+
+    assert_ok (move (w, BEN, "/o/b", "/o/a"));
+    assert_false (reads_at (w, key, "/o/b/f", before));
+    assert_true (reads_at (w, key, "/o/a/g", delete_a_secret (w, "/o/a/g")));
+}
+
 /* The old record of /p/a/b names its old parent, which has since moved below it. The
  * result must not depend on that record, because an erasure can delete it. */
 static void swap_a_directory_with_its_parent (world_t *w)
@@ -223,6 +261,8 @@ const sequence_t key_sequences[KEY_SEQUENCES] = {
     SEQUENCE (transfer_keys_and_links),
     SEQUENCE (move_unreadable_files_to_a_key),
     SEQUENCE (rename_a_directory_to_the_prefix_of_a_key),
+    SEQUENCE (move_history_to_a_key),
+    SEQUENCE (rename_history_to_the_prefix_of_a_key),
     SEQUENCE (swap_a_directory_with_its_parent),
     SEQUENCE (expose_a_file_through_an_older_mount),
     SEQUENCE (let_an_old_key_change_a_newer_directory),
