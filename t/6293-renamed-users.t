@@ -47,6 +47,13 @@ test_expect_success 'an import does not bring back a machine that was revoked un
     test_must_fail dfs-client admin settings import secrets.json 2>err && test_expect_code 5 on lost ls / && grep "a machine of ida" err
 '
 
+test_expect_success 'an import does not bring back a key that was removed under another owner' '
+    dfs-client admin user add --here kim && dfs-client key add --s3 handed && (umask 077 && dfs-client admin settings export --secrets secrets.json) &&
+    dfs-client key set --owner kim handed && dfs-client key remove --user kim handed &&
+    test_must_fail dfs-client admin settings import secrets.json 2>err && grep "handed.*has revoked it" err &&
+    dfs-client key list >keys && ! grep handed keys
+'
+
 test_expect_success 'a key cannot stand in for an external user whose name has another case' '
     dfs-client admin user add --external sub:1 --read / Lena && joins lena dfs-client admin user invite Lena &&
     on lena key add --s3 --read lena && dfs-client admin user disable lena && test_expect_code 5 on lena ls / &&

@@ -143,18 +143,25 @@ static void add_creator (op_t *op, const ProtobufCBinaryData *machine, Dfs__User
     }
 }
 
-/* Returns the latest record that stands for KEY, or NULL. */
-static const Dfs__User *find_earlier (const catalog_t *catalog, const Dfs__User *key)
+/* Returns the latest record that stands for KEY, or NULL. A key may have got another
+ * owner before its removal. */
+static const Dfs__User *find_earlier (const op_t *op, const Dfs__User *key)
 {
+    const catalog_t *catalog = &op->ns->catalog;
+    const Dfs__User *removed = NULL;
+
     for (size_t i = catalog->n_users; i-- > 0;) {
         const Dfs__User *old = catalog->users[i];
 
-        if (old->owner && strcmp (names_short (old->name), key->name) == 0 &&
-            (key->origin ? old->origin == key->origin && !old->removed
-                         : old->owner == key->owner))
+        if (!old->owner || strcmp (names_short (old->name), key->name) != 0)
+            continue;
+        if (key->origin ? old->origin == key->origin && !old->removed
+                        : old->owner == key->owner)
             return old;
+        if (old->removed && !key->origin && op->view->level >= FEATURE_REISSUED_KEYS)
+            removed = old;
     }
-    return NULL;
+    return removed;
 }
 
 static int import_key (op_t *op, const Dfs__OpCredentials *request, Dfs__User *key,
@@ -167,7 +174,7 @@ static int import_key (op_t *op, const Dfs__OpCredentials *request, Dfs__User *k
     if (!owner)
         return fail_reason (err, DFS_ENOENT, REASON_NO_USER_NAMED, request->owner);
     set_field (key, owner, owner->id);
-    const Dfs__User *old = find_earlier (catalog, key);
+    const Dfs__User *old = find_earlier (op, key);
     if (old && !(given->access ? old->access && strcmp (old->access, given->access) == 0
                                : key_machine_label (old, &given->keys[0]->key) != NULL))
         return fail_reason (err, DFS_EEXIST, REASON_IMPORT_SUPERSEDED);
