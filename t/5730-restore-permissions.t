@@ -94,6 +94,15 @@ test_expect_success 'colleagues still undo ordinary saves and moves' '
     ben restore --at $at /o/n 2>err && test_must_be_empty err && reads_as /o/n/f old --user ben
 '
 
+test_expect_success 'a colleague restores a version from before a new reader, unless only a directory above has hidden it' '
+    dfs-client admin user add --here carl && dfs-client admin id set carl 1003:101 &&
+    folder /o/j && folder /o/j/sub && anna put -q old /o/j/open && anna chmod 770 /o/j /o/j/sub && anna chmod 660 /o/j/f && mark &&
+    anna chmod 775 /o/j /o/j/sub && anna chmod 664 /o/j/f && anna put -q new /o/j/f && anna rm -r /o/j/sub /o/j/open &&
+    ben restore --at $at /o/j/f /o/j/sub && reads_as /o/j/f old --user ben && reads_as /o/j/sub/f old --user ben &&
+    denied dfs-client --user carl cat /o/j/f && denied dfs-client --user carl cat /o/j/sub/f &&
+    fails_with 5 "another user would get access" ben restore --at $at /o/j/open
+'
+
 test_expect_success 'one command recovers from ransomware that has replaced, closed and hidden files' '
     folder /o/r && folder /o/r/sub && ben put -q old /o/r/g && mark &&
     save ben /o/r/f && ben chmod 000 /o/r/f /o/r/g && ben mkdir /o/r/x && ben chmod 700 /o/r/x && ben mv /o/r/sub /o/r/x/ &&

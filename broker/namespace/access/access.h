@@ -110,6 +110,10 @@ int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_
 /* Returns true if SUBJECT may perform ACTION on every object, and needs no checks. */
 bool access_everywhere (view_t *view, arena_t *arena, subject_t subject,
                         unsigned action);
+/* Returns true if the mode and ACL of REC alone let SUBJECT read that file, or enter
+ * that directory. */
+bool access_mode_admits (view_t *view, arena_t *arena, subject_t subject,
+                         const Dfs__RecInode *rec);
 /* Returns true if the administrators allow OWNER to have links. */
 bool access_allows_links (const namespace_t *ns, uint32_t owner);
 /* Removes from ATTR all that SUBJECT may not see. With SETTINGS, adds the visible

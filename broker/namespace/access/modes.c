@@ -56,6 +56,15 @@ bool modes_grant (const decision_t *d, const Dfs__RecInode *rec, unsigned needed
             posix_acl_allows (acl, rec->mode, ids.gid, &user, needed - MODE_R));
 }
 
+bool access_mode_admits (view_t *view, arena_t *arena, subject_t subject,
+                         const Dfs__RecInode *rec)
+{
+    const decision_t d = decision_begin (view, arena, subject, NULL, ACCESS_READ, NULL);
+
+    return modes_grant (&d, rec,
+                        rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? MODE_X : MODE_R);
+}
+
 /* --- the ancestors --- */
 
 /* Finds the directory that contains, or last contained, the inode ID. */

@@ -200,6 +200,22 @@ static int shows_at_link (restore_t *r, const pair_t *pair, dfs_error_t *err)
     return rc < 0 ? rc : 1;
 }
 
+/* Returns 0 if the old mode of the source keeps USER out. The restore narrows the new
+ * mode to it, which restricts everyone but the owner. */
+static int source_admits (restore_t *r, subject_t user, dfs_error_t *err)
+{
+    uint64_t id = r->state->source;
+    Dfs__RecInode *old, *latest;
+    int rc = inode_read (&r->then, r->arena, id, &old, err);
+
+    if (rc > 0)
+        rc = dir_settings_latest (r->op->view, r->arena, &id, &latest, err);
+    if (rc <= 0)
+        return rc < 0 && rc != DFS_EPRUNED ? rc : 1;
+    return version_modes_owner (r->then.catalog, latest) == user.user ||
+           access_mode_admits (&r->then, r->arena, user, old);
+}
+
 /* Returns 1 if only the old modes of the directories above the target keep a user from
  * the source. The restore narrows the modes in its tree, but not those above it. */
 static int was_hidden_above (restore_t *r, dfs_error_t *err)
@@ -230,7 +246,8 @@ static int was_hidden_above (restore_t *r, dfs_error_t *err)
             rc = rc < 0 ? rc : 0;
         else if ((rc = access_decide (&latest, r->arena, user, INSIDE (r->top_parent),
                                       ACCESS_FOLLOW | ACCESS_ONLY_MODES, NULL, err)) >
-                 0)
+                     0 &&
+                 (rc = source_admits (r, user, err)) > 0)
             rc = access_decide (&latest, r->arena, user, &top,
                                 tree ? ACCESS_FOLLOW : ACCESS_READ, NULL, err);
         arena_rewind (r->arena, mark);
