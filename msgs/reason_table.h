@@ -663,7 +663,8 @@
        "another path: move it back first, or ask an administrator", NOT_FROZEN) \
     X (3156, RESTORE_NEW_READER, (NUMBER), \
        "{1:a key or a link|another owner|another user} would get access " \
-       "that it does not have now: use --permissions to restore it nevertheless", NOT_FROZEN) \
+       "that it does not have now: restore a copy with --to, or let its owner use " \
+       "--permissions", NOT_FROZEN) \
     X (251, RESTORE2_PATH_EXISTS, (), \
        "the path exists; choose a point in time with --at " \
        "(see 'dfs-client history')", \
