@@ -16,10 +16,7 @@
 
 static void report_omission (const char *what, void *arg)
 {
-    settings_job_t *self = arg;
-
-    self->incomplete = true;
-    tool_error (NULL, "not imported: %s", what);
+    settings_omit (arg, NULL, what);
 }
 
 static bool has_machine (const settings_job_t *self, const json_t *machine)

@@ -235,14 +235,16 @@ static void set_versioning (settings_job_t *self, const directory_t *dir)
         settings_fail (self, DFS_ECONFLICT,
                        "versioning and object lock cannot be turned off");
     if (wanted->versioning != now->versioning ||
-        wanted->object_lock != now->object_lock ||
-        settings_differs (wanted->retention, now->retention))
+        wanted->object_lock != now->object_lock)
         settings_change (self,
                          wanted->object_lock ? "set object lock" : "set versioning",
                          BUCKET (self, dir, WITH (versioning, wanted->versioning),
                                  .has_object_lock = wanted->object_lock,
-                                 .object_lock = wanted->object_lock,
-                                 .retention = wanted->retention));
+                                 .object_lock = wanted->object_lock));
+    if (settings_differs (wanted->retention, now->retention))
+        settings_offer (self, "set the default retention",
+                        BUCKET (self, dir, WITH (object_lock, wanted->object_lock),
+                                .retention = wanted->retention));
 }
 
 void settings_import_buckets (settings_job_t *self)
@@ -279,8 +281,11 @@ void settings_import_dir_limits (settings_job_t *self)
                              MESSAGE (OpQuotaSet, op_quota_set, .path = dir->path,
                                       WITH (bytes, quota->bytes),
                                       WITH (files, quota->files)));
-        if (settings_differs (rules,
-                              dir->now->bucket ? dir->now->bucket->lifecycle : NULL))
+        if (rules && self->lacks_locks && dir->wanted->bucket->object_lock)
+            settings_omit (self, dir->now->path,
+                           "the lifecycle rules, because objects may lack their locks");
+        else if (settings_differs (rules, dir->now->bucket ? dir->now->bucket->lifecycle
+                                                           : NULL))
             settings_change (self, "set the lifecycle rules",
                              BUCKET (self, dir, .lifecycle = rules));
         Dfs__Notifications *notifications =
@@ -288,8 +293,8 @@ void settings_import_dir_limits (settings_job_t *self)
         if (settings_differs (notifications, dir->now->bucket
                                                  ? dir->now->bucket->notifications
                                                  : NULL))
-            settings_change (self, "set the notification rules",
-                             BUCKET (self, dir, .notifications = notifications));
+            settings_offer (self, "set the notification rules",
+                            BUCKET (self, dir, .notifications = notifications));
     }
 }
 

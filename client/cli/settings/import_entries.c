@@ -3,9 +3,11 @@
  * The changes of a batch run concurrently, and name their files by inode. The file
  * lists each directory before its content, which is skipped if the cluster has
  * something else at that path. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cli/settings/job.h"
 #include "client/lib/dfs_account.h"
@@ -35,28 +37,35 @@ typedef struct change {
     settings_job_t *job;
     const char *path;
     Dfs__OpSetattr set;
-    Dfs__OpObjectLock lock;
+    Dfs__OpObjectLock lock, hold;
+    bool refused; /* the retention exceeds the limit in cluster.cfg */
 } change_t;
 
 /* Runs in a thread of the library. A lock would forbid the change of the policy. */
 static int send_change (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
-    const change_t *change = arg;
-    const Dfs__Op set = settings_op (&change->set), lock = settings_op (&change->lock);
-    const int rc = change->set.owner || change->set.policy
-                       ? client_raw_change (dfs, &set, err)
-                       : 0;
+    change_t *change = arg;
+    const Dfs__Op set = settings_op (&change->set), lock = settings_op (&change->lock),
+                  hold = settings_op (&change->hold);
+    int rc = change->set.owner || change->set.policy
+                 ? client_raw_change (dfs, &set, err)
+                 : 0;
 
-    return rc == 0 && (change->lock.mode || change->lock.hold)
-               ? client_raw_change (dfs, &lock, err)
-               : rc;
+    if (rc == 0 && change->hold.hold)
+        rc = client_raw_change (dfs, &hold, err);
+    if (rc == 0 && change->lock.mode)
+        change->refused = (rc = client_raw_change (dfs, &lock, err)) == DFS_EINVAL;
+    return rc;
 }
 
 static void end_change (void *arg, int code, const dfs_error_t *err)
 {
     const change_t *change = arg;
 
-    if (code < 0) {
+    change->job->lacks_locks |= change->refused;
+    if (change->refused)
+        settings_omit (change->job, change->path, err->text);
+    else if (code < 0) {
         settings_enter (change->job, "", change->path);
         settings_fail (change->job, code, "%s", err->text);
     }
@@ -73,13 +82,14 @@ static void apply_entry (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
     *change = (change_t){
         job, entry->path,
         *MESSAGE (OpSetattr, op_setattr, WITH (path_base, attr->inode)),
-        *MESSAGE (OpObjectLock, op_object_lock, .path = BYTES (entry->path))};
+        .lock = *MESSAGE (OpObjectLock, op_object_lock, .path = BYTES (entry->path))};
+    change->hold = change->lock;
     if (entry->owner && (!attr->owner || strcmp (entry->owner, attr->owner) != 0))
         change->set.owner = entry->owner;
     message_tell (&change->set, policy, policy == attr->policy ? 0 : policy);
     if (entry->policy && policy != attr->policy)
         settings_warn_of_schedule (job, attr->policy, entry->policy);
-    message_tell (&change->lock, hold, lock && lock->hold && !(old && old->hold));
+    message_tell (&change->hold, hold, lock && lock->hold && !(old && old->hold));
     if (lock && lock->until_ns > self->time_ns &&
         (!old || lock->until_ns > old->until_ns)) {
         message_set (&change->lock, set_retention, true);
@@ -87,7 +97,7 @@ static void apply_entry (reader_t *self, entry_t *entry, const Dfs__Attr *attr)
         message_set (&change->lock, until_ns, lock->until_ns);
     }
     if (change->set.owner || change->set.policy || change->lock.mode ||
-        change->lock.hold) {
+        change->hold.hold) {
         job->changes++;
         tool_start (job->dfs, send_change, change, end_change);
     }
@@ -243,23 +253,46 @@ static void apply_batch (reader_t *self)
     tool_finish (job->dfs);
 }
 
+/* restic loses complete blobs of at least 512 KiB, and each failed read is slow. */
+bool settings_skip_damage (FILE *file)
+{
+    off_t bad = ferror (file) && errno == EIO ? ftello (file) : -1;
+
+    for (off_t step = 1 << 18; bad >= 0 && step >= 4096;)
+        if (pread (fileno (file), &(char){0}, 1, bad + step) < 0 && errno == EIO)
+            bad += step;
+        else
+            step /= 2;
+    if (bad < 0 || fseeko (file, bad + 4096, SEEK_SET) < 0)
+        return false;
+    clearerr (file);
+    for (int c = 0; c != '\n' && c != EOF;)
+        c = getc (file);
+    return !ferror (file) || settings_skip_damage (file);
+}
+
 static void read_entries (reader_t *self)
 {
     settings_job_t *job = self->job;
     const size_t mark = arena_mark (job->arena);
     FILE *file = fopen (job->options->entries, "re");
     const bool usable = file && fseek (file, 0, SEEK_SET) == 0; /* it is read twice */
+    bool damaged = job->options->partial && !file && errno == EIO;
 
     while (usable && !job->err.code && !feof (file) && !ferror (file)) {
         read_batch (self, file);
+        damaged |= job->options->partial && settings_skip_damage (file);
         if (job->pass == PASS_APPLY && self->n > 0)
             apply_batch (self);
         arena_rewind (job->arena, mark);
     }
     settings_enter (job, "", job->options->entries);
-    if (!usable || ferror (file))
+    if (usable ? ferror (file) : !damaged)
         SETTINGS_TRY (job, fail_errno (&why, "cannot read it as a regular file"));
-    if (self->lines != job->wanted->entries)
+    job->lacks_locks |= damaged;
+    if (damaged && job->pass == PASS_APPLY)
+        settings_omit (job, job->place, "the settings in its damaged part");
+    else if (!damaged && self->lines != job->wanted->entries)
         settings_fail (job, DFS_EINVAL,
                        "it has %" PRIu64 " entries, but the export wrote %" PRIu64,
                        self->lines, job->wanted->entries);

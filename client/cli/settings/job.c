@@ -109,6 +109,23 @@ void settings_change (settings_job_t *self, const char *what, const void *body)
         settings_ask (self, body, &dfs__admin_reply__descriptor);
 }
 
+void settings_omit (settings_job_t *self, const char *place, const char *why)
+{
+    self->incomplete = true;
+    tool_error (place, "not imported: %s", why);
+}
+
+void settings_offer (settings_job_t *self, const char *what, const void *body)
+{
+    const bool tolerates = self->pass == PASS_APPLY && !self->err.code;
+
+    settings_change (self, what, body);
+    if (tolerates && self->err.code == DFS_EINVAL) {
+        settings_omit (self, NULL, self->err.text);
+        self->err = (dfs_error_t){0};
+    }
+}
+
 int settings_finish (settings_job_t *self, dfs_error_t *err)
 {
     map_destroy (&self->principals, NULL);

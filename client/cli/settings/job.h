@@ -43,7 +43,7 @@ typedef struct settings_job {
     map_t *warned; /* the IDs of the policies whose paths get fewer snapshots */
     enum settings_pass pass;
     uint64_t changes, public_acls;
-    bool incomplete; /* a setting was named as not imported */
+    bool incomplete, lacks_locks; /* a setting, or an object lock, was not imported */
     /* import_external.c uses these members. */
     struct settings_external **externals;
     size_t n_externals, skipped;
@@ -85,6 +85,9 @@ void settings_read_audit (settings_job_t *self, uint64_t since,
                                         const Dfs__AuditRow *row));
 /* Checks, shows or applies BODY, which is an operation or an Admin request. */
 void settings_change (settings_job_t *self, const char *what, const void *body);
+/* Only reports the refusal of a setting that cluster.cfg can forbid. */
+void settings_offer (settings_job_t *self, const char *what, const void *body);
+void settings_omit (settings_job_t *self, const char *place, const char *why);
 Dfs__Op settings_op (const void *body);
 /* Frees the job, and returns its result. */
 int settings_finish (settings_job_t *self, dfs_error_t *err);
