@@ -87,8 +87,8 @@ enum restore_step {
 };
 
 /* Applies the manifest below the working directory, for one of the three middle steps.
- * Reports and counts in *FAILED the entries that it cannot restore. */
-int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed,
+ * Reports and counts in *FAILED the entries that it cannot restore completely. */
+int restore_tree (dfs_t *dfs, enum restore_step step, bool partial, uint64_t *failed,
                   dfs_error_t *err);
 /* Fails if the cluster has an unfinished restore. */
 int restore_check_finished (dfs_t *dfs, dfs_error_t *err);

@@ -195,10 +195,10 @@ static int check_empty (dfs_t *dfs, dfs_error_t *err)
                            files ? "files" : "users");
 }
 
-static int import_vault_keys (dfs_t *dfs, dfs_error_t *err)
+static int import_vault_keys (dfs_t *dfs, bool partial, dfs_error_t *err)
 {
     json_t *vaults = json_load_file (BACKUP_VAULTS, 0, NULL), *one;
-    int rc = vaults
+    int rc = vaults || partial /* each file without its token is then named */
                  ? 0
                  : fail (err, DFS_EDAMAGED, "cannot read the backup's list of vaults");
 
@@ -222,6 +222,7 @@ static int run_step (dfs_t *dfs, marker_t *marker, bool partial, dfs_error_t *er
         .file = BACKUP_SETTINGS,
         .entries = BACKUP_ENTRIES,
         .allow_missing = true,
+        .partial = partial,
         .stage = step == RESTORE_ACCESS ? SETTINGS_AFTER : SETTINGS_BEFORE};
 
     tool_say ("restoring %s\n", subjects[step]);
@@ -231,8 +232,8 @@ static int run_step (dfs_t *dfs, marker_t *marker, bool partial, dfs_error_t *er
         marker->lacks_settings = rc > 0;
         return rc < 0 ? rc : 0;
     }
-    if ((step == RESTORE_FILES && import_vault_keys (dfs, err) < 0) ||
-        restore_tree (dfs, step, &marker->failed, err) < 0)
+    if ((step == RESTORE_FILES && import_vault_keys (dfs, partial, err) < 0) ||
+        restore_tree (dfs, step, partial, &marker->failed, err) < 0)
         return err->code;
     return marker->failed && !partial
                ? fail (err, DFS_EIO,
@@ -298,7 +299,9 @@ int backup_restore (tool_call_t *call)
         restore_cluster (tool_cluster (call), args, &marker, &err) < 0)
         return tool_fail (NULL, &err);
     if (marker.failed)
-        tool_error (NULL, "the restore has finished without %" PRIu64 " of the files",
+        tool_error (NULL,
+                    "the restore has finished without %" PRIu64
+                    " of the files or their attributes",
                     marker.failed);
     else if (marker.lacks_settings)
         tool_error (NULL, "the restore has finished without the settings named above");

@@ -225,7 +225,7 @@ static void count_files (FILE *manifest, dfs_progress_t *progress)
     rewind (manifest);
 }
 
-int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed,
+int restore_tree (dfs_t *dfs, enum restore_step step, bool partial, uint64_t *failed,
                   dfs_error_t *err)
 {
     FILE *manifest = fopen (BACKUP_MANIFEST, "re");
@@ -233,6 +233,7 @@ int restore_tree (dfs_t *dfs, enum restore_step step, uint64_t *failed,
     size_t cap = 0;
     int rc = 0;
 
+    (void)partial;
     if (!manifest)
         return fail_errno (err, "cannot open the backup's list of files");
     batch_t *self = memory_zalloc (sizeof *self);
