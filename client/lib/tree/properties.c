@@ -6,13 +6,15 @@
 #include "msgs/record.pb-c.h"
 
 /* A struct with only the listed fields of a record is as large as the generated one. */
-#define SCALAR(field, row)                                                             \
+#define SCALAR(field, ...)                                                             \
     protobuf_c_boolean has_##field;                                                    \
-    POINTER (field, row)
-#define LIST(field, row)                                                               \
+    POINTER (field, __VA_ARGS__)
+#define LIST(field, ...)                                                               \
     size_t n_##field;                                                                  \
-    POINTER (field, row)
-#define POINTER(field, row) __typeof__ (((record_t *)0)->field) field[KEEP_##row >= 0];
+    POINTER (field, __VA_ARGS__)
+#define OWN(field) SCALAR (field, NOTHING, NEW)
+#define POINTER(field, row, ...)                                                       \
+    __typeof__ (((record_t *)0)->field) field[KEEP_##row >= 0];
 #define CHECK_FIELDS(name)                                                             \
     do {                                                                               \
         typedef Dfs__##name record_t;                                                  \
@@ -33,6 +35,7 @@ unsigned tree_properties_of (const tree_entry_t *e)
     unsigned found = 0;
 
     CHECK_FIELDS (RecAcl);
+    CHECK_FIELDS (RecInode);
     CHECK_FIELDS (RecBucket);
     CHECK_FIELDS (BucketSettings);
     TREE_PROPERTIES (READ)

@@ -46,8 +46,8 @@
     X (USER, "users", "the owning user", false, *e->owner, set_user) \
     X (REMOTE, "remote_links", "the remote link", false, e->remote_link, set_remote)
 
-/* Each field of the brokers' records of settings names its row, or NOTHING if it is
- * only bookkeeping. properties.c does not compile while a field is missing here. */
+/* Each field of the brokers' records names its row, or NOTHING if no row covers
+ * it. properties.c does not compile while a field is missing here. */
 #define TREE_FIELDS_RecAcl(SCALAR, POINTER, LIST) \
     LIST (shares, PERMISSIONS) SCALAR (closed, PRIVATE) SCALAR (privates, NOTHING) \
     SCALAR (lost, NOTHING) POINTER (home, REMOTE) SCALAR (keeper, REMOTE) \
@@ -62,6 +62,26 @@
     SCALAR (versioning, BUCKET) SCALAR (object_lock, BUCKET) \
     POINTER (retention, BUCKET) POINTER (lifecycle, BUCKET) \
     POINTER (notifications, BUCKET)
+/* An inode's field also names its source in the restore of a backup: the MANIFEST, the
+ * SETTINGS, or the NEW cluster. OWN marks the bookkeeping of each cluster. */
+#define TREE_FIELDS_RecInode(S, P, L) \
+    P (type, SPECIALS, MANIFEST) P (mode, MODE, MANIFEST) S (uid, OWNER, MANIFEST) \
+    S (gid, GROUP, MANIFEST) P (nlink, LINKS, MANIFEST) S (size, NOTHING, MANIFEST) \
+    P (mtime_ns, TIME, MANIFEST) P (ctime_ns, NOTHING, NEW) P (version, NOTHING, NEW) \
+    P (since, NOTHING, NEW) S (policy, POLICY, SETTINGS) OWN (root) OWN (extents) \
+    OWN (chunks) OWN (chain) OWN (tree) S (target, NOTHING, MANIFEST) OWN (parent) \
+    S (rdev, SPECIALS, MANIFEST) OWN (generation) OWN (orphan) OWN (orphan_owner) \
+    L (xattrs, XATTRS, MANIFEST) S (user, USER, SETTINGS) \
+    S (atime_ns, NOTHING, MANIFEST) S (special, SPECIALS, MANIFEST) OWN (subdirs) \
+    OWN (by) OWN (via) S (owner_gid, GROUP, MANIFEST) OWN (origin) OWN (origin_at) \
+    S (born_ns, NOTHING, NEW) OWN (linked) S (elsewhere, REMOTE, NEW) OWN (layout) \
+    S (hole_bytes, HOLES, NEW) OWN (restored) OWN (serial) \
+    S (setuid, SET_ID, MANIFEST) OWN (recount_from) S (key_id, KEY, SETTINGS) \
+    OWN (pruned) OWN (last_parent) OWN (last_scope) OWN (last_name) OWN (merged_by) \
+    OWN (merged_generation) OWN (policy_since) S (written_ns, NOTHING, NEW) \
+    OWN (bucket) OWN (name) OWN (hidden) OWN (number) OWN (alias) OWN (marker) \
+    OWN (noncurrent_ns) OWN (draft) P (lock, NOTHING, SETTINGS) OWN (version_tree) \
+    OWN (twin_of) OWN (twin_mtime_ns)
 /* clang-format on */
 
 #endif
