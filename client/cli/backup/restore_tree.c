@@ -3,14 +3,21 @@
  * atomically, so a repeated step skips the content of the files that exist. Directories
  * get their attributes last, so that no entry inherits a group or an ACL. The function
  * apply_entry runs in the threads of libdfs. */
+#include <errno.h>
+#include <fts.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/settings/settings.h"
 #include "client/lib/internal.h"
+#include "client/tool/output.h"
 #include "client/tool/progress.h"
+#include "common/filetime.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
+#include "msgs/path.h"
 
 enum { BATCH = 512 };
 
@@ -27,6 +34,8 @@ typedef struct batch {
     dfs_put_item_t uploads[BATCH];
     size_t n;
     dfs_progress_t done;
+    enum restore_step step;
+    uint64_t *failed;
 } batch_t;
 
 char *manifest_unescape (const char *text, size_t *len)
@@ -164,12 +173,11 @@ static void upload_files (dfs_t *dfs, batch_t *self)
     }
 }
 
-/* Only a file that the backup cannot supply counts in *FAILED. Any other error ends the
- * step, as does an RC below 0. */
-static int finish_batch (dfs_t *dfs, batch_t *self, enum restore_step step, int rc,
-                         uint64_t *failed, dfs_error_t *err)
+/* Only a file whose content or token the backup cannot supply counts as failed. Any
+ * other error ends the step, as does an RC below 0. */
+static int finish_batch (dfs_t *dfs, batch_t *self, int rc, dfs_error_t *err)
 {
-    if (rc == 0 && step == RESTORE_FILES)
+    if (rc == 0 && self->step == RESTORE_FILES)
         upload_files (dfs, self);
     if (rc == 0 && !workspace_mount_is_alive ())
         rc = fail (err, DFS_ESYS, "restic has ended early: repeat the command");
@@ -177,10 +185,10 @@ static int finish_batch (dfs_t *dfs, batch_t *self, enum restore_step step, int 
         for_each_entry (dfs, self, apply_entry);
     for (restored_t *entry = self->entries; self->n > 0; entry++, self->n--) {
         const int code = entry->error.code;
-        if (rc == 0 &&
-            (code == DFS_ENOENT || code == DFS_EIO || code == DFS_EDAMAGED)) {
+        if (rc == 0 && (code == DFS_ENOENT || code == DFS_EIO || code == DFS_EDAMAGED ||
+                        code == DFS_ENOKEY)) {
             tool_error (entry->path, "not restored: %s", entry->error.text);
-            ++*failed;
+            ++*self->failed;
         } else if (code < 0 && rc == 0)
             rc = fail (err, code, "%s: %s", entry->path, entry->error.text);
         self->done.files++;
@@ -225,44 +233,106 @@ static void count_files (FILE *manifest, dfs_progress_t *progress)
     rewind (manifest);
 }
 
+static int take_line (dfs_t *dfs, batch_t *self, json_t *line, dfs_error_t *err)
+{
+    const dfs_attr_t attr = parse_attr (line);
+
+    if (progress_interrupted ())
+        return fail (err, DFS_ECANCELED, "the command was interrupted");
+    if (self->step == RESTORE_FILES && S_ISDIR (attr.mode))
+        return make_directory (dfs, line, err);
+    if (self->step == step_of (line))
+        self->entries[self->n++] =
+            (restored_t){.line = json_incref (line),
+                         .attr = attr,
+                         .path = manifest_unescape (member_text (line, "path"), NULL)};
+    return self->n == BATCH ? finish_batch (dfs, self, 0, err) : 0;
+}
+
+/* A mode can be wider than its lost ACL, so only the owner's bits stay. */
+static json_t *closed_line (const FTSENT *found, const char *path)
+{
+    const struct stat *st = found->fts_statp;
+    char target[PATH_MAX_LEN + 1] = "";
+    const bool link = readlink (found->fts_path, target, PATH_MAX_LEN) > 0;
+
+    return json_pack (
+        "{s:o, s:o, s:i, s:I, s:I}", "path", out_text (path), "target",
+        out_text (target), "mode", st->st_mode & (link ? ~0U : S_IFMT | 0700), "size",
+        (json_int_t)st->st_size, "mtime_ns", (json_int_t)filetime_pack (st->st_mtim));
+}
+
+/* Takes the entries between two lines, which may be NULL, from restic's tree. */
+static int fill_gap (dfs_t *dfs, batch_t *self, const json_t *last, const json_t *next,
+                     dfs_error_t *err)
+{
+    char *after = manifest_unescape (last ? member_text (last, "path") : "/", NULL),
+         *before = manifest_unescape (member_text (next, "path"), NULL);
+    char top[] = BACKUP_FILES "/";
+    FTS *tree = fts_open ((char *[]){top, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    int rc = 0;
+
+    for (FTSENT *found; rc == 0 && (found = fts_read (tree));) {
+        const char *path = found->fts_path + strlen (BACKUP_FILES);
+        const bool listed = path_is_within (after, path);
+        if (!listed &&
+            (path_order (path, after) < 0 || (next && path_order (path, before) >= 0) ||
+             strcmp (path, "/" PATH_SYSTEM_NAME) == 0))
+            fts_set (tree, found, FTS_SKIP);
+        else if (found->fts_errno || (!listed && found->fts_info != FTS_DP)) {
+            json_t *line = found->fts_errno ? NULL : closed_line (found, path);
+            if (self->step == RESTORE_FILES)
+                tool_error (path, "%snot restored: the backup is damaged",
+                            line ? "attributes " : "");
+            *self->failed += self->step == RESTORE_FILES;
+            rc = line ? take_line (dfs, self, line, err) : 0;
+            json_decref (line);
+        }
+    }
+    tool_error (after, "the manifest is damaged from here to %s",
+                next ? member_text (next, "path") : "its end");
+    *self->failed += !*self->failed;
+    fts_close (tree);
+    free (after);
+    free (before);
+    return rc;
+}
+
 int restore_tree (dfs_t *dfs, enum restore_step step, bool partial, uint64_t *failed,
                   dfs_error_t *err)
 {
     FILE *manifest = fopen (BACKUP_MANIFEST, "re");
+    bool gap = !manifest && partial && errno == EIO;
+    json_t *last = NULL;
     char *text = NULL;
     size_t cap = 0;
     int rc = 0;
 
-    (void)partial;
-    if (!manifest)
+    if (!manifest && !(gap && (manifest = fopen ("/dev/null", "re"))))
         return fail_errno (err, "cannot open the backup's list of files");
     batch_t *self = memory_zalloc (sizeof *self);
+    self->step = step;
+    self->failed = failed;
     if (step == RESTORE_FILES)
         count_files (manifest, &self->done);
     progress_begin ("restore", tool_common.quiet);
-    while (rc == 0 && getline (&text, &cap, manifest) > 0) {
-        json_t *line = json_loads (text, 0, NULL);
-        const dfs_attr_t attr = parse_attr (line);
-        if (progress_interrupted ())
-            rc = fail (err, DFS_ECANCELED, "the command was interrupted");
-        else if (!line)
-            rc = fail (err, DFS_EDAMAGED, "the backup's list of files is damaged");
-        else if (step == RESTORE_FILES && S_ISDIR (attr.mode))
-            rc = make_directory (dfs, line, err);
-        else if (step == step_of (line))
-            self->entries[self->n++] = (restored_t){
-                .line = json_incref (line),
-                .attr = attr,
-                .path = manifest_unescape (member_text (line, "path"), NULL)};
-        json_decref (line);
-        if (self->n == BATCH)
-            rc = finish_batch (dfs, self, step, rc, failed, err);
+    while (rc == 0 && (getline (&text, &cap, manifest) > 0 || ferror (manifest))) {
+        json_t *line = ferror (manifest) ? NULL : json_loads (text, 0, NULL);
+        if (line) {
+            rc = gap ? fill_gap (dfs, self, last, line, err) : 0;
+            rc = rc < 0 ? rc : take_line (dfs, self, line, err);
+            json_decref (last);
+            last = line;
+        } else if (!partial || !settings_skip_damage (manifest))
+            rc = fail (err, DFS_EDAMAGED, "the manifest is unreadable: try --partial");
+        gap = !line;
     }
-    if (rc == 0 && ferror (manifest))
-        rc = fail_errno (err, "cannot read the backup's list of files");
-    rc = finish_batch (dfs, self, step, rc, failed, err);
+    if (rc == 0 && gap)
+        rc = fill_gap (dfs, self, last, NULL, err);
+    rc = finish_batch (dfs, self, rc, err);
     progress_end ();
     fclose (manifest);
+    json_decref (last);
     free (text);
     free (self);
     return rc;
