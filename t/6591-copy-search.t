@@ -20,6 +20,14 @@ test_expect_success 'random trees, existing destinations and interruptions' '
     search seeds ${DFS_SEEDS:-$seeds}
 '
 
+test_expect_success 'sync -aH joins and splits the names of a FIFO in both directions' '
+    mkdir pipes && mkfifo pipes/a && ln pipes/a pipes/b &&
+    for links in 2 1; do
+        dfs-client sync -aH pipes/ :/pipes && dfs-client sync -aH :/pipes/ pipes-back &&
+        test "$(stat -c %h mnt-admin/pipes/? pipes-back/? | uniq)" = $links && rm pipes/b && cp -a pipes/a pipes/b || return 1
+    done
+'
+
 # The planted faults do not depend on the seed of the search.
 DFS_SEED=1
 

@@ -135,8 +135,7 @@ int plan_file (tree_job_t *self, const tree_entry_t *from, const tree_entry_t *t
     int same = same_content (self, from, to);
 
     /* Two files of the source must not remain one file in the destination. */
-    if (same > 0 && self->kept & KEEP_LINKS && to->nlink > 1 &&
-        to->type != DFS_SPECIAL) {
+    if (same > 0 && self->kept & KEEP_LINKS && to->nlink > 1) {
         const inode_key_t key = inode_key ('d', to);
         same = !spool_get (&self->links, key.text, NULL);
         spool_put (&self->links, key.text, NULL);

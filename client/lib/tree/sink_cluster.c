@@ -139,7 +139,8 @@ static int make_node (const tree_job_t *self, tree_item_t *item)
             (job_inherits (self, from) && !from->xattrs_hash ? from->mode & 0777
                                                              : 0600);
         rc = archive_make_special (dfs, item->dest, mode, from->rdev, &item->error);
-        if (rc == DFS_EEXIST && replace && !self->options.compare &&
+        if (rc == DFS_EEXIST && replace &&
+            (!self->options.compare || item->step.to.special) &&
             (rc = dfs_unlink (dfs, item->dest, false, &item->error)) == 0)
             rc = archive_make_special (dfs, item->dest, mode, from->rdev, &item->error);
     }

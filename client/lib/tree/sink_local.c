@@ -369,6 +369,8 @@ static int change_at (const tree_job_t *self, const place_t *at, tree_item_t *it
     case TREE_LINK:
         return make_link (self, at, step->first, err);
     case TREE_NODE:
+        if (step->to.special && !self->options.no_replace) /* it is a hard link */
+            unlinkat (at->dir, at->name, 0);
         if ((from->special
                  ? make_special (at, from, err)
                  : make_symlink (self, at, from->target ? from->target : "", err)) < 0)
