@@ -153,6 +153,7 @@ const level_field_t level_fields[] = {
     {&dfs__op_lock__descriptor, "former_token", 6},
     {&dfs__op_result__descriptor, "lock_token", 6},
     {&dfs__op_result__descriptor, "released", LEVEL_FIRST},
+    {&dfs__listing__descriptor, "overlong", LEVEL_FIRST},
     {&dfs__stat__descriptor, "lock_holders", LEVEL_PROGRAM | 6},
     {&dfs__stat_reply__descriptor, "lock_token", LEVEL_FIRST},
     {&dfs__stat_reply__descriptor, "lock_holders", LEVEL_FIRST},

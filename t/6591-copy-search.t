@@ -20,6 +20,10 @@ test_expect_success 'random trees, existing destinations and interruptions' '
     search seeds ${DFS_SEEDS:-$seeds}
 '
 
+test_expect_success 'no copy, move or recursive reader omits an overlong path and succeeds' '
+    search overlong
+'
+
 test_expect_success 'sync -aH joins and splits the names of a FIFO in both directions' '
     mkdir pipes && mkfifo pipes/a && ln pipes/a pipes/b &&
     for links in 2 1; do

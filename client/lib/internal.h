@@ -132,6 +132,7 @@ typedef struct search_step {
     bool (*has_ended) (void *arg); /* called after each page, which may be empty */
     void *arg;
     bool shallow; /* set by search_run: the broker has omitted the subdirectories */
+    dfs_error_t omission; /* likewise: it has omitted overlong paths */
 } search_step_t;
 
 /* Runs a part of a search below a directory. An older broker does not filter, so EACH

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Chooses the cases of t/6590-copy-properties.t and t/6591-copy-search.t.
 
-usage: search.py rows HEADER | table COMMAND [PATTERN] | moves [PATTERN] | keys [PATTERN] | seeds COUNT
+usage: search.py rows HEADER | table COMMAND [PATTERN] | moves [PATTERN] | keys [PATTERN] | seeds COUNT | overlong
 The action "rows" checks the tables, and lists the commands. A PATTERN replaces the sample by all cases that match it."""
 import dataclasses
 import itertools
@@ -13,6 +13,7 @@ from typing import Iterator, Optional
 
 import keys
 import moves
+import overlong
 from commands import COMMANDS, DISK, FAULTS
 from interfaces import Refused
 from oracle import Trial, cleanup
@@ -141,7 +142,9 @@ def main(action: str, first: str = "", second: str = "") -> bool:
         return has_all_rows(first)
     if action == "seeds":
         return search(range(SEED, SEED + int(first)))
-    if action == "keys":
+    if action == "overlong":
+        results = overlong.check_all(LONG)
+    elif action == "keys":
         results = [keys.check(*cell) for cell in keys.cells(SEED - 1, LONG or bool(first)) if re.search(first, ":".join(cell))]
     elif action == "moves":
         results = [bool(check(case, action)) for case in moves.cases(SEED - 1, LONG or bool(first))

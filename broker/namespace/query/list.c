@@ -155,6 +155,14 @@ bool list_may_enter (lister_t *l, uint64_t dir)
            list_may_read (l, dir);
 }
 
+int list_note_overlong (const lister_t *l, const char *dir, size_t len)
+{
+    if (!l->out->has_overlong)
+        l->out->overlong = (ProtobufCBinaryData){len, arena_dup (l->arena, dir, len)};
+    l->out->has_overlong = true;
+    return l->out->overlong.data ? 0 : refuse (l->err, DFS_ENOMEM);
+}
+
 /* A folder link lists only the files that it can serve. */
 static bool link_serves (lister_t *l, uint64_t dir, const Dfs__RecDentry *entry)
 {
@@ -192,8 +200,6 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     Dfs__FileType type = dentry->type;
     if (l->asked->keys && type == DFS__FILE_TYPE__FILE_DIRECTORY)
         l->path[l->len++] = '/';
-    if (l->len > PATH_MAX_LEN) /* deeper than any path may be */
-        return 0;
     bool directory = type == DFS__FILE_TYPE__FILE_DIRECTORY;
     bool open = directory && list_may_enter (l, inode);
     /* The cursor of a search also advances over the names that do not match. */
@@ -203,8 +209,10 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
         return ++l->hidden >= LIST_VISITED && advanced
                    ? 1
                    : list_check_hidden (l->hidden, l->err);
+    if (l->len > PATH_MAX_LEN) /* such a path is no object key */
+        return l->asked->keys ? 0 : list_note_overlong (l, l->path, level->prefix);
     const bool enters = l->asked->recursive && open && l->depth < LIST_DEPTH &&
-                        l->len + 1 <= PATH_MAX_LEN;
+                        l->len + l->asked->keys <= PATH_MAX_LEN;
     /* A search also returns the directories that it cannot enter. */
     bool wanted =
         matches (l, name, n) || (l->asked->has_search && directory && !enters);

@@ -248,8 +248,10 @@ static int step (deleted_lister_t *r)
         return rc;
     }
     const size_t n = names->len - 8, len = level->prefix + n;
-    if (len > PATH_MAX_LEN)
-        return 0;
+    if (len >= PATH_MAX_LEN && (rc = may_be_cursor (r, level)) > 0)
+        rc = list_note_overlong (r->lister, r->path, level->prefix);
+    if (len >= PATH_MAX_LEN) /* with its first slash, the path is longer */
+        return rc;
     memcpy (r->path + level->prefix, names->key + 8, n);
     const size_t listed = r->out->n_entries;
     rc = visit (r, len, true);

@@ -276,7 +276,7 @@ int list_begin (lister_t *l, MDB_val *k, MDB_val *v)
         }
         Dfs__RecDentry *dentry = NULL;
         bool down = l->asked->recursive && (!keys || slash) && l->depth < LIST_DEPTH &&
-                    l->len + n + 1 <= PATH_MAX_LEN && n >= prefix_len (l) &&
+                    l->len + n + keys <= PATH_MAX_LEN && n >= prefix_len (l) &&
                     memcmp (p, prefix_of (l), prefix_len (l)) == 0;
         int rc = down ? dentry_read (l->view, l->scratch, current_level (l)->dir, p, n,
                                      &dentry, l->err)

@@ -77,6 +77,8 @@ bool list_may_enter (lister_t *l, uint64_t dir);
 /* A page cannot end at a name that the user may not see, because its cursor would
  * reveal that name. Returns 0 if the page may go on after N names, or an error. */
 int list_check_hidden (size_t n, dfs_error_t *err);
+/* Reports that the directory DIR has a name whose path is too long for a listing. */
+int list_note_overlong (const lister_t *l, const char *dir, size_t len);
 /* Adds a row for l->path with ATTR. Returns 0, 1 if the page is full, or a negative
  * code (list.c). */
 int list_add_row (lister_t *l, const Dfs__Attr *attr);

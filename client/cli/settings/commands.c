@@ -14,7 +14,8 @@ static int run_export (tool_call_t *call)
         tool_usage ("--entries needs a file of its own");
     dfs_t *dfs = tool_cluster (call);
     options->at = tool_moment ();
-    return settings_export (dfs, options, &err) < 0 ? tool_fail (NULL, &err) : 0;
+    const int rc = settings_export (dfs, options, &err);
+    return rc < 0 ? tool_fail (NULL, &err) : rc > 0 ? TOOL_EXIT_FAILED : 0;
 }
 
 static int run_import (tool_call_t *call)

@@ -234,10 +234,13 @@ static int visit_entry (const char *name, const dfs_stat_t *st,
     for (const char *at = path; *name && *at; at++)
         depth += *at == '/';
     const Dfs__Attr *parent = depth ? &self->parents[depth - 1] : NULL;
-    const bool internal = path_is_within (path, "/" PATH_SYSTEM_NAME);
+    const bool internal =
+        path_is_within (path, "/" PATH_SYSTEM_NAME) || strlen (path) > PATH_MAX_LEN;
     self->parents[depth] = (Dfs__Attr){.policy = attr->policy, .key_id = attr->key_id};
     settings_enter (job, "", path);
-    if (attr->elsewhere)
+    if (strlen (path) > PATH_MAX_LEN)
+        omit (self, "overlong paths", path);
+    else if (attr->elsewhere)
         omit (self, "remote links", path);
     else if (st->type == DFS_FILE && path_is_within (path, MIRROR_RECORD_DIR))
         omit (self, "mirrors, which become ordinary directories", path);
@@ -255,14 +258,20 @@ static void walk_tree (exporter_t *self)
 {
     const dfs_list_options_t options = {.recursive = true};
     settings_job_t *job = &self->job;
+    dfs_error_t end = {0};
 
     self->parents = memory_calloc (PATH_MAX_LEN + 2, sizeof *self->parents);
     dfs_read_at (job->dfs, job->options->at);
     const tree_entry_t root = {.listed = settings_stat (job, "/")};
     if (root.listed)
         visit_entry ("", &(dfs_stat_t){.type = DFS_DIRECTORY}, &root, self);
-    SETTINGS_TRY (
-        job, list_with_xattrs (job->dfs, "/", &options, "", visit_entry, self, &why));
+    if (!job->err.code && list_with_xattrs (job->dfs, "/", &options, "", visit_entry,
+                                            self, &end) == DFS_ENAMETOOLONG)
+        omit (self, "overlong paths", end.text);
+    else if (end.code)
+        settings_fail (job, end.code, "%s", end.text);
+    job->incomplete = !job->options->allow_missing &&
+                      json_object_get (self->omitted, "overlong paths");
     dfs_read_at (job->dfs, 0);
     settings_enter (job, "", "");
     free (self->parents);

@@ -40,6 +40,7 @@ int settings_scan (dfs_t *dfs, const char *top, enum setting_kind kind,
     found_t found = {.top = top, .kind = kind};
     tree_entry_t extra = {0};
     dfs_stat_t st = {0};
+    dfs_error_t why = {0};
     int code, rc = stat_with_extra (dfs, &top, 1, true, &st, &extra, &code, err);
 
     if (rc == 0 && !client_lists_settings (dfs))
@@ -50,9 +51,9 @@ int settings_scan (dfs_t *dfs, const char *top, enum setting_kind kind,
         rc = list_with_extra (dfs, top, &options, on_entry, &found, err);
     }
     dfs_stat_clear (&st);
-    for (size_t i = 0; rc == 0 && i < found.n; i++)
-        if ((rc = each (dfs, found.paths[i], arg, err)) == DFS_ENOENT)
-            rc = 0;
+    for (size_t i = 0; (rc == 0 || rc == DFS_ENAMETOOLONG) && i < found.n; i++)
+        if ((code = each (dfs, found.paths[i], arg, &why)) != 0 && code != DFS_ENOENT)
+            rc = code < 0 ? fail_from (err, code, &why) : code;
     path_free (found.paths, (int)found.n);
     return rc;
 }

@@ -136,6 +136,8 @@ static int search_step (api_call_t *call, bool deleted)
     int rc = search_run (call->dfs, &step, &next, &call->err);
     if (rc == 0)
         rc = check_folder (&self, NULL);
+    if (step.omission.code)
+        files_add_problem (call, self.top, step.omission.text);
     if (step.shallow)
         json_object_set_new (call->reply, "shallow", json_true ());
     if (next)

@@ -107,7 +107,7 @@ int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
                  dfs_error_t *err)
 {
     page_t *at = memory_zalloc (sizeof *at);
-    bool more = true;
+    bool more = true, omits = false;
     int rc = 0;
 
     while (rc == 0 && more) {
@@ -131,6 +131,7 @@ int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
         if (rc == 0) {
             const Dfs__Listing *page = reply->listing;
             more = page->has_cursor;
+            omits |= page->has_overlong;
             at->len = page->cursor.len;
             if (at->len > 0)
                 memcpy (at->cursor, page->cursor.data, at->len);
@@ -140,5 +141,5 @@ int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
             dfs__envelope__free_unpacked (reply, NULL);
     }
     free (at);
-    return rc;
+    return rc || !omits ? rc : fail (err, DFS_ENAMETOOLONG, "omitted overlong paths");
 }

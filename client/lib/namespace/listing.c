@@ -2,6 +2,7 @@
 /* Each page continues after the last name of the previous one. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/namespace/listing.h"
 #include "client/lib/session/at.h"
@@ -131,6 +132,10 @@ int listing_next_page (listing_t *self, dfs_error_t *err)
     const Dfs__Listing *page = self->page = self->arrived;
     if (self->strict)
         arena_swap (self->arena, self->spare);
+    if (page->has_overlong && !self->omission.code)
+        fail (&self->omission, DFS_ENAMETOOLONG,
+              "omitted paths of more than %d bytes: move their directory up: %.*s...",
+              PATH_MAX_LEN, (int)MIN (page->overlong.len, 300), page->overlong.data);
     self->attr = NULL;
     self->next = 0;
     self->query.has_self = false;
@@ -164,8 +169,9 @@ int listing_read (listing_t *self, dfs_error_t *err)
     while (!self->page ||
            self->next ==
                (self->page->has_rows ? self->page->rows.len : self->page->n_entries)) {
+        const int code = self->omission.code;
         if (self->ended)
-            return 0;
+            return code ? fail_from (err, code, &self->omission) : 0;
         const int rc = listing_next_page (self, err);
         if (rc < 0)
             return rc;

@@ -23,6 +23,7 @@ typedef struct listing {
     uint64_t lost;       /* as in dfs_stat_t */
     listing_entry_t row; /* if the page has packed rows */
     char path[PATH_MAX_LEN + 1], target[PATH_MAX_LEN + 1];
+    dfs_error_t omission; /* of overlong paths; it is returned after the last entry */
     /* The remaining members are private. */
     route_call_t route;
     bool strict, calling, in_flight, ended, started;

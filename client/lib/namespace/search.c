@@ -53,6 +53,7 @@ int search_run (dfs_t *dfs, search_step_t *step, char **next, dfs_error_t *err)
     } while (rc >= 0 && !self->ended && !step->has_ended (step->arg));
     if (rc >= 0 && !self->ended)
         *next = memory_printf ("%.*s", (int)query->cursor.len, query->cursor.data);
+    step->omission = self->omission;
     listing_close (&self);
     return rc < 0 ? rc : 0;
 }

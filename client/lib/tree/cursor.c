@@ -262,9 +262,13 @@ static bool read_listing (tree_cursor_t *self, level_t *level, tree_entry_t *ent
     dfs_error_t err = {0};
     const int rc = listing_read_entry (level->listing, entry, &err);
 
-    if (rc < 0 &&
-        wrap (&err, self->job->options.compare ? "cannot list %.200s" : "%.200s",
-              level->path))
+    if (rc < 0 && rc == level->listing->omission.code) {
+        const tree_entry_t top = {.type = DFS_DIRECTORY, .path = level->rel};
+        job_unreadable (self->job, &top, self->is_source, &err);
+        level->listing->omission.code = 0;
+    } else if (rc < 0 &&
+               wrap (&err, self->job->options.compare ? "cannot list %.200s" : "%.200s",
+                     level->path))
         self->job->fatal = err;
     level->page_read++;
     return rc > 0;

@@ -139,8 +139,9 @@ void job_emit (tree_job_t *self, tree_event_t event)
 {
     const tree_step_t *step = event.step;
     char *source = NULL, *dest = NULL;
-    const bool fails =
-        event.kind == TREE_FAILED || (event.kind == TREE_UNREADABLE && !self->between);
+    const bool fails = event.kind == TREE_FAILED ||
+                       (event.kind == TREE_UNREADABLE &&
+                        (!self->between || event.error->code == DFS_ENAMETOOLONG));
 
     if (!event.source)
         event.source = source =
