@@ -196,7 +196,7 @@ static int write_tree (manifest_t *self, dfs_error_t *err)
         free (path);
     }
     dfs_dir_close (&dir);
-    return rc;
+    return rc == DFS_ENAMETOOLONG ? 0 : rc; /* restic then reports these paths */
 }
 
 int manifest_write (dfs_t *dfs, json_t *options, dfs_progress_t *total,

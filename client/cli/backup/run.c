@@ -58,8 +58,10 @@ static int remove_snapshot (const backup_t *self, dfs_error_t *err)
 static int capture_cluster (backup_t *self, dfs_error_t *err)
 {
     const dfs_snapshot_options_t options = {.for_ns = SNAPSHOT_LIFETIME};
-    settings_options_t settings = {
-        .file = BACKUP_SETTINGS, .entries = BACKUP_ENTRIES, .secrets = true};
+    settings_options_t settings = {.file = BACKUP_SETTINGS,
+                                   .entries = BACKUP_ENTRIES,
+                                   .secrets = true,
+                                   .allow_missing = true};
     void *config = NULL;
     size_t len = 0;
     int rc = DFS_ECONFLICT;
