@@ -186,7 +186,7 @@ static int finish_batch (dfs_t *dfs, batch_t *self, int rc, dfs_error_t *err)
     for (restored_t *entry = self->entries; self->n > 0; entry++, self->n--) {
         const int code = entry->error.code;
         if (rc == 0 && (code == DFS_ENOENT || code == DFS_EIO || code == DFS_EDAMAGED ||
-                        code == DFS_ENOKEY)) {
+                        code == DFS_ENOKEY || code == DFS_ENAMETOOLONG)) {
             tool_error (entry->path, "not restored: %s", entry->error.text);
             ++*self->failed;
         } else if (code < 0 && rc == 0)
@@ -212,7 +212,9 @@ static int make_directory (dfs_t *dfs, const json_t *line, dfs_error_t *err)
         !attr.key_id)
         rc = fail (err, DFS_ENOKEY, "the directory was encrypted, but has no key now");
     free (path);
-    return rc < 0 ? wrap (err, "%s", member_text (line, "path")) : 0;
+    return rc == 0 || rc == DFS_ENAMETOOLONG
+               ? 0 /* the last step names it */
+               : wrap (err, "%s", member_text (line, "path"));
 }
 
 static enum restore_step step_of (const json_t *line)
