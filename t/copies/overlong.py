@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from commands import COMMANDS, DISK, HOME, Call, program, remove_mirrors
+from commands import COMMANDS, DISK, HOME, Call, program, remove_mirrors, session
 from interfaces import command
 from properties import DIRECTORY, FILE
 from stores import Cluster, Store
@@ -66,6 +66,7 @@ def check_all(long: bool) -> list[bool]:
         plant(HOME, top := f"/read{length}", length)
         results += [check_reader(line, top) for line in (READERS if long or length == 4300 else READERS[:1])]
         results.append(check_reader("ls -R --deleted {}", top))
+        results.append(b"omitted" in session("admin").call("GET", "search", path=top, text="deep"))
     plant(HOME, "/longest", LENGTHS[0])
     results.append(command("admin", "ls", "-R", "/longest").count("/deep") == 1)
     return results
