@@ -53,7 +53,7 @@ test_expect_success 'an office has files of every kind' '
 
 test_expect_success 'a backup is scheduled with a password file from Windows, and names what it omits' '
     printf "\357\273\277correct horse\r\n" >windows && mkdir samba && echo hashes >samba/passdb && cheap_repository repo &&
-    schedule --password-file windows --include samba repo/ && dfs-client backup run 2>err && cat err &&
+    schedule --password-file windows --include samba --exclude "/locked[1]" repo/ && dfs-client backup run 2>err && cat err &&
     grep "/locked.1.: not included" err && grep "/vault: .* the token" err && grep -i history err && states_are complete &&
     dfs-client snapshot list >snapshots && ! grep backup- snapshots && test "$(stat -c %a schedules)" = 700 &&
     files_lack "$AWS_SECRET_ACCESS_KEY" schedules repo
@@ -66,7 +66,8 @@ test_expect_success 'a night without changes needs no worker, and no request for
 
 test_expect_success 'new content with the old size and time is backed up, and old backups expire' '
     mount_at mnt && touch -r mnt/office/second time && echo 9 1<>mnt/office/second && touch -r time mnt/office/second &&
-    umount mnt && schedule --keep none --include samba repo && dfs-client backup run && states_are "complete complete" &&
+    umount mnt && schedule --keep none --include samba --exclude "/locked[1]" repo && dfs-client backup run &&
+    states_are "complete complete" &&
     test "$(restic -r repo -p password --no-cache dump latest /dfs/files/office/second)" = 9
 '
 
@@ -114,7 +115,8 @@ test_expect_success 'without a master key, no file is restored' '
 '
 
 test_expect_success 'with one, everything returns from a read-only disk' '
-    dfs-client admin encryption init && mount --bind -o ro repo repo && restore repo && umount repo &&
+    dfs-client admin encryption init && mount --bind -o ro repo repo && restore repo 2>err && umount repo &&
+    grep "/locked.1.: not in the backup" err &&
     describe new >actual && cat actual && test_cmp expected actual && dfs-client get -r /many copy && diff -r many copy &&
     files_contain secret-of-ben new/data && files_lack only-encrypted new/data &&
     test_expect_code 5 dfs-client put file "/locked[1]/"

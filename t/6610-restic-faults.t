@@ -15,6 +15,7 @@ run_fails () {
 has_recovered () { status_says "last success" && ! grep BACKUP_FAILED status; }
 is_gone () { ! kill -0 "$1" 2>/dev/null; }
 has_lock () { test -n "$(ls disk/repo/locks)"; }
+is_storing () { pgrep -P "$1" -f "restic backup" && has_lock; }
 kill_command () { # PID
     children=$(pgrep -P "$1") && end_job "$1" KILL && for child in $children; do wait_until 60 is_gone "$child" || return 1; done
 }
@@ -27,6 +28,7 @@ test_expect_success 'mistakes in a schedule are named' '
     fails_with "is empty" schedule --password-file empty disk/repo && fails_with "dsik: No such" schedule dsik/repo &&
     fails_with --time schedule --time 25:00 disk/repo && fails_with --keep schedule --keep dayly=3 disk/repo &&
     fails_with --include schedule --include missing disk/repo && fails_with "name of a schedule" schedule --name ../x disk/repo &&
+    fails_with --keep schedule --keep "" disk/repo && fails_with "all files" schedule --exclude / disk/repo &&
     fails_with "working directory" schedule --include / disk/repo &&
     fails_with --env-file schedule "s3:$s3/bucket" && test ! -e schedules/nightly.json &&
     mkdir unplugged && echo "none $(pwd -P | sed "s/ /\\\\040/g")/unplugged tmpfs noauto" >fstab && mount --bind fstab /etc/fstab &&
@@ -35,7 +37,7 @@ test_expect_success 'mistakes in a schedule are named' '
 '
 
 test_expect_success 'a second run is refused, and a killed one leaves no process, mount or secret' '
-    kill -STOP $(cluster_pid c w1) && { dfs-client backup run & } && job=$! && wait_until 60 has_lock &&
+    kill -STOP $(cluster_pid c w1) && { dfs-client backup run & } && job=$! && wait_until 60 is_storing $job &&
     fails_with "already running" dfs-client backup run && kill_command $job && kill -CONT $(cluster_pid c w1) &&
     ! grep "$DFS_BACKUP_DIR" /proc/mounts && test -z "$(ls -A schedules/nightly/dfs/settings)" &&
     dfs-client backup run && states_are complete && ! has_lock && dfs-client snapshot list >list && ! grep backup- list
@@ -59,10 +61,10 @@ test_expect_success 'a missing disk, a missing restic and a full disk reach the 
     mount -o remount,size=64m disk && states_are complete
 '
 
-test_expect_success 'damaged and missing files fail the run, and displace only incomplete backups' '
+test_expect_success 'damaged and missing files fail the run, and displace no backup' '
     flip_bits w1 && run_fails "could not be read" && run_fails "could not be read" && grep "/new: not included" err &&
-    dfs-client rm /new && rm local && run_fails "incomplete: .*local" && : >local && states_are "complete incomplete incomplete" &&
-    dfs-client rm -r /tree && dfs-client backup run && states_are "complete incomplete incomplete empty" &&
+    dfs-client rm /new && rm local && run_fails "incomplete: .*local" && : >local && states_are "complete incomplete incomplete incomplete" &&
+    dfs-client rm -r /tree && dfs-client backup run && states_are "complete incomplete incomplete incomplete empty" &&
     wait_until 60 has_recovered && incomplete=$(json 1.id list.json)
 '
 
@@ -82,7 +84,7 @@ test_expect_success 'a killed restore has given no access, and continues' '
 '
 
 test_expect_success 'the new cluster keeps the backups of the old one' '
-    dfs-client backup run && dfs-client backup run && states_are "complete incomplete incomplete empty complete complete" &&
+    dfs-client backup run && dfs-client backup run && states_are "complete incomplete incomplete incomplete empty complete complete" &&
     dfs-client backup unschedule && files_lack "correct horse" schedules &&
     fails_with "no such backup" dfs-client backup unschedule "$(uname -n):nightly"
 '
@@ -101,10 +103,29 @@ test_expect_success 'an incomplete backup is restored only on request' '
 
 test_expect_success 'a backup goes to a new bucket, and returns from it' '
     s3_key backup && DFS_CONFIG=$PWD/c/cluster.cfg &&
-    printf "# key\r\nexport AWS_ACCESS_KEY_ID=%s\r\nAWS_SECRET_ACCESS_KEY = \"%s\"\r\n" "$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" >bucket.env &&
+    printf "# key\r\nexport AWS_ACCESS_KEY_ID=%s # ours\r\nAWS_SECRET_ACCESS_KEY = \"%s\" # x\r\nA=\"b #c\"\nD=e#f\n" \
+        "$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" >bucket.env &&
     AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none && schedule --name cloud --env-file bucket.env "s3:$s3/backups" &&
+    test "$(json environment.A schedules/cloud.json) $(json environment.D schedules/cloud.json)" = "b #c e#f" &&
     dfs-client backup run cloud && cluster_down c && small_cluster d && restore --env-file bucket.env "s3:$s3/backups" &&
     dfs-client cat /tree/large | cmp - tree/large && cluster_down s
+'
+
+# The listing of /proc/self/fd contains its own descriptor, which restic closes before it examines the names.
+test_expect_success 'a local file that vanishes during a backup does not spoil it' '
+    mkdir vanishing && cat >vanishing/restic <<-EOF && chmod +x vanishing/restic &&
+	#!/bin/sh
+	test \$1 != backup || set -- "\$@" /proc/\$\$/fd
+	exec "$(command -v restic)" "\$@"
+	EOF
+    cheap_repository other && schedule other && PATH=$PWD/vanishing:$PATH dfs-client backup run && states_are complete
+'
+
+test_expect_success 'the steps of the manual erase a file from the repository' '
+    in_other () { restic -r other -p password --no-cache "$@"; } &&
+    echo erase-me | dfs-client put - /secret && blob=$(echo erase-me | sha256sum | cut -c 1-64) && dfs-client backup run &&
+    dfs-client rm --purge /secret && dfs-client backup run && in_other cat blob $blob && in_other find --json /dfs/files/secret >found &&
+    in_other forget "$(json 0.snapshot found)" && in_other prune --max-unused 0 && test_must_fail in_other cat blob $blob
 '
 
 test_expect_success 'the cluster stops cleanly' 'cluster_down d && umount disk'

@@ -160,6 +160,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_upgrade.c \
 	client/cli/backup/backup.h \
 	client/cli/backup/commands.c \
+	client/cli/backup/expire.c \
 	client/cli/backup/manifest.c \
 	client/cli/backup/restic.c \
 	client/cli/backup/restore.c \

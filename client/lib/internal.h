@@ -580,6 +580,8 @@ enum vault_change { VAULT_PROTECT, VAULT_RELEASE, VAULT_DELETE };
 /* Changes the files of the key ID (0: of all keys) that are stored for PATH. */
 int vault_files_change (dfs_t *dfs, const char *path, uint64_t id,
                         enum vault_change change, dfs_error_t *err);
+/* Fails if a key file claims PATH for a vault, and ID is not the key of that vault. */
+int vault_files_check (dfs_t *dfs, const char *path, uint64_t id, dfs_error_t *err);
 
 /* --- erasing and shredding --- */
 

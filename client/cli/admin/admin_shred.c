@@ -79,8 +79,7 @@ static void print_text (const findings_t *self, const shred_plan_t *plan, bool d
                   "hold it in wrapped form.\nTo complete the erasure, run 'dfs-client "
                   "admin encryption rotate --recovery', and then\ndestroy all copies "
                   "of every earlier master key and recovery key.\n");
-    if (done)
-        tool_say ("Also delete the restic backups that contain the directory.\n");
+    tool_say ("Any restic backup keeps the content, and must be deleted separately.\n");
 }
 
 static void print_json (const findings_t *self, const shred_plan_t *plan, bool done,

@@ -11,6 +11,7 @@
 #define BACKUP_WORKSPACES "/var/cache/dfs-backup"
 
 #define BACKUP_MAX_AGE (SEC * 3600 * 36)
+#define BACKUP_KEEP    "daily=14,weekly=8,monthly=12"
 
 /* These paths are the same in the workspace and in a backup. */
 #define BACKUP_FILES    "dfs/files"
@@ -19,14 +20,29 @@
 #define BACKUP_SECRETS  "dfs/settings"
 #define BACKUP_SETTINGS BACKUP_SECRETS "/settings.json"
 #define BACKUP_VAULTS   BACKUP_SECRETS "/vaults.json"
+#define BACKUP_OMITTED  BACKUP_SECRETS "/omitted.json"
+#define BACKUP_PATTERNS "patterns" /* is only in the workspace */
 
-/* Each backup has these two tags, followed by their values. */
-#define TAG_CLUSTER "dfs-cluster="
-#define TAG_STATE   "dfs-state="
+/* Each tag is followed by its value. dfs 0.5.0 wrote only the first two. */
+#define TAG_CLUSTER  "dfs-cluster="
+#define TAG_STATE    "dfs-state="
+#define TAG_SCHEDULE "dfs-schedule="
+#define TAG_NUMBER   "dfs-number="
+
+typedef struct backup {
+    dfs_t *dfs;
+    const json_t *schedule;
+    char cluster[33], snapshot[64], *tree; /* TREE is the absolute path of "dfs" */
+    uint64_t version, number;
+    dfs_progress_t total;      /* counts the regular files */
+    json_t *options, *summary; /* of "restic backup" */
+    json_t *lacking;           /* restic's patterns for the omitted entries */
+    dfs_error_t omission;      /* the first one that the schedule does not exclude */
+} backup_t;
 
 typedef struct backup_args {
     const char *password_file, *env_file, *name, *time, *keep, *id;
-    json_t *include;
+    json_t *include, *exclude;
     bool partial;
 } backup_args_t;
 
@@ -58,8 +74,16 @@ void restic_select (json_t *environment);
  * NULL, it receives the command's list or summary, if any, even after a failure. */
 int restic_call (const char *const *words, const json_t *more, json_t **result,
                  dfs_error_t *err);
-/* Returns the backups, oldest first, as "backup list --json" prints them. */
+/* Returns the backups, oldest first, as "backup list --json" prints them. If restic has
+ * skipped a damaged one, the text of ERR says so. */
 json_t *restic_backups (dfs_error_t *err);
+
+/* --- expire.c --- */
+
+bool backup_is_own (const backup_t *self, const json_t *old);
+/* Deletes the schedule's expired BACKUPS in STATE, if SELF covers their content. */
+int backup_expire (const backup_t *self, const json_t *backups, const char *state,
+                   dfs_error_t *err);
 
 /* --- schedule.c --- */
 
@@ -69,11 +93,9 @@ json_t *backup_load (const char *name);
 
 /* --- manifest.c --- */
 
-/* Writes BACKUP_MANIFEST and BACKUP_VAULTS for the version that DFS reads. Names the
- * omitted entries, and appends restic's options for them to OPTIONS. Counts the regular
- * files in *TOTAL. */
-int manifest_write (dfs_t *dfs, json_t *options, dfs_progress_t *total,
-                    dfs_error_t *err);
+/* Writes BACKUP_MANIFEST, BACKUP_VAULTS, BACKUP_OMITTED and BACKUP_PATTERNS for the
+ * version that BACKUP reads. Fills its counts and omissions. */
+int manifest_write (backup_t *backup, dfs_error_t *err);
 
 /* --- restore_tree.c and restore.c --- */
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/tool/paths.h"
 #include "msgs/path.h"
 
 static void add_include (const tool_value_t *value)
@@ -26,6 +27,20 @@ static void add_include (const tool_value_t *value)
     free (path);
 }
 
+static void add_exclude (const tool_value_t *value)
+{
+    backup_args_t *args = value->args;
+    char *path = path_remote (value->text), *shown = tool_shown (path);
+
+    if (strcmp (path, "/") == 0)
+        tool_usage ("--exclude: '%s' would exclude all files", value->text);
+    if (!args->exclude)
+        args->exclude = json_object ();
+    json_object_set_new (args->exclude, shown, json_true ());
+    free (shown);
+    free (path);
+}
+
 #define PASSWORD_OPTION                                                                \
     0, "password-file", "FILE", "read the password of the repository from FILE",       \
         TOOL_TEXT (backup_args_t, password_file)
@@ -36,22 +51,24 @@ static void add_include (const tool_value_t *value)
 #define ID_OPTION                                                                      \
     0, "id", "ID", "use this backup instead of the newest complete one",               \
         TOOL_TEXT (backup_args_t, id)
-#define DEFAULT_KEEP "daily=14,weekly=8,monthly=12"
 
 static const tool_option_t schedule_options[] = {
     {PASSWORD_OPTION},
     {ENV_OPTION},
     {0, "include", "PATH", "also back up this local file or directory; can be repeated",
      TOOL_CALL (backup_args_t, add_include)},
+    {0, "exclude", "PATH",
+     "omit this file of the cluster, or the content of this directory; can be repeated",
+     TOOL_CALL (backup_args_t, add_exclude)},
     {0, "keep", "COUNTS",
-     "keep this many backups, and the last two (default: " DEFAULT_KEEP ")",
+     "keep this many backups, and the last two (default: " BACKUP_KEEP ")",
      TOOL_TEXT (backup_args_t, keep)},
     {0, "time", "HH:MM",
      "start at this local time (default: 02:00); 'none' creates no timer",
      TOOL_TEXT (backup_args_t, time)},
     {0, "name", "NAME", "give the schedule this name (default: nightly)",
      TOOL_TEXT (backup_args_t, name)},
-    {TOOL_DEFAULTS (backup_args_t, .keep = DEFAULT_KEEP, .time = "02:00")},
+    {TOOL_DEFAULTS (backup_args_t, .keep = BACKUP_KEEP, .time = "02:00")},
 };
 static const tool_option_t list_options[] = {{PASSWORD_OPTION}, {ENV_OPTION}, {0}};
 static const tool_option_t extract_options[] = {
@@ -86,9 +103,9 @@ static const tool_verb_t commands[] = {
      .help = "run a scheduled backup now",
      .run = backup_run,
      .description =
-         "Back up a snapshot of the cluster, delete the expired backups, and record "
-         "the result for the health of the cluster. The command names the things that "
-         "it omits, and fails if a file is unreadable.",
+         "Back up a snapshot of the cluster, verify a part of the repository, delete "
+         "the expired backups, and record the result for the health of the cluster. "
+         "The command fails if it omits an entry that the schedule does not exclude.",
      .examples = "dfs-client backup run\n"},
     {.name = "list",
      .args = "[NAME|REPOSITORY]",

@@ -17,14 +17,14 @@
 
 typedef struct manifest {
     dfs_t *dfs;
-    FILE *file;
-    json_t *options, *tokens;
-    dfs_progress_t *total;
+    backup_t *backup;
+    FILE *file, *patterns;
+    json_t *excluded, *omitted, *tokens;
     map_t *first_names;  /* of the inodes with hard links */
     map_t *managed_keys; /* a set of key IDs */
     char *vault;         /* the last vault that the listing has entered */
     uint64_t vault_key;
-    bool vault_locked;
+    char skipped[PATH_MAX_LEN + 2]; /* the last path that restic does not enter */
 } manifest_t;
 
 static json_t *escaped (const void *data, size_t len)
@@ -36,21 +36,47 @@ static json_t *escaped (const void *data, size_t len)
     return result;
 }
 
-/* Makes restic skip the entries of the directory PATH. */
-static void exclude_content (manifest_t *self, const char *path)
+/* Returns restic's pattern for PATH in the files of TREE or, with CONTENT, for the
+ * entries in PATH. In a file of patterns, restic expands variables and trims lines. */
+static json_t *pattern_of (const char *tree, const char *path, bool content)
 {
-    char *cwd = get_current_dir_name ();
-    char *plain = memory_printf ("--exclude=%s/" BACKUP_FILES "%s", cwd, path);
-    char *option = memory_alloc (2 * strlen (plain) + 3), *end = option;
+    static char pattern[12 * 3 * PATH_MAX];
+    char *plain = memory_printf ("%s/files%s", tree, path), *end = pattern;
 
-    for (const char *p = plain; *p; *end++ = *p++)
-        if (strchr ("\\*?[]", *p))
-            *end++ = '\\';
-    memcpy (end, "/*", 3);
-    json_array_append_new (self->options, json_string_nocheck (option));
-    free (option);
+    for (const char *p = plain; *p; p++)
+        if (*p == '\n')
+            end = stpcpy (end, "[^\1-\t\v-\xf4\x8f\xbf\xbf]"); /* only a newline */
+        else
+            end += sprintf (end, strchr ("\\*?[]$", *p) ? "[\\%c]" : "%c", *p);
+    strcpy (end, content ? "/*" : "/");
     free (plain);
-    free (cwd);
+    return json_string_nocheck (pattern);
+}
+
+static void skip (manifest_t *self, const char *path, bool content)
+{
+    json_t *pattern = pattern_of (self->backup->tree, path, content);
+
+    fprintf (self->patterns, "%s\n", json_string_value (pattern));
+    snprintf (self->skipped, sizeof self->skipped, "%s", path);
+    json_decref (pattern);
+}
+
+/* Skips and reports an entry. WHY is NULL if the schedule excludes it. */
+static void omit (manifest_t *self, const char *path, bool content, const char *why)
+{
+    const char *reason = why ? why : "the schedule excludes it";
+    json_t *line =
+        json_pack ("{so so}", "path", out_text (path), "reason", out_text (reason));
+
+    skip (self, path, content);
+    tool_error (path, "not included: %s", reason);
+    json_array_append_new (self->omitted, line);
+    json_array_append_new (self->backup->lacking, pattern_of ("/dfs", path, content));
+    if (why && !self->backup->omission.code)
+        fail (&self->backup->omission, DFS_EIO,
+              "the backup is incomplete without an --exclude for %.200s: %s", path,
+              why);
 }
 
 /* Stores the token of a vault that begins at PATH, or omits the vault's content. */
@@ -70,11 +96,8 @@ static int check_key (manifest_t *self, const char *path, uint64_t id, dfs_error
     free (self->vault);
     self->vault = memory_strdup (path);
     self->vault_key = id;
-    self->vault_locked = !key.available;
-    if (self->vault_locked) {
-        tool_error (path, "not included: the content of this vault, because this "
-                          "machine lacks its current key");
-        exclude_content (self, path);
+    if (!key.available) {
+        omit (self, path, true, "the vault's current token has not been imported here");
         return 0;
     }
     char *token = dfs_vault_export (self->dfs, path, err);
@@ -97,12 +120,32 @@ static void add_xattr (json_t *xattrs, const char *name, const void *value, size
     free (key);
 }
 
+/* Returns true if the backup omits the entry or, for a directory, its content. */
+static bool is_omitted (manifest_t *self, const char *path, const dfs_attr_t *attr)
+{
+    char *shown = tool_shown (path);
+    const bool excluded = json_object_get (self->excluded, shown);
+    const bool overlong = strlen (BACKUP_FILES) + strlen (path) >= PATH_MAX;
+    dfs_error_t why = {0};
+
+    free (shown);
+    if (overlong)
+        fail (&why, DFS_ENAMETOOLONG, "the path is too long for restic");
+    else if (attr->hole_bytes > UINT64_C (1) << 40) /* which restic reads for hours */
+        fail (&why, DFS_ETOOBIG, "the file has more than 1 TiB of holes");
+    else if (!excluded && !vault_files_check (self->dfs, path, attr->key_id, &why))
+        return false;
+    omit (self, path, S_ISDIR (attr->mode) && !overlong, excluded ? NULL : why.text);
+    return true;
+}
+
 /* Takes XATTRS. */
 static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *path,
                         json_t *xattrs, dfs_error_t *err)
 {
     const dfs_attr_t *attr = &entry->attr;
     const char *first = map_get (self->first_names, attr->inode);
+    const bool omitted = is_omitted (self, path, attr);
     const struct {
         const char *name;
         int64_t value, omitted;
@@ -124,20 +167,25 @@ static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *
         if (numbers[i].value != numbers[i].omitted)
             json_object_set_new (line, numbers[i].name,
                                  json_integer (numbers[i].value));
-    const bool written = json_dumpf (line, self->file, JSON_COMPACT) == 0 &&
-                         fputc ('\n', self->file) != EOF;
+    const bool written = (omitted && !S_ISDIR (attr->mode)) ||
+                         (json_dumpf (line, self->file, JSON_COMPACT) == 0 &&
+                          fputc ('\n', self->file) != EOF);
     json_decref (line);
     if (!written)
         return fail_errno (err, "cannot write the list of files");
+    if (omitted)
+        return 0;
+    if (entry->target && strlen (entry->target) >= PATH_MAX)
+        skip (self, path, false); /* only the manifest can hold its target */
     if (S_ISDIR (attr->mode))
         return check_key (self, path, attr->key_id, err);
     if (!first && attr->nlink > 1)
         map_put (self->first_names, attr->inode, memory_strdup (path));
     if (S_ISREG (attr->mode)) {
-        self->total->files++;
-        self->total->bytes += attr->size;
+        self->backup->total.files++;
+        self->backup->total.bytes += attr->size;
     }
-    return progress_update (self->total, NULL)
+    return progress_update (&self->backup->total, NULL)
                ? fail (err, DFS_ECANCELED, "the command was interrupted")
                : 0;
 }
@@ -183,15 +231,15 @@ static int write_tree (manifest_t *self, dfs_error_t *err)
     const dfs_dir_options_t options = {.recursive = true, .xattrs = true};
     dfs_dir_t *dir = dfs_dir_open (self->dfs, (dfs_at_t){0, "/"}, &options, err);
     const dfs_entry_t *entry;
-    int rc = dir ? write_root (self, err) : err->code;
 
-    exclude_content (self, "/" PATH_SYSTEM_NAME);
+    skip (self, "/" PATH_SYSTEM_NAME, true);
+    int rc = dir ? write_root (self, err) : err->code;
     while (rc >= 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
         char *path = path_join ("/", entry->path);
         /* The export of the settings has named the remote links. */
         if (!dir_wire_attr (dir)->elsewhere &&
             !path_is_within (path, "/" PATH_SYSTEM_NAME) &&
-            !(self->vault_locked && path_is_within (path, self->vault)))
+            !path_is_within (path, self->skipped))
             rc = write_entry (self, entry, path, xattrs (dir), err);
         free (path);
     }
@@ -199,24 +247,27 @@ static int write_tree (manifest_t *self, dfs_error_t *err)
     return rc == DFS_ENAMETOOLONG ? 0 : rc; /* restic then reports these paths */
 }
 
-int manifest_write (dfs_t *dfs, json_t *options, dfs_progress_t *total,
-                    dfs_error_t *err)
+int manifest_write (backup_t *backup, dfs_error_t *err)
 {
-    FILE *file = fopen (BACKUP_MANIFEST, "we");
-
-    if (!file)
-        return fail_errno (err, "cannot create the list of files");
-    manifest_t self = {.dfs = dfs,
-                       .file = file,
-                       .options = options,
+    manifest_t self = {.dfs = backup->dfs,
+                       .backup = backup,
+                       .file = fopen (BACKUP_MANIFEST, "we"),
+                       .patterns = fopen (BACKUP_PATTERNS, "we"),
+                       .excluded = json_object_get (backup->schedule, "exclude"),
+                       .omitted = json_array (),
                        .tokens = json_array (),
-                       .total = total,
                        .first_names = map_new (0),
                        .managed_keys = map_new (0)};
-    int rc = write_tree (&self, err);
-    if ((fclose (file) != 0 || json_dump_file (self.tokens, BACKUP_VAULTS, 0) < 0) &&
+
+    backup->lacking = json_array ();
+    int rc = self.file && self.patterns ? write_tree (&self, err) : 0;
+    const bool closed = self.patterns && fclose (self.patterns) == 0;
+    if ((!self.file || fclose (self.file) != 0 || !closed ||
+         json_dump_file (self.tokens, BACKUP_VAULTS, 0) < 0 ||
+         json_dump_file (self.omitted, BACKUP_OMITTED, 0) < 0) &&
         rc == 0)
         rc = fail_errno (err, "cannot write the list of files");
+    json_decref (self.omitted);
     json_decref (self.tokens);
     map_destroy (&self.first_names, free);
     map_destroy (&self.managed_keys, NULL);

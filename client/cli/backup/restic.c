@@ -13,6 +13,9 @@
 #include "client/tool/progress.h"
 #include "common/config/text.h"
 
+static bool has_vanished;    /* a local file during "restic backup" */
+static char unreadable[200]; /* the last file that it could not read */
+
 static char *trim (char *text)
 {
     for (size_t n = strlen (text); n > 0 && isspace ((unsigned char)text[n - 1]);)
@@ -40,6 +43,12 @@ static void load_variables (json_t *environment, const char *path)
             continue;
         value += strncmp (value, "export ", 7) == 0 ? 7 : 0;
         const char *name = trim (strsep (&value, "="));
+        /* As in a shell, a comment begins after white space, outside the quotes. */
+        for (char *c = value, quote = 0; c && *c; c++)
+            if (quote ? *c == quote : *c == '"' || *c == '\'')
+                quote = quote ? 0 : *c;
+            else if (!quote && isblank ((unsigned char)*c) && c[1] == '#')
+                c[1] = 0;
         const size_t len = value ? strlen (value = trim (value)) : 0;
         const size_t quotes =
             len > 1 && strchr ("'\"", *value) && value[len - 1] == *value;
@@ -108,7 +117,7 @@ void restic_select (json_t *environment)
 }
 
 /* Keeps a fatal error in *FATAL, and drops the hints that follow it. */
-static void read_message (char *line, json_t **result, dfs_error_t *fatal)
+static void read_message (char *line, pid_t pid, json_t **result, dfs_error_t *fatal)
 {
     json_t *message = json_loads (line, 0, NULL);
     const char *type = member_text (message, "message_type");
@@ -127,14 +136,29 @@ static void read_message (char *line, json_t **result, dfs_error_t *fatal)
         const json_t *error = json_object_get (message, "error");
         const int cause = (int)member_number (error, "Err");
         const char *why = cause ? strerror (cause) : member_text (error, "message");
-        tool_error (in ? in + strlen (BACKUP_FILES) : item, "not included: %s",
-                    *why ? why : "cannot be read");
-    } else if (strcmp (type, "exit_error") == 0)
+        /* Local files are in use, and may be deleted during the backup. */
+        if (!in && (strcasestr (why, "no such file") ||
+                    (*item && access (item, F_OK) < 0 && errno == ENOENT)))
+            has_vanished = true;
+        else if (strcmp (member_text (message, "during"), "scan") != 0) {
+            item = in ? in + strlen (BACKUP_FILES) : item;
+            snprintf (unreadable, sizeof unreadable, "%s", *item ? item : "?");
+            tool_error (item, "not included: %s", *why ? why : "cannot be read");
+        }
+    } else if (!json_is_array (message) &&
+               strstr (line, "repository is already locked"))
+        fail (fatal, DFS_EINUSE, "%s",
+              message ? member_text (message, "message") : line);
+    else if (strcmp (type, "exit_error") == 0)
         fail (fatal, DFS_ESYS, "%s", member_text (message, "message"));
     else if (result && !*result &&
              (json_is_array (message) || strcmp (type, "summary") == 0))
         *result = json_incref (message);
-    else if (strncmp (line, "Fatal: ", 7) == 0)
+    else if (strncmp (line, "pack ", 5) == 0 &&
+             (strstr (line, ": does not exist") || strstr (line, "file size"))) {
+        fail (fatal, DFS_EDAMAGED, "%s", line);
+        kill (pid, SIGKILL); /* restic 0.14 would retry each lost blob for a minute */
+    } else if (strncmp (line, "Fatal: ", 7) == 0)
         fail (fatal, DFS_ESYS, "%s", line + 7);
     else if (!message && *line && !fatal->code) {
         tool_error (NULL, "restic: %s", line);
@@ -144,8 +168,8 @@ static void read_message (char *line, json_t **result, dfs_error_t *fatal)
     json_decref (message);
 }
 
-int restic_call (const char *const *words, const json_t *more, json_t **result,
-                 dfs_error_t *err)
+static int call_once (const char *const *words, const json_t *more, json_t **result,
+                      dfs_error_t *err)
 {
     dfs_error_t fatal = {0};
     char *line = NULL;
@@ -160,25 +184,43 @@ int restic_call (const char *const *words, const json_t *more, json_t **result,
     close (ends[1]);
     close (null);
     while (!progress_interrupted () && getline (&line, &cap, output) > 0)
-        read_message (trim (line), result, &fatal);
+        read_message (trim (line), pid, result, &fatal);
     if (pid > 0 && progress_interrupted ())
         kill (pid, SIGKILL);
     fclose (output);
     free (line);
     const int status = pid < 0 ? pid : child_wait (pid);
-    if (status <= 0)
+    if (status < 0)
         return status;
+    if (status == 0 || (status == 3 && has_vanished && !*unreadable))
+        return *fatal.text ? fail (err, 0, "%s", fatal.text) : 0;
     if (progress_interrupted ())
         return fail (err, DFS_ECANCELED, "the command was interrupted");
-    if (status == 128 + SIGKILL)
+    if (status == 128 + SIGKILL && fatal.code != DFS_EDAMAGED)
         return fail (err, DFS_ESYS, "restic was killed, perhaps for lack of memory");
     fatal.text[strcspn (fatal.text, "\n")] = 0;
+    const int code = fatal.code ? fatal.code : DFS_ESYS;
     return status == 3
-               ? fail (err, DFS_EIO,
-                       "the backup is incomplete, because some files could not be read")
-           : *fatal.text ? fail (err, DFS_ESYS, "restic: %s", fatal.text)
-                         : fail (err, DFS_ESYS, "restic %s failed with status %d",
-                                 words[1], status);
+               ? fail (err, DFS_EIO, "the backup is incomplete: %s could not be read",
+                       unreadable)
+           : *fatal.text
+               ? fail (err, code, "restic: %s", fatal.text)
+               : fail (err, code, "restic %s failed with status %d", words[1], status);
+}
+
+/* Waits for up to six hours for a lock, which restic 0.14 cannot do itself. */
+int restic_call (const char *const *words, const json_t *more, json_t **result,
+                 dfs_error_t *err)
+{
+    for (unsigned waited = 0, pause = 1;; waited += pause, pause += pause < 60) {
+        const int rc = call_once (words, more, result, err);
+        if (rc != DFS_EINUSE || waited > 6 * 3600)
+            return rc;
+        if (!waited)
+            tool_error (NULL, "waiting for the lock: %s", err->text);
+        sleep (pause);
+        call_once (WORDS ("restic", "unlock"), NULL, NULL, err);
+    }
 }
 
 static const char *tag_value (const json_t *snapshot, const char *prefix)
@@ -197,7 +239,6 @@ json_t *restic_backups (dfs_error_t *err)
     const char *repository = getenv ("RESTIC_REPOSITORY");
     json_t *all = NULL, *backups = NULL, *one;
     char *config = path_join (repository, "config");
-    size_t i;
 
     if (*config == '/' && access (config, F_OK) < 0 && errno == ENOENT)
         fail (err, DFS_ENOENT,
@@ -208,13 +249,22 @@ json_t *restic_backups (dfs_error_t *err)
                  WORDS ("restic", "snapshots", "--json", "--no-lock", "--no-cache"),
                  NULL, &all, err) == 0)
         backups = json_array ();
-    json_array_foreach (all, i, one) /* json_pack skips a snapshot without the tags */
-        json_array_append_new (backups,
-                               json_pack ("{s:s, s:s, s:s, s:s}", "id",
-                                          member_text (one, "short_id"), "time",
-                                          member_text (one, "time"), "cluster",
-                                          tag_value (one, TAG_CLUSTER), "state",
-                                          tag_value (one, TAG_STATE)));
+    /* The numbers give the order, because the clock of a run may have been wrong.
+     * json_pack skips a snapshot without the tags. */
+    for (size_t i = 0; (one = json_array_get (all, i)); i++) {
+        const char *tag = tag_value (one, TAG_NUMBER);
+        const json_int_t number = tag ? atoll (tag) : 0;
+        json_t *backup = json_pack (
+            "{ss ss ss ss ss? sI ss sO?}", "id", member_text (one, "short_id"), "time",
+            member_text (one, "time"), "cluster", tag_value (one, TAG_CLUSTER), "state",
+            tag_value (one, "repaired") ? "incomplete" : tag_value (one, TAG_STATE),
+            "schedule", tag_value (one, TAG_SCHEDULE), "number", number, "host",
+            member_text (one, "hostname"), "paths", json_object_get (one, "paths"));
+        size_t n = json_array_size (backups);
+        while (n && member_number (json_array_get (backups, n - 1), "number") > number)
+            n--;
+        json_array_insert_new (backups, n, backup);
+    }
     json_decref (all);
     free (config);
     return backups;

@@ -23,6 +23,7 @@ typedef struct marker {
     enum restore_step step;
     uint64_t failed;     /* the entries that --partial has skipped */
     bool lacks_settings; /* set by the last step, and not stored */
+    bool gaps;           /* the backup is incomplete; this is not stored either */
 } marker_t;
 
 static int read_marker (dfs_t *dfs, marker_t *marker, dfs_error_t *err)
@@ -87,37 +88,43 @@ int backup_list (tool_call_t *call)
         out_json (backups);
         return 0;
     }
-    table_t *table = table_new ("llll", stdout);
-    table_row (table, "ID", "TIME", "CLUSTER", "STATE", NULL);
+    table_t *table = table_new ("lllll", stdout);
+    table_row (table, "ID", "TIME", "CLUSTER", "STATE", "SCHEDULE", NULL);
     json_array_foreach (backups, i, one)
     {
         table_add (table, "%s", member_text (one, "id"));
         table_add (table, "%.19s", member_text (one, "time"));
         table_row (table, member_text (one, "cluster"), member_text (one, "state"),
-                   NULL);
+                   member_text (one, "schedule"), NULL);
     }
     table_destroy (&table);
     json_decref (backups);
     return 0;
 }
 
-/* Sets ID to the backup WANTED or, if that is NULL, to the newest complete one. */
-static int choose_backup (const char *wanted, char id[16], dfs_error_t *err)
+/* Selects the backup WANTED or, if that is NULL, the newest complete one. */
+static int choose_backup (const char *wanted, marker_t *chosen, dfs_error_t *err)
 {
     json_t *backups = restic_backups (err), *one, *found = NULL;
     int rc = backups ? 0 : err->code;
     size_t i;
 
+    if (rc == 0 && !wanted && strstr (err->text, "load snapshot"))
+        rc = fail (err, DFS_EDAMAGED,
+                   "the newest backup may be unreadable: choose an --id from "
+                   "'dfs-client backup list'");
     json_array_foreach (backups, i, one)
     {
         if (strcmp (member_text (one, wanted ? "id" : "state"),
                     wanted ? wanted : "complete") != 0)
             continue;
-        if (found &&
-            strcmp (member_text (found, "cluster"), member_text (one, "cluster")) != 0)
+        const char *cluster = member_text (found, "cluster"),
+                   *schedule = member_text (found, "schedule"); /* "" in dfs 0.5.0 */
+        if ((found && strcmp (cluster, member_text (one, "cluster")) != 0) ||
+            (*schedule && strcmp (schedule, member_text (one, "schedule")) != 0))
             rc = fail (err, DFS_ECONFLICT,
-                       "the repository has backups of several clusters: choose an --id "
-                       "from 'dfs-client backup list'");
+                       "the repository has backups of several clusters or schedules: "
+                       "choose an --id from 'dfs-client backup list'");
         found = one;
     }
     if (rc == 0 && !found)
@@ -126,11 +133,12 @@ static int choose_backup (const char *wanted, char id[16], dfs_error_t *err)
                    "backup list'",
                    wanted ? wanted : "that is complete");
     if (rc == 0) {
-        snprintf (id, 16, "%s", member_text (found, "id"));
-        tool_say ("using the backup %s of %.19s%s\n", id, member_text (found, "time"),
-                  found == json_array_get (backups, i - 1)
-                      ? ""
-                      : ", which is not the newest");
+        snprintf (chosen->id, sizeof chosen->id, "%s", member_text (found, "id"));
+        chosen->gaps = strcmp (member_text (found, "state"), "incomplete") == 0;
+        tool_say (
+            "using the backup %s of %.19s%s\n", chosen->id, member_text (found, "time"),
+            found == json_array_get (backups, i - 1) ? ""
+                                                     : ", which is not the newest");
     }
     json_decref (backups);
     return rc;
@@ -160,10 +168,10 @@ static int extract (const char *id, const char *dir, dfs_error_t *err)
 int backup_extract (tool_call_t *call)
 {
     dfs_error_t err = {0};
-    char id[16];
+    marker_t chosen;
 
-    if (choose_backup (select_repository (call)->id, id, &err) < 0 ||
-        extract (id, call->operands[1], &err) < 0)
+    if (choose_backup (select_repository (call)->id, &chosen, &err) < 0 ||
+        extract (chosen.id, call->operands[1], &err) < 0)
         return tool_fail (NULL, &err);
     tool_say ("extracted the settings and the local files; they contain secrets\n");
     return 0;
@@ -272,7 +280,7 @@ static int restore_cluster (dfs_t *dfs, const backup_args_t *args, marker_t *mar
             return done ? wrap (err, "an earlier restore has finished") : err->code;
         *marker = (marker_t){0};
     }
-    if (choose_backup (*marker->id ? marker->id : args->id, marker->id, err) < 0)
+    if (choose_backup (*marker->id ? marker->id : args->id, marker, err) < 0)
         return err->code;
     const pid_t mount =
         workspace_mount (WORDS ("restic", "mount", "--no-lock", BACKUP_FILES), err);
@@ -283,6 +291,15 @@ static int restore_cluster (dfs_t *dfs, const backup_args_t *args, marker_t *mar
     while (rc == 0 && (rc = write_marker (dfs, marker, err)) == 0 &&
            marker->step < RESTORE_DONE)
         rc = run_step (dfs, marker, args->partial, err);
+    json_t *omitted = rc == 0 ? json_load_file (BACKUP_OMITTED, 0, NULL) : NULL, *one;
+    /* Only a backup of dfs 0.5.0 has no such list. */
+    if (rc == 0 && !omitted && (access (BACKUP_OMITTED, F_OK) == 0 || errno != ENOENT))
+        rc = fail (err, DFS_EDAMAGED,
+                   "the restore has finished, but cannot list omissions");
+    for (size_t i = 0; (one = json_array_get (omitted, i)); i++)
+        tool_error (NULL, "%s: not in the backup: %s", member_text (one, "path"),
+                    member_text (one, "reason"));
+    json_decref (omitted);
     workspace_unmount (mount);
     return rc;
 }
@@ -305,7 +322,9 @@ int backup_restore (tool_call_t *call)
                     marker.failed);
     else if (marker.lacks_settings)
         tool_error (NULL, "the restore has finished without the settings named above");
+    else if (marker.gaps)
+        tool_error (NULL, "the restore has finished, but the backup is incomplete");
     else
         tool_say ("the restore is complete; schedule a backup of this cluster\n");
-    return marker.failed || marker.lacks_settings ? TOOL_EXIT_FAILED : 0;
+    return marker.failed || marker.lacks_settings || marker.gaps ? TOOL_EXIT_FAILED : 0;
 }

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements "backup run". A backup has the state "incomplete" until all checks have
- * passed. The retention applies to each cluster and state separately, so only a
- * complete backup of the same cluster can displace a complete one. */
+/* Implements "backup run". A run verifies a part of the repository first. Its backup
+ * has the state "incomplete" until all checks have passed, and only a complete backup
+ * can displace a complete one. */
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
-#include "client/cli/history/retention.h"
 #include "client/cli/settings/settings.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
@@ -18,33 +17,52 @@
 
 /* The snapshot of a killed run expires even if no other run follows. */
 #define SNAPSHOT_LIFETIME (SEC * 86400 * 14)
-enum { SNAPSHOT_ATTEMPTS = 5 };
+enum { SNAPSHOT_ATTEMPTS = 5, VERIFIED_PARTS = 30 };
 
-typedef struct backup {
-    dfs_t *dfs;
-    const json_t *schedule;
-    char cluster[33], cluster_tag[64], snapshot[64];
-    uint64_t version;
-    dfs_progress_t total;
-    json_t *options, *summary; /* of "restic backup" */
-} backup_t;
+/* restic 0.14 cannot repair a repository, and would not store damaged data again. */
+static int add_remedy (const dfs_error_t *cause, dfs_error_t *err)
+{
+    return fail (err, cause->code, "%.300s%s", cause->text,
+                 cause->code == DFS_EINUSE || cause->code == DFS_ECANCELED ? ""
+                 : strstr (cause->text, "invalid lock")
+                     ? "; run 'restic unlock --remove-all'"
+                     : "; if the repository is damaged, keep it for its old backups, "
+                       "unschedule the backup, and schedule it with a new repository");
+}
 
 /* restic would choose the parent by its host and paths, even from another cluster. */
 static int choose_parent (backup_t *self, dfs_error_t *err)
 {
-    json_t *backups = restic_backups (err), *one;
+    dfs_error_t cause = {0};
+    json_t *backups = restic_backups (&cause), *one;
     const char *parent = NULL;
-    size_t i;
 
     if (!backups)
-        return err->code;
-    json_array_foreach (
-        backups, i, one) if (strcmp (member_text (one, "cluster"), self->cluster) == 0)
-        parent = member_text (one, "id");
+        return add_remedy (&cause, err);
+    for (size_t i = 0; (one = json_array_get (backups, i)); i++) {
+        self->number = (uint64_t)member_number (one, "number");
+        parent = backup_is_own (self, one) ? member_text (one, "id") : parent;
+    }
     json_array_append_new (self->options, parent ? json_sprintf ("--parent=%s", parent)
                                                  : json_string ("--force"));
     json_decref (backups);
     return 0;
+}
+
+/* Checks the structure of the repository, and reads a part of its data. The number
+ * advances only after a success, so every later run finds the same damage. */
+static int verify (backup_t *self, dfs_error_t *err)
+{
+    dfs_error_t cause = {0};
+    char part[64];
+
+    progress_begin ("verifying", true); /* which catches signals */
+    snprintf (part, sizeof part, "--read-data-subset=%d/%d",
+              (int)(self->number % VERIFIED_PARTS) + 1, VERIFIED_PARTS);
+    const int rc = restic_call (WORDS ("restic", "check", "--cache-dir=cache", part),
+                                NULL, NULL, &cause);
+    self->number += rc == 0;
+    return rc < 0 ? add_remedy (&cause, err) : 0;
 }
 
 static int remove_snapshot (const backup_t *self, dfs_error_t *err)
@@ -80,7 +98,7 @@ static int capture_cluster (backup_t *self, dfs_error_t *err)
     self->version = settings.at;
     progress_begin ("listing", tool_common.quiet);
     dfs_read_at (self->dfs, self->version);
-    rc = manifest_write (self->dfs, self->options, &self->total, err);
+    rc = manifest_write (self, err);
     dfs_read_at (self->dfs, 0);
     progress_end ();
     return rc;
@@ -106,18 +124,22 @@ static int store_files (backup_t *self, dfs_error_t *err)
 {
     json_t *include = json_object_get (self->schedule, "include");
     const pid_t mount = mount_snapshot (self, err);
-    const char *path, *state = TAG_STATE "incomplete";
-    char size[32];
+    const char *path;
+    char size[32], tags[256];
 
     if (mount < 0)
         return mount;
     tool_say ("backing up %" PRIu64 " files (%s)\n", self->total.files,
               units_format_size (size, sizeof size, self->total.bytes));
     json_array_extend (self->options, include);
+    snprintf (tags, sizeof tags,
+              "--tag=" TAG_CLUSTER "%s," TAG_SCHEDULE "%s," TAG_NUMBER "%" PRIu64
+              "," TAG_STATE "incomplete",
+              self->cluster, member_text (self->schedule, "record"), self->number);
     progress_begin ("backup", tool_common.quiet);
     progress_base (&(dfs_progress_t){0}, self->total.bytes, self->total.files);
-    int rc = restic_call (WORDS ("restic", "backup", "--json", "--tag",
-                                 self->cluster_tag, "--tag", state, "dfs"),
+    int rc = restic_call (WORDS ("restic", "backup", "--json", "--cleanup-cache",
+                                 "--exclude-file", BACKUP_PATTERNS, tags, "dfs"),
                           self->options, &self->summary, err);
     progress_end ();
     const bool intact = workspace_unmount (mount);
@@ -134,65 +156,68 @@ static int store_files (backup_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* Deletes the cluster's expired backups that also have MORE_TAGS. */
-static int apply_retention (const backup_t *self, const char *more_tags,
-                            dfs_error_t *err)
+/* Sets the state of a backup whose gaps are all known, and deletes old backups. */
+static int conclude (const backup_t *self, const char *tag, dfs_error_t *err)
 {
-    dfs_policy_past_t keep;
+    const char *state = tag + strlen (TAG_STATE), *first = TAG_STATE "incomplete";
+    const char *id = member_text (self->summary, "snapshot_id");
+    json_t *backups, *one;
 
-    retention_parse_keep (member_text (self->schedule, "keep"), &keep);
-    json_t *options = json_pack (
-        "[oooooo]", json_sprintf ("--tag=%s%s", self->cluster_tag, more_tags),
-        json_sprintf ("--keep-hourly=%u", keep.hourly),
-        json_sprintf ("--keep-daily=%u", keep.daily),
-        json_sprintf ("--keep-weekly=%u", keep.weekly),
-        json_sprintf ("--keep-monthly=%u", keep.monthly),
-        json_sprintf ("--keep-yearly=%" PRIu64, keep.yearly));
-    const int rc = restic_call (
-        WORDS ("restic", "forget", "--prune", "--group-by=tags", "--keep-last=2"),
-        options, NULL, err);
-    json_decref (options);
-    return rc < 0 ? wrap (err, "cannot delete old backups") : 0;
+    if ((strcmp (tag, first) != 0 &&
+         restic_call (WORDS ("restic", "tag", "--add", tag, "--remove", first, id),
+                      NULL, NULL, err) < 0) ||
+        !(backups = restic_backups (err)))
+        return err->code;
+    /* "restic tag" also succeeds if it cannot write. */
+    int rc = fail (err, DFS_EIO, "restic could not mark the backup as %s", state);
+    for (size_t i = 0; rc < 0 && (one = json_array_get (backups, i)); i++)
+        if ((uint64_t)member_number (one, "number") == self->number &&
+            backup_is_own (self, one) &&
+            strcmp (member_text (one, "state"), state) == 0)
+            rc = 0;
+    if (rc == 0 && (rc = backup_expire (self, backups, state, err)) == 0 &&
+        strcmp (state, "complete") == 0)
+        rc = backup_expire (self, backups, "incomplete", err);
+    json_decref (backups);
+    return rc;
 }
 
 static int back_up (backup_t *self, dfs_error_t *err)
 {
     const char *record = member_text (self->schedule, "record");
+    dfs_error_t damage = {0};
     char size[32];
 
     if (strcmp (self->cluster, member_text (self->schedule, "cluster")) != 0)
         return fail (err, DFS_ECONFLICT,
                      "the schedule belongs to an earlier cluster: restore its backup "
                      "if needed, and run 'dfs-client backup schedule' again");
-    snprintf (self->cluster_tag, sizeof self->cluster_tag, TAG_CLUSTER "%s",
-              self->cluster);
     snprintf (self->snapshot, sizeof self->snapshot, "backup-%016" PRIx64,
               map_hash_bytes (record, strlen (record)));
     if (restore_check_finished (self->dfs, err) < 0 || choose_parent (self, err) < 0 ||
         restic_call (WORDS ("restic", "unlock"), NULL, NULL, err) < 0)
         return err->code;
+    /* Even a damaged repository can take the changes of this night. */
+    verify (self, &damage);
     int rc = capture_cluster (self, err);
     if (rc == 0)
         rc = store_files (self, err);
-    if (rc == 0)
-        rc = restic_call (
-            WORDS ("restic", "tag", "--set", self->cluster_tag, "--set",
-                   self->total.files ? TAG_STATE "complete" : TAG_STATE "empty",
-                   member_text (self->summary, "snapshot_id")),
-            NULL, NULL, err);
+    if (damage.code && rc != DFS_ECANCELED)
+        rc = fail (err, DFS_EIO, "the verification has failed: %s", damage.text);
     unlink (BACKUP_MANIFEST);
     unlink (BACKUP_ENTRIES);
-    if (remove_snapshot (self, rc == 0 ? err : NULL) < 0 || rc < 0) {
-        /* One damaged file must not fill the repository with incomplete backups. */
-        if (self->summary && !progress_interrupted ())
-            apply_retention (self, "," TAG_STATE "incomplete", &(dfs_error_t){0});
+    unlink (BACKUP_PATTERNS);
+    const char *tag = self->total.files ? TAG_STATE "complete" : TAG_STATE "empty";
+    if (remove_snapshot (self, rc == 0 ? err : NULL) < 0 || rc < 0 ||
+        conclude (self, self->omission.code ? TAG_STATE "incomplete" : tag, err) < 0)
         return err->code;
-    }
+    if (self->omission.code)
+        return fail_from (err, DFS_EIO, &self->omission);
     tool_say (
         "the backup is complete, with %s of new data\n",
         units_format_size (size, sizeof size,
                            (uint64_t)member_number (self->summary, "data_added")));
-    return apply_retention (self, "", err);
+    return 0;
 }
 
 int backup_run (tool_call_t *call)
@@ -207,12 +232,15 @@ int backup_run (tool_call_t *call)
         exit (tool_fail (NULL, &err));
     self.dfs = tool_cluster (call);
     dfs_confine (self.dfs);
+    self.tree = path_real ("dfs", true);
     if (rc == 0)
         rc = back_up (&self, &err);
     int status = rc < 0 ? tool_fail (NULL, &err) : 0;
     if (schedule_report (self.dfs, schedule, BACKUP_MAX_AGE, rc < 0 ? err.text : NULL,
                          &report) < 0)
         tool_worst (&status, tool_fail ("cannot record the result", &report));
+    free (self.tree);
+    json_decref (self.lacking);
     json_decref (self.options);
     json_decref (self.summary);
     json_decref (schedule);

@@ -126,9 +126,9 @@ int backup_schedule (tool_call_t *call)
     if (schedule_find_cluster (cluster, &err) < 0)
         exit (tool_fail (NULL, &err));
     dfs_t *dfs = tool_cluster (call);
-    json_t *schedule =
-        json_pack ("{s:s, s:s, s:o*, s:o}", "cluster", cluster, "keep", args->keep,
-                   "include", args->include, "environment", environment);
+    json_t *schedule = json_pack ("{s:s, s:s, s:o*, s:o*, s:o}", "cluster", cluster,
+                                  "keep", args->keep, "include", args->include,
+                                  "exclude", args->exclude, "environment", environment);
     const int rc = store_schedule (dfs, &names, schedule, &err);
     json_decref (schedule);
     strftime (timer, sizeof timer, "OnCalendar=%H:%M\nPersistent=true\n", &time);

@@ -34,7 +34,7 @@ void retention_parse_keep (const char *text, dfs_policy_past_t *retention)
         retention->hourly = 0;
     if (strcmp (text, "none") == 0)
         return;
-    while (*text) {
+    do {
         char name[16];
         unsigned count;
         int n = 0, which = 0;
@@ -48,7 +48,7 @@ void retention_parse_keep (const char *text, dfs_policy_past_t *retention)
                         text);
         *counts[which] = count;
         text += n + (text[n] == ',');
-    }
+    } while (*text);
     retention->yearly = yearly;
 }
 

@@ -37,6 +37,11 @@ int dfs_vaults (dfs_t *dfs, dfs_vault_f *each, void *arg, dfs_error_t *err)
     return rc;
 }
 
+int vault_files_check (dfs_t *dfs, const char *path, uint64_t id, dfs_error_t *err)
+{
+    return dirkeys_check_path (dfs->keys, path, id, err);
+}
+
 int vault_files_list (dfs_t *dfs, const char *name,
                       void (*each) (const vault_file_t *file, void *arg), void *arg,
                       dfs_error_t *err)

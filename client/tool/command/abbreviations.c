@@ -26,6 +26,7 @@ static const struct {
     {"dfs-client", "admin", "since", "s"},
     {"dfs-client", "admin", "write", "w"},
     {"dfs-client", "analyze", "files", "f"},
+    {"dfs-client", "backup", "env-file", "e"},
     {"dfs-client", "df", "help", "h"},
     {"dfs-client", "du", "help", "h"},
     {"dfs-client", "import", "region", "r"},

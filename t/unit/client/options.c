@@ -39,6 +39,7 @@ static const struct sample {
     {"code-after", "1d", "soon"},
     {"dir", "/a", NULL},
     {"encrypt", "e2e", "yes"},
+    {"exclude", "/a", NULL},
     {"exclude-from", "/dev/null", "/dev/null/missing"},
     {"expires", "2031-12-24", "soon"},
     {"fail", "w1", NULL},
