@@ -119,6 +119,7 @@ bool cluster_expects_runs (void)
 }
 
 /* --- the replacements --- */
+/* NOLINTBEGIN(*-reserved-identifier) */
 
 #define REPLY(kind) (body = message_new (arena, kind))
 
@@ -256,3 +257,4 @@ __attribute__ ((format (printf, 2, 3))) void __wrap_tool_error (const char *path
 void __wrap_tool_say (const char *text, ...)
 {
 }
+/* NOLINTEND(*-reserved-identifier) */

@@ -41,6 +41,7 @@ static void set_value (json_t *entry, const char *attribute, const char *value)
     json_array_append_new (json_object_get (entry, attribute), json_string (value));
 }
 
+// NOLINTNEXTLINE(*-reserved-identifier)
 json_t *__wrap_directory_search (const json_t *source, bool groups, dfs_error_t *err);
 json_t *__wrap_directory_search (const json_t *source, bool groups, dfs_error_t *err)
 {
