@@ -63,6 +63,22 @@ test_expect_success 'without the tokens, only the content of the vault is missin
     test_expect_code 3 dfs-client stat /office/vault/file
 '
 
+test_expect_success 'without the settings, the files return closed, and no encrypted one as plaintext' '
+    new_cluster dfs/settings/settings.json all && test_must_fail restore damaged &&
+    fails_with "has finished without" restore --partial damaged && grep "settings.json: not imported" err && ! has_permissions &&
+    dfs-client cat /office/anna | cmp - file && dfs-client cat /bucket/file | cmp - file &&
+    for dir in /office/managed /office/vault; do
+        grep "$dir: not restored" err && test_expect_code 3 dfs-client stat $dir || return 1
+    done
+'
+
+test_expect_success 'a file without a group does not get that of the administrator' '
+    new_cluster && dfs-client admin id set admin 1000:3000 && dfs-client admin user add --here ben &&
+    dfs-client mkdir /office && dfs-client share --write /office ben && dfs-client put --user ben file /office/ben &&
+    cheap_repository mapped && schedule mapped && dfs-client backup run &&
+    new_cluster && restore mapped && mount_at mnt && { stat -c %g mnt/office/ben >group; umount mnt; } && grep -x 65534 group
+'
+
 test_expect_success 'the cluster stops cleanly' 'cluster_down c'
 
 test_done

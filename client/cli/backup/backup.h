@@ -112,6 +112,8 @@ enum restore_step {
  * Reports and counts in *FAILED the entries that it cannot restore completely. */
 int restore_tree (dfs_t *dfs, enum restore_step step, bool partial, uint64_t *failed,
                   dfs_error_t *err);
+/* Returns true if the backup's settings are unreadable. */
+bool restore_lacks_settings (void);
 /* Fails if the cluster has an unfinished restore. */
 int restore_check_finished (dfs_t *dfs, dfs_error_t *err);
 /* Reverses path_escape. The caller frees the result. LEN may be NULL. */

@@ -236,7 +236,11 @@ static int run_step (dfs_t *dfs, marker_t *marker, bool partial, dfs_error_t *er
     tool_say ("restoring %s\n", subjects[step]);
     fflush (stdout);
     if (step == RESTORE_RESTRICTIONS || step == RESTORE_ACCESS) {
-        const int rc = settings_import (dfs, &settings, err);
+        const bool lost = partial && restore_lacks_settings ();
+        const int rc = lost ? 1 : settings_import (dfs, &settings, err);
+        if (lost)
+            tool_error (BACKUP_SETTINGS, "not imported, so only administrators have "
+                                         "access: the backup is damaged");
         marker->lacks_settings = rc > 0;
         return rc < 0 ? rc : 0;
     }

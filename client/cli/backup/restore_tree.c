@@ -16,10 +16,11 @@
 #include "client/tool/progress.h"
 #include "common/filetime.h"
 #include "common/hash/digest.h"
+#include "common/io.h"
 #include "common/memory.h"
 #include "msgs/path.h"
 
-enum { BATCH = 512 };
+enum { BATCH = 512, NO_GROUP = 65534 };
 
 typedef struct restored {
     json_t *line;
@@ -36,7 +37,19 @@ typedef struct batch {
     dfs_progress_t done;
     enum restore_step step;
     uint64_t *failed;
+    bool partial;
+    char skipped[PATH_MAX_LEN + 1]; /* the last directory that has lost its key */
 } batch_t;
+
+bool restore_lacks_settings (void)
+{
+    void *text = NULL;
+    size_t len;
+    const int rc = io_slurp (BACKUP_SETTINGS, SIZE_MAX / 2, &text, &len, NULL);
+
+    free (text);
+    return rc < 0;
+}
 
 char *manifest_unescape (const char *text, size_t *len)
 {
@@ -83,14 +96,20 @@ static int set_attributes (dfs_t *dfs, const restored_t *entry, dfs_error_t *err
     const dfs_at_t at = {0, entry->path};
     const dfs_attr_t *attr = &entry->attr;
     json_t *xattrs = json_object_get (entry->line, "xattrs");
+    dfs_attr_t after;
     int rc =
         dfs_at_setattr (dfs, at, attr,
                         DFS_ATTR_MODE | DFS_ATTR_MTIME |
                             (attr->atime_ns != attr->mtime_ns ? DFS_ATTR_ATIME : 0) |
                             (attr->uid != ID_NONE ? DFS_ATTR_UID : 0) |
                             (attr->gid != ID_NONE ? DFS_ATTR_GID : 0),
-                        NULL, err);
+                        &after, err);
 
+    /* The entry would keep the group of the administrator, who has created it. */
+    if (rc == 0 && attr->gid == ID_NONE && after.gid != ID_NONE)
+        rc =
+            dfs_at_setattr (dfs, at, &(dfs_attr_t){.mode = attr->mode, .gid = NO_GROUP},
+                            DFS_ATTR_MODE | DFS_ATTR_GID, NULL, err);
     for (void *i = json_object_iter (xattrs); i && rc == 0;
          i = json_object_iter_next (xattrs, i)) {
         size_t size;
@@ -201,9 +220,10 @@ static int finish_batch (dfs_t *dfs, batch_t *self, int rc, dfs_error_t *err)
     return rc;
 }
 
-static int make_directory (dfs_t *dfs, const json_t *line, dfs_error_t *err)
+/* The content of an encrypted directory is never stored without a key. */
+static int make_directory (dfs_t *dfs, batch_t *self, const json_t *line,
+                           const char *path, dfs_error_t *err)
 {
-    char *path = manifest_unescape (member_text (line, "path"), NULL);
     dfs_attr_t attr;
     int rc = dfs_mkdir (dfs, path, 0700, true, err);
 
@@ -211,7 +231,12 @@ static int make_directory (dfs_t *dfs, const json_t *line, dfs_error_t *err)
         (rc = dfs_at_stat (dfs, (dfs_at_t){0, path}, false, &attr, err)) == 0 &&
         !attr.key_id)
         rc = fail (err, DFS_ENOKEY, "the directory was encrypted, but has no key now");
-    free (path);
+    if (rc == DFS_ENOKEY && self->partial) {
+        tool_error (path, "not restored: its encryption is missing or unknown");
+        ++*self->failed;
+        snprintf (self->skipped, sizeof self->skipped, "%s", path);
+        rc = dfs_rmdir (dfs, path, err);
+    }
     return rc == 0 || rc == DFS_ENAMETOOLONG
                ? 0 /* the last step names it */
                : wrap (err, "%s", member_text (line, "path"));
@@ -241,27 +266,34 @@ static int take_line (dfs_t *dfs, batch_t *self, json_t *line, dfs_error_t *err)
 
     if (progress_interrupted ())
         return fail (err, DFS_ECANCELED, "the command was interrupted");
-    if (self->step == RESTORE_FILES && S_ISDIR (attr.mode))
-        return make_directory (dfs, line, err);
-    if (self->step == step_of (line))
+    char *path = manifest_unescape (member_text (line, "path"), NULL);
+    const bool wanted = !*self->skipped || !path_is_within (path, self->skipped);
+    int rc = 0;
+
+    if (wanted && self->step == RESTORE_FILES && S_ISDIR (attr.mode))
+        rc = make_directory (dfs, self, line, path, err);
+    else if (wanted && self->step == step_of (line)) {
         self->entries[self->n++] =
-            (restored_t){.line = json_incref (line),
-                         .attr = attr,
-                         .path = manifest_unescape (member_text (line, "path"), NULL)};
-    return self->n == BATCH ? finish_batch (dfs, self, 0, err) : 0;
+            (restored_t){.line = json_incref (line), .attr = attr, .path = path};
+        return self->n == BATCH ? finish_batch (dfs, self, 0, err) : 0;
+    }
+    free (path);
+    return rc;
 }
 
-/* A mode can be wider than its lost ACL, so only the owner's bits stay. */
-static json_t *closed_line (const FTSENT *found, const char *path)
+/* A mode can be wider than its lost ACL, so only the owner's bits stay. Without the
+ * settings, any directory may have been ENCRYPTED. */
+static json_t *closed_line (const FTSENT *found, const char *path, bool encrypted)
 {
     const struct stat *st = found->fts_statp;
     char target[PATH_MAX_LEN + 1] = "";
     const bool link = readlink (found->fts_path, target, PATH_MAX_LEN) > 0;
 
-    return json_pack (
-        "{s:o, s:o, s:i, s:I, s:I}", "path", out_text (path), "target",
-        out_text (target), "mode", st->st_mode & (link ? ~0U : S_IFMT | 0700), "size",
-        (json_int_t)st->st_size, "mtime_ns", (json_int_t)filetime_pack (st->st_mtim));
+    return json_pack ("{s:i, s:o, s:o, s:i, s:I, s:I}", "encrypted", encrypted, "path",
+                      out_text (path), "target", out_text (target), "mode",
+                      st->st_mode & (link ? ~0U : S_IFMT | 0700), "size",
+                      (json_int_t)st->st_size, "mtime_ns",
+                      (json_int_t)filetime_pack (st->st_mtim));
 }
 
 /* Takes the entries between two lines, which may be NULL, from restic's tree. */
@@ -270,6 +302,7 @@ static int fill_gap (dfs_t *dfs, batch_t *self, const json_t *last, const json_t
 {
     char *after = manifest_unescape (last ? member_text (last, "path") : "/", NULL),
          *before = manifest_unescape (member_text (next, "path"), NULL);
+    const bool encrypted = restore_lacks_settings ();
     char top[] = BACKUP_FILES "/";
     FTS *tree = fts_open ((char *[]){top, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     int rc = 0;
@@ -282,7 +315,8 @@ static int fill_gap (dfs_t *dfs, batch_t *self, const json_t *last, const json_t
              strcmp (path, "/" PATH_SYSTEM_NAME) == 0))
             fts_set (tree, found, FTS_SKIP);
         else if (found->fts_errno || (!listed && found->fts_info != FTS_DP)) {
-            json_t *line = found->fts_errno ? NULL : closed_line (found, path);
+            json_t *line =
+                found->fts_errno ? NULL : closed_line (found, path, encrypted);
             if (self->step == RESTORE_FILES)
                 tool_error (path, "%snot restored: the backup is damaged",
                             line ? "attributes " : "");
@@ -315,6 +349,7 @@ int restore_tree (dfs_t *dfs, enum restore_step step, bool partial, uint64_t *fa
     batch_t *self = memory_zalloc (sizeof *self);
     self->step = step;
     self->failed = failed;
+    self->partial = partial;
     if (step == RESTORE_FILES)
         count_files (manifest, &self->done);
     progress_begin ("restore", tool_common.quiet);
