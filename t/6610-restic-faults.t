@@ -128,6 +128,17 @@ test_expect_success 'the steps of the manual erase a file from the repository' '
     in_other forget "$(json 0.snapshot found)" && in_other prune --max-unused 0 && test_must_fail in_other cat blob $blob
 '
 
+test_expect_success 'incomplete backups expire while a file stays unreadable, unless they have that file' '
+    mkdir denying && cat >denying/restic <<-EOF && chmod +x denying/restic &&
+	#!/bin/sh
+	exec setpriv --bounding-set=-dac_override,-dac_read_search "$(command -v restic)" "\$@"
+	EOF
+    mkdir etc gone && echo 1 >"etc/[a]" && schedule --keep none --include etc --include gone other && rmdir gone &&
+    fails_with "incomplete: .*gone" dfs-client backup run && dfs-client backup list >list && first=$(grep incomplete list | cut -c 1-8) &&
+    chmod 0 "etc/[a]" && for night in 1 2 3; do fails_with "a.: not included" env PATH="$PWD/denying:$PATH" "$client" backup run || return 1; done &&
+    states_are "complete complete incomplete incomplete incomplete" && test "$(json 2.id list.json)" = "$first"
+'
+
 test_expect_success 'the cluster stops cleanly' 'cluster_down d && umount disk'
 
 test_done

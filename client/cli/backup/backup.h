@@ -74,6 +74,9 @@ void restic_select (json_t *environment);
  * NULL, it receives the command's list or summary, if any, even after a failure. */
 int restic_call (const char *const *words, const json_t *more, json_t **result,
                  dfs_error_t *err);
+/* Returns the paths that "restic backup" could not read, as it has named them. Returns
+ * NULL if there are none or too many, or if a name is not exact. */
+const json_t *restic_unreadable (void);
 /* Returns the backups, oldest first, as "backup list --json" prints them. If restic has
  * skipped a damaged one, the text of ERR says so. */
 json_t *restic_backups (dfs_error_t *err);
@@ -81,6 +84,9 @@ json_t *restic_backups (dfs_error_t *err);
 /* --- expire.c --- */
 
 bool backup_is_own (const backup_t *self, const json_t *old);
+/* Adds the paths that restic could not read to those that SELF lacks. Returns false if
+ * SELF may have other gaps. */
+bool backup_add_unreadable (backup_t *self);
 /* Deletes the schedule's expired BACKUPS in STATE, if SELF covers their content. */
 int backup_expire (const backup_t *self, const json_t *backups, const char *state,
                    dfs_error_t *err);
@@ -93,6 +99,9 @@ json_t *backup_load (const char *name);
 
 /* --- manifest.c --- */
 
+/* Returns restic's pattern for the path PREFIX + PATH or, with CONTENT, for the entries
+ * in that directory. */
+json_t *manifest_pattern (const char *prefix, const char *path, bool content);
 /* Writes BACKUP_MANIFEST, BACKUP_VAULTS, BACKUP_OMITTED and BACKUP_PATTERNS for the
  * version that BACKUP reads. Fills its counts and omissions. */
 int manifest_write (backup_t *backup, dfs_error_t *err);

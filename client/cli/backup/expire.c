@@ -34,6 +34,23 @@ bool backup_is_own (const backup_t *self, const json_t *old)
                        is_among (self->tree, json_object_get (old, "paths")));
 }
 
+/* A pattern without a leading slash matches at any depth, so it also finds a local path
+ * that contains BACKUP_FILES. */
+bool backup_add_unreadable (backup_t *self)
+{
+    const json_t *items = restic_unreadable ();
+    const char *item;
+
+    for (size_t i = 0; (item = json_string_value (json_array_get (items, i))); i++) {
+        const char *in = strstr (item, BACKUP_FILES "/");
+        if (!in && !is_among (item, json_object_get (self->schedule, "include")))
+            return false;
+        json_array_append_new (self->lacking,
+                               manifest_pattern ("", in ? in : item, false));
+    }
+    return items != NULL;
+}
+
 /* Returns true only if OLD is known to have no path that SELF omits. */
 static bool covers (const backup_t *self, const json_t *old)
 {

@@ -36,12 +36,11 @@ static json_t *escaped (const void *data, size_t len)
     return result;
 }
 
-/* Returns restic's pattern for PATH in the files of TREE or, with CONTENT, for the
- * entries in PATH. In a file of patterns, restic expands variables and trims lines. */
-static json_t *pattern_of (const char *tree, const char *path, bool content)
+/* In a file of patterns, restic expands variables and trims lines. */
+json_t *manifest_pattern (const char *prefix, const char *path, bool content)
 {
     static char pattern[12 * 3 * PATH_MAX];
-    char *plain = memory_printf ("%s/files%s", tree, path), *end = pattern;
+    char *plain = memory_printf ("%s%s", prefix, path), *end = pattern;
 
     for (const char *p = plain; *p; p++)
         if (*p == '\n')
@@ -55,11 +54,13 @@ static json_t *pattern_of (const char *tree, const char *path, bool content)
 
 static void skip (manifest_t *self, const char *path, bool content)
 {
-    json_t *pattern = pattern_of (self->backup->tree, path, content);
+    char *files = path_join (self->backup->tree, "files");
+    json_t *pattern = manifest_pattern (files, path, content);
 
     fprintf (self->patterns, "%s\n", json_string_value (pattern));
     snprintf (self->skipped, sizeof self->skipped, "%s", path);
     json_decref (pattern);
+    free (files);
 }
 
 /* Skips and reports an entry. WHY is NULL if the schedule excludes it. */
@@ -72,7 +73,8 @@ static void omit (manifest_t *self, const char *path, bool content, const char *
     skip (self, path, content);
     tool_error (path, "not included: %s", reason);
     json_array_append_new (self->omitted, line);
-    json_array_append_new (self->backup->lacking, pattern_of ("/dfs", path, content));
+    json_array_append_new (self->backup->lacking,
+                           manifest_pattern ("/" BACKUP_FILES, path, content));
     if (why && !self->backup->omission.code)
         fail (&self->backup->omission, DFS_EIO,
               "the backup is incomplete without an --exclude for %.200s: %s", path,

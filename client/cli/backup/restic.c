@@ -13,6 +13,9 @@
 #include "client/tool/progress.h"
 #include "common/config/text.h"
 
+enum { UNREADABLE_MAX = 1000 };
+
+static json_t *gaps; /* the result of restic_unreadable, or JSON's null if unknown */
 static bool has_vanished;    /* a local file during "restic backup" */
 static char unreadable[200]; /* the last file that it could not read */
 
@@ -116,6 +119,27 @@ void restic_select (json_t *environment)
     setenv ("RESTIC_PROGRESS_FPS", "2", 1);
 }
 
+/* restic's messages have U+FFFD in place of each byte that is not UTF-8. */
+static bool is_exact (const char *item)
+{
+    return *item && !strstr (item, "\xef\xbf\xbd");
+}
+
+static void add_gap (const char *item)
+{
+    gaps = gaps ? gaps : json_array ();
+    if (!is_exact (item) || json_array_size (gaps) == UNREADABLE_MAX ||
+        json_array_append_new (gaps, json_string (item)) < 0) {
+        json_decref (gaps);
+        gaps = json_null ();
+    }
+}
+
+const json_t *restic_unreadable (void)
+{
+    return json_is_array (gaps) ? gaps : NULL;
+}
+
 /* Keeps a fatal error in *FATAL, and drops the hints that follow it. */
 static void read_message (char *line, pid_t pid, json_t **result, dfs_error_t *fatal)
 {
@@ -141,6 +165,7 @@ static void read_message (char *line, pid_t pid, json_t **result, dfs_error_t *f
                     (*item && access (item, F_OK) < 0 && errno == ENOENT)))
             has_vanished = true;
         else if (strcmp (member_text (message, "during"), "scan") != 0) {
+            add_gap (item);
             item = in ? in + strlen (BACKUP_FILES) : item;
             snprintf (unreadable, sizeof unreadable, "%s", *item ? item : "?");
             tool_error (item, "not included: %s", *why ? why : "cannot be read");

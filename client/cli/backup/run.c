@@ -143,16 +143,25 @@ static int store_files (backup_t *self, dfs_error_t *err)
                           self->options, &self->summary, err);
     progress_end ();
     const bool intact = workspace_unmount (mount);
-    if (rc == 0 && (!intact || !*member_text (self->summary, "snapshot_id") ||
-                    (uint64_t)member_number (self->summary, "total_files_processed") <
-                        self->total.files))
+    const uint64_t seen =
+        (uint64_t)member_number (self->summary, "total_files_processed") +
+        json_array_size (restic_unreadable ());
+    const bool saw_all = intact && *member_text (self->summary, "snapshot_id") &&
+                         seen >= self->total.files;
+    /* One unreadable file must not fill the repository with incomplete backups. */
+    if (rc == DFS_EIO && saw_all && backup_add_unreadable (self)) {
+        self->omission = *err;
+        rc = 0;
+    } else if (rc == 0 && !saw_all)
         rc = fail (err, DFS_EIO,
                    "the backup is incomplete, because restic has not seen all files");
     /* restic only warns of a missing operand. */
     for (size_t i = 0;
          rc == 0 && (path = json_string_value (json_array_get (include, i))); i++)
-        if (access (path, F_OK) < 0)
-            rc = fail_errno (err, "the backup is incomplete: %s", path);
+        if (access (path, F_OK) < 0) {
+            fail_errno (&self->omission, "the backup is incomplete: %s", path);
+            json_array_append_new (self->lacking, manifest_pattern ("", path, false));
+        }
     return rc;
 }
 
@@ -212,7 +221,7 @@ static int back_up (backup_t *self, dfs_error_t *err)
         conclude (self, self->omission.code ? TAG_STATE "incomplete" : tag, err) < 0)
         return err->code;
     if (self->omission.code)
-        return fail_from (err, DFS_EIO, &self->omission);
+        return fail_from (err, self->omission.code, &self->omission);
     tool_say (
         "the backup is complete, with %s of new data\n",
         units_format_size (size, sizeof size,
