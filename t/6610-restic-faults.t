@@ -139,6 +139,11 @@ test_expect_success 'incomplete backups expire while a file stays unreadable, un
     states_are "complete complete incomplete incomplete incomplete" && test "$(json 2.id list.json)" = "$first"
 '
 
+test_expect_success 'an unreadable local file whose name is not UTF-8 has not vanished' '
+    mkdir gone && mv "etc/[a]" "etc/$(printf "caf\351")" && run_fails "could not be read" env PATH="$PWD/denying:$PATH" &&
+    states_are "complete complete incomplete incomplete incomplete incomplete"
+'
+
 test_expect_success 'the cluster stops cleanly' 'cluster_down d && umount disk'
 
 test_done

@@ -162,7 +162,7 @@ static void read_message (char *line, pid_t pid, json_t **result, dfs_error_t *f
         const char *why = cause ? strerror (cause) : member_text (error, "message");
         /* Local files are in use, and may be deleted during the backup. */
         if (!in && (strcasestr (why, "no such file") ||
-                    (*item && access (item, F_OK) < 0 && errno == ENOENT)))
+                    (is_exact (item) && access (item, F_OK) < 0 && errno == ENOENT)))
             has_vanished = true;
         else if (strcmp (member_text (message, "during"), "scan") != 0) {
             add_gap (item);
