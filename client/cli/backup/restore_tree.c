@@ -105,7 +105,7 @@ static int set_attributes (dfs_t *dfs, const restored_t *entry, dfs_error_t *err
                             (attr->gid != ID_NONE ? DFS_ATTR_GID : 0),
                         &after, err);
 
-    /* The entry would keep the group of the administrator, who has created it. */
+    /* A new entry inherits the administrator's group, which must not gain access. */
     if (rc == 0 && attr->gid == ID_NONE && after.gid != ID_NONE)
         rc =
             dfs_at_setattr (dfs, at, &(dfs_attr_t){.mode = attr->mode, .gid = NO_GROUP},
