@@ -1024,7 +1024,10 @@
     X (380, BUCKET_EXCHANGE, (), \
        "only regular files without hard links can be exchanged in a bucket with " \
        "versioning or rules", NOT_FROZEN) \
-    X (6100, FILE_LOCKS_LOST, (), "the locks on this file were lost", NOT_FROZEN)
+    X (6100, FILE_LOCKS_LOST, (), "the locks on this file were lost", NOT_FROZEN) \
+    X (6110, ROLE_LOST, (), "this file server has lost its role", NOT_FROZEN) \
+    X (6111, FILE_SAVED_AGAIN, (), \
+       "another client has saved the file while this mount was cut off", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \

@@ -45,6 +45,10 @@ typedef struct file_observer {
     void *context, *arg;
 } file_observer_t;
 
+/* Makes the changes of DFS carry the fences of a mount (session/change.h). Returns the
+ * path of the symbolic link that names the lock of a file server. */
+const char *fence_enable (dfs_t *dfs);
+
 file_state_t file_state (dfs_file_t *file);
 /* Returns the size of FILE without its buffered appends, whose offsets are not final.
  */

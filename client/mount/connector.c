@@ -66,6 +66,7 @@ static int attempt (connector_t *self, dfs_error_t *err)
     /* Other clusters do not know the users of the mount, so do not follow remote
      * links. */
     mount_configure_handle (self->dfs, self->options->shared);
+    fence_enable (self->dfs);
     dfs_read_at (self->dfs, self->options->backup);
     int rc = dfs_at_stat (self->dfs, (dfs_at_t){known, known ? "" : source}, true, root,
                           err);

@@ -224,6 +224,7 @@ void change_propose (links_t *links, pending_change_t *change)
         entry.has_hash = true;
         entry.hash = (ProtobufCBinaryData){sizeof change->hash, change->hash};
     }
+    entry.fence = change->fence;
     entry.op = op.out;
     int rc = level_check_entry (links->level, &entry, &err);
     size_t len = dfs__entry__get_packed_size (&entry);
@@ -306,6 +307,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->early = request->early && results_may_be_early (links);
     change->mount =
         links->level >= FEATURE_MOUNT_RESULTS && session->conn && session->conn->mount;
+    change->fence = links->level >= FEATURE_LOCK_FENCING ? request->fence : NULL;
     change->caller_uid = request->caller_uid;
     change->caller_gids = request->caller_gids;
     change->n_caller_gids = MIN (request->n_caller_gids, CALLER_GIDS_MAX);

@@ -20,6 +20,7 @@ typedef struct pending_change {
     bool author_only;      /* as in Request */
     uint32_t *caller_gids; /* as in Request; `job` owns them */
     size_t n_caller_gids;
+    Dfs__Fence *fence; /* likewise */
     bool old_gateway;  /* `user` acts through a program that predates versions */
     job_t *job;        /* owns `op`; released when the change is proposed */
     const Dfs__Op *op; /* NULL once the change is proposed */

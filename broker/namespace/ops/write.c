@@ -239,6 +239,15 @@ static int check_draft_merge (op_t *op, const Dfs__RecInode *rec, dfs_error_t *e
     return fail_reason (err, DFS_EPERM, REASON_MERGE_LOCKED_VERSION);
 }
 
+static bool leaves_no_old_content (const Dfs__OpWrite *w)
+{
+    uint64_t end = 0;
+
+    for (size_t i = 0; i < w->n_ranges && w->ranges[i]->offset == end; i++)
+        end += w->ranges[i]->length;
+    return w->has_size && !w->append && end >= w->size;
+}
+
 int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
 {
     write_plan_t plan = {.write = write};
@@ -267,6 +276,8 @@ int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
         rc = apply_edits (op, &plan, err);
     if (rc < 0)
         return rc;
+    if (leaves_no_old_content (write))
+        set_field (plan.rec, rewritten, op->index);
     answer (op, plan.at.inode, plan.rec);
     op->shares = true;
     if (new_content)

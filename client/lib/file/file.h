@@ -28,6 +28,8 @@ typedef struct file_commit file_commit_t;
 /* This much dirty data in one file starts a background commit. */
 #define FILE_WRITEBACK_BYTES (16 * MIB)
 
+#define FILE_FENCED "the locks on this file were lost, or its changes came too late"
+
 enum { FILE_POLICIES = 16 }; /* slots in the cache of policies */
 
 typedef struct cached_policy {
@@ -84,6 +86,7 @@ struct dfs_file {
     read_ahead_t ahead;
     overlay_t dirty;
     overlay_t sending; /* the changes that are being committed */
+    fence_t fence;     /* of the changes in both overlays */
     /* While the result of an append is unknown, a reloaded version may already contain
      * the append. This is the size from before that reload, or UINT64_MAX. */
     uint64_t size_before_append;
@@ -213,8 +216,8 @@ int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *want
  * changes, which give the file SIZE bytes. The caller holds the lock. */
 uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size);
 
-/* file_write.c: Updates the file's share of the handle's write budget, after an overlay
- * has changed. The caller holds the lock. */
+/* file_write.c: Updates the file's share of the write budget, and its fence, after an
+ * overlay has changed. The caller holds the lock. */
 void file_account_memory (dfs_file_t *self);
 /* Works like dfs_file_truncate. Without ACCEPT, a failed write still counts afterward.
  */

@@ -92,6 +92,7 @@ static void apply_result (file_commit_t *self)
     self->runs->emptied = false;
     file->size_before_append = UINT64_MAX;
     file_account_memory (file);
+    file->fence.version = attr.version;
     if (file->own_version)
         file->own_version =
             self->entry.pending.previous == file->own_version ? attr.version : 0;
@@ -271,6 +272,8 @@ static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallb
     }
     if (rc == 0)
         self->shortage_since = 0;
+    else /* the next attempt is as late as one after a reconnection */
+        self->fence.began = MIN (self->fence.began, 1);
     file_account_memory (self);
     self->committing = false;
     pthread_cond_broadcast (&self->io_done);
@@ -373,7 +376,7 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
     pthread_mutex_lock (&self->lock);
     /* The running commit frees memory too, and a writer should refill that at once. */
     bool only_wait = background && self->committing;
-    rc = self->locks_lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
+    rc = self->locks_lost ? fail (err, DFS_ESTALE, FILE_FENCED)
          : only_wait      ? wait_for_commit (self, WAIT_ONE_COMMIT, err)
                           : file_resolve_commit (self, err);
     /* The wait for a commit that has lacked workers counts toward the timeout. */
@@ -408,7 +411,7 @@ int dfs_file_sync (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
     if (rc == 0 && self->inode != 0)
         rc = file_commit (self, false, err);
     if (rc == 0 && self->locks_lost)
-        rc = fail (err, DFS_ESTALE, "the locks on this file were lost");
+        rc = fail (err, DFS_ESTALE, FILE_FENCED);
     return rc == 0 && attr ? dfs_file_stat (self, attr, err) : rc;
 }
 

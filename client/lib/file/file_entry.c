@@ -112,6 +112,9 @@ void file_entry_build (file_commit_t *self)
     pthread_mutex_lock (&self->file->lock);
     entry->base_size = self->file->attr.size;
     uint64_t generation = self->file->attr.generation;
+    entry->pending.fence = self->file->fence;
+    if (runs->append || self->if_version) /* these overwrite nothing */
+        entry->pending.fence.version = 0;
     pthread_mutex_unlock (&self->file->lock);
     dfs__op__init (&entry->op);
     entry->op.op_case = DFS__OP__OP_WRITE;

@@ -26,6 +26,12 @@ void file_account_memory (dfs_file_t *self)
     uint64_t now = self->dirty.memory + self->sending.memory;
 
     self->rewriting = self->dirty.emptied;
+    if (overlay_is_empty (&self->dirty) && overlay_is_empty (&self->sending))
+        self->fence.began = 0;
+    else if (!self->fence.began && self->dfs->fenced) {
+        self->fence = fence_new (self->dfs);
+        self->fence.version = self->attr.version;
+    }
     if (now == self->accounted)
         return;
     uint64_t delta = now - self->accounted;
@@ -217,7 +223,7 @@ static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length,
     if (rc == 0 && !self->writable)
         rc = fail (err, DFS_EINVAL, "the file is not open for writing");
     if (rc == 0 && self->locks_lost)
-        rc = fail (err, DFS_ESTALE, "the locks on this file were lost");
+        rc = fail (err, DFS_ESTALE, FILE_FENCED);
     if (rc == 0)
         rc = check_file_range (offset, length, err);
     return rc == 0 && self->key_outdated ? check_key (self, err) : rc;
@@ -313,6 +319,7 @@ int file_set_size (dfs_file_t *self, uint64_t size, bool accept, dfs_error_t *er
         self->write_error = 0;
     if (size == 0) {
         self->commit_error = 0;
+        self->fence.began = 0;
         self->rewrites++;
         file_add_writer (self);
     }

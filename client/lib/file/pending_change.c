@@ -56,6 +56,9 @@ static void on_reply (change_t *change, int code, const Dfs__OpResult *result,
         attr_take (result->attr, &pending->attr);
     pending->previous = result ? result->previous : 0;
     pending->versioned = result && result->object;
+    if (code == DFS_ESTALE && (error_reason (err) == REASON_ROLE_LOST ||
+                               error_reason (err) == REASON_FILE_SAVED_AGAIN))
+        *pending->locks_lost = true;
     if (code != DFS_ESTALE || error_reason (err) != REASON_FILE_LOCKS_LOST) {
         finish (pending, code, err);
         return;
@@ -100,6 +103,8 @@ static void wait_begin (op_t *op)
     pending->change.attr = true;
     TAILQ_INSERT_TAIL (&op->dfs->files->pending_changes, pending, link);
     changes_add (op->dfs->changes, &pending->anchor, &pending->change);
+    if (pending->fence.began)
+        pending->change.fence = pending->fence;
     if (*pending->locks_lost)
         pending_change_fail_lost (op->dfs);
 }

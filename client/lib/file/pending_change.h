@@ -14,6 +14,7 @@ typedef struct pending_change {
     const Dfs__Op *request; /* must stay unchanged until the reply arrives */
     /* If this becomes true, the change fails with DFS_ESTALE. */
     atomic_bool *locks_lost;
+    fence_t fence; /* if it is set, it replaces that of the submission */
     TAILQ_ENTRY (pending_change) link; /* in the file table, until finished */
     change_t change;
     op_t anchor;  /* owns CHANGE, which may outlive any call */

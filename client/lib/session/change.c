@@ -84,7 +84,8 @@ void changes_add (changes_t *self, op_t *op, change_t *change)
     change->op = op;
     change->caller = op->call ? op->call->caller : (local_user_t){0};
     change->groups = op->call ? op->call->groups : (local_groups_t){0};
-    change->since = clock_mono ();
+    change->fence = fence_new (op->dfs);
+    change->since = change->fence.began;
     change->id = ++self->early->state->request;
     change->message = 0;
     change->sent = false;
@@ -238,17 +239,15 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
             break;
         if (self->expired && !change->sent)
             continue;
-        Dfs__Request *request = arena_alloc (self->arena, sizeof *request);
-        Dfs__Op *op = arena_alloc (self->arena, sizeof *op);
-        assert (request && op);
-        dfs__request__init (request);
-        dfs__op__init (op);
+        Dfs__Request *request = message_new (self->arena, request);
+        Dfs__Op *op = message_new (self->arena, op);
         request->request = change->id;
         request->op = op;
         request->has_attr = request->attr = change->attr;
         message_tell (request, caller_uid, change->caller.uid);
         message_tell (request, author_only, change->caller.author_only);
         change->build (change, self->arena, op);
+        request->fence = fence_message (change, op, self->arena);
         if (op->op_case == DFS__OP__OP_RENAME || op->op_case == DFS__OP__OP_LINK) {
             request->caller_gids = (uint32_t *)(uintptr_t)change->groups.gids;
             request->n_caller_gids = change->groups.n;
@@ -274,21 +273,16 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
         return false;
     body.requests = requests;
     body.n_requests = n;
-    body.has_done_below = true;
-    body.done_below = oldest;
+    message_set (&body, done_below, oldest);
     env.body_case = DFS__ENVELOPE__BODY_CHANGE;
     env.change = &body;
     env.version = ENVELOPE_VERSION;
-    env.has_session = true;
-    env.session = conn_facts (self->conn)->session;
-    env.has_seq = true;
-    env.seq = requests_seq (self->requests);
-    env.has_time_left_ms = true;
-    env.time_left_ms = (uint32_t)(took[0]->op->dfs->timeout_ns / MS);
+    message_set (&env, session, conn_facts (self->conn)->session);
+    message_set (&env, seq, requests_seq (self->requests));
+    message_set (&env, time_left_ms, (uint32_t)(took[0]->op->dfs->timeout_ns / MS));
     /* Changes of several calls travel together, under the number of the first. */
     const call_t *call = took[0]->op->call;
-    env.has_trace = call != NULL;
-    env.trace = call ? call->number : 0;
+    message_tell (&env, trace, call ? call->number : 0);
     env.has_traced = env.traced = op_hops (took[0]->op) != NULL;
     zmq_msg_t msg;
     zmq_msg_init_size (&msg, dfs__envelope__get_packed_size (&env));

@@ -18,6 +18,13 @@
 
 typedef struct changes changes_t;
 
+/* Lets the brokers refuse a late change of a mount (doc/design/locks.md). */
+typedef struct fence {
+    uint64_t began;          /* monotonic; 0 if the fence is not set */
+    uint64_t session, inode; /* of the file server's lock at that time, or 0 */
+    uint64_t version;        /* that the buffered writes are based on, or 0 */
+} fence_t;
+
 /* Part of the caller's object, from changes_add until its done () or changes_drop. */
 typedef struct change {
     /* Fills OP, with memory of ARENA or its own; called for each (re)sending and always
@@ -30,6 +37,7 @@ typedef struct change {
     bool attr;             /* OpResult.attr is wanted */
     local_user_t caller;   /* of the call that added it */
     local_groups_t groups; /* likewise */
+    fence_t fence;         /* may be replaced right after changes_add */
     op_t *op;              /* that it belongs to */
     uint64_t since;        /* when it was added */
     uint64_t id;           /* 0: not added */

@@ -95,6 +95,8 @@ struct dfs {
 
     atomic_uint_fast64_t timeout_ns;
     atomic_bool stalled, fail_fast; /* see dfs_was_stalled and dfs_fail_fast */
+    atomic_bool fenced;             /* see fence_enable */
+    char lock_link[64];             /* constant once FENCED is set */
     atomic_bool caches_xattrs, hides_mapped_ids; /* see dfs_fs.h */
     atomic_uint_fast64_t at;                     /* version that is read; 0: now */
     atomic_ullong *waiting_since;                /* see client_watch_replies */
@@ -105,6 +107,7 @@ struct dfs {
     follower_t *follower;
     uint64_t session;    /* last seen */
     uint64_t down_since; /* of CONN; 0 while it is up */
+    uint64_t up_since;   /* of its last connection */
     requests_t *requests;
     changes_t *changes;
     early_t early;
@@ -211,6 +214,10 @@ local_user_t client_caller (void);
 local_groups_t client_caller_groups (void);
 /* Adds the bits of enum exposure to the result of dfs_warning on this thread. */
 void client_note_exposed (unsigned bits);
+/* Returns the fence for a change that begins now. */
+fence_t fence_new (const dfs_t *dfs);
+/* Returns the fence for the next attempt to send OP, or NULL, in the I/O thread. */
+Dfs__Fence *fence_message (const change_t *change, const Dfs__Op *op, arena_t *arena);
 /* These apply the handle's options from dfs_fs.h to each request and reply, in the I/O
  * thread. */
 void client_adapt_request (const dfs_t *dfs, Dfs__Envelope *env);

@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements the options of dfs_fs.h that apply to all requests and replies of a
- * handle. Any thread may set them, and the I/O thread applies them. The caller and the
- * warnings belong to one thread. */
+/* Implements the options of dfs_fs.h, and the fences, that apply to all requests and
+ * replies of a handle. Any thread may set them, and the I/O thread applies them. The
+ * caller and the warnings belong to one thread. */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
 #include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/xattr_cache.h"
+#include "common/clock.h"
+#include "common/hash/digest.h"
 #include "msgs/features.h"
 #include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
@@ -147,4 +153,41 @@ void client_adapt_reply (dfs_t *dfs, const Dfs__Envelope *env)
 const char *client_user (const dfs_t *dfs)
 {
     return dfs->user;
+}
+
+const char *fence_enable (dfs_t *dfs)
+{
+    digest_hex (dfs->cluster->id, sizeof dfs->cluster->id,
+                stpcpy (dfs->lock_link, "/run/dfs-file-server/lock-"));
+    dfs->fenced = true;
+    return dfs->lock_link;
+}
+
+/* Another process holds the lock, so the link is read for each change. */
+fence_t fence_new (const dfs_t *dfs)
+{
+    char text[64] = "", *next;
+    fence_t self = {.began = clock_mono ()};
+
+    if (dfs->fenced && readlink (dfs->lock_link, text, sizeof text - 1) > 0) {
+        self.session = strtoull (text, &next, 10);
+        self.inode = strtoull (next, NULL, 10);
+    }
+    return self;
+}
+
+Dfs__Fence *fence_message (const change_t *change, const Dfs__Op *op, arena_t *arena)
+{
+    const fence_t *self = &change->fence;
+    const bool cut_off = self->version && self->began < change->op->dfs->up_since;
+
+    /* A refused unlock would keep a lock from the next server. */
+    if ((!self->session && !cut_off) || op->op_case == DFS__OP__OP_LOCK ||
+        op->op_case == DFS__OP__OP_RELEASE)
+        return NULL;
+    Dfs__Fence *out = message_new (arena, fence);
+    message_tell (out, session, self->session);
+    message_tell (out, inode, self->inode);
+    message_tell (out, version, cut_off ? self->version : 0);
+    return out;
 }

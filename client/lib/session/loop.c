@@ -54,6 +54,7 @@ static void on_connect (dfs_t *dfs)
     TAILQ_FOREACH (op, &dfs->loop->ops, link)
     if (op->kind->reconnected && !op->aborting)
         op->kind->reconnected (op, new_session);
+    dfs->up_since = clock_mono ();
     changes_resend (dfs->changes);
     requests_resend (dfs->requests);
 }

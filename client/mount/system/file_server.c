@@ -4,11 +4,14 @@
 #include "client/mount/system/file_server.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "client/lib/dfs_fs.h"
+#include "client/lib/internal.h"
 #include "client/mount/system/service_manager.h"
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
@@ -43,9 +46,16 @@ static int check_file (dfs_t *dfs, dfs_at_t at, dfs_file_t *file, dfs_attr_t *ow
 static int try_lock (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
 {
     dfs_lock_t lock = {.type = DFS_LOCK_WRITE, .flock = true};
-    int rc = dfs_lock (dfs, inode, &lock, false, true, err);
+    lock_grant_t grant;
+    char text[64];
 
-    return rc < 0 ? rc : dfs_lock (dfs, inode, &lock, false, false, err);
+    if (dfs_lock (dfs, inode, &lock, false, true, err) < 0 ||
+        lock_take (dfs, inode, &lock, NULL, &grant, err) < 0)
+        return err->code;
+    snprintf (text, sizeof text, "%" PRIu64 " %" PRIu64, grant.proof.session, inode);
+    setenv ("LOCK", text, 1); /* the script passes it on to the mounts */
+    setenv ("LOCK_LINK", fence_enable (dfs), 1);
+    return 0;
 }
 
 int file_server_hold (const options_t *options, dfs_error_t *err)
