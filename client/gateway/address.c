@@ -34,7 +34,7 @@ enum { STEP_MS = 50, QUIET_MS = 300, DRAIN_MS = 5000, RELEASE_MS = 2000 };
     "  script \"/usr/bin/curl -q -fsk -m 3 %s://127.0.0.1:%u/health\"\n"               \
     "  interval 2\n"                                                                   \
     "  timeout 4\n"                                                                    \
-    "  weight -50\n"                                                                   \
+    "  fall 2\n"                                                                       \
     "  init_fail\n"                                                                    \
     "}\n"                                                                              \
     "track_file leaving {\n"                                                           \

@@ -54,7 +54,9 @@ struct status_cache {
 /* The time of the cluster minus the boot clock, or 0. It is static because the poller
  * may outlive the cache. */
 static atomic_ullong time_offset;
+static atomic_ullong leader_known_until; /* by the boot clock */
 
+/* Runs after each reply of the leader. */
 static void ask_time (dfs_t *dfs)
 {
     static uint64_t due;
@@ -63,6 +65,7 @@ static void ask_time (dfs_t *dfs)
     uint64_t time;
     dfs_error_t err;
 
+    leader_known_until = began + MAX_AGE;
     if (began < due || dfs_cluster_time (dfs, &time, &err) < 0 ||
         clock_boot () - began >= TIME_NOISE)
         return;
@@ -82,6 +85,11 @@ uint64_t status_cache_now (void)
     const uint64_t time = offset + clock_boot ();
 
     return offset && llabs ((int64_t)(own - time)) >= TIME_NOISE ? time : own;
+}
+
+bool status_cache_has_leader (void)
+{
+    return clock_boot () < leader_known_until;
 }
 
 static void mean_add (mean_t *self, uint64_t value)

@@ -38,6 +38,9 @@ typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
 /* Returns the same as FRESH there. */
 bool status_cache_is_fresh (status_cache_t *self);
+/* Returns true if the leader has replied within the last seconds. A fresh status may
+ * come from any broker, even from one that is cut off or was replaced. */
+bool status_cache_has_leader (void);
 /* Returns the time of the cluster in ns since 1970, or that of this host until a broker
  * has replied. */
 uint64_t status_cache_now (void);

@@ -191,17 +191,10 @@ void dashboard_drain (const gateway_t *gateway, request_t *request)
 
 /* --- monitoring endpoints --- */
 
-static void copy_fresh (const dfs_status_t *status, bool fresh, void *arg)
-{
-    (void)status;
-    *(bool *)arg = fresh;
-}
-
 void dashboard_health (const gateway_t *gateway, request_t *request)
 {
-    bool fresh;
-    status_cache_read (gateway->status_cache, copy_fresh, &fresh);
-    if (fresh)
+    (void)gateway;
+    if (status_cache_has_leader ())
         reply_text (request, 200, "ok\n");
     else
         reply_text (request, 503, "the cluster is unavailable\n");
