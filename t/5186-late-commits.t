@@ -52,7 +52,7 @@ fake_system () {
 	case $* in
 	"show -p UnitFileState smbd") echo UnitFileState=enabled ;;
 	"show -p LoadState smbd") echo LoadState=loaded ;;
-	"show -p ActiveState smbd") test ! -e running || echo ActiveState=active ;;
+	"show -p ActiveState smbd") test -e running && echo ActiveState=active || echo ActiveState=failed ;;
 	start*) test -e broken || touch running ;;
 	stop*) rm -f running ;;
 	esac
@@ -75,6 +75,16 @@ test_expect_success 'a server that has lost its role commits nothing, and names 
 test_expect_success 'it changes no name either, until its services have stopped' '
     cp -P links/lock-* /run/dfs-file-server && test_must_fail mv a/log a/save && test_must_fail rm a/save && has save again &&
     rm /run/dfs-file-server/lock-* && mv a/log a/save
+'
+
+test_expect_success 'a dead service is started again' '
+    serve && dfs-client admin file-server add "$(uname -n):$(pwd -P)/a" && rm running && wait_until 60 test -e running
+'
+
+test_expect_success 'a service that stays down releases the lock, and the health reports the address' '
+    touch broken && rm running && wait_until 300 grep "a service stays down" server.log && ! wait $server &&
+    wait_until 120 status_says "ADDRESS_FAULT.*192.0.2.20" &&
+    rm broken && serve && wait_until 120 health_is ok && kill $server && wait $server
 '
 
 test_expect_success 'the cluster stops' '

@@ -17,4 +17,16 @@ test_expect_success 'a broker without a quorum does not satisfy the probe' '
     dfs-cluster start c && wait_until 120 probe_is 200 && cluster_down c
 '
 
+# The test moves the address in place of keepalived.
+test_expect_success HOSTS 'the health is ok only while exactly one gateway has the address' '
+    site_client 3 600 && site_up 3 && on 3 dfs-cluster init "$S" --host 10.88.0.1 --workers 1 --replicas 1 &&
+    on 3 dfs-cluster apply "$S" &&
+    for i in 1 2; do on 3 dfs-cluster gateway add --plain --host 10.88.0.$i "$S" || return 1; done &&
+    on 3 dfs-cluster stop "$S" && sed -i "/^cluster$/a\\    public-address = 10.88.0.200" h3/cluster.cfg &&
+    on 3 dfs-cluster deploy "$S" && on 3 dfs-cluster start "$S" &&
+    wait_until 120 says "no working gateway" && address add 1 && wait_until 120 is_clear &&
+    address add 2 && wait_until 120 says "10.88.0.1, 10.88.0.2" && address del 1 && wait_until 120 is_clear &&
+    on 3 dfs-cluster stop "$S"
+'
+
 test_done

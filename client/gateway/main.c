@@ -192,7 +192,8 @@ static int start_reporter (void *ctx, dfs_error_t *err)
 {
     const gateway_t *g = &((daemon_t *)ctx)->gateway;
     const reporter_options_t options = {g->cluster->path, g->node->gateway.user,
-                                        "gateway", g->node->name, tls_conditions};
+                                        "gateway",        g->node->name,
+                                        tls_conditions,   g->cluster->public_address};
 
     return reporter_start (&options, err);
 }

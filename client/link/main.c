@@ -199,7 +199,7 @@ static int start_reporter (void *ctx, dfs_error_t *err)
 {
     const supervisor_t *self = ctx;
     const reporter_options_t options = {self->cluster->path, self->user, "link",
-                                        self->name, NULL};
+                                        self->name,          NULL,       NULL};
 
     return reporter_start (&options, err);
 }

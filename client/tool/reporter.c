@@ -7,6 +7,7 @@
 #include "client/lib/internal.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "common/net/interface.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 #include "msgs/auth/node_files.h"
@@ -25,11 +26,15 @@ static int report (dfs_t *dfs, dfs_error_t *err)
     const reporter_options_t *options = &state.options;
     condition_list_t list = {.arena = arena_new (MIB)};
     Dfs__NodeReport body = DFS__NODE_REPORT__INIT;
+    interface_t interface;
 
     node_files_conditions (&list, options->node);
     if (options->check)
         options->check (&list, options->node);
     body.node = memory_printf ("%s/%s", options->role, options->node);
+    if (options->address && interface_find (options->address, &interface, NULL) == 0)
+        body.holds_address = interface.has_address;
+    body.has_holds_address = options->address != NULL;
     body.conditions = list.items;
     body.n_conditions = list.n;
     const int rc = node_report_send (dfs, &body, err);

@@ -14,6 +14,7 @@ typedef struct reporter_options {
     const char *role, *node;   /* the role is "gateway" or "link" */
     /* adds conditions other than the result of the recheck; may be NULL */
     void (*check) (condition_list_t *list, const char *node);
+    const char *address; /* the public address of a gateway, or NULL */
 } reporter_options_t;
 
 int reporter_start (const reporter_options_t *options, dfs_error_t *err);

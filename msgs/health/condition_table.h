@@ -285,6 +285,11 @@ X (FILE_SERVER_DOWN, WARNING, NONE, 15,
    "The mount of a file server is down, or cannot reach the leader.",
    "Start the host and its mount, or switch to the standby server. If the server is no "
    "longer needed, run 'dfs-client admin file-server remove NAME'.")
+X (ADDRESS_FAULT, CRITICAL, NONE, 15,
+   "The public address or the address of a file server has no working host, or "
+   "several.",
+   "Check the units dfs-address@* or dfs-file-server on the hosts. If several hosts "
+   "have the address, allow VRRP between them.")
 X (GATEWAY_DOWN, WARNING, NONE, 15, "A gateway is down, or cannot reach the leader.",
    "Start the gateway with 'dfs-cluster start DIR NAME'. If it runs, check its log.")
 X (CERTIFICATE_EXPIRING, WARNING, NONE, 0,

@@ -197,6 +197,7 @@ row MIRROR_UNCHECKED 'mirror' 'restart_old l1' 'dfs-cluster stop c l1 && printed
 subject mounts
 
 row MOUNT_LOST_CHANGES 'replicated_mount' 'lose_change mnt/lost' 'umount mnt && mount_at mnt && umount mnt' needs=FUSE
+row ADDRESS_FAULT 'file_server && announce +' 'announce -' 'announce +' object=192.0.2.20 needs=FUSE manual
 row FILE_SERVER_DOWN 'file_server && quiet_restart' 'umount mnt' 'mount_at mnt' needs=FUSE manual
 row FILE_SERVER_DOWN.frozen 'file_server' 'kill -STOP $(mount_pid mnt)' 'kill -CONT $(mount_pid mnt)' needs=FUSE manual
 row FILE_SERVER_DOWN.retired 'file_server' 'umount mnt' 'printed remove NAME=\"\$server\"' needs=FUSE

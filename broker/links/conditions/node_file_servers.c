@@ -74,15 +74,33 @@ int node_file_servers_admit (const links_t *links, arena_t *arena,
     return DFS_OK;
 }
 
-static bool is_up (const links_t *links, const Dfs__FileServer *server)
+static const Dfs__MountState *find_mount (const links_t *links,
+                                          const Dfs__FileServer *server)
 {
     const conn_t *conn;
 
     for (size_t at = 0; (conn = map_next (links->front.by_number, &at));)
         if (conn->session && conn->session->user == server->user &&
             is_live_mount (links, conn, server->name))
-            return true;
-    return false;
+            return conn->mount;
+    return NULL;
+}
+
+/* The lock of the file servers excludes a second holder. */
+static void check_address (const links_t *links, const char *address,
+                           condition_list_t *list)
+{
+    const mail_directory_t *directory = links->registry->directory;
+
+    for (size_t i = 0; i < directory->n_file_servers; i++) {
+        const Dfs__MountState *mount = find_mount (links, &directory->file_servers[i]);
+
+        if (mount && mount->serves && mount->address &&
+            strcmp (mount->address, address) == 0)
+            return;
+    }
+    condition_add (list, COND_ADDRESS_FAULT, address,
+                   "no monitored file server runs all its services on %s", address);
 }
 
 void node_file_servers_list (links_t *links, Dfs__ClusterStatusReply *out,
@@ -100,8 +118,11 @@ void node_file_servers_list (links_t *links, Dfs__ClusterStatusReply *out,
         links_add (links, out, file_servers, row);
         if (!links_is_serving (links))
             continue;
-        message_set (row, up, is_up (links, server));
-        if (row->up)
+        const Dfs__MountState *mount = find_mount (links, server);
+        message_set (row, up, mount != NULL);
+        if (mount && mount->address)
+            check_address (links, mount->address, list);
+        if (mount)
             continue;
         Dfs__Condition *c = condition_add (
             list, COND_FILE_SERVER_DOWN, server->name,

@@ -11,7 +11,7 @@
  * Returns 0: the state machine refuses a request, after it has checked the sender. */
 int node_file_servers_admit (const links_t *links, arena_t *arena,
                              Dfs__OpFileServer *request);
-/* Adds the file servers to OUT, and a condition for each one that is down to LIST. */
+/* Adds the file servers to OUT, and their faults to LIST. */
 void node_file_servers_list (links_t *links, Dfs__ClusterStatusReply *out,
                              condition_list_t *list);
 

@@ -15,6 +15,7 @@
 
 typedef struct stored_report {
     uint64_t at;
+    int holds_address;
     condition_list_t list; /* has no arena while it is empty */
 } stored_report_t;
 
@@ -38,6 +39,7 @@ void node_reports_store (links_t *links, const char *node,
     stored_report_t *stored = memory_zalloc (sizeof *stored);
 
     stored->at = links->now;
+    stored->holds_address = report->has_holds_address ? report->holds_address : -1;
     if (report->n_conditions > 0)
         stored->list.arena = arena_new (REPORT_ARENA);
     for (size_t i = 0; i < report->n_conditions && i < CONDITIONS_MAX; i++) {
@@ -56,6 +58,13 @@ uint64_t node_reports_age (const links_t *links, const char *node)
     const stored_report_t *stored = map_get (links->node_reports, key_of (node));
 
     return stored ? links_time_since (links, stored->at) : UINT64_MAX;
+}
+
+int node_reports_holds_address (const links_t *links, const char *node)
+{
+    const stored_report_t *stored = map_get (links->node_reports, key_of (node));
+
+    return stored ? stored->holds_address : -1;
 }
 
 void node_reports_list (const links_t *links, condition_list_t *list)

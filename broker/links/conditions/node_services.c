@@ -113,6 +113,28 @@ static void check_silent_gateway (const links_t *links, const cluster_node_t *no
             node->name);
 }
 
+/* A gateway of an earlier release may hold the address without saying so. */
+static void check_address (const links_t *links, condition_list_t *list)
+{
+    const cluster_t *cluster = links->config.cluster;
+    const char *hosts = "";
+    size_t holders = 0, unknown = 0;
+
+    for (size_t i = 0; i < cluster->n_gateways; i++) {
+        const cluster_node_t *node = &cluster->gateways[i];
+        const int holds = node_reports_holds_address (links, report_name (links, node));
+
+        unknown += holds < 0 && !node_services_is_silent (links, node);
+        if (holds > 0 && !node_services_is_silent (links, node))
+            hosts = links_printf (links, "%s%s%s", hosts, holders++ ? ", " : "",
+                                  node->host);
+    }
+    if (cluster->public_address && (holders > 1 || holders + unknown == 0))
+        condition_add (list, COND_ADDRESS_FAULT, cluster->public_address,
+                       "the public address %s is on %s", cluster->public_address,
+                       holders ? hosts : "no working gateway");
+}
+
 void node_services_list (const links_t *links, condition_list_t *list)
 {
     const cluster_t *cluster = links->config.cluster;
@@ -122,6 +144,7 @@ void node_services_list (const links_t *links, condition_list_t *list)
     for (size_t i = 0; i < cluster->n_gateways; i++)
         if (node_services_is_silent (links, &cluster->gateways[i]))
             check_silent_gateway (links, &cluster->gateways[i], list);
+    check_address (links, list);
     /* Until the first mirror creates its user, a dfs-link cannot connect. */
     if (cluster->secure && !registry_user (links->registry, CLUSTER_LINK_USER))
         return;

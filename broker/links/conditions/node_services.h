@@ -8,7 +8,7 @@
 #include "msgs/health/condition.h"
 
 link_handler_f node_services_report;
-/* Adds a condition for each such node of cluster.cfg that does not report. */
+/* Adds the faults of the public address, and of such nodes that do not report. */
 void node_services_list (const links_t *links, condition_list_t *list);
 /* Returns true if NODE has not reported in the last few seconds. */
 bool node_services_is_silent (const links_t *links, const cluster_node_t *node);

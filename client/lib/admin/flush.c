@@ -3,6 +3,7 @@
  * operation with which a mount waits for such a request. Any thread may call them. */
 #include "msgs/flush.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -49,7 +50,8 @@ int flush_request (dfs_t *dfs, uint32_t number, Dfs__FlushReply **reply,
 typedef struct listener {
     op_t op;
     Dfs__MountState *state;
-    uint64_t round;
+    uint64_t round, checked_at;
+    char link[FLUSH_PATH_MAX + 64], role[48]; /* see etc/mount/file-server */
 } listener_t;
 
 static void finish (op_t *op, int code, const char *text)
@@ -96,9 +98,22 @@ static void on_reconnect (op_t *op, bool new_session)
 
 static void on_turn (op_t *op, uint64_t now)
 {
-    (void)now;
-    if (((listener_t *)op)->round)
+    listener_t *self = (listener_t *)op;
+
+    if (self->round)
         finish (op, 0, NULL);
+    else if (now - self->checked_at >= SEC) {
+        char role[sizeof self->role] = "";
+        const bool found = readlink (self->link, role, sizeof role - 1) > 0;
+
+        self->checked_at = now;
+        if (strcmp (role, self->role) == 0)
+            return;
+        memcpy (self->role, role, sizeof role);
+        self->state->address = found ? self->role + 1 : NULL;
+        self->state->has_serves = self->state->serves = *role == '+';
+        on_reconnect (op, false);
+    }
 }
 
 int dfs_flush_wait (dfs_t *dfs, const char *path, uint32_t uncommitted, uint64_t *round,
@@ -122,6 +137,7 @@ int dfs_flush_wait (dfs_t *dfs, const char *path, uint32_t uncommitted, uint64_t
     state.host = (ProtobufCBinaryData){strlen (host), (uint8_t *)host};
     state.path = (ProtobufCBinaryData){strnlen (path, FLUSH_PATH_MAX),
                                        (uint8_t *)(uintptr_t)path};
+    snprintf (self.link, sizeof self.link, "/run/dfs-file-server/dir%s/role", path);
     state.flushed = *round;
     state.uncommitted = uncommitted;
     rc = call_run (&call, &self.op, &kind, err);
