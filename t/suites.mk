@@ -28,7 +28,8 @@ CORE_SHELL_TESTS = \
 	t/5002-commands.t t/6225-attributes.t t/6500-past.t
 
 # These members of EXTENDED_TESTS take longest. They start first, so that the others run meanwhile.
-LONGEST_TESTS = t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/8035-idle-disks.t \
+LONGEST_TESTS = t/6112-guards.t t/6011-public-address.t \
+	t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/8035-idle-disks.t \
 	t/6032-manual-admin.t t/6210-follow.t t/6240-line.t t/6280-three-sites.t t/6250-mid-round.t \
 	t/6300-mirror-versions.t t/6550-room.t t/6570-settings.t t/3500-codes.t t/3501-code-faults.t \
 	t/4047-handover.t t/4049-feed-filter.t t/5290-import.t t/7014-upgrade-5.t t/4500-known-faults.t \

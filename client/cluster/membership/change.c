@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Holds the state of a membership command, and starts and retires nodes. */
+/* Holds the state and the guards of a command, and starts and retires nodes. */
 #include "client/cluster/membership/change.h"
 
 #include <inttypes.h>
@@ -12,16 +12,98 @@
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/membership/brokers.h"
 #include "client/cluster/membership/reconfigure.h"
+#include "client/lib/internal.h"
 #include "client/tool/tool.h"
+#include "msgs/flush.h"
 
-int change_begin (change_t *self)
+enum guard {
+    LOCK = 1,      /* no other command is changing the directory */
+    CURRENT = 2,   /* the hosts have nothing newer than the directory */
+    LEADER = 4,    /* the cluster runs with a quorum */
+    VERSIONS = 8,  /* all nodes can reload the list of brokers */
+    DEPARTED = 16, /* this host has left the cluster */
+};
+
+/* brokers_check_removal and change_check_lost follow, once a command knows which nodes
+ * it takes away. t/6112-guards.t tests each cell. */
+static const struct {
+    const char *command;
+    unsigned guards;
+} table[] = {
+    {"host", LOCK | CURRENT}, /* this is all for --this-host, which stops the brokers */
+    {"host add", LOCK | CURRENT | LEADER | VERSIONS},
+    {"host replace", LOCK | CURRENT | LEADER | VERSIONS},
+    {"host remove", LOCK | CURRENT | LEADER | VERSIONS},
+    {"broker add", LOCK | CURRENT | LEADER | VERSIONS},
+    {"broker remove", LOCK | CURRENT | LEADER | VERSIONS},
+    {"worker add", LOCK | CURRENT},
+    {"worker remove", LOCK | CURRENT}, /* only its last step needs no leader */
+    {"disk remove", LOCK | CURRENT},   /* likewise */
+    {"replace", LOCK | CURRENT | LEADER},
+    {"label", LOCK}, /* each host uses its own configuration */
+    {"apply", LOCK}, /* it compares the files itself */
+    {"gateway add", LOCK | CURRENT},
+    {"gateway renew", LOCK}, /* it also runs on the gateway's host */
+    {"gateway remove", LOCK | CURRENT},
+    {"address set", LOCK | CURRENT},
+    {"address remove", LOCK | CURRENT},
+    {"rotate-hmac", LOCK | CURRENT},
+    {"destroy", LOCK | CURRENT},
+    {"destroy --force", LOCK},
+    {"destroy --here", DEPARTED},
+};
+
+/* A replaced host still runs its old broker, so only those of other hosts count. */
+static int check_departed (const cluster_t *cluster)
 {
+    const dfs_options_t options = {
+        .config = cluster->path, .user = FLUSH_NODE_USER, .stale = true};
+    bool accepted = false, rejected = false;
     dfs_error_t err = {0};
 
+    for (size_t i = 0; !accepted && i < cluster->n_brokers; i++) {
+        if (node_runs_here (cluster, cluster->brokers[i].host))
+            continue;
+        dfs_t *dfs = client_open_broker (&options, cluster->brokers[i].name, &err);
+        accepted = dfs != NULL;
+        rejected |= err.code == DFS_EAUTH;
+        dfs_close (&dfs);
+    }
+    if (rejected && !accepted)
+        return 0;
+    tool_error (NULL,
+                "%s; the other hosts can lose their quorum or data without it: run "
+                "'dfs-cluster host remove' first, or add --force",
+                accepted ? "this host is still a member of the cluster"
+                         : "no broker confirms that this host has left the cluster");
+    return TOOL_EXIT_FAILED;
+}
+
+int change_guard (change_t *self, const char *command)
+{
+    dfs_error_t err = {0};
+    unsigned guards = 0;
+
+    for (size_t i = 0; i < sizeof table / sizeof *table; i++)
+        if (strcmp (table[i].command, command) == 0)
+            guards = table[i].guards & ~self->passed;
+    self->passed |= guards;
+    if (guards & LOCK && (self->lock = reconfigure_lock (self->cluster, &err)) < 0)
+        return tool_fail (NULL, &err);
+    int status = guards & CURRENT ? deploy_check (self->dir) : 0;
+    if (status == 0 && guards & LEADER)
+        status = change_refresh (self);
+    if (status == 0 && guards & VERSIONS)
+        status = brokers_check_versions (self->dfs);
+    return status == 0 && guards & DEPARTED ? check_departed (self->cluster) : status;
+}
+
+int change_begin (change_t *self, const char *command)
+{
     setvbuf (stdout, NULL, _IOLBF, 0); /* a pipe gets the progress at once */
     self->cluster = node_cluster (self->dir);
-    self->lock = reconfigure_lock (self->cluster, &err);
-    return self->lock < 0 ? tool_fail (NULL, &err) : deploy_check (self->dir);
+    self->lock = -1;
+    return change_guard (self, command);
 }
 
 void change_end (change_t *self)

@@ -23,12 +23,14 @@ typedef struct change {
     bool relabel;       /* as in "mark --new" */
     cluster_t *cluster; /* the configuration before the change */
     int lock;
+    unsigned passed; /* the guards that have run */
     dfs_t *dfs;
     dfs_status_t status; /* as of the last change_refresh */
 } change_t;
 
-/* Locks DIR, and checks that it is not outdated. Call change_end in any case. */
-int change_begin (change_t *self);
+/* Pass the guards of the row COMMAND in change.c. Call change_end in any case. */
+int change_begin (change_t *self, const char *command);
+int change_guard (change_t *self, const char *command);
 void change_end (change_t *self);
 /* Reads the status of the cluster, and connects first if necessary. */
 int change_refresh (change_t *self);

@@ -360,7 +360,7 @@ int verb_disk_remove (tool_call_t *call)
     char *dir = cluster_absolute (self.nodes->cluster->dir, call->operands[2]);
     self.path = disk_portable_path (self.nodes->cluster, dir);
     self.note = node_path (self.nodes->cluster->run_dir, self.name, ".disk-removal");
-    int status = change_begin (&self.change);
+    int status = change_begin (&self.change, "disk remove");
     if (status == 0)
         status = choose_step (&self, find_disk (config, dir) < config->n_data);
     if (status == 0 && self.change.dry_run)

@@ -411,7 +411,7 @@ static int mark_stolen (const request_t *self, bool present)
     return rc < 0 ? tool_fail (NULL, &err) : 0;
 }
 
-static int run (tool_call_t *call, int (*action) (request_t *self))
+static int run (tool_call_t *call, const char *command, int (*action) (request_t *self))
 {
     request_t self = *TOOL_ARGS (call, request_t);
     change_t *change = &self.change;
@@ -423,12 +423,11 @@ static int run (tool_call_t *call, int (*action) (request_t *self))
         strcasecmp (self.hosts[0], self.hosts[self.n_hosts - 1]) == 0)
         tool_usage ("--stolen needs a new host with another name");
     remote_exclude (change->stolen ? self.hosts[0] : NULL);
-    int status = change_begin (change);
+    int status = change_begin (change, "host");
     if (status == 0 && change->stolen)
         status = mark_stolen (&self, true);
-    /* An interrupted --this-host may have left the cluster stopped. */
-    if (status == 0 && !self.this_host && (status = change_refresh (change)) == 0)
-        status = brokers_check_versions (change->dfs);
+    if (status == 0 && !self.this_host)
+        status = change_guard (change, command);
     if (status == 0)
         status = action (&self);
     if (status == 0 && change->stolen)
@@ -446,15 +445,15 @@ static int run (tool_call_t *call, int (*action) (request_t *self))
 
 int verb_host_add (tool_call_t *call)
 {
-    return run (call, add_hosts);
+    return run (call, "host add", add_hosts);
 }
 
 int verb_host_replace (tool_call_t *call)
 {
-    return run (call, replace_host);
+    return run (call, "host replace", replace_host);
 }
 
 int verb_host_remove (tool_call_t *call)
 {
-    return run (call, remove_host);
+    return run (call, "host remove", remove_host);
 }

@@ -82,8 +82,12 @@ int verb_mark (tool_call_t *call)
         tool_usage ("--new requires a NODE: name each node whose disks were replaced");
     nodes_t *nodes =
         nodes_new (call->operands[0], call->operands + 1, call->n - 1, args->here);
-    int status = args->dry_run ? disks_show (nodes, &(bool){false})
+    change_t change = {.dir = call->operands[0], .lock = -1};
+    int status = args->here || args->dry_run ? 0 : change_begin (&change, "label");
+    if (status == 0)
+        status = args->dry_run ? disks_show (nodes, &(bool){false})
                                : deploy_mark (nodes, args->again);
+    change_end (&change);
     nodes_destroy (&nodes);
     return status;
 }

@@ -251,20 +251,18 @@ const tool_option_t remove_broker_options[] = {
     {0},
 };
 
-static int run (tool_call_t *call, const char *role, int (*action) (request_t *self))
+static int run (tool_call_t *call, const char *command, int (*action) (request_t *self))
 {
     request_t self = *TOOL_ARGS (call, request_t);
-    const bool broker = strcmp (role, "broker") == 0;
+    const bool broker = strncmp (command, "broker ", 7) == 0;
     dfs_error_t err = {0};
 
     self.change.dir = call->operands[0];
-    self.node.role = role;
+    self.node.role = broker ? "broker" : "worker";
     self.node.name = self.name = call->operands[1];
     if (cluster_check_name (self.name, &err) < 0)
         return tool_fail (NULL, &err);
-    int status = change_begin (&self.change);
-    if (status == 0 && broker && (status = change_refresh (&self.change)) == 0)
-        status = brokers_check_versions (self.change.dfs);
+    int status = change_begin (&self.change, command);
     if (status == 0)
         status = action (&self);
     if (status == 0 && broker)
@@ -275,20 +273,20 @@ static int run (tool_call_t *call, const char *role, int (*action) (request_t *s
 
 int verb_worker_add (tool_call_t *call)
 {
-    return run (call, "worker", add_worker);
+    return run (call, "worker add", add_worker);
 }
 
 int verb_worker_remove (tool_call_t *call)
 {
-    return run (call, "worker", remove_worker);
+    return run (call, "worker remove", remove_worker);
 }
 
 int verb_broker_add (tool_call_t *call)
 {
-    return run (call, "broker", add_broker);
+    return run (call, "broker add", add_broker);
 }
 
 int verb_broker_remove (tool_call_t *call)
 {
-    return run (call, "broker", remove_broker);
+    return run (call, "broker remove", remove_broker);
 }

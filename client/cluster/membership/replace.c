@@ -174,8 +174,8 @@ int verb_replace (tool_call_t *call)
                     "'broker remove'");
     if (self.change.take_over && !self.node->config->bucket.url)
         tool_usage ("--take-over requires a worker with a bucket");
-    int status = change_begin (&self.change);
-    if (status == 0 && (status = change_refresh (&self.change)) == 0)
+    int status = change_begin (&self.change, "replace");
+    if (status == 0)
         status = self.host ? move (&self) : replace_disks (&self);
     if (status == 0 && self.change.take_over && !self.change.dry_run)
         status = take_over_bucket (&self);

@@ -209,7 +209,7 @@ int verb_rotate_hmac (tool_call_t *call)
 
     self.change.dir = call->operands[0];
     self.nodes = nodes_new (self.change.dir, NULL, 0, false);
-    int status = change_begin (&self.change);
+    int status = change_begin (&self.change, "rotate-hmac");
     if (status == 0)
         status = run (&self);
     nodes_destroy (&self.nodes);

@@ -7,8 +7,7 @@
 #include <unistd.h>
 
 #include "client/cluster/config_edit.h"
-#include "client/cluster/deploy.h"
-#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/membership/change.h"
 #include "client/cluster/process.h"
 #include "client/cluster/remote.h"
 #include "client/cluster/seed.h"
@@ -17,7 +16,6 @@
 #include "client/cluster/service/preflight.h"
 #include "client/cluster/service/tls_files.h"
 #include "common/config/zpl.h"
-#include "common/io.h"
 #include "common/memory.h"
 #include "common/net/interface.h"
 #include "common/net/tcp_probe.h"
@@ -230,8 +228,6 @@ static int change_address (const cluster_t *cluster, const char *address,
     int status = nodes ? preflight_hosts (nodes, 0) : tool_fail (NULL, &err);
     if (nodes && status == 0)
         status = address_check_unused (cluster, nodes);
-    if (status == 0)
-        status = deploy_check (cluster->path);
     if (status == 0 && args->dry_run)
         difference_print (cluster, draft);
     else if (status == 0)
@@ -251,22 +247,20 @@ static int verb_address (tool_call_t *call)
 {
     const address_args_t *args = TOOL_ARGS (call, address_args_t);
     const char *address = call->n > 1 ? call->operands[1] : NULL;
-    dfs_error_t err = {0};
 
     if (address && (!*address || strpbrk (address, " \t\r\n#'\"")))
         tool_usage ("ADDRESS must be an IP address, such as 192.0.2.10");
     if (args->name && strpbrk (args->name, "\r\n#:/"))
         tool_usage ("--name must be a host name, such as files.example.org");
-    cluster_t *cluster = node_cluster (call->operands[0]);
-    const int lock =
-        address && cluster->n_gateways == 0
-            ? fail (&err, DFS_ECONFIG,
-                    "the cluster has no gateway: run 'dfs-cluster gateway add'")
-            : reconfigure_lock (cluster, &err);
-    const int status =
-        lock < 0 ? tool_fail (NULL, &err) : change_address (cluster, address, args);
-    io_close (lock);
-    cluster_destroy (&cluster);
+    change_t change = {.dir = call->operands[0]};
+    int status = change_begin (&change, address ? "address set" : "address remove");
+    if (status == 0 && address && change.cluster->n_gateways == 0) {
+        tool_error (NULL, "the cluster has no gateway: run 'dfs-cluster gateway add'");
+        status = dfs_error_status (DFS_ECONFIG);
+    }
+    if (status == 0)
+        status = change_address (change.cluster, address, args);
+    change_end (&change);
     return status;
 }
 

@@ -12,7 +12,7 @@
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
-#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/membership/change.h"
 #include "client/cluster/process.h"
 #include "client/cluster/service/address.h"
 #include "client/cluster/service/commands.h"
@@ -474,13 +474,10 @@ int apply_cluster (const char *dir, const apply_plan_t *plan)
 int verb_apply (tool_call_t *call)
 {
     apply_plan_t plan = *TOOL_ARGS (call, apply_plan_t);
-    dfs_error_t err = {0};
-    cluster_t *cluster = node_cluster (call->operands[0]);
-    const int lock = reconfigure_lock (cluster, &err);
-    cluster_destroy (&cluster);
-    if (lock < 0)
-        return tool_fail (NULL, &err);
-    const int status = apply_cluster (call->operands[0], &plan);
-    close (lock);
+    change_t change = {.dir = call->operands[0]};
+    int status = change_begin (&change, "apply");
+    if (status == 0)
+        status = apply_cluster (change.dir, &plan);
+    change_end (&change);
     return status;
 }

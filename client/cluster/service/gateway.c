@@ -6,9 +6,8 @@
 #include <unistd.h>
 
 #include "client/cluster/config_edit.h"
-#include "client/cluster/deploy.h"
 #include "client/cluster/lifecycle.h"
-#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/membership/change.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/service/apply.h"
 #include "client/cluster/service/commands.h"
@@ -30,6 +29,7 @@ static const char *const tls_settings[] = {"certificate", "certificate-key"};
 static const char *const tls_suffixes[] = {".pem", "_secret"};
 
 typedef struct request {
+    change_t change;
     cluster_t *cluster;
     char name[64];
     const char *host, *port, *files[TLS_FILES];
@@ -199,7 +199,7 @@ static bool is_renewal (const request_t *self, const cluster_t *draft)
 }
 
 /* NODES belong to the edited TEXT, and only the gateway is chosen. */
-static int carry_out (const request_t *self, nodes_t *nodes, const char *text)
+static int carry_out (request_t *self, nodes_t *nodes, const char *text)
 {
     const cluster_node_t *gateway = cluster_gateway (nodes->cluster, self->name);
     dfs_error_t err = {0};
@@ -214,7 +214,8 @@ static int carry_out (const request_t *self, nodes_t *nodes, const char *text)
             return tool_fail (NULL, &err);
     }
     int status = preflight_hosts (nodes, 0);
-    if (status || (status = deploy_check (self->cluster->path)))
+    if (status || (status = change_guard (&self->change,
+                                          gateway ? "gateway add" : "gateway remove")))
         return status;
     if (gateway)
         tls_files_warn (nodes->cluster, gateway,
@@ -345,18 +346,17 @@ static int run (tool_call_t *call, enum action action)
     if (call->n > 1 && cluster_check_name (call->operands[1], &err) < 0)
         return tool_fail (NULL, &err);
     snprintf (self.name, sizeof self.name, "%s", call->n > 1 ? call->operands[1] : "");
-    self.cluster = node_cluster (call->operands[0]);
-    const int lock = reconfigure_lock (self.cluster, &err);
-    const bool failed =
-        lock < 0 ||
-        (self.files[TLS_KEY] && tls_files_accept (&self.pair, self.files[TLS_CHAIN],
-                                                  self.files[TLS_KEY], &err) < 0);
-    const int status = failed            ? tool_fail (NULL, &err)
-                       : action == RENEW ? renew (&self)
-                                         : change (&self, action == ADD);
-    io_close (lock);
+    self.change.dir = call->operands[0];
+    int status = change_begin (&self.change, "gateway renew"); /* see carry_out */
+    self.cluster = self.change.cluster;
+    if (status == 0 && self.files[TLS_KEY] &&
+        tls_files_accept (&self.pair, self.files[TLS_CHAIN], self.files[TLS_KEY],
+                          &err) < 0)
+        status = tool_fail (NULL, &err);
+    if (status == 0)
+        status = action == RENEW ? renew (&self) : change (&self, action == ADD);
     certificate_clear (&self.pair);
-    cluster_destroy (&self.cluster);
+    change_end (&self.change);
     return status;
 }
 

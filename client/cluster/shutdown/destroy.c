@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/membership/change.h"
 #include "client/cluster/service/host_mode.h"
 #include "client/cluster/shutdown/mounts.h"
 #include "client/tool/output.h"
@@ -25,6 +25,7 @@ enum { PLAN_MS = 120000 };
 typedef struct destroy {
     const char *confirm;
     bool force, here;
+    change_t change;
     exchange_host_t local; /* for --here */
     nodes_t *nodes;        /* NULL if --here finds no configuration */
     exchange_t *hosts;     /* those without a failure */
@@ -160,8 +161,9 @@ static bool is_in_use (const destroy_t *self, const char *begun)
     return mounts > 0 || (mounts < 0 && self->running && access (begun, F_OK) < 0);
 }
 
-/* With --here, the cluster may live on, and DIR may have the only copy of its keys. */
-static void guard_admin_key (destroy_t *self)
+/* With --here, the cluster may live on, and DIR may have the only copy of its keys.
+ * Returns true if the cluster has other hosts, so that its mounts do not matter. */
+static bool guard_other_hosts (destroy_t *self, const char *begun)
 {
     const nodes_t *nodes = self->nodes;
     char *key = node_path (nodes->cluster->keys_dir, "user-admin", "_secret");
@@ -173,15 +175,18 @@ static void guard_admin_key (destroy_t *self)
         record (self, key, NULL,
                 "this key administers nodes that would remain: omit --here to remove "
                 "the whole cluster, or copy the directory first");
+    else if (elsewhere && (self->running || access (begun, F_OK) < 0))
+        self->incomplete |= change_begin (&self->change, "destroy --here") != 0;
     free (key);
+    return elsewhere;
 }
 
 static int destroy (destroy_t *self, const char *name, const char *begun)
 {
     run_step (self, "plan");
-    if (self->here && self->nodes && !self->force)
-        guard_admin_key (self);
-    if ((is_in_use (self, begun) || self->incomplete) && !self->force) {
+    const bool others =
+        self->here && self->nodes && !self->force && guard_other_hosts (self, begun);
+    if (((!others && is_in_use (self, begun)) || self->incomplete) && !self->force) {
         tool_error (NULL,
                     "nothing was changed: resolve these problems, or add --force");
         return TOOL_EXIT_FAILED;
@@ -217,8 +222,9 @@ int verb_destroy (tool_call_t *call)
     const char *dir = call->operands[0];
     char *config = node_path (dir, "cluster", ".cfg");
     dfs_error_t err = {0};
-    int lock = -1;
+    int status = 0;
 
+    self->change = (change_t){.dir = dir, .lock = -1};
     self->local = (exchange_host_t){dir, config, host_mode_has_systemd (), NULL};
     if (!self->here || access (config, F_OK) == 0 || errno != ENOENT ||
         !destroy_is_linked (dir)) {
@@ -235,17 +241,18 @@ int verb_destroy (tool_call_t *call)
     else if (self->here) {
         self->hosts = memory_zalloc (sizeof *self->hosts);
         self->hosts[self->n++].host = "this host";
-    } else if ((lock = reconfigure_lock (self->nodes->cluster, &err)) >= 0) {
+    } else if ((status = change_begin (&self->change, self->force ? "destroy --force"
+                                                                  : "destroy")) == 0) {
         self->hosts = exchange_plan (self->nodes, NULL, &self->n);
         if (access (log, F_OK) < 0) /* this gives the file to the directory's owner */
             io_replace (log, "", 0, 0644, NULL);
         self->log = io_open (log, O_WRONLY | O_APPEND | O_NOFOLLOW, 0, &err);
     }
-    const int status = err.code ? tool_fail (NULL, &err) : destroy (self, name, begun);
+    if (status == 0)
+        status = err.code ? tool_fail (NULL, &err) : destroy (self, name, begun);
     if (self->log >= 0)
         close (self->log);
-    if (lock >= 0)
-        close (lock);
+    change_end (&self->change);
     exchange_free (self->hosts, self->n);
     nodes_destroy (&self->nodes);
     free (begun);
