@@ -99,8 +99,7 @@ static int start_cluster (void *ctx, dfs_error_t *err)
     g->backend = backend_new (g->cluster->path, g->node->gateway.user, NULL);
     g->backend_pool = backend_pool_new (g->cluster->path, g->node->gateway.user);
     g->status_cache = status_cache_new (g->cluster->name);
-    ((daemon_t *)ctx)->names =
-        name_cache_new (g->cluster->path, g->node->gateway.user, g->status_cache);
+    ((daemon_t *)ctx)->names = name_cache_new (g->cluster->path, g->node->gateway.user);
     g->stats = request_stats_new ();
     g->keyring = keyring_new (g->backend, g->key);
     return 0;
@@ -129,6 +128,7 @@ static server_options_t options_for (daemon_t *self, const char *interface,
         .bind = node->bind,
         .port = node->port ? (uint16_t)(node->port + offset) : 0,
         .tls = node->gateway.certificate != NULL,
+        .may_commit = g->cluster->public_address ? status_cache_kept_leader : NULL,
         .arg = g,
         .log = {node->gateway.access_log ? interface : NULL,
                 node->gateway.trusted_proxies, self->names},

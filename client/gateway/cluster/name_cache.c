@@ -23,7 +23,6 @@ typedef struct name_list {
 
 struct name_cache {
     dfs_options_t options;
-    status_cache_t *status;
     pthread_mutex_t lock; /* guards the following members */
     pthread_cond_t loaded;
     name_list_t list;
@@ -32,14 +31,12 @@ struct name_cache {
     bool loading;
 };
 
-name_cache_t *name_cache_new (const char *config, const char *user,
-                              status_cache_t *status)
+name_cache_t *name_cache_new (const char *config, const char *user)
 {
     name_cache_t *self = memory_zalloc (sizeof *self);
 
     self->options =
         (dfs_options_t){.config = config, .user = user, .timeout_ms = TIMEOUT_MS};
-    self->status = status;
     pthread_mutex_init (&self->lock, NULL);
     pthread_cond_init (&self->loaded, NULL);
     return self;
@@ -84,9 +81,8 @@ static void load_list (name_cache_t *self, uint32_t wanted)
 
     self->loading = true;
     pthread_mutex_unlock (&self->lock);
-    dfs_t *dfs = is_new || status_cache_is_fresh (self->status)
-                     ? dfs_open (&self->options, &err)
-                     : NULL;
+    dfs_t *dfs =
+        is_new || status_cache_has_leader () ? dfs_open (&self->options, &err) : NULL;
     const bool complete = dfs && dfs_users (dfs, add_name, &list, &err) == 0;
     dfs_close (&dfs);
     pthread_mutex_lock (&self->lock);

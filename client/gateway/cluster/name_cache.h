@@ -9,8 +9,7 @@
 typedef struct name_cache name_cache_t;
 
 /* Borrows all arguments. */
-name_cache_t *name_cache_new (const char *config, const char *user,
-                              status_cache_t *status);
+name_cache_t *name_cache_new (const char *config, const char *user);
 void name_cache_destroy (name_cache_t **self_p);
 /* Returns the name of ID, or "#ID" if it is not known. The caller frees it. The call
  * may ask the brokers with a short timeout. If they are known to be unreachable, it

@@ -19,6 +19,7 @@
 #define INTERVAL    (1 * SEC) /* between two status requests */
 #define LEADER_MS   3000      /* after this wait for the leader, any broker is asked */
 #define MAX_AGE     (10 * SEC)
+#define MAX_GAP     (5 * SEC) /* longer than an election */
 #define POLL_MS     500
 #define MAX_WORKERS 4096
 #define TIME_EVERY  (5 * SEC)
@@ -54,7 +55,7 @@ struct status_cache {
 /* The time of the cluster minus the boot clock, or 0. It is static because the poller
  * may outlive the cache. */
 static atomic_ullong time_offset;
-static atomic_ullong leader_known_until; /* by the boot clock */
+static atomic_ullong leader_since, leader_at; /* its first and last reply in a row */
 
 /* Runs after each reply of the leader. */
 static void ask_time (dfs_t *dfs)
@@ -65,7 +66,8 @@ static void ask_time (dfs_t *dfs)
     uint64_t time;
     dfs_error_t err;
 
-    leader_known_until = began + MAX_AGE;
+    leader_since = status_cache_kept_leader (UINT64_MAX) ? leader_since : clock_mono ();
+    leader_at = clock_mono ();
     if (began < due || dfs_cluster_time (dfs, &time, &err) < 0 ||
         clock_boot () - began >= TIME_NOISE)
         return;
@@ -89,7 +91,12 @@ uint64_t status_cache_now (void)
 
 bool status_cache_has_leader (void)
 {
-    return clock_boot () < leader_known_until;
+    return leader_at && clock_mono () < leader_at + MAX_AGE;
+}
+
+bool status_cache_kept_leader (uint64_t since)
+{
+    return clock_mono () < leader_at + MAX_GAP && leader_since <= since;
 }
 
 static void mean_add (mean_t *self, uint64_t value)
@@ -208,23 +215,10 @@ bool status_cache_destroy (status_cache_t **self_p)
     return stopped;
 }
 
-static bool is_fresh (const status_cache_t *self)
-{
-    return self->news.at && clock_mono () - self->news.at < MAX_AGE;
-}
-
-bool status_cache_is_fresh (status_cache_t *self)
-{
-    pthread_mutex_lock (&self->lock);
-    const bool fresh = is_fresh (self);
-    pthread_mutex_unlock (&self->lock);
-    return fresh;
-}
-
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg)
 {
     pthread_mutex_lock (&self->lock);
-    if (is_fresh (self))
+    if (self->news.at && clock_mono () - self->news.at < MAX_AGE)
         use (&self->status, true, arg);
     else {
         dfs_status_t unreachable;

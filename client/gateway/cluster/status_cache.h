@@ -36,11 +36,10 @@ bool status_cache_destroy (status_cache_t **self_p);
  * quickly. */
 typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void *arg);
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
-/* Returns the same as FRESH there. */
-bool status_cache_is_fresh (status_cache_t *self);
-/* Returns true if the leader has replied within the last seconds. A fresh status may
- * come from any broker, even from one that is cut off or was replaced. */
+/* Returns true if the leader, not just any broker, has replied recently. */
 bool status_cache_has_leader (void);
+/* Returns true if the leader has kept replying since the monotonic time SINCE. */
+bool status_cache_kept_leader (uint64_t since);
 /* Returns the time of the cluster in ns since 1970, or that of this host until a broker
  * has replied. */
 uint64_t status_cache_now (void);

@@ -15,6 +15,7 @@
 #include "client/gateway/http/exchange.h"
 #include "client/gateway/http/ports.h"
 #include "client/gateway/http/tls.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -58,6 +59,7 @@ static void run_request (void *task, void *arg)
     server_t *self = arg;
     request_t *request = task;
     const server_options_t *options = &self->options;
+    change_gate = (change_gate_t){options->may_commit, request->start_ns};
     if (request->queued_ns) {
         pthread_mutex_lock (&self->lock);
         self->queued--;

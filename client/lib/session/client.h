@@ -24,6 +24,7 @@
 #include "client/lib/util/pool.h"
 #include "client/lib/util/slice.h"
 #include "client/lib/util/trace.h"
+#include "client/lib/writers.h"
 #include "common/arena.h"
 #include "common/error.h"
 #include "common/log.h"
@@ -40,6 +41,7 @@ struct call {
     uint64_t number; /* one for all that it causes, on every host */
     local_user_t caller;
     local_groups_t groups;
+    change_gate_t gate;
     trace_t *hops; /* NULL: not wanted */
     TAILQ_ENTRY (call) link;
     /* under the lock of the handle */

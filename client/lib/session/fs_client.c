@@ -17,6 +17,7 @@
 #include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
 
+_Thread_local change_gate_t change_gate;
 static _Thread_local local_user_t caller;
 static _Thread_local local_groups_t groups;
 static _Thread_local unsigned exposed;
