@@ -4,7 +4,7 @@
 
 software_prepare () {
     if test -n "${DFS_HOSTS_BUILD-}"; then
-        stage_build /run/shared/build
+        stage_build /run/shared/build && { test -z "${DFS_TEST_PROGRAMS-}" || stage_programs /run/shared/build; }
     elif mkdir /run/shared/packages && cp "$builddir/t/debian/$DFS_HOSTS_SUITE/packages"/*.deb /run/shared/packages; then
         test_set_prereq PACKAGES
     else
@@ -28,6 +28,11 @@ stage_build () { # DIRECTORY
         cp "$(libraft)" "$1/usr/lib" &&
         cp "$srcdir/etc/systemd/sysusers.conf" "$1/usr/lib/sysusers.d/dfs.conf" &&
         cp "$srcdir"/etc/{alarm,mount}/* "$1/usr/share/dfs" && cp "$srcdir/etc/logrotate/dfs" "$1/etc/logrotate.d"
+}
+# Replaces the staged programs, units and scripts with those of an installation for /usr/local.
+stage_programs () { # DIRECTORY
+    cp -R "$DFS_TEST_PROGRAMS"/{bin,lib} "$1/usr" && mkdir -p "$1/usr/local/etc" &&
+        cp -R "$DFS_TEST_PROGRAMS"/{bin,share} "$1/usr/local"
 }
 libraft () {
     echo "$(pkg-config --variable=libdir raft)/libraft.so.0"
