@@ -137,7 +137,7 @@ static char *conflict_name (const merge_t *self, const tree_entry_t *entry, int 
                           suffix, dot);
 }
 
-/* Under different keys, only the extents can show that two files are equal. */
+/* Without equal digests, only the extents can show that two files are equal. */
 static bool same_content (merge_t *self, const tree_entry_t *my,
                           const tree_entry_t *their)
 {
@@ -149,9 +149,9 @@ static bool same_content (merge_t *self, const tree_entry_t *my,
     if (my->type != DFS_FILE)
         return strcmp (my->target ? my->target : "",
                        their->target ? their->target : "") == 0;
-    if (my->key_id == their->key_id)
-        return my->has_digest && their->has_digest &&
-               memcmp (my->digest, their->digest, sizeof my->digest) == 0;
+    if (my->key_id == their->key_id && my->has_digest && their->has_digest &&
+        memcmp (my->digest, their->digest, sizeof my->digest) == 0)
+        return true;
     char *source = tree_join (trees->mine.path, my->path),
          *dest = tree_join (trees->theirs.path, their->path);
     remote_copy_item_t item = {.source = source, .dest = dest, .maybe_same = true};
@@ -320,10 +320,14 @@ static void merge_attributes (merge_t *self, const tree_step_t *my,
 {
     const unsigned ignored =
         claimed (their) | (my->to.type == DFS_DIRECTORY ? KEEP_TIME : 0);
+    const unsigned set =
+        my->set | (my->phase == TREE_FILE && my->from.xattrs_hash != my->to.xattrs_hash
+                       ? KEEP_XATTRS
+                       : 0);
     tree_step_t now = {0};
 
     if (lookup (self, THEIR_ENTRIES, my->from.path, &now))
-        add_attributes (self, &my->from, &now.to, my->set & ~ignored, false);
+        add_attributes (self, &my->from, &now.to, set & ~ignored, false);
     tree_step_clear (&now);
 }
 

@@ -19,21 +19,20 @@ static int stat_or_none (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error
     return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc;
 }
 
-/* Files that were written in ranges have no digest, so their size and mtime decide. */
 static int note_change (const tree_step_t *step, void *same, dfs_error_t *err)
 {
     (void)err;
-    *(bool *)same &=
-        (step->from.type == DFS_DIRECTORY && step->to.type == DFS_DIRECTORY) ||
-        (step->unsure && !step->set && !step->from.has_digest);
+    *(bool *)same &= step->from.type == DFS_DIRECTORY && step->to.type == DFS_DIRECTORY;
     return 0;
 }
 
 static int compare_below (dfs_t *planned, dfs_t *current, const char *path, bool *same,
                           dfs_error_t *err)
 {
-    const tree_options_t options =
+    tree_options_t options =
         link_comparison (&(tree_root_t){planned, path}, &(tree_root_t){current, path});
+
+    options.same_cluster = true;
     tree_job_t *job = tree_job_new (&options);
     int rc = tree_plan (job, err);
 

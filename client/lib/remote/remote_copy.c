@@ -162,7 +162,7 @@ static void compare_file (transfer_t *file, version_t *dest)
             return;
     }
     item->same_content = version_same_content (source, dest);
-    item->same_xattrs = xattr_set_equal (&source->xattrs, &dest->xattrs);
+    item->same_xattrs = version_same_xattrs (source, dest);
     item->same = item->same_content && item->same_xattrs &&
                  source->mode == dest->mode && source->mtime_ns == dest->mtime_ns &&
                  (!source->decrypted || same_owner (&source->set, &dest->set));
@@ -393,7 +393,7 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
                              .mode = source->mode,
                              .mtime_ns = source->mtime_ns,
                              .if_version = self->item->if_version};
-    if (self->key.generation)
+    if (self->key.generation || version_splits_chunks (source))
         version_add_origin (source);
     source->set.has_mode = sets_mode (source);
     source->set.mode = item->mode;

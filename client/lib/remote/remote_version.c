@@ -68,6 +68,9 @@ static int parse_version (dfs_t *dfs, version_t *self, const Dfs__OpenResult *re
     self->set.has_gid = attr->has_gid;
     self->set.gid = attr->gid;
     self->xattrs = xattr_set_from_attr (attr);
+    const Dfs__Xattr *origin = xattr_set_find (&self->xattrs, ORIGIN_XATTR);
+    if (origin && !attr->key_id && origin->value.len == sizeof self->origin)
+        memcpy (self->origin, origin->value.data, sizeof self->origin);
     return extents_add (&self->extents, result->extents, result->n_extents,
                         result->inline_, result->n_inline_,
                         result->has_more && result->more, err);
@@ -182,8 +185,7 @@ int versions_open (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
 
 static bool is_origin (const Dfs__Xattr *xattr)
 {
-    return xattr->name.len == strlen (ORIGIN_XATTR) &&
-           memcmp (xattr->name.data, ORIGIN_XATTR, xattr->name.len) == 0;
+    return xattr_has_name (xattr, ORIGIN_XATTR);
 }
 
 int version_decrypt (version_t *self, dfs_t *dfs, dfs_error_t *err)
@@ -224,19 +226,16 @@ static void hash_extents (const extents_t *extents, uint8_t out[32])
 
 void version_add_origin (version_t *self)
 {
-    Dfs__Xattr origin = DFS__XATTR__INIT;
-    uint8_t name[] = ORIGIN_XATTR, hash[32];
+    uint8_t hash[32];
     size_t bytes = 0;
 
+    xattr_set_drop (&self->xattrs, is_origin);
     for (size_t i = 0; i < self->xattrs.n; i++)
         bytes += self->xattrs.list[i]->name.len + self->xattrs.list[i]->value.len;
     if (bytes > ORIGIN_MAX_OTHERS)
         return;
     hash_extents (&self->extents, hash);
-    origin.name = (ProtobufCBinaryData){sizeof name - 1, name};
-    origin.value = (ProtobufCBinaryData){sizeof hash, hash};
-    origin.has_value = true;
-    xattr_set_add (&self->xattrs, &origin);
+    xattr_set_ensure (&self->xattrs, ORIGIN_XATTR, hash, sizeof hash);
 }
 
 int version_copy_attributes (const version_t *source, dfs_t *to, const version_t *dest,
@@ -279,15 +278,18 @@ static uint64_t skip_hole (const extents_t *extents, size_t *i)
     return length;
 }
 
-static bool is_partial_chunk (const extent_t *extent)
+bool version_splits_chunks (const version_t *self)
 {
-    return extent->chunk_offset != 0 || extent->chunk_length != extent->length;
+    for (size_t i = 0; !self->at.key_id && i < self->extents.n; i++) {
+        const extent_t *extent = &self->extents.list[i];
+        if (extent->kind != EXTENT_HOLE && extent->chunk_length != extent->length)
+            return true;
+    }
+    return false;
 }
 
 /* Compares lengths and digests, but not kinds, because inline data in one cluster may
- * be a chunk in the other. A copy of a partial chunk is a chunk of its own with another
- * digest, so for such extents the equal size and mtime must suffice. Ciphertext is
- * copied with its extents, so all its digests are comparable. */
+ * be a chunk in the other. */
 static bool same_extents (const extents_t *source, const extents_t *dest)
 {
     size_t i = 0, k = 0;
@@ -298,11 +300,8 @@ static bool same_extents (const extents_t *source, const extents_t *dest)
         if (i == source->n || k == dest->n)
             return i == source->n && k == dest->n;
         const extent_t *a = &source->list[i], *b = &dest->list[k];
-        bool part =
-            !a->cipher.generation && (is_partial_chunk (a) || is_partial_chunk (b));
-        if (a->length != b->length ||
-            (!part && (a->chunk_offset != b->chunk_offset ||
-                       memcmp (a->digest, b->digest, 32) != 0)))
+        if (a->length != b->length || a->chunk_offset != b->chunk_offset ||
+            memcmp (a->digest, b->digest, 32) != 0)
             return false;
     }
 }
@@ -320,7 +319,19 @@ bool version_same_content (const version_t *source, const version_t *dest)
 {
     if (source->at.size != dest->at.size)
         return false;
-    return source->decrypted && source->at.size > 0
-               ? is_copy_of (dest, source) || is_copy_of (source, dest)
-               : same_extents (&source->extents, &dest->extents);
+    return ((!source->decrypted || source->at.size == 0) &&
+            same_extents (&source->extents, &dest->extents)) ||
+           is_copy_of (dest, source) || is_copy_of (source, dest);
+}
+
+bool version_same_xattrs (const version_t *a, const version_t *b)
+{
+    xattr_set_t x = xattr_set_copy (&a->xattrs), y = xattr_set_copy (&b->xattrs);
+
+    xattr_set_drop (&x, is_origin);
+    xattr_set_drop (&y, is_origin);
+    const bool same = xattr_set_equal (&x, &y);
+    xattr_set_clear (&x);
+    xattr_set_clear (&y);
+    return same;
 }

@@ -2,9 +2,10 @@
 /* The metadata of the files that remote_copy.c copies or compares. The functions block
  * the calling thread, which owns the versions.
  *
- * Digests cannot show that two files under different keys are equal. An encrypted copy
+ * Digests cannot show that two files under different keys are equal. The same holds for
+ * a part of a chunk, which becomes a chunk of its own in a plaintext copy. Such a copy
  * therefore has the attribute "content.origin", a hash of the extents of its source.
- * Like every "content." attribute, it is encrypted and vanishes with the content. */
+ * Like every "content." attribute, it vanishes with the content. */
 #ifndef CLIENT_LIB_REMOTE_REMOTE_VERSION_H
 #define CLIENT_LIB_REMOTE_REMOTE_VERSION_H
 
@@ -61,6 +62,10 @@ int version_copy_attributes (const version_t *source, dfs_t *to, const version_t
 
 /* Both versions must have the same key, or both must be decrypted. */
 bool version_same_content (const version_t *source, const version_t *dest);
+/* Ignores "content.origin". */
+bool version_same_xattrs (const version_t *a, const version_t *b);
+/* Returns true if a plaintext file uses only a part of one of its chunks. */
+bool version_splits_chunks (const version_t *self);
 
 /* Adapts CHANGES to the cluster TO. As with owners, the privileged attributes are
  * dropped if the user may not store them. An ACL that TO cannot store is an error,

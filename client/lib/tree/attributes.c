@@ -295,6 +295,16 @@ static bool has_narrower_acl (const tree_entry_t *to, const tree_entry_t *from)
            memcmp (data, a->value.data, a->value.len) == 0;
 }
 
+bool tree_same_extents (const tree_job_t *self, const tree_entry_t *a,
+                        const tree_entry_t *b)
+{
+    return a->key_id == b->key_id &&
+           ((self->options.same_cluster && a->inode == b->inode &&
+             a->version == b->version) ||
+            (a->has_digest && b->has_digest &&
+             memcmp (a->digest, b->digest, sizeof a->digest) == 0));
+}
+
 /* Completes CHANGE between clusters, where the sink reads the extended attributes. */
 static void adapt_to_clusters (const tree_job_t *self, const tree_entry_t *from,
                                const tree_entry_t *to, tree_change_t *change)
@@ -302,9 +312,9 @@ static void adapt_to_clusters (const tree_job_t *self, const tree_entry_t *from,
     const bool exists = to->type != DFS_NONE, directory = from->type == DFS_DIRECTORY;
     uint32_t *mode = &change->set.mode;
 
-    /* Under different keys, the hashes of equal attributes differ. */
+    /* With other extents, the key or "content.origin" may change the hash. */
     if (from->xattrs_hash != to->xattrs_hash && !from->denied &&
-        (!exists || from->type != DFS_FILE || from->key_id == to->key_id))
+        (!exists || from->type != DFS_FILE || tree_same_extents (self, from, to)))
         change->differs |= KEEP_XATTRS;
     for (size_t i = 0; i < from->xattrs.n; i++) {
         const Dfs__Xattr *xattr = from->xattrs.list[i];

@@ -190,6 +190,9 @@ tree_change_t tree_attributes (const tree_job_t *self, const tree_entry_t *from,
 uint32_t tree_initial_mode (const tree_job_t *self, const tree_step_t *step);
 bool tree_same_time (const tree_job_t *self, const tree_entry_t *a,
                      const tree_entry_t *b);
+/* Returns true if the entries of two files in clusters prove equal content. */
+bool tree_same_extents (const tree_job_t *self, const tree_entry_t *a,
+                        const tree_entry_t *b);
 /* Returns true if an upload omits the extended attributes of the replaced file TO. */
 bool tree_relies_on_replaced (const tree_job_t *self, const tree_entry_t *to);
 

@@ -59,11 +59,7 @@ static int same_content (tree_job_t *self, const tree_entry_t *from,
     if (from->size != to->size || options->ignore_times)
         return 0;
     if (self->between) {
-        if (from->key_id == to->key_id &&
-            ((options->same_cluster && from->inode == to->inode &&
-              from->version == to->version) ||
-             (from->has_digest && to->has_digest &&
-              memcmp (from->digest, to->digest, sizeof to->digest) == 0)))
+        if (tree_same_extents (self, from, to))
             return 1;
         /* Only the plan of other names needs the result before the transfer. */
         if (!has_links (self, from, to) || !is_unsure (self, from, to))
