@@ -314,11 +314,26 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
 
 /* --- the return of an old primary --- */
 
+static void report_deletion (const link_buckets_t *buckets, const tree_step_t *step)
+{
+    char *path = tree_join (buckets->to->path, step->to.path),
+         *shown = tool_shown (path);
+
+    if (tree_step_deletes (step))
+        tool_say ("deleted %s%s in the new primary\n", shown,
+                  step->to.type == DFS_DIRECTORY ? "/" : "");
+    free (shown);
+    free (path);
+}
+
 static int check_step (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
     const link_buckets_t *buckets = arg;
+    const int rc = precondition_check (buckets->arg, buckets->to, step, err);
 
-    return precondition_check (buckets->arg, buckets->to, step, err);
+    if (rc == TREE_SKIP)
+        report_deletion (buckets, step);
+    return rc;
 }
 
 /* An obstacle that has appeared since the plan was made is a conflict. */
@@ -326,6 +341,8 @@ static int recover_step (const tree_step_t *step, void *buckets, dfs_error_t *er
 {
     const int rc = link_buckets_recover (step, buckets, err);
 
+    if (rc == 0)
+        report_deletion (buckets, step);
     return rc == DFS_EEXIST || rc == DFS_ENOTEMPTY || rc == DFS_EISDIR ||
                    rc == DFS_ENOTDIR || (rc == DFS_ENOENT && !tree_step_deletes (step))
                ? DFS_ECONFLICT
@@ -356,7 +373,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
         .compare = true, .base = &base, .before = check_step, .recover = recover_step,
         .progress = progress_update, .arg = &buckets});
     char *name = clusters_own_name ();
-    link_merge_t merge = {base, mine, known, name, &buckets, 0};
+    link_merge_t merge = {base, mine, known, name, .buckets = &buckets};
     dfs_moment_t now = {0};
 
     dfs_read_at (then, remote_record->version);
