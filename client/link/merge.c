@@ -30,6 +30,7 @@ typedef struct merge {
     tree_job_t *out;
     spool_t tables[TABLES];
     dfs_error_t failure;
+    bool keeps;                  /* the merge deletes nothing */
     const tree_step_t *deletion; /* the one of mine that is being merged */
     char *deleted;               /* the last path in it that needs no further step */
 } merge_t;
@@ -264,7 +265,7 @@ static char *place_directory (merge_t *self, const char *path)
 
     if (!dest && lookup (self, MY_DIRECTORIES, path, &my)) {
         dest = place_entry (self, path);
-        if (strcmp (dest, path) != 0
+        if (strcmp (dest, path) != 0 || (self->keeps && !in_bucket (self, path))
                 ? they_have_a_file (self, dest)
                 : lookup (self, THEIR_CHANGES, path, &their) &&
                       !in_bucket (self, path) &&
@@ -331,8 +332,8 @@ static void merge_attributes (merge_t *self, const tree_step_t *my,
     tree_step_clear (&now);
 }
 
-/* Plans the copy of MY file to DEST in the conflict copy of a directory. An earlier
- * merge may have created that directory, and a user may have stored DEST since. */
+/* Plans the copy of MY file to DEST, without replacing other content. In the conflict
+ * copy of a directory, a user may have stored DEST since an earlier merge. */
 static void merge_displaced (merge_t *self, const tree_step_t *my, const char *dest)
 {
     tree_step_t their = {0};
@@ -353,7 +354,7 @@ static void merge_content (merge_t *self, const tree_step_t *my,
     const char *path = my->from.path;
     char *dest = place_entry (self, path), *other = NULL;
 
-    if (strcmp (dest, path) != 0)
+    if (strcmp (dest, path) != 0 || (self->keeps && my->to.type == DFS_NONE))
         merge_displaced (self, my, dest);
     else if (!lookup (self, THEY_TOUCHED, path, NULL))
         add_copy (self, my, dest);
@@ -402,6 +403,8 @@ static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
     const char *path = my->to.path;
     tree_step_t their = {0};
 
+    if (tree_step_deletes (my) && self->keeps)
+        return 0;
     if (tree_step_deletes (my)) {
         self->deletion = my;
         return my->to.type == DFS_DIRECTORY && lookup (self, THEY_TOUCHED, path, NULL)
@@ -452,6 +455,10 @@ int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err)
     if (rc == 0 && tree_result (mine)->dest_entries == 0)
         rc = fail (err, DFS_ENOENT, "%.300s did not exist at the time of the takeover",
                    merge->base.path);
+    const tree_result_t *changes = tree_result (mine);
+    self.keeps = changes->deletions > tree_deletion_limit (changes->dest_entries);
+    merge->withheld = self.keeps ? changes->deletions : 0;
+    tree_confirm_deletions (out, self.keeps ? 0 : changes->deletions);
     if (rc == 0)
         rc = plan_side (&self, false, &theirs, err);
     tree_job_destroy (&theirs);

@@ -13,6 +13,8 @@ typedef struct link_merge {
     link_buckets_t
         *buckets;     /* its set, if any, receives those whose versions are united */
     size_t conflicts; /* the result: the entries that get another path */
+    /* My deletions if they exceed the limit, so that none is merged. Otherwise 0. */
+    uint64_t withheld;
 } link_merge_t;
 
 /* Adds the changes for the new primary to the job OUT. No file that either side has

@@ -77,12 +77,14 @@ static int open_remote (mirror_sync_t *self, dfs_error_t *err)
 /* Refuses the directory INODE at the mirror's path if it has content of its own. */
 static int check_directory (const mirror_sync_t *self, uint64_t inode, dfs_error_t *err)
 {
-    uint64_t names = 0;
+    dfs_usage_t usage = {0};
 
     if (self->record.inode == 0 || self->record.inode == inode)
         return 0;
-    int rc = mirror_sync_count (self, self->path, &names, err);
-    if (rc < 0 || names == 0)
+    int rc = dfs_usage (self->local, (dfs_at_t){0, self->path}, &usage, err);
+    if (rc < 0 || usage.files + usage.directories + usage.others + usage.versions +
+                          usage.markers ==
+                      0)
         return rc;
     return fail (err, DFS_ENOTEMPTY,
                  "the directory has entries that were not mirrored from the primary; "

@@ -77,9 +77,6 @@ int mirror_sync_principals (mirror_sync_t *self, uint64_t version, dfs_error_t *
 uint64_t mirror_sync_step (mirror_sync_t *self);
 /* Copies one version of the primary. Returns 1 if the primary had changed. */
 int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err);
-/* Adds the number of entries below the local directory PATH to *NAMES. */
-int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *names,
-                       dfs_error_t *err);
 /* Logs those LOST properties (enum tree_keep) that a mirror normally keeps. */
 void mirror_sync_log_losses (const mirror_sync_t *self, unsigned lost);
 

@@ -138,8 +138,7 @@ static int check_removal (uint64_t n, uint64_t total, void *arg, dfs_error_t *er
 {
     mirror_sync_t *self = arg;
 
-    if (n <= self->record.remove_max ||
-        (total > 0 && !link_is_mass_deletion (n, total)))
+    if (n <= self->record.remove_max || (total > 0 && n <= tree_deletion_limit (total)))
         return 0;
     self->deletions = n > self->deletions ? n : self->deletions;
     /* The dfs-client of release 3 reads the number from the start of this text. */
@@ -151,58 +150,22 @@ static int check_removal (uint64_t n, uint64_t total, void *arg, dfs_error_t *er
         n, total ? total : n, self->path);
 }
 
-int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *names,
-                       dfs_error_t *err)
+/* The versions of the files in a bucket are counted separately. */
+static bool in_bucket (const char *path, void *buckets)
 {
-    dfs_usage_t usage = {0};
-    int rc = dfs_usage (self->local, (dfs_at_t){0, path}, &usage, err);
-
-    *names +=
-        usage.files + usage.directories + usage.others + usage.versions + usage.markers;
-    return rc;
+    return link_bucket_set_find (((link_buckets_t *)buckets)->set, path) != NULL;
 }
 
-typedef struct counts {
-    const mirror_sync_t *mirror;
-    uint64_t deletions;
-} counts_t;
-
-/* An incremental plan does not count the contents of a deleted tree, and no plan counts
- * versions. A directory in a bucket does not count, because the versions of its files
- * are counted separately. */
-static int count_deletion (const tree_step_t *step, void *arg, dfs_error_t *err)
+/* Checks the deletions of JOB against the limit. */
+static int check_plan (mirror_sync_t *self, tree_job_t *job, dfs_error_t *err)
 {
-    counts_t *counts = arg;
-    const mirror_sync_t *self = counts->mirror;
-    const bool directory = step->to.type == DFS_DIRECTORY;
-
-    if (!tree_step_deletes (step) ||
-        (directory && link_bucket_set_find (&self->buckets, step->to.path)))
-        return 0;
-    char *path = tree_join (self->path, step->to.path);
+    const tree_result_t *result = tree_result (job);
     const int rc =
-        directory ? mirror_sync_count (self, path, &counts->deletions, err) : 0;
-    counts->deletions++;
-    free (path);
-    return rc;
-}
+        tree_count_deletions (job, self->copies_versions ? in_bucket : NULL, err);
 
-/* Sets *DELETIONS to those of JOB, and checks them against the limit. */
-static int check_plan (mirror_sync_t *self, const tree_job_t *job, bool incremental,
-                       uint64_t *deletions, dfs_error_t *err)
-{
-    uint64_t total = tree_result (job)->dest_entries;
-    counts_t counts = {self, tree_result (job)->deletions};
-
-    if (counts.deletions > 0 && (incremental || self->copies_versions)) {
-        counts.deletions = total = 0;
-        if (mirror_sync_count (self, self->path, &total, err) < 0 ||
-            tree_steps (job, TREE_REPLACE, TREE_DELETE, count_deletion, &counts, err) <
-                0)
-            return err->code;
-    }
-    *deletions = counts.deletions;
-    return check_removal (counts.deletions, total, self, err);
+    tree_confirm_deletions (job, self->record.remove_max);
+    return rc < 0 ? rc
+                  : check_removal (result->deletions, result->dest_entries, self, err);
 }
 
 /* Returns how many of the N directories must be listed, because their changed names are
@@ -289,7 +252,6 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                               .progress = on_progress};
     tree_job_t *job = new_job (&buckets, dirs, n);
     const uint64_t began = clock_mono ();
-    uint64_t deletions = 0;
 
     if (!dirs) {
         link_settings_begin (self->settings);
@@ -301,8 +263,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
     self->partial = tree_result (job)->again; /* hard links need the whole tree */
     if (self->buckets.n > 0)
         link_settings_each (self->settings, note_omitted, &omitted);
-    if (rc == 0 && !self->partial &&
-        (rc = check_plan (self, job, dirs != NULL, &deletions, err)) == 0 &&
+    if (rc == 0 && !self->partial && (rc = check_plan (self, job, err)) == 0 &&
         (rc = link_buckets_apply (&buckets, job, err)) == 0) {
         const dfs_progress_t done = link_buckets_progress (&buckets);
         self->partial = buckets.again;
@@ -319,7 +280,8 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                       " listed_buckets=%zu",
                       self->quoted_path, n, count_listed (dirs, n), done.files,
                       done.bytes, (uint64_t)self->requested,
-                      (buckets.again ? 0 : deletions) + buckets.totals.deleted,
+                      (buckets.again ? 0 : tree_result (job)->deletions) +
+                          buckets.totals.deleted,
                       buckets.compared);
     }
     link_paths_clear (&omitted);

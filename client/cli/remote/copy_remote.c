@@ -19,8 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REMOVE_MAX 1000
-
 typedef struct copying {
     link_buckets_t buckets; /* must be the first member; it only deletes trees */
     const copy_remote_options_t *options;
@@ -80,12 +78,13 @@ int copy_remote_preview (const tree_job_t *job, const char *to, bool only_deleti
 
 /* --- copying --- */
 
-int copy_check_deletions (uint64_t limit, uint64_t deleted, uint64_t total,
-                          dfs_error_t *err)
+int copy_check_deletions (tree_job_t *job, uint64_t limit, dfs_error_t *err)
 {
-    if (limit == 0)
-        limit = total / 3 > REMOVE_MAX ? total / 3 : REMOVE_MAX;
-    if (deleted <= limit)
+    const uint64_t deleted = tree_result (job)->deletions,
+                   total = tree_result (job)->dest_entries;
+
+    tree_confirm_deletions (job, limit);
+    if (deleted <= (limit ? limit : tree_deletion_limit (total)))
         return 0;
     return fail (err, DFS_ECONFLICT,
                  "--delete would delete %" PRIu64 " of the %" PRIu64
@@ -119,8 +118,7 @@ static void copy (copying_t *self, const char *from, const char *to, bool direct
     if (rc == 0 && args->dry_run && (rc = tree_verify (job, &err)) == 0)
         rc = copy_remote_preview (job, to, false, &err);
     if (rc == 0 && args->remove)
-        rc = copy_check_deletions (args->remove_max, result->deletions,
-                                   result->dest_entries, &err);
+        rc = copy_check_deletions (job, args->remove_max, &err);
     if (rc < 0 || (!args->dry_run && tree_apply (job, 0, TREE_FINISH, &err) < 0 &&
                    !result->failed))
         tool_worst (&self->status, tool_fail (to, &err));

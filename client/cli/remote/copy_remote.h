@@ -28,10 +28,9 @@ typedef struct copy_remote {
 bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
                   int *status);
 
-/* Fails if DELETED of the TOTAL entries exceed the --delete-max LIMIT (0: the default),
- * so that an empty or mistyped source does not wipe the destination. */
-int copy_check_deletions (uint64_t limit, uint64_t deleted, uint64_t total,
-                          dfs_error_t *err);
+/* Fails if the deletions of JOB exceed the --delete-max LIMIT (0: the default), so that
+ * an empty or mistyped source does not wipe the destination. */
+int copy_check_deletions (tree_job_t *job, uint64_t limit, dfs_error_t *err);
 
 /* Lists the changes that JOB makes to the tree TO, for --dry-run. */
 int copy_remote_preview (const tree_job_t *job, const char *to, bool only_deletions,

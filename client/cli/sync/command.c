@@ -96,8 +96,7 @@ static void run (sync_t *self, dfs_error_t *err)
     const tree_result_t *result = tree_result (job);
     const int planned = tree_plan (job, err);
     int rc = planned == 0 && options->delete_extra
-                 ? copy_check_deletions (self->delete_max, result->deletions,
-                                         result->dest_entries, err)
+                 ? copy_check_deletions (job, self->delete_max, err)
                  : planned;
     const bool applies = rc == 0 || (planned == 0 && options->dry_run);
     if (applies)

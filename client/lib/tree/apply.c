@@ -2,6 +2,8 @@
 /* Applies the phases of a plan in bounded batches. A batch runs in waves of independent
  * steps, and each wave ends before the next one begins. After a failure, the paths that
  * depend on the step are blocked, so no content arrives without its protection. */
+#include <inttypes.h>
+
 #include "client/lib/tree/job.h"
 #include "common/units.h"
 
@@ -117,6 +119,84 @@ void tree_complete (tree_job_t *self, tree_item_t *item)
         if (step->phase != TREE_DIRECTORY || step->to.type == DFS_NONE)
             job_emit (self, item->event);
     }
+}
+
+/* --- the limit on deletions --- */
+
+typedef struct counter {
+    tree_job_t *job;
+    bool (*in_bucket) (const char *path, void *arg);
+} counter_t;
+
+static int count_below (const counter_t *self, const char *rel, uint64_t *count,
+                        dfs_error_t *err)
+{
+    const tree_root_t *to = &self->job->options.to;
+    char *path = tree_join (to->path, rel);
+    dfs_usage_t usage = {0};
+    const int rc = dfs_usage (to->dfs, (dfs_at_t){0, path}, &usage, err);
+
+    *count += usage.files + usage.directories + usage.others +
+              (self->in_bucket ? usage.versions + usage.markers : 0);
+    free (path);
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
+static int count_deletion (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    const counter_t *self = arg;
+    const bool directory = step->to.type == DFS_DIRECTORY;
+    uint64_t *count = &self->job->result.deletions;
+
+    if (!tree_step_deletes (step) ||
+        (directory && self->in_bucket &&
+         self->in_bucket (step->to.path, self->job->options.arg)))
+        return 0;
+    ++*count;
+    return directory ? count_below (self, step->to.path, count, err) : 0;
+}
+
+int tree_count_deletions (tree_job_t *self,
+                          bool (*in_bucket) (const char *path, void *arg),
+                          dfs_error_t *err)
+{
+    counter_t counter = {self, in_bucket};
+    int rc = 0;
+
+    if (!self->counted && self->between &&
+        self->plan[TREE_REPLACE].count + self->plan[TREE_DELETE].count > 0 &&
+        (in_bucket || self->options.scopes || !self->result.dest_entries)) {
+        self->result.deletions = self->result.dest_entries = 0;
+        if ((rc = count_below (&counter, "", &self->result.dest_entries, err)) == 0)
+            rc = tree_steps (self, TREE_REPLACE, TREE_DELETE, count_deletion, &counter,
+                             err);
+    }
+    self->counted = rc == 0;
+    return rc;
+}
+
+void tree_confirm_deletions (tree_job_t *self, uint64_t n)
+{
+    self->confirmed = n;
+}
+
+/* tree_copy has no complete plan. It deletes only in the temporary copy of a move. A
+ * comparison without DELETE_EXTRA only replaces entries. */
+static void guard_deletions (tree_job_t *self)
+{
+    const tree_result_t *result = &self->result;
+    dfs_error_t err = {0};
+
+    if (self->options.dry_run || self->interruptible || self->fatal.code ||
+        (!self->options.delete_extra && result->dest_entries))
+        return;
+    if (tree_count_deletions (self, NULL, &err) < 0)
+        self->fatal = err;
+    else if (result->deletions > self->confirmed &&
+             result->deletions > tree_deletion_limit (result->dest_entries))
+        fail (&self->fatal, DFS_ECONFLICT,
+              "cannot delete %" PRIu64 " of %" PRIu64 " entries without a confirmation",
+              result->deletions, result->dest_entries);
 }
 
 /* --- waves --- */
@@ -272,6 +352,7 @@ int tree_apply (tree_job_t *self, enum tree_phase first, enum tree_phase last,
 {
     uint64_t at[TREE_PHASES] = {0};
 
+    guard_deletions (self);
     for (enum tree_phase phase = first; phase <= last; phase++) {
         if (phase == TREE_DELETE && (self->result.failed || self->result.again))
             continue;

@@ -51,6 +51,8 @@ struct tree_job {
     atomic_ullong sent;
     dfs_t *interruptible; /* in tree_copy: the handle that receives dfs_interrupt */
     read_window_t window;
+    bool counted;       /* by tree_count_deletions */
+    uint64_t confirmed; /* deletions */
 
     /* The abilities of the destination. They are constant while steps run. */
     bool between;         /* both trees are in clusters */

@@ -29,12 +29,28 @@ static inline bool tree_step_deletes (const tree_step_t *step)
     return step->phase == TREE_REPLACE || step->phase == TREE_DELETE;
 }
 
+/* Returns how many of TOTAL entries may be deleted without a confirmation. */
+static inline uint64_t tree_deletion_limit (uint64_t total)
+{
+    return total / 3 > 1000 ? total / 3 : 1000;
+}
+
+/* Makes the result's DELETIONS and DEST_ENTRIES exact for a plan that has not listed
+ * the whole destination. If IN_BUCKET is not NULL, versions count too, but the
+ * directories for which it returns true do not. */
+int tree_count_deletions (tree_job_t *self,
+                          bool (*in_bucket) (const char *path, void *arg),
+                          dfs_error_t *err);
+/* Lets tree_apply delete N entries, even if that exceeds the limit. */
+void tree_confirm_deletions (tree_job_t *self, uint64_t n);
+
 /* Returns the properties that ENTRY has. */
 unsigned tree_properties_of (const tree_entry_t *entry);
 
 /* Applies the phases FIRST to LAST. Nothing is deleted after a failure, because a file
  * that seems deleted may have moved to the place that failed. Returns 0 or the job's
- * first failure, apart from the unreadable directories of a copy between clusters. */
+ * first failure, apart from the unreadable directories of a copy between clusters.
+ * A plan with too many deletions changes nothing, and returns DFS_ECONFLICT. */
 int tree_apply (tree_job_t *self, enum tree_phase first, enum tree_phase last,
                 dfs_error_t *err);
 /* Returns true if nothing may be stored at the destination's path REL. SELF may be

@@ -50,7 +50,7 @@ static int may_delete (uint64_t n, void *arg, dfs_error_t *err)
     self->incomplete |= !self->may_remove;
     if (!self->may_remove)
         return 0;
-    if (link_is_mass_deletion (n, counts.versions) && self->source &&
+    if (n > tree_deletion_limit (counts.versions) && self->source &&
         self->source->settings->lifecycle->n_rules > 0 &&
         (rc = dfs_confirmed_time (self->sync.buckets.from, &now, err)) == 0)
         rc = version_count_unexpired (&self->sync, self->source, now, &counts, err);

@@ -32,12 +32,6 @@ typedef struct link_buckets {
     uint64_t split_links; /* further names of files that become separate objects */
 } link_buckets_t;
 
-/* Returns true if the deletion of N of TOTAL entries needs a confirmation. */
-static inline bool link_is_mass_deletion (uint64_t n, uint64_t total)
-{
-    return n > 1000 && n > total / 3;
-}
-
 /* Updates all buckets. Versions are
  * deleted only if MAY_REMOVE is true. A failed bucket does not stop the others. */
 int link_buckets_copy (link_buckets_t *self, bool may_remove, dfs_error_t *err);
