@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The check builds the plan that would update the mirror, and reports its entries. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "client/link/buckets/bucket_steps.h"
 #include "client/link/check.h"
+#include "common/memory.h"
+#include "msgs/path.h"
+
+#define LINKS_MAX 40 /* symbolic links in a path */
 
 typedef struct checker {
     link_buckets_t buckets; /* must be the first member */
@@ -108,4 +115,42 @@ int link_check (const tree_root_t *from, const tree_root_t *to,
 
     *result = (link_check_result_t){0};
     return compare (from, to, &self, &(version_counts_t){0}, err);
+}
+
+/* A symbolic link can hide the parents, so the path is resolved name by name. */
+int link_has_private_parent (dfs_t *dfs, const char *top, dfs_error_t *err)
+{
+    char *path = memory_strdup (top);
+    size_t done = 0, closed = 0; /* the lengths of a resolved and a private prefix */
+    int code, rc = 0, links = 0;
+
+    for (char *end; rc == 0 && path[done] && (end = strchr (path + done + 1, '/'));) {
+        const char *name = path + done + 1;
+        tree_entry_t extra = {0};
+        dfs_stat_t st = {0};
+
+        *end = 0;
+        if (strcmp (name, "..") == 0 && done > 0)
+            done = (size_t)((char *)memrchr (path, '/', done) - path);
+        else if (path_check_name (name, strlen (name), NULL) == 0)
+            rc = stat_with_extra (dfs, &(const char *){path}, 1, false, &st, &extra,
+                                  &code, err);
+        const char *target = st.target && !extra.remote_link ? st.target : NULL;
+        if (target && ++links > LINKS_MAX)
+            rc =
+                fail (err, DFS_ELOOP, "the primary's path has too many symbolic links");
+        if (target && *target == '/')
+            done = 0;
+        else if (!target && st.type != DFS_NONE)
+            done = strlen (path);
+        if (!closed || closed > done)
+            closed = extra.is_private ? done : 0;
+        char *next = memory_printf ("%.*s/%s%s%s", (int)done, path,
+                                    target ? target : "", target ? "/" : "", end + 1);
+        free (path);
+        path = next;
+        dfs_stat_clear (&st);
+    }
+    free (path);
+    return rc < 0 ? rc : closed > 0;
 }

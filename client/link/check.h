@@ -35,4 +35,7 @@ int link_check (const tree_root_t *from, const tree_root_t *to,
 int link_count_extra_versions (const tree_root_t *from, const tree_root_t *to,
                                uint64_t *count, dfs_error_t *err);
 
+/* Returns 1 if a directory above TOP is private, 0 if none is, or an error. */
+int link_has_private_parent (dfs_t *dfs, const char *top, dfs_error_t *err);
+
 #endif

@@ -12,6 +12,7 @@ client_link_liblink_a_SOURCES = \
 	client/link/buckets/version_sync.c client/link/buckets/version_sync.h \
 	client/link/change_tracker.c client/link/change_tracker.h \
 	client/link/check.c client/link/check.h \
+	client/link/conflict_name.c \
 	client/link/fence.c client/link/fence.h \
 	client/link/merge.c client/link/merge.h \
 	client/link/mirror_record.c client/link/mirror_record.h \

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The engine compares each side with the base. The merge visits the steps of my plan,
  * and looks up their changes to the same path in tables, whose memory is bounded. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "client/link/buckets/bucket_steps.h"
 #include "client/link/check.h"
 #include "client/link/merge.h"
 #include "common/memory.h"
-#include "common/units.h"
 #include "msgs/path.h"
 
 /* The keys of all tables are paths. */
@@ -110,34 +107,6 @@ static int note_their_change (const tree_step_t *step, void *arg, dfs_error_t *e
 
 /* --- names --- */
 
-/* Returns the name of a conflict copy. "a/report.odt" becomes "a/report (from b,
- * 2026-12-24 14.05).odt". The time is the file's mtime, so a repeated merge chooses the
- * same name. A NUMBER above 1 gives "a/report 2 (from …". */
-static char *conflict_name (const merge_t *self, const tree_entry_t *entry, int number)
-{
-    const char *path = entry->path, *slash = strrchr (path, '/');
-    const char *name = slash ? slash + 1 : path, *dot = strrchr (name, '.');
-    time_t second = (time_t)(entry->mtime_ns / SEC);
-    char suffix[128], when[32] = "", count[16] = "";
-    struct tm tm;
-
-    if (!dot || dot == name || entry->type == DFS_DIRECTORY || strlen (dot) > 16)
-        dot = name + strlen (name);
-    if (localtime_r (&second, &tm))
-        strftime (when, sizeof when, ", %Y-%m-%d %H.%M", &tm);
-    if (number > 1)
-        snprintf (count, sizeof count, " %d", number);
-    int len = snprintf (suffix, sizeof suffix, "%s (from %.63s%s)", count,
-                        self->trees->name, when);
-    size_t stem_max = NAME_MAX_LEN - (size_t)len - strlen (dot),
-           stem = (size_t)(dot - name);
-    if (stem > stem_max)
-        for (stem = stem_max; stem > 0 && ((unsigned char)name[stem] & 0xc0) == 0x80;)
-            stem--; /* do not split a UTF-8 character */
-    return memory_printf ("%.*s%.*s%s%s", (int)(name - path), path, (int)stem, name,
-                          suffix, dot);
-}
-
 /* Without equal digests, only the extents can show that two files are equal. */
 static bool same_content (merge_t *self, const tree_entry_t *my,
                           const tree_entry_t *their)
@@ -176,7 +145,7 @@ static char *free_conflict_name (merge_t *self, const tree_entry_t *entry,
 
     placed.path = dest;
     for (int number = 1; !stored; number++) {
-        char *name = conflict_name (self, &placed, number);
+        char *name = link_conflict_name (self->trees->name, &placed, number);
         if (!lookup (self, THEIR_ENTRIES, name, &their) &&
             !lookup (self, THEIR_DELETIONS, name, NULL))
             return name;
@@ -188,26 +157,33 @@ static char *free_conflict_name (merge_t *self, const tree_entry_t *entry,
     return NULL;
 }
 
-static bool they_have_a_file (const merge_t *self, const char *path)
+/* Returns true if their entry at PATH cannot take the content of MY directory. Only an
+ * empty directory can get a key. */
+static bool is_in_the_way (const merge_t *self, const tree_step_t *my, const char *path)
 {
     tree_step_t their = {0};
     const bool found =
-        lookup (self, THEIR_ENTRIES, path, &their) && their.to.type != DFS_DIRECTORY;
+        lookup (self, THEIR_ENTRIES, path, &their) &&
+        (their.to.type != DFS_DIRECTORY ||
+         (*path && my->from.own_key && !their.to.key_id &&
+          (my->from.inode != my->to.inode || lookup (self, THEY_TOUCHED, path, NULL))));
 
     tree_step_clear (&their);
     return found;
 }
 
-/* Returns the first conflict name for the directory ENTRY at DEST that no file has. A
- * directory of that name may be from an earlier merge, and is used again. */
-static char *directory_conflict_name (const merge_t *self, tree_entry_t entry,
+/* Returns the first usable conflict name for MY directory at DEST. A directory of that
+ * name may be from an earlier merge, and is used again. */
+static char *directory_conflict_name (const merge_t *self, const tree_step_t *my,
                                       const char *dest)
 {
+    tree_entry_t entry = my->from;
+
     entry.path = dest;
     for (int number = 1;; number++) {
-        char *name = conflict_name (self, &entry, number);
+        char *name = link_conflict_name (self->trees->name, &entry, number);
 
-        if (!they_have_a_file (self, name))
+        if (!is_in_the_way (self, my, name))
             return name;
         free (name);
     }
@@ -215,8 +191,17 @@ static char *directory_conflict_name (const merge_t *self, tree_entry_t entry,
 
 /* --- the merged plan --- */
 
-/* Plans the copy of the entry of MY step to DEST. A directory that was in the base
- * keeps the settings that they have given it. */
+/* Returns the protections of MY directory that THEIR directory lacks, apart from keys.
+ * Settings have no history, so each directory gets those of both sides. */
+static unsigned missing_protection (const tree_entry_t *my, const tree_entry_t *their)
+{
+    const bool inherits = !*my->path && my->modes_apply && !their->modes_apply;
+
+    return (tree_properties_of (my) | (inherits ? KEEP_ENFORCED_MODES : 0)) &
+           ~tree_properties_of (their) & KEEP_PROTECTION & ~KEEP_KEYS;
+}
+
+/* Plans the copy of the entry of MY step to DEST. */
 static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
 {
     tree_step_t their = {0}, step = {my->phase, .from = my->from, .to.path = dest};
@@ -228,9 +213,7 @@ static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
     self->trees->conflicts += strcmp (my->from.path, dest) != 0;
     if (step.phase == TREE_DIRECTORY) {
         step.set = my->from.own_key || (!*dest && my->from.key_id) ? KEEP_KEY : 0;
-        if (!exists || my->to.type == DFS_NONE)
-            step.set |= tree_properties_of (&step.from) &
-                        ~tree_properties_of (&step.to) & KEEP_PROTECTION;
+        step.set |= missing_protection (&step.from, &step.to);
         step.set |= exists ? 0 : KEEP_ATTRIBUTES;
     }
     if (step.phase != TREE_DIRECTORY || step.set)
@@ -257,7 +240,7 @@ static char *place_entry (merge_t *self, const char *path)
 }
 
 /* Also plans the directory PATH itself. It returns if they have deleted it, and gets a
- * conflict name if they have stored a file there. */
+ * conflict name if their entry is in the way. */
 static char *place_directory (merge_t *self, const char *path)
 {
     tree_step_t my = {0}, their = {0};
@@ -265,14 +248,16 @@ static char *place_directory (merge_t *self, const char *path)
 
     if (!dest && lookup (self, MY_DIRECTORIES, path, &my)) {
         dest = place_entry (self, path);
-        if (strcmp (dest, path) != 0 || (self->keeps && !in_bucket (self, path))
-                ? they_have_a_file (self, dest)
-                : lookup (self, THEIR_CHANGES, path, &their) &&
-                      !in_bucket (self, path) &&
-                      (their.phase == TREE_FILE || their.phase == TREE_NODE)) {
+        /* Their file gives way only if the merge deletes it, or if it is an object. */
+        const bool stays =
+            strcmp (dest, path) != 0 || my.from.own_key ||
+            (!in_bucket (self, path) &&
+             (self->keeps || (lookup (self, THEIR_CHANGES, path, &their) &&
+                              (their.phase == TREE_FILE || their.phase == TREE_NODE))));
+        if (stays && is_in_the_way (self, &my, dest)) {
             char *taken = dest;
 
-            dest = directory_conflict_name (self, my.from, taken);
+            dest = directory_conflict_name (self, &my, taken);
             free (taken);
         }
         my.phase = TREE_DIRECTORY;
@@ -282,6 +267,17 @@ static char *place_directory (merge_t *self, const char *path)
     tree_step_clear (&my);
     tree_step_clear (&their);
     return dest ? dest : memory_strdup (path);
+}
+
+static void protect_directories (merge_t *self)
+{
+    tree_step_t my = {0}, their = {0};
+
+    for (uint64_t at = 0; spool_read (&self->tables[MY_DIRECTORIES], &at, &my);)
+        if (lookup (self, THEIR_ENTRIES, my.from.path, &their) &&
+            their.to.type == DFS_DIRECTORY && missing_protection (&my.from, &their.to))
+            free (place_directory (self, my.from.path));
+    tree_step_clear (&their);
 }
 
 /* Plans to give TO the attributes SET of FROM. Set-ID bits stay with their owner. */
@@ -302,8 +298,14 @@ static void add_attributes (merge_t *self, const tree_entry_t *from,
     }
     step.from.mtime_ns = set & KEEP_TIME ? from->mtime_ns : UINT64_MAX;
     step.from.xattrs_hash |= from->xattrs_hash;
-    if (set && from->type == to->type)
-        tree_add (self->out, &step);
+    if (!set || from->type != to->type)
+        return;
+    if (to->type == DFS_DIRECTORY) { /* its mode, owner and ACL protect the content */
+        tree_add (self->out,
+                  &(tree_step_t){TREE_DIRECTORY, set, .from = step.from, .to = *to});
+        step.unsure = true;
+    }
+    tree_add (self->out, &step);
 }
 
 /* Returns the attributes that STEP changes, and that the other side must not overwrite.
@@ -315,20 +317,25 @@ static unsigned claimed (const tree_step_t *step)
 }
 
 /* Attributes do not justify a conflict copy, nor the return of a deleted entry. The
- * time of a directory only reflects the changes inside it. */
+ * time of a directory only reflects the changes inside it. If both sides have changed
+ * its mode, it admits only the users whom both modes admit. */
 static void merge_attributes (merge_t *self, const tree_step_t *my,
                               const tree_step_t *their)
 {
-    const unsigned ignored =
-        claimed (their) | (my->to.type == DFS_DIRECTORY ? KEEP_TIME : 0);
-    const unsigned set =
-        my->set | (my->phase == TREE_FILE && my->from.xattrs_hash != my->to.xattrs_hash
-                       ? KEEP_XATTRS
-                       : 0);
+    const bool directory = my->from.type == DFS_DIRECTORY;
+    unsigned set = my->set & ~claimed (their) & ~(directory ? KEEP_TIME : 0u);
+    tree_entry_t from = my->from;
     tree_step_t now = {0};
 
-    if (lookup (self, THEIR_ENTRIES, my->from.path, &now))
-        add_attributes (self, &my->from, &now.to, set & ~ignored, false);
+    if (!lookup (self, THEIR_ENTRIES, from.path, &now))
+        return;
+    if (my->phase == TREE_FILE && from.xattrs_hash != my->to.xattrs_hash)
+        set |= KEEP_XATTRS;
+    if (directory && my->set & their->set & KEEP_MODE) {
+        from.mode = now.to.mode & (from.mode | ~0077u);
+        set |= from.mode != now.to.mode ? KEEP_MODE : 0;
+    }
+    add_attributes (self, &from, &now.to, set, false);
     tree_step_clear (&now);
 }
 
@@ -433,12 +440,15 @@ static int plan_side (merge_t *self, bool mine, tree_job_t **job, dfs_error_t *e
     tree_options_t options = link_comparison (
         mine ? &self->trees->mine : &self->trees->theirs, &self->trees->base);
 
+    const int closed =
+        mine ? link_has_private_parent (options.from.dfs, options.from.path, err) : 0;
+    options.top_private = closed > 0;
     options.same_cluster = mine;
     options.visit = mine ? note_my_entry : note_their_entry;
     options.drop = mine ? NULL : is_irrelevant;
     options.arg = self;
     *job = tree_job_new (&options);
-    if (tree_plan (*job, err) < 0 || tree_verify (*job, err) < 0)
+    if (closed < 0 || tree_plan (*job, err) < 0 || tree_verify (*job, err) < 0)
         return err->code;
     return tree_steps (*job, 0, TREE_FINISH, mine ? note_my_change : note_their_change,
                        self, err);
@@ -464,6 +474,8 @@ int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err)
     tree_job_destroy (&theirs);
     if (rc == 0 && merge->buckets->set)
         rc = link_buckets_narrow_merge (merge->buckets, err);
+    if (rc == 0)
+        protect_directories (&self);
     if (rc == 0)
         rc = tree_steps (mine, 0, TREE_FINISH, merge_step, &self, err);
     tree_job_destroy (&mine);

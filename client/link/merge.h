@@ -24,4 +24,9 @@ typedef struct link_merge {
  * same attribute, their value wins. */
 int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err);
 
+/* Returns the name of a conflict copy. "a/report.odt" becomes "a/report (from b,
+ * 2026-12-24 14.05).odt". The time is the file's mtime, so a repeated merge chooses the
+ * same name. A NUMBER above 1 gives "a/report 2 (from …". */
+char *link_conflict_name (const char *cluster, const tree_entry_t *entry, int number);
+
 #endif

@@ -8,13 +8,13 @@
 #include <string.h>
 
 #include "client/lib/dfs_past.h"
+#include "client/link/check.h"
 #include "client/link/mirror_sync_private.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "msgs/path.h"
 
-#define LINKS_MAX 40 /* symbolic links in the path of the source */
 /* A periodic full comparison finds any difference that the change feed has missed. */
 #define FULL_COMPARE_INTERVAL (7 * 24 * 3600 * SEC)
 
@@ -289,46 +289,15 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
     return rc;
 }
 
-/* Sets SOURCE_PRIVATE. The change feed does not cover the parents of the source, and a
- * symbolic link can hide them, so this function resolves the path name by name. */
+/* The change feed does not cover the parents of the source. */
 static int check_parents (mirror_sync_t *self, dfs_error_t *err)
 {
-    char *path = memory_strdup (self->record.source);
-    size_t done = 0, closed = 0; /* the lengths of a resolved and a private prefix */
-    int code, rc = 0, links = 0;
+    const int rc = link_has_private_parent (self->remote, self->record.source, err);
 
-    for (char *end; rc == 0 && path[done] && (end = strchr (path + done + 1, '/'));) {
-        const char *name = path + done + 1;
-        tree_entry_t extra = {0};
-        dfs_stat_t st = {0};
-
-        *end = 0;
-        if (strcmp (name, "..") == 0 && done > 0)
-            done = (size_t)((char *)memrchr (path, '/', done) - path);
-        else if (path_check_name (name, strlen (name), NULL) == 0)
-            rc = stat_with_extra (self->remote, &(const char *){path}, 1, false, &st,
-                                  &extra, &code, err);
-        const char *target = st.target && !extra.remote_link ? st.target : NULL;
-        if (target && ++links > LINKS_MAX)
-            rc =
-                fail (err, DFS_ELOOP, "the primary's path has too many symbolic links");
-        if (target && *target == '/')
-            done = 0;
-        else if (!target && st.type != DFS_NONE)
-            done = strlen (path);
-        if (!closed || closed > done)
-            closed = extra.is_private ? done : 0;
-        char *next = memory_printf ("%.*s/%s%s%s", (int)done, path,
-                                    target ? target : "", target ? "/" : "", end + 1);
-        free (path);
-        path = next;
-        dfs_stat_clear (&st);
-    }
-    if (closed && !self->source_private)
+    if (rc > 0 && !self->source_private)
         change_tracker_invalidate (self->tracker);
-    self->source_private = closed > 0;
-    free (path);
-    return rc;
+    self->source_private = rc > 0;
+    return rc < 0 ? rc : 0;
 }
 
 /* A mirror follows a path. The change feed does not reveal that the path now leads to

@@ -69,11 +69,13 @@ int precondition_check (dfs_t *planned, const tree_root_t *current,
                removes = deletes || step->phase == TREE_NODE;
     dfs_stat_t now;
 
-    if (!removes && step->phase != TREE_ATTRIBUTES)
+    if (!removes && step->phase != TREE_ATTRIBUTES &&
+        (step->phase != TREE_DIRECTORY || step->to.type == DFS_NONE ||
+         !(step->set & (KEEP_MODE | KEEP_ATTRIBUTES))))
         return 0;
     char *path = tree_join (current->path, step->to.path);
     int rc = stat_or_none (current->dfs, path, &now, err);
-    /* An unsure step applies to a file that the same plan has replaced. */
+    /* An unsure step applies to an entry that the same plan has changed. */
     if (rc == 0 && now.type != DFS_NONE && !step->unsure)
         rc = check (planned, current->dfs, path, &now, removes, err);
     dfs_change_t removal = {DFS_CHANGE_UNLINK, deletes, path,
