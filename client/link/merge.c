@@ -149,7 +149,7 @@ static char *free_conflict_name (merge_t *self, const tree_entry_t *entry,
         if (!lookup (self, THEIR_ENTRIES, name, &their) &&
             !lookup (self, THEIR_DELETIONS, name, NULL))
             return name;
-        stored = lookup (self, THEIR_CHANGES, name, NULL) &&
+        stored = (!self->trees->base.dfs || lookup (self, THEIR_CHANGES, name, NULL)) &&
                  same_content (self, entry, &their.to);
         tree_step_clear (&their);
         free (name);
@@ -269,7 +269,7 @@ static char *place_directory (merge_t *self, const char *path)
     return dest ? dest : memory_strdup (path);
 }
 
-static void protect_directories (merge_t *self)
+static int protect_directories (merge_t *self)
 {
     tree_step_t my = {0}, their = {0};
 
@@ -278,6 +278,7 @@ static void protect_directories (merge_t *self)
             their.to.type == DFS_DIRECTORY && missing_protection (&my.from, &their.to))
             free (place_directory (self, my.from.path));
     tree_step_clear (&their);
+    return self->failure.code;
 }
 
 /* Plans to give TO the attributes SET of FROM. Set-ID bits stay with their owner. */
@@ -331,7 +332,9 @@ static void merge_attributes (merge_t *self, const tree_step_t *my,
         return;
     if (my->phase == TREE_FILE && from.xattrs_hash != my->to.xattrs_hash)
         set |= KEEP_XATTRS;
-    if (directory && my->set & their->set & KEEP_MODE) {
+    if (!self->trees->base.dfs)
+        set = 0;
+    if ((directory || !self->trees->base.dfs) && my->set & their->set & KEEP_MODE) {
         from.mode = now.to.mode & (from.mode | ~0077u);
         set |= from.mode != now.to.mode ? KEEP_MODE : 0;
     }
@@ -361,7 +364,8 @@ static void merge_content (merge_t *self, const tree_step_t *my,
     const char *path = my->from.path;
     char *dest = place_entry (self, path), *other = NULL;
 
-    if (strcmp (dest, path) != 0 || (self->keeps && my->to.type == DFS_NONE))
+    if (strcmp (dest, path) != 0 ||
+        (self->keeps && (my->to.type == DFS_NONE || !self->trees->base.dfs)))
         merge_displaced (self, my, dest);
     else if (!lookup (self, THEY_TOUCHED, path, NULL))
         add_copy (self, my, dest);
@@ -419,6 +423,8 @@ static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
                    : merge_deletion (&my->to, self);
     }
     lookup (self, THEIR_CHANGES, path, &their);
+    their.set |=
+        self->trees->base.dfs ? 0 : KEEP_ALL; /* either side may have changed any */
     if (my->phase == TREE_DIRECTORY) {
         if (my->to.type == DFS_NONE)
             free (place_directory (self, path));
@@ -434,16 +440,18 @@ static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
     return 0;
 }
 
-/* Compares one side with the base, and records its changes. */
+/* Compares one side with the base, or else with their tree, and records its changes. */
 static int plan_side (merge_t *self, bool mine, tree_job_t **job, dfs_error_t *err)
 {
-    tree_options_t options = link_comparison (
-        mine ? &self->trees->mine : &self->trees->theirs, &self->trees->base);
+    const link_merge_t *trees = self->trees;
+    tree_options_t options =
+        link_comparison (mine ? &trees->mine : &trees->theirs,
+                         trees->base.dfs ? &trees->base : &trees->theirs);
 
     const int closed =
         mine ? link_has_private_parent (options.from.dfs, options.from.path, err) : 0;
     options.top_private = closed > 0;
-    options.same_cluster = mine;
+    options.same_cluster = mine && trees->base.dfs;
     options.visit = mine ? note_my_entry : note_their_entry;
     options.drop = mine ? NULL : is_irrelevant;
     options.arg = self;
@@ -462,25 +470,31 @@ int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err)
     for (int i = 0; i < TABLES; i++)
         self.tables[i].failure = &self.failure;
     int rc = plan_side (&self, true, &mine, err);
-    if (rc == 0 && tree_result (mine)->dest_entries == 0)
-        rc = fail (err, DFS_ENOENT, "%.300s did not exist at the time of the takeover",
-                   merge->base.path);
     const tree_result_t *changes = tree_result (mine);
-    self.keeps = changes->deletions > tree_deletion_limit (changes->dest_entries);
-    merge->withheld = self.keeps ? changes->deletions : 0;
+    if (rc == 0 && changes->dest_entries == 0)
+        rc = fail (err, merge->base.dfs ? DFS_EPRUNED : DFS_ENOENT,
+                   "%.300s does not exist", merge->theirs.path);
+    const bool mass = changes->deletions > tree_deletion_limit (changes->dest_entries);
+    merge->withheld = mass && merge->base.dfs ? changes->deletions : 0;
+    self.keeps = mass || !merge->base.dfs;
+    merge->buckets->send_all |= !merge->base.dfs;
     tree_confirm_deletions (out, self.keeps ? 0 : changes->deletions);
     if (rc == 0)
         rc = plan_side (&self, false, &theirs, err);
     tree_job_destroy (&theirs);
     if (rc == 0 && merge->buckets->set)
         rc = link_buckets_narrow_merge (merge->buckets, err);
-    if (rc == 0)
-        protect_directories (&self);
-    if (rc == 0)
+    if (rc == 0 && (rc = protect_directories (&self)) == 0)
         rc = tree_steps (mine, 0, TREE_FINISH, merge_step, &self, err);
     tree_job_destroy (&mine);
     for (int i = 0; i < TABLES; i++)
         spool_clear (&self.tables[i]);
     free (self.deleted);
-    return self.failure.code ? fail_from (err, self.failure.code, &self.failure) : rc;
+    if (self.failure.code)
+        return fail_from (err, self.failure.code, &self.failure);
+    if (rc != DFS_EPRUNED || !merge->base.dfs ||
+        tree_result (out)->progress.files_total)
+        return rc;
+    merge->base.dfs = NULL;
+    return link_merge (merge, out, err);
 }

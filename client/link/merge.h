@@ -8,6 +8,8 @@
 #include "client/link/buckets/buckets.h"
 
 typedef struct link_merge {
+    /* The base's handle is NULL if there is none. The merge sets it to NULL if the
+     * history lacks the base. Without a base, nothing is deleted or replaced. */
     tree_root_t base, mine, theirs;
     const char *name; /* of my cluster */
     link_buckets_t
