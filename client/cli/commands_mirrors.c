@@ -142,7 +142,9 @@ static const tool_verb_t mirror_commands[] = {
                     "first sends the local changes to the new primary.",
      .details =
          "The local directory is created if necessary. The command fails if mirroring "
-         "would delete or overwrite existing files. --dry-run lists the changes to "
+         "would delete or overwrite existing files. --merge sends those files to the "
+         "primary instead, deletes nothing, and keeps both versions of a file that "
+         "differs. --dry-run lists the changes to "
          "existing files, or those that an old primary would send.\n\n"
          "Clients read the mirror locally. If dfs-client changes a file in the "
          "mirror, it makes the change on the primary.\n\n"

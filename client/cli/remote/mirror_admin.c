@@ -29,7 +29,7 @@
 typedef struct mirror_admin_options {
     uint64_t bandwidth;
     const char *hours; /* NULL if not given */
-    bool has_bandwidth, lost, dry_run;
+    bool has_bandwidth, lost, merge, dry_run;
 } mirror_admin_options_t;
 
 static void check_bandwidth (const tool_value_t *value)
@@ -127,15 +127,15 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
         rc = fail (err, DFS_ENOTEMPTY,
                    "%" PRIu64
                    " existing path%s would be deleted or overwritten to match %s:%s; "
-                   "to accept that, first run 'dfs-client cp -a --delete %s:%s %s'",
-                   lost, lost == 1 ? "" : "s", name, source, name, source, path);
+                   "add --merge to send the local files there first",
+                   lost, lost == 1 ? "" : "s", name, source);
     if (rc == 0 && *inode != MIRROR_NO_INODE)
         rc = link_count_extra_versions (&from, &to, &lost, err);
     if (rc == 0 && lost > 0)
         rc = fail (err, DFS_ENOTEMPTY,
                    "%" PRIu64
                    " existing version%s would be deleted to match %s:%s; use a new "
-                   "directory, or first run 'dfs-client version remove --all' for them",
+                   "directory, or add --merge to send them there first",
                    lost, lost == 1 ? "" : "s", name, source);
     tree_job_destroy (&job);
     dfs_close (&from.dfs);
@@ -163,7 +163,8 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
         rc = clusters_check_id (name, tree.id, err);
     if (rc == DFS_ENOENT || (rc == 0 && (late || (tree.is_primary && !other)))) {
         tree.inode = 0;
-        rc = takeover_rejoin (dfs, name, source, path, late, args->dry_run, err);
+        rc = takeover_rejoin (dfs, name, source, path, late,
+                              args->merge && !tree.is_primary, args->dry_run, err);
         if (rc == 0 && tree.is_primary)
             rc = fail (err, DFS_EEXIST,
                        "%s is the primary; run 'mirror create' on the other "
@@ -415,6 +416,9 @@ const tool_option_t mirror_create_options[] = {
      "apply the bandwidth limit only in these hours, such as 08:00-18:00, by the clock "
      "of the dfs-link host",
      TOOL_TEXT (mirror_admin_options_t, hours), .callback = check_hours},
+    {0, "merge", NULL,
+     "first send the files that only the local directory has to the primary",
+     TOOL_FLAG (mirror_admin_options_t, merge)},
     {0, "dry-run", NULL, "show the effect, and change nothing",
      TOOL_FLAG (mirror_admin_options_t, dry_run)},
     {0},

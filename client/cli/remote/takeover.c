@@ -357,7 +357,8 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
                          bool dry_run, dfs_error_t *err)
 {
     dfs_t *then = tool_open_now ();
-    const tree_root_t base = {then, path}, mine = {dfs, path};
+    const tree_root_t base = {remote_record->version ? then : NULL, path},
+                      mine = {dfs, path};
     const tree_root_t theirs = {remote, remote_record->path},
                       known = {planned, remote_record->path};
     link_bucket_set_t set = {0};
@@ -368,12 +369,12 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
                               .to = &theirs,
                               .base = then,
                               .send_all = !remote_record->copies_versions};
-    tree_job_t *job = tree_job_new (&(tree_options_t){
-        mine, theirs, .requested = KEEP_FOR_MIRROR, .exact = true, .guarded = true,
-        .compare = true, .base = &base, .before = check_step, .recover = recover_step,
-        .progress = progress_update, .arg = &buckets});
     char *name = clusters_own_name ();
     link_merge_t merge = {base, mine, known, name, .buckets = &buckets};
+    tree_job_t *job = tree_job_new (&(tree_options_t){
+        mine, theirs, .requested = KEEP_FOR_MIRROR, .exact = true, .guarded = true,
+        .compare = true, .base = &merge.base, .before = check_step,
+        .recover = recover_step, .progress = progress_update, .arg = &buckets});
     dfs_moment_t now = {0};
 
     dfs_read_at (then, remote_record->version);
@@ -392,6 +393,15 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
         free (shown);
         free (bucket);
     }
+    if (rc == 0 && merge.withheld)
+        tool_say ("the deletion of %" PRIu64
+                  " entries here exceeds the limit, so the merge "
+                  "deletes nothing; repeat any intended deletion in the new primary\n",
+                  merge.withheld);
+    else if (rc == 0 && !merge.base.dfs)
+        tool_say (
+            "the history has no common state of both directories, so the merge "
+            "deletes nothing, and keeps both versions of each file that differs\n");
     const uint64_t files = tree_result (job)->progress.files + buckets.totals.copied;
     if (rc == 0 && !dry_run)
         tool_say ("sent %" PRIu64
@@ -423,7 +433,7 @@ static bool awaits_merge (dfs_t *dfs, const char *path, const mirror_record_t *p
 }
 
 int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                     bool late, bool dry_run, dfs_error_t *err)
+                     bool late, bool unite, bool dry_run, dfs_error_t *err)
 {
     dfs_t *remote = clusters_open (name), *planned = NULL;
     mirror_record_t remote_record = {0};
@@ -437,6 +447,11 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
                 strcmp (remote_record.source, path) == 0 &&
                 awaits_merge (dfs, path, &remote_record);
 
+    if (rc == 0 && unite && !ours) { /* a record without a version means no base */
+        mirror_record_clear (&remote_record);
+        mirror_record_set_text (&remote_record.path, source);
+        ours = true;
+    }
     if (ours)
         planned = clusters_open (name);
     if (ours && dry_run)

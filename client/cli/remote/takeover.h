@@ -17,8 +17,8 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
 /* If SOURCE in the cluster NAME has taken over from PATH, sends it the changes that
  * were made here since the takeover, and returns 1. Returns 0 if there was no such
  * takeover, or a negative code. If LATE is set, PATH stays read-only even after a
- * failure. A DRY_RUN only lists the changes. */
+ * failure. UNITE merges even without a takeover. A DRY_RUN only lists the changes. */
 int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                     bool late, bool dry_run, dfs_error_t *err);
+                     bool late, bool unite, bool dry_run, dfs_error_t *err);
 
 #endif

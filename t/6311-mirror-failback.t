@@ -1,0 +1,83 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="a failback loses no files, exposes none, and works without a common history"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/two_clusters.sh"
+
+has () {
+    dfs-client stat "$@" >/dev/null
+}
+lacks () {
+    test_expect_code 3 has "$1"
+}
+# Runs one round of a mirror in the cluster CLUSTER, as a dfs-link does after its start.
+round () { # CLUSTER PATH
+    echo | "$builddir/t/sweep/mirror_steps" "$PWD/$1/cluster.cfg" "$2"
+}
+store () { # TEXT PATH
+    echo "$1" | dfs-client put -p - "$2"
+}
+holds () { # TEXT PATH
+    test "$(dfs-client cat "$2")" = "$1"
+}
+mirror () { # PATH
+    dfs-client mirror create "away:$1" "$1" && round home "$1"
+}
+fail_back () { # PATH [OPTION]
+    away dfs-client mirror create $2 "home:$1" "$1" >out && cat out
+}
+
+test_expect_success 'two clusters know each other' '
+    cluster_up away --workers 1 --replicas 1 --base-port $away_port && cluster_up home --workers 1 --replicas 1 &&
+    away dfs-client remote invite --admin home >card && dfs-client remote add card &&
+    dfs-client remote invite --admin away >card && away dfs-client remote add card && dfs-client admin user add ben --here
+'
+
+test_expect_success 'a failback does not repeat the mass deletion that the mirror has refused' '
+    mkdir -p mass/many && (cd mass/many && seq 1001 | xargs touch) && away dfs-client put -r mass / && mirror /mass &&
+    away dfs-client rm -r /mass/many && away store new /mass/new && round home /mass && dfs-client mirror promote --lost /mass &&
+    fail_back /mass && grep "deletion of 1002 entries" out && holds new /mass/new && test "$(dfs-client ls /mass/many | wc -l)" = 1001
+'
+
+test_expect_success 'it names each path that it deletes' '
+    away store one /few/file && away store two /few/dir/file && mirror /few && dfs-client mirror promote --lost /few &&
+    away dfs-client rm -r /few/file /few/dir && fail_back /few && grep "^deleted /few/file " out && grep "^deleted /few/dir/ " out &&
+    lacks /few/dir
+'
+
+test_expect_success 'it protects the directories that the old primary has closed' '
+    for dir in private strict open; do away store old /above/safe/$dir/old || return 1; done && mirror /above/safe &&
+    dfs-client share /above ben && dfs-client mirror promote --lost /above/safe && dfs-client chmod 775 /above/safe/strict &&
+    away dfs-client share --private /above/safe/private && away dfs-client share --enforce-modes /above/safe/strict &&
+    away dfs-client chmod 700 /above/safe/strict && away store secret /above/safe/private/new && away store secret /above/safe/strict/new &&
+    fail_back /above/safe && holds secret /above/safe/private/new && dfs-client --user ben cat /above/safe/open/old &&
+    test_must_fail dfs-client --user ben cat /above/safe/private/new && test_must_fail dfs-client --user ben cat /above/safe/strict/new
+'
+
+test_expect_success 'it protects a tree whose parent has become private' '
+    away store old /closed/top/old && mirror /closed/top && dfs-client share /closed ben && dfs-client mirror promote --lost /closed/top &&
+    away dfs-client share --private /closed && away store secret /closed/top/new && fail_back /closed/top &&
+    holds secret /closed/top/new && test_must_fail dfs-client --user ben cat /closed/top/new
+'
+
+test_expect_success 'it deletes nothing if the history has expired' '
+    for name in same mine theirs gone; do away store old /long/$name || return 1; done && mirror /long &&
+    dfs-client mirror promote --lost /long &&
+    away store office /long/mine && away store office /long/new && away dfs-client rm /long/gone && store annex /long/theirs &&
+    away dfs-client admin history prune /long && fail_back /long && grep "no common state" out && grep "2 conflicts" out &&
+    holds office /long/new && holds old /long/gone && holds annex /long/theirs && holds office "/long/$(dfs-client ls /long | grep "^mine (")" &&
+    round away /long && away dfs-client mirror check /long
+'
+
+test_expect_success 'the advice for an independent directory leads to a merge' '
+    away dfs-client mirror remove /long && dfs-client mirror remove /long && away store apart /long/apart && store both /long/same &&
+    test_expect_code 4 away dfs-client mirror create home:/long /long 2>err && grep "add --merge" err &&
+    fail_back /long "--merge --dry-run" && grep "^create  */long/apart" out && lacks /long/apart &&
+    fail_back /long --merge && grep "1 conflict " out && round away /long && away holds apart /long/apart && away holds both /long/same
+'
+
+test_expect_success 'the clusters stop cleanly' '
+    cluster_down home && away cluster_down away
+'
+
+test_done
