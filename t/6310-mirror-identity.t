@@ -37,6 +37,22 @@ test_expect_success 'such a file is not copied again, in either direction' '
     dfs-client cp -a /copy away:/docs >out && grep "^0 files copied" out
 '
 
+# Replaces the primary's metadata with the backup.
+restore_primary () {
+    dfs-cluster kill away b1 KILL && rm -rf away/data/b1 && dfs-cluster label --new away b1 &&
+    dfs-broker --config away/cluster.cfg --node b1 --restore backup && dfs-cluster start away b1 && wait_until 60 away has /docs
+}
+
+test_expect_success 'the mirror stops if its primary is restored from an older backup' '
+    away dfs-client put text /docs/changed && away dfs-client admin backup create backup && away dfs-client put text /docs/newer &&
+    away dfs-client put card /docs/changed && round && restore_primary && round && has /docs/newer && dfs-client cat /docs/changed | cmp - card &&
+    { dfs-client mirror list >out || :; } && grep "2 of .* gone back.*promote --lost" out
+'
+
+test_expect_success 'it follows that primary after a confirmation' '
+    dfs-client mirror confirm-deletes /docs && round && lacks /docs/newer && dfs-client mirror check /docs
+'
+
 test_expect_success 'the clusters stop cleanly' '
     cluster_down home && away cluster_down away
 '

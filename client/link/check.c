@@ -92,6 +92,22 @@ static int compare (const tree_root_t *from, const tree_root_t *to, checker_t *s
     return rc;
 }
 
+static int count_overwritten (const tree_step_t *step, void *count, dfs_error_t *err)
+{
+    (void)err;
+    *(uint64_t *)count += step->phase != TREE_DELETE && step->to.type != DFS_NONE &&
+                          step->to.type != DFS_DIRECTORY;
+    return 0;
+}
+
+int link_count_losses (tree_job_t *job, uint64_t *count, dfs_error_t *err)
+{
+    *count = tree_result (job)->deletions;
+    return tree_verify (job, err) < 0 ? err->code
+                                      : tree_steps (job, TREE_FILE, TREE_ATTRIBUTES,
+                                                    count_overwritten, count, err);
+}
+
 int link_count_extra_versions (const tree_root_t *from, const tree_root_t *to,
                                uint64_t *count, dfs_error_t *err)
 {

@@ -31,6 +31,8 @@ int link_check (const tree_root_t *from, const tree_root_t *to,
                 link_differs_f *on_difference, void *arg, link_check_result_t *result,
                 dfs_error_t *err);
 
+/* Verifies the plan of JOB, and counts the entries that it deletes or overwrites. */
+int link_count_losses (tree_job_t *job, uint64_t *count, dfs_error_t *err);
 /* Counts the noncurrent versions that a mirror of FROM would delete in TO. */
 int link_count_extra_versions (const tree_root_t *from, const tree_root_t *to,
                                uint64_t *count, dfs_error_t *err);

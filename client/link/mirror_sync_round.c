@@ -13,7 +13,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
-#include "msgs/path.h"
+#include "msgs/backup/backup.h"
 
 /* A periodic full comparison finds any difference that the change feed has missed. */
 #define FULL_COMPARE_INTERVAL (7 * 24 * 3600 * SEC)
@@ -156,13 +156,31 @@ static bool in_bucket (const char *path, void *buckets)
     return link_bucket_set_find (((link_buckets_t *)buckets)->set, path) != NULL;
 }
 
-/* Checks the deletions of JOB against the limit. */
-static int check_plan (mirror_sync_t *self, tree_job_t *job, dfs_error_t *err)
+/* Returns true if the primary at VERSION may lack changes that the mirror has. */
+static bool went_back (const mirror_sync_t *self, uint64_t version)
+{
+    return self->record.version && !backup_supersedes (version, self->record.version);
+}
+
+/* Checks the deletions of JOB against the limit. If the primary has gone back in time,
+ * the mirror may have the only copy of any entry, and of any version in a bucket. */
+static int check_plan (mirror_sync_t *self, tree_job_t *job, uint64_t version,
+                       dfs_error_t *err)
 {
     const tree_result_t *result = tree_result (job);
-    const int rc =
-        tree_count_deletions (job, self->copies_versions ? in_bucket : NULL, err);
+    uint64_t lost = 0;
+    int rc = tree_count_deletions (job, self->copies_versions ? in_bucket : NULL, err);
 
+    if (rc == 0 && went_back (self, version) &&
+        (rc = link_count_losses (job, &lost, err)) == 0 &&
+        (lost += self->buckets.n) > self->record.remove_max)
+        return fail (
+            err, DFS_ECONFLICT,
+            "%" PRIu64 " of %" PRIu64 " entries may be newer than on the primary, "
+                                      "which has gone back to an earlier state; "
+            "to keep them, run 'dfs-client mirror promote --lost %.130s'; to discard "
+            "them, run 'dfs-client mirror confirm-deletes %.130s'",
+            self->deletions = lost, result->dest_entries, self->path, self->path);
     tree_confirm_deletions (job, self->record.remove_max);
     return rc < 0 ? rc
                   : check_removal (result->deletions, result->dest_entries, self, err);
@@ -263,7 +281,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
     self->partial = tree_result (job)->again; /* hard links need the whole tree */
     if (self->buckets.n > 0)
         link_settings_each (self->settings, note_omitted, &omitted);
-    if (rc == 0 && !self->partial && (rc = check_plan (self, job, err)) == 0 &&
+    if (rc == 0 && !self->partial && (rc = check_plan (self, job, version, err)) == 0 &&
         (rc = link_buckets_apply (&buckets, job, err)) == 0) {
         const dfs_progress_t done = link_buckets_progress (&buckets);
         self->partial = buckets.again;

@@ -80,14 +80,6 @@ static bool is_empty (dfs_t *dfs, const char *path)
            (rc == 0 && usage.files + usage.directories + usage.others == 0);
 }
 
-static int count_overwritten (const tree_step_t *step, void *count, dfs_error_t *err)
-{
-    (void)err;
-    *(uint64_t *)count += step->phase != TREE_DELETE && step->to.type != DFS_NONE &&
-                          step->to.type != DFS_DIRECTORY;
-    return 0;
-}
-
 /* Fails if mirroring SOURCE would delete or overwrite existing data at PATH. Sets
  * *INODE to the value for the record. */
 static int check_destination (dfs_t *dfs, const char *name, const char *source,
@@ -114,15 +106,11 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
             rc = tree_plan (job, err);
     }
     if (rc == 0)
-        rc = tree_verify (job, err);
+        rc = link_count_losses (job, &lost, err);
     if (rc == 0 && dry_run)
         rc = copy_remote_preview (job, path, false, err);
     if (rc == DFS_ENOENT)
         rc = fail (err, rc, "%s:%s: %s", name, source, dfs_error_text (rc));
-    lost = tree_result (job)->deletions;
-    if (rc == 0)
-        rc =
-            tree_steps (job, TREE_FILE, TREE_ATTRIBUTES, count_overwritten, &lost, err);
     if (rc == 0 && lost > 0)
         rc = fail (err, DFS_ENOTEMPTY,
                    "%" PRIu64
