@@ -37,6 +37,47 @@ test_expect_success 'such a file is not copied again, in either direction' '
     dfs-client cp -a /copy away:/docs >out && grep "^0 files copied" out
 '
 
+inode () {
+    dfs-client stat --json "$1" >stat.json && json inode stat.json
+}
+# Runs the commands at the primary, and expects the mirror's directory FORMER at PATH after the next ROUND.
+moves () { # ROUND FORMER PATH COMMAND...
+    next=$1 before=$(inode "/docs/$2") path=/docs/$3 && shift 3 &&
+    for command; do away dfs-client $command || return 1; done &&
+    $next && test "$(inode "$path")" = "$before" && dfs-client mirror check /docs
+}
+# Runs a round of the dfs-link that keeps running, which compares only the changes.
+next_round () {
+    echo >&7 && read -r done <&8
+}
+
+test_expect_success 'a large directory is renamed without a confirmation' '
+    mkdir -p big/sub && (cd big && seq 1001 | xargs touch) && away dfs-client put -r big /docs && round &&
+    moves round big large "mv /docs/big /docs/large" && lacks /docs/big
+'
+
+test_expect_success 'directories keep their identity below new parents, in chains and in renamed parents' '
+    mkfifo requests replies && { "$builddir/t/sweep/mirror_steps" "$PWD/home/cluster.cfg" /docs <requests >replies & } &&
+    exec 7>requests 8<replies && next_round &&
+    moves next_round large new/er/large "mkdir -p /docs/new/er" "mv /docs/large /docs/new/er" &&
+    moves next_round new/er/large old "mv /docs/new/er/large /docs/old" "mkdir /docs/new/er/large" &&
+    moves next_round old new "mv /docs/new /docs/older" "mv /docs/old /docs/new" &&
+    moves next_round new/sub a/inner "mv /docs/new /docs/a" "mv /docs/a/sub /docs/a/inner" "put text /docs/a/inner" &&
+    exec 7>&- 8<&- && wait $!
+'
+
+test_expect_success 'a directory is copied if it leaves a private one' '
+    away dfs-client share --private /docs/older && round && before=$(inode /docs/older/er) &&
+    away dfs-client mv /docs/older/er /docs/out && round && test "$(inode /docs/out)" != "$before"
+'
+
+test_expect_success 'a bucket is renamed with its versions' '
+    away dfs-client mkdir /docs/bucket && away dfs-client bucket set --versioning enabled /docs/bucket &&
+    away dfs-client put text /docs/bucket/key && away dfs-client put card /docs/bucket/key && round &&
+    moves round bucket pail "mv /docs/bucket /docs/pail" && moves round pail a/pail "mv /docs/pail /docs/a" &&
+    away dfs-client version remove --all /docs/a/pail/key && away dfs-client rm -r /docs/a/pail
+'
+
 # Replaces the primary's metadata with the backup.
 restore_primary () {
     dfs-cluster kill away b1 KILL && rm -rf away/data/b1 && dfs-cluster label --new away b1 &&

@@ -60,6 +60,14 @@ test_expect_success 'it protects a tree whose parent has become private' '
     holds secret /closed/top/new && test_must_fail dfs-client --user ben cat /closed/top/new
 '
 
+test_expect_success 'a directory that is renamed during a drill keeps its settings in the old primary' '
+    away store old /drill/dir/file && away dfs-client admin policy create year --replicas 1 --history 365d &&
+    away dfs-client admin policy assign year /drill/dir && away dfs-client stat --json /drill/dir >before.json && mirror /drill &&
+    dfs-client mirror promote --lost /drill && dfs-client mv /drill/dir /drill/renamed && fail_back /drill && round away /drill &&
+    away dfs-client stat --json /drill/renamed >after.json && test "$(json policy after.json)" = year &&
+    test "$(json inode after.json)" = "$(json inode before.json)" && away lacks /drill/dir
+'
+
 test_expect_success 'it deletes nothing if the history has expired' '
     for name in same mine theirs gone; do away store old /long/$name || return 1; done && mirror /long &&
     dfs-client mirror promote --lost /long &&

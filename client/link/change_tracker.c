@@ -146,10 +146,12 @@ bool change_tracker_note_directory (const char *path, uint64_t inode, void *arg)
     tree_step_t known = {0};
     char key[17];
     const bool same = spool_get (&self->dirs, inode_key (inode, key), &known) &&
-                      strcmp (known.to.path, path) == 0;
+                      strcmp (known.to.path, path) == 0 &&
+                      known.to.version != self->last_version;
 
     if (!same)
-        spool_put (&self->dirs, key, &(tree_step_t){.to.path = path});
+        spool_put (&self->dirs, key,
+                   &(tree_step_t){.to = {.path = path, .version = self->last_version}});
     tree_step_clear (&known);
     return same;
 }

@@ -16,7 +16,7 @@ change_tracker_t *change_tracker_new (dfs_t *dfs);
 void change_tracker_destroy (change_tracker_t **self_p);
 
 /* Records that the directory INODE is at PATH, and returns true if it was already
- * there. */
+ * there before the last collection. */
 bool change_tracker_note_directory (const char *path, uint64_t inode, void *self);
 /* Every comparison must raise this number to the highest inode that it visits. */
 uint64_t *change_tracker_max_inode (change_tracker_t *self);

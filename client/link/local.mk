@@ -20,6 +20,7 @@ client_link_liblink_a_SOURCES = \
 	client/link/remote_clusters.c client/link/remote_clusters.h \
 	client/link/principals.c client/link/principals.h \
 	client/link/remote_users.c client/link/remote_users.h \
+	client/link/renames.c client/link/renames.h \
 	client/link/settings.c client/link/settings.h \
 	client/link/throttle.c client/link/throttle.h
 UNIT_TESTS += t/unit/client/link/link_compare t/unit/client/link/link_merge \

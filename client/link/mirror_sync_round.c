@@ -10,6 +10,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
 #include "client/link/mirror_sync_private.h"
+#include "client/link/renames.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -252,6 +253,43 @@ static tree_job_t *new_job (link_buckets_t *buckets, const tree_scope_t *dirs, s
         .arg = buckets});
 }
 
+/* Repeats the renames, and makes the plan for the other changes. Before the first round
+ * of an old primary, the trees last matched at the takeover. */
+static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n,
+                       tree_job_t **job, dfs_error_t *err)
+{
+    mirror_sync_t *self = mirror_of (round);
+    link_renames_t renames = {
+        *round,
+        dirs,
+        n,
+        went_back (self, round->version) ? 0 : self->record.version,
+        self->record.local_version,
+        .max_inode = dirs ? *change_tracker_max_inode (self->tracker) : UINT64_MAX};
+    mirror_record_t primary = {0};
+    int rc;
+
+    if (!self->record.version &&
+        mirror_record_load (self->remote, self->record.source, &primary,
+                            &(dfs_error_t){0}) == 0 &&
+        primary.is_primary) {
+        renames.from_version = primary.local_version;
+        renames.to_version = primary.version;
+    }
+    mirror_record_clear (&primary);
+    do {
+        tree_job_destroy (job);
+        *job = new_job (round, dirs, n);
+        if ((rc = tree_plan (*job, err)) == 0 &&
+            (rc = link_renames_apply (&renames, *job, err)) > 0)
+            link_settings_end (self->settings, *job,
+                               false); /* drops the former paths */
+    } while (rc > 0);
+    spool_clear (&renames.origins);
+    spool_clear (&renames.moved);
+    return rc;
+}
+
 /* Compares and copies the N directories DIRS, or the whole tree if DIRS is NULL. */
 static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                  uint64_t version, dfs_error_t *err)
@@ -268,7 +306,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                               .arg = self,
                               .pace = on_fetch,
                               .progress = on_progress};
-    tree_job_t *job = new_job (&buckets, dirs, n);
+    tree_job_t *job = NULL;
     const uint64_t began = clock_mono ();
 
     if (!dirs) {
@@ -276,7 +314,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
         link_bucket_set_clear (&self->buckets);
     }
     self->requested = self->fetched = 0;
-    int rc = tree_plan (job, err);
+    int rc = plan_round (&buckets, dirs, n, &job, err);
     self->compare_ns = clock_mono () - began;
     self->partial = tree_result (job)->again; /* hard links need the whole tree */
     if (self->buckets.n > 0)

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Repeats the renames of directories in a mirror, so that a directory keeps its files
+ * and its local settings. The history of both clusters identifies the directories, so
+ * the module needs no durable state. It runs in the thread of the mirror. */
+#ifndef CLIENT_LINK_RENAMES_H
+#define CLIENT_LINK_RENAMES_H
+
+#include "client/link/buckets/buckets.h"
+
+typedef struct link_renames {
+    link_buckets_t round; /* first, because its PROGRESS receives this struct */
+    const tree_scope_t *scopes;
+    size_t n_scopes;
+    uint64_t from_version, to_version; /* when both trees last matched; 0: unknown */
+    uint64_t max_inode;                /* of the source at that time */
+    /* The other members start zeroed. The caller clears the first two. */
+    spool_t origins, moved; /* the former paths by inode, and the new ones by those */
+    spool_t tried;          /* the paths that this pass leaves to the next one */
+    tree_job_t *pass;
+    bool wanted, done;
+    dfs_error_t failure;
+} link_renames_t;
+
+/* Renames those directories that PLAN would create under a new name. Returns 1 if PLAN
+ * is outdated. The caller must then make a new one, and call the function again. */
+int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_t *err);
+
+#endif
