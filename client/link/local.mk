@@ -25,13 +25,15 @@ client_link_liblink_a_SOURCES = \
 	client/link/throttle.c client/link/throttle.h
 UNIT_TESTS += t/unit/client/link/link_compare t/unit/client/link/link_merge \
 	t/unit/client/link/link_throttle t/unit/client/link/link_change_tracker
+link_model_sources = t/unit/client/link/link_model.c t/unit/client/link/link_model.h \
+	t/unit/client/link/link_node.c t/unit/client/link/link_node.h
 t_unit_client_link_link_compare_SOURCES = t/unit/client/link/link_compare.c \
-	t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+	$(link_model_sources)
 t_unit_client_link_link_merge_SOURCES = t/unit/client/link/link_merge.c \
-	t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+	$(link_model_sources)
 t_unit_client_link_link_throttle_SOURCES = t/unit/client/link/link_throttle.c
 t_unit_client_link_link_change_tracker_SOURCES = t/unit/client/link/link_change_tracker.c \
-	t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+	$(link_model_sources)
 t_unit_client_link_link_change_tracker_LDADD = $(t_unit_client_link_link_compare_LDADD)
 t_unit_client_link_link_throttle_LDADD = $(t_unit_client_link_link_compare_LDADD)
 t_unit_client_link_link_merge_LDADD = $(t_unit_client_link_link_compare_LDADD)

@@ -10,7 +10,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/lib/dfs_past.h"
+#include "client/lib/tree/job.h"
 #include "client/link/change_tracker.h"
+#include "client/link/renames.h"
 #include "msgs/path.h"
 #include "t/lib/seeds.h"
 #include "t/unit/client/link/link_model.h"
@@ -18,6 +21,15 @@
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 enum { SEEDS = 4000, LONG_SEEDS = 20000 };
+
+/* A file that needs a verification makes the plan finish its directory again. */
+static int expect_no_change (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    (void)arg, (void)err;
+    if (step->phase != TREE_FINISH || step->set)
+        fail_msg ("a second comparison finds something");
+    return 0;
+}
 
 static void a_copy_becomes_like_its_source (void **state)
 {
@@ -37,14 +49,13 @@ static void a_copy_becomes_like_its_source (void **state)
         size_t before = to.n;
         assert_true (model_apply (&from, &to, plan));
         changes += model_count (plan);
-        if (from.n != to.n ||
-            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
+        if (!model_same (&from, &to))
             fail_msg ("the trees differ");
         assert_true (tree_result (plan)->deletions <= before);
         tree_job_destroy (&plan);
         plan = model_plan (options);
-        if (model_count (plan))
-            fail_msg ("a second comparison finds something");
+        assert_int_equal (tree_verify (plan, NULL), 0);
+        tree_steps (plan, 0, TREE_FINISH, expect_no_change, NULL, NULL);
         tree_job_destroy (&plan);
     }
     if (seeds_are_default ())
@@ -221,8 +232,7 @@ static void what_changed_is_enough (bool names)
         options.arg = told;
         plan = model_plan (options);
         assert_true (model_apply (&from, &to, plan));
-        if (from.n != to.n ||
-            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
+        if (!model_same (&from, &to))
             fail_msg ("the trees differ");
         tree_job_destroy (&plan);
         link_dirs_free (dirs, found);
@@ -239,6 +249,147 @@ static void names_that_changed_are_enough (void **state)
 {
     (void)state;
     what_changed_is_enough (true);
+}
+
+/* --- the real applier --- */
+
+void sink_cluster (tree_job_t *self, tree_item_t **items, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!model_step (self->options.from.dfs, self->options.to.dfs, &items[i]->step))
+            items[i]->error.code = DFS_ENOENT;
+        tree_complete (self, items[i]);
+    }
+}
+
+int archive_support (dfs_t *dfs, const char *path, archive_support_t *out,
+                     dfs_error_t *err)
+{
+    (void)dfs, (void)path, (void)err;
+    *out = (archive_support_t){.owners = true};
+    return 0;
+}
+
+int dfs_usage (dfs_t *dfs, dfs_at_t at, dfs_usage_t *usage, dfs_error_t *err)
+{
+    (void)err;
+    *usage = (dfs_usage_t){.files = at.path[1] ? 0 : dfs->many};
+    for (size_t i = 0; i < dfs->n; i++)
+        usage->files += path_is_within (dfs->nodes[i].path, at.path + 1) &&
+                        strcmp (dfs->nodes[i].path, at.path + 1) != 0;
+    return 0;
+}
+
+void dfs_read_at (dfs_t *dfs, uint64_t version)
+{
+    dfs->at = version == 1 ? dfs->then : NULL;
+}
+
+int dfs_rename (dfs_t *dfs, const char *from, const char *to, bool no_replace,
+                dfs_error_t *err)
+{
+    char *above = tree_parent (to + 1);
+    const node_t *parent = model_find (dfs, above);
+
+    free (above);
+    assert_true (no_replace);
+    if (!parent || parent->type != DFS_DIRECTORY || model_find (dfs, to + 1))
+        return err->code = DFS_EEXIST;
+    model_move (dfs, from + 1, to + 1);
+    return model_find (dfs, to + 1) ? 0 : (err->code = DFS_ELOOP);
+}
+
+/* The limit holds for a complete comparison, and for one of only the changed scopes. */
+static void a_mass_deletion_needs_a_confirmation (void **state)
+{
+    (void)state;
+    FOR_SEEDS_LONG (SEEDS / 100, LONG_SEEDS / 100)
+    {
+        model_seed (seed);
+        const size_t deleted = 990 + model_pick (20), many = 2940 + 3 * model_pick (40);
+        dfs_t to = {.nodes = {{.type = DFS_DIRECTORY}}, .n = 1, .many = many},
+              from = to;
+        tree_options_t options = model_options (&from, &to);
+        from.gap_end = deleted;
+        options.dry_run = false;
+        options.n_scopes = model_pick (2);
+        options.scopes =
+            options.n_scopes ? &(tree_scope_t){.path = (char[]){""}} : NULL;
+        tree_job_t *plan = model_plan (options);
+        const bool confirmed = model_pick (4) == 0;
+        const bool refused = !confirmed && deleted > 1000 && deleted > many / 3;
+        tree_confirm_deletions (plan, confirmed ? deleted : deleted - 1);
+        assert_int_equal (tree_apply (plan, 0, TREE_DELETE, NULL),
+                          refused ? DFS_ECONFLICT : 0);
+        assert_int_equal (tree_result (plan)->changes, refused ? 0 : deleted);
+        tree_job_destroy (&plan);
+    }
+}
+
+/* --- renames --- */
+
+/* Renames or creates a directory, or deletes an entry. Only with REUSE can a path
+ * pass to another directory. */
+static void rearrange (dfs_t *tree, unsigned step, bool reuse)
+{
+    const node_t node = tree->nodes[model_pick ((unsigned)tree->n)],
+                 parent = tree->nodes[model_pick ((unsigned)tree->n)];
+    node_t made = {.type = DFS_DIRECTORY, .inode = 1000 + step};
+
+    snprintf (made.path, sizeof made.path, "%.20s%s%c", parent.path,
+              *parent.path ? "/" : "", reuse ? 'a' + step % 2 : 'c' + step);
+    if (parent.type != DFS_DIRECTORY || strlen (parent.path) > 20 ||
+        model_find (tree, made.path))
+        return;
+    if (!*node.path || model_pick (4) == 0)
+        model_set (tree, &made);
+    else if (model_pick (8) == 0)
+        model_drop (tree, node.path);
+    else if (node.type == DFS_DIRECTORY)
+        model_move (tree, node.path, made.path);
+}
+
+static void a_directory_keeps_its_identity (void **state)
+{
+    size_t moved = 0;
+
+    (void)state;
+    FOR_SEEDS_LONG (SEEDS / 2, LONG_SEEDS)
+    {
+        dfs_t then, from, to;
+        model_seed (seed);
+        model_plant (&then, true);
+        for (size_t i = 0; i < then.n; i++)
+            then.nodes[i].inode = then.nodes[i].type == DFS_DIRECTORY ? 2 + i : 0;
+        from = to = then;
+        from.then = to.then = &then;
+        const bool reuse = model_pick (3) == 0;
+        for (unsigned step = model_pick (12); step > 0; step--)
+            rearrange (&from, step, reuse);
+
+        const tree_options_t options = model_options (&from, &to);
+        link_renames_t renames = {{.from = &options.from, .to = &options.to},
+                                  .from_version = 1,
+                                  .to_version = 1,
+                                  .max_inode = 999};
+        tree_job_t *plan = NULL;
+        int rc;
+        do {
+            tree_job_destroy (&plan);
+            plan = model_plan (options);
+        } while ((rc = link_renames_apply (&renames, plan, &(dfs_error_t){0})) > 0);
+        assert_int_equal (rc, 0);
+        assert_true (model_apply (&from, &to, plan) && model_same (&from, &to));
+        for (size_t i = 0; i < from.n && !reuse; i++)
+            if (from.nodes[i].inode < 1000 && to.nodes[i].inode != from.nodes[i].inode)
+                fail_msg ("%s is another directory", to.nodes[i].path);
+        moved += renames.moved.count;
+        spool_clear (&renames.origins);
+        spool_clear (&renames.moved);
+        tree_job_destroy (&plan);
+    }
+    if (seeds_are_default ())
+        assert_true (moved > seeds_count (SEEDS / 2, LONG_SEEDS) / 4);
 }
 
 static void without_a_source_nothing_is_said (void **state)
@@ -264,6 +415,8 @@ int main (void)
         cmocka_unit_test (a_listing_survives_many_new_files_on_the_other_side),
         cmocka_unit_test (directories_that_changed_are_enough),
         cmocka_unit_test (names_that_changed_are_enough),
+        cmocka_unit_test (a_mass_deletion_needs_a_confirmation),
+        cmocka_unit_test (a_directory_keeps_its_identity),
         cmocka_unit_test (without_a_source_nothing_is_said),
     };
 

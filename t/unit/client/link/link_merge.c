@@ -36,7 +36,7 @@ static void move (dfs_t *dfs, const node_t *node)
         model_move (dfs, from, to);
 }
 
-/* Makes a few random changes: writes, creations, deletions and moves. */
+/* Makes a few random changes: writes, creations, deletions, moves and protections. */
 static void work (dfs_t *dfs)
 {
     for (unsigned steps = model_pick (6); steps > 0; steps--) {
@@ -46,6 +46,8 @@ static void work (dfs_t *dfs)
             move (dfs, node);
             continue;
         }
+        if (node->type == DFS_DIRECTORY && model_pick (5) == 0)
+            node->protection |= model_pick (2) ? KEEP_PRIVATE : KEEP_ENFORCED_MODES;
         if (node->path[0] && model_pick (6) == 0) {
             node->mode = !node->mode;
             continue;
@@ -61,9 +63,11 @@ static void work (dfs_t *dfs)
         } else if (model_pick (3) == 0) {
             snprintf (made.path, sizeof made.path, "%s", node->path);
             model_drop (dfs, made.path);
-        } else if (node->type == DFS_FILE)
+        } else if (node->type == DFS_FILE) { /* it keeps its size and time */
             node->content = ++last_content;
-        else if (model_pick (3) == 0) { /* replace the directory with a file */
+            node->patched = model_pick (2);
+            memset (node->origin, 0, sizeof node->origin);
+        } else if (model_pick (3) == 0) { /* replace the directory with a file */
             snprintf (made.path, sizeof made.path, "%s", node->path);
             model_drop (dfs, made.path);
             model_set (dfs, &made);
@@ -132,11 +136,6 @@ static size_t plan_return (dfs_t *base, const dfs_t *mine, const dfs_t *theirs,
     return merge.conflicts;
 }
 
-static bool same (const dfs_t *a, const dfs_t *b)
-{
-    return a->n == b->n && memcmp (a->nodes, b->nodes, a->n * sizeof (node_t)) == 0;
-}
-
 /* Generates a partition from seed NUMBER. Both sites start with BASE; site "a" ends
  * with MINE, and the primary with THEIRS. */
 static void lose_sight (uint64_t number, dfs_t *base, dfs_t *mine, dfs_t *theirs)
@@ -150,6 +149,48 @@ static void lose_sight (uint64_t number, dfs_t *base, dfs_t *mine, dfs_t *theirs
     *mine = *theirs = *base;
     work (mine);
     work (theirs);
+    if (number % 5 == 0)
+        base->retained = 1 + model_pick ((unsigned)base->n);
+    else if (number % 41 == 0)
+        base->many = theirs->many = 1100; /* MINE has deleted them all */
+}
+
+/* Checks that the file of STEP finds the protection and the closed modes of its
+ * directories in MINE. */
+static void check_protected (dfs_t *base, dfs_t *mine, dfs_t *now,
+                             const tree_step_t *step)
+{
+    char *from = strdup (step->from.path), *to = strdup (step->to.path);
+
+    while (*from) {
+        *(strrchr (from, '/') ? strrchr (from, '/') : from) = 0;
+        *(strrchr (to, '/') ? strrchr (to, '/') : to) = 0;
+        const node_t *my = model_find (mine, from), *was = model_find (base, from),
+                     *is = model_find (now, to);
+        if (my->protection & ~is->protection ||
+            (is->mode > my->mode && (!was || was->mode != my->mode)))
+            fail_msg ("%s arrives unprotected", step->from.path);
+    }
+    free (from);
+    free (to);
+}
+
+typedef struct merging {
+    dfs_t *base, *mine, *now;
+} merging_t;
+
+static int apply_checked (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    const merging_t *self = arg;
+
+    (void)err;
+    if (tree_step_deletes (step) && (self->base->retained || self->base->many))
+        fail_msg ("%s is deleted", step->to.path);
+    if (!model_step (self->mine, self->now, step))
+        fail_msg ("it cannot be done");
+    if (step->phase == TREE_FILE)
+        check_protected (self->base, self->mine, self->now, step);
+    return 0;
 }
 
 static void nothing_is_lost_in_a_return (void **state)
@@ -164,19 +205,24 @@ static void nothing_is_lost_in_a_return (void **state)
         lose_sight (seed, &base, &mine, &theirs);
         beside += plan_return (&base, &mine, &theirs, &out);
         result = theirs;
-        if (!model_apply (&mine, &result, out))
-            fail_msg ("it cannot be done");
-        check (&base, &mine, &theirs, &result);
-        check (&base, &theirs, &mine, &result);
-        check_modes (&base, &mine, &theirs, &result);
-        check_modes (&base, &theirs, &mine, &result);
+        tree_steps (out, 0, TREE_FINISH, apply_checked,
+                    &(merging_t){&base, &mine, &result}, NULL);
+        /* Without a base, all content counts as new. */
+        const dfs_t *known = base.retained ? &(dfs_t){0} : &base;
+        check (known, &mine, &theirs, &result);
+        check (known, &theirs, &mine, &result);
+        if (!base.retained) {
+            check_modes (&base, &mine, &theirs, &result);
+            check_modes (&base, &theirs, &mine, &result);
+        }
+        result.many = 0;
         tree_job_destroy (&out);
 
         /* The site is a mirror from now on, and receives the merged tree. */
         out = model_plan (model_options (&result, &mine));
         model_apply (&result, &mine, out);
         tree_job_destroy (&out);
-        if (!same (&result, &mine))
+        if (!model_same (&result, &mine))
             fail_msg ("the sides are not equal");
     }
     if (seeds_are_default ())
@@ -227,7 +273,7 @@ static void a_return_that_broke_off_is_repeated (void **state)
         plan_return (&base, &mine, &again, &out);
         model_apply (&mine, &again, out);
         tree_job_destroy (&out);
-        if (!same (&once, &again))
+        if (!model_same (&once, &again))
             fail_msg ("a second return changes something");
     }
 }
@@ -361,25 +407,25 @@ static void what_others_do_meanwhile_stays (void **state)
         assert_true (again > seeds_count (SEEDS, LONG_SEEDS) / 200);
 }
 
-/* Each site deletes half of 200,000 names individually. The merge must not take
+/* Each site deletes a third of 300,000 names individually. The merge must not take
  * quadratic time. */
 static void a_large_tree_takes_no_longer_for_each_name (void **state)
 {
-    enum { MANY = 200000 };
+    enum { MANY = 300000 };
     dfs_t base = {.nodes = {{.type = DFS_DIRECTORY}}, .n = 1, .many = MANY};
     dfs_t mine = base, theirs = base;
     tree_job_t *out;
 
     (void)state;
-    mine.gap_end = MANY / 2;
-    theirs.gap = MANY / 4;
-    theirs.gap_end = MANY / 4 + MANY / 2;
+    mine.gap_end = MANY / 3;
+    theirs.gap = MANY / 6;
+    theirs.gap_end = MANY / 2;
     struct itimerval most = {.it_value.tv_sec = 60}, none = {0}; /* CPU time */
     setitimer (ITIMER_PROF, &most, NULL);
     plan_return (&base, &mine, &theirs, &out);
     setitimer (ITIMER_PROF, &none, NULL);
     assert_int_equal (model_count (out),
-                      MANY / 4); /* those that the primary still has */
+                      MANY / 6); /* those that the primary still has */
     tree_job_destroy (&out);
 }
 

@@ -21,7 +21,7 @@ static dfs_stat_t stat_of (const node_t *node)
                      .mtime_ns = node->mtime,
                      .size = node->type == DFS_FILE ? 10 : 0,
                      .version = node->content + 1,
-                     .has_tree = node->type == DFS_FILE};
+                     .has_tree = node->type == DFS_FILE && !node->patched};
 
     memcpy (st.sha256_tree, &node->content, sizeof node->content);
     return st;
@@ -37,17 +37,27 @@ static tree_entry_t entry_of (const node_t *node)
                           .size = st.size,
                           .mtime_ns = st.mtime_ns,
                           .version = st.version,
-                          .xattrs_hash = node->xattrs,
+                          .inode = node->inode,
+                          .is_private = node->protection & KEEP_PRIVATE,
+                          .enforces_modes = node->protection & KEEP_ENFORCED_MODES,
+                          .modes_apply = node->protection & KEEP_ENFORCED_MODES,
                           .has_digest = st.has_tree};
 
+    memcpy (&entry.xattrs_hash, node->origin, sizeof entry.xattrs_hash);
+    entry.xattrs_hash += node->xattrs;
     memcpy (entry.digest, st.sha256_tree, sizeof entry.digest);
     return entry;
+}
+
+static dfs_t *being_read (dfs_t *dfs)
+{
+    return dfs->at ? (dfs_t *)(uintptr_t)dfs->at : dfs;
 }
 
 int dfs_stat (dfs_t *dfs, const char *path, bool follow, dfs_stat_t *st,
               dfs_error_t *err)
 {
-    const node_t *node = model_find (dfs, path + 1);
+    const node_t *node = model_find (being_read (dfs), path + 1);
 
     (void)follow;
     if (node)
@@ -69,16 +79,21 @@ int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow
         if ((codes[i] = dfs_stat (dfs, paths[i], follow, &st[i], err)) < 0)
             rc = codes[i];
         else
-            extra[i] = entry_of (model_find (dfs, paths[i] + 1));
+            extra[i] = entry_of (model_find (being_read (dfs), paths[i] + 1));
     return rc;
 }
 
-/* Files with different digests have different content. */
 int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
                        const remote_copy_options_t *options, dfs_error_t *err)
 {
-    (void)from, (void)to, (void)items, (void)n, (void)err;
+    (void)err;
     assert (options->compare_only);
+    for (remote_copy_item_t *item = items; item < items + n; item++) {
+        const node_t *a = model_find (from, item->source + 1),
+                     *b = model_find (to, item->dest + 1);
+        item->same_content = node_seems_same (a, b);
+        item->same_xattrs = a->xattrs == b->xattrs;
+    }
     return 0;
 }
 
@@ -118,7 +133,7 @@ listing_t *listing_open_path (dfs_t *dfs, const char *path,
     listing_t *self = memory_zalloc (sizeof *self);
 
     assert (!xattr && !after);
-    *self = (listing_t){dfs, path + 1, .recursive = options->recursive};
+    *self = (listing_t){being_read (dfs), path + 1, .recursive = options->recursive};
     return self;
 }
 
@@ -128,6 +143,8 @@ int listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err)
     const size_t len = strlen (self->top);
 
     model_ms += model_ms > 0;
+    if (self->count + 1 == dfs->retained)
+        return fail (err, DFS_EPRUNED, "no longer retained");
     if (self->count++ % 8192 == 0) {
         if (self->page_ms && model_ms > self->page_ms + 60000)
             return err->code = DFS_ESTALE;
@@ -144,10 +161,10 @@ int listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err)
     }
     if (self->next - dfs->n == dfs->gap)
         self->next = dfs->n + dfs->gap_end;
-    snprintf (self->path, sizeof self->path, "%07zu", self->next - dfs->n);
+    snprintf (self->path, sizeof self->path, "z%07zu", self->next - dfs->n);
     *entry = entry_of (&(node_t){.type = DFS_FILE});
     entry->path = self->path;
-    return self->next - dfs->n < dfs->many;
+    return len == 0 && self->next - dfs->n < dfs->many;
 }
 
 void listing_close (listing_t **self_p)
@@ -169,6 +186,18 @@ unsigned model_pick (unsigned n)
 {
     seed = seed * 6364136223846793005ULL + 1442695040888963407ULL;
     return (unsigned)(seed >> 33) % n;
+}
+
+bool model_same (const dfs_t *a, const dfs_t *b)
+{
+    bool same = a->n == b->n;
+
+    for (const node_t *x = a->nodes, *y = b->nodes; same && x < a->nodes + a->n;
+         x++, y++)
+        same = strcmp (x->path, y->path) == 0 && x->type == y->type &&
+               x->mode == y->mode && x->mtime == y->mtime && x->content == y->content &&
+               x->xattrs == y->xattrs && x->protection == y->protection;
+    return same;
 }
 
 node_t *model_find (dfs_t *dfs, const char *path)
@@ -206,6 +235,7 @@ static void grow (dfs_t *dfs, const char *dir, int depth)
             continue;
         node.type = model_pick (2) ? DFS_DIRECTORY : DFS_FILE;
         node.content = node.type == DFS_FILE ? model_pick (3) : 0;
+        node.patched = node.type == DFS_FILE && (node.content + i + dfs->n) % 3 == 0;
         snprintf (node.path, sizeof node.path, "%s%s%s", dir, *dir ? "/" : "",
                   names[i]);
         model_set (dfs, &node);
@@ -293,8 +323,26 @@ bool model_step (const dfs_t *from, dfs_t *to, const tree_step_t *step)
         (there ? there->type != node.type : step->phase >= TREE_ATTRIBUTES))
         return false;
     snprintf (node.path, sizeof node.path, "%s", step->to.path);
-    if (step->phase != TREE_FILE) {
+    if (step->phase == TREE_FILE && step->unsure && there &&
+        there->xattrs == its->xattrs && node_seems_same (its, there))
+        return true;
+    node.inode = there ? there->inode : 0;
+    node.protection = (there ? there->protection : 0) |
+                      (step->phase == TREE_DIRECTORY
+                           ? step->set & (KEEP_PRIVATE | KEEP_ENFORCED_MODES)
+                           : 0);
+    if (step->phase == TREE_FILE)
+        node_transfer (&node);
+    else if (there && step->phase == TREE_DIRECTORY &&
+             !(step->set & (KEEP_MODE | KEEP_ATTRIBUTES))) {
+        node.mode = there->mode;
+        node.mtime = there->mtime;
+        node.xattrs = there->xattrs;
+    } else {
         node.content = there ? there->content : 0;
+        node.patched = there && there->patched;
+        if (there && (its->patched || node.patched || its->content != node.content))
+            memcpy (node.origin, there->origin, sizeof node.origin);
         node.mode = step->from.mode;
         node.mtime = there && step->from.mtime_ns == UINT64_MAX ? there->mtime
                                                                 : step->from.mtime_ns;

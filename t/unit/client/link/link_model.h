@@ -6,15 +6,9 @@
 
 #include "client/lib/internal.h"
 #include "client/link/check.h"
+#include "t/unit/client/link/link_node.h"
 
 #define MODEL_NODES 128
-
-typedef struct node {
-    char path[160];
-    enum dfs_type type;
-    uint32_t mode;
-    uint64_t mtime, content, xattrs;
-} node_t;
 
 /* The nodes are in listing order, with the root first. */
 struct dfs {
@@ -22,6 +16,8 @@ struct dfs {
     size_t n; /* 0 if the tree does not exist */
     /* The root also lists MANY numbered files, without those from GAP to GAP_END. */
     size_t many, gap, gap_end;
+    size_t retained;        /* if not 0, a listing finds pruned history at this entry */
+    const dfs_t *then, *at; /* the tree at version 1, and the one that is being read */
 };
 
 /* If this clock is not 0, each listed entry takes 1 ms, and a listing expires after a
@@ -34,6 +30,7 @@ void model_seed (uint64_t seed);
 unsigned model_pick (unsigned n);
 void model_plant (dfs_t *dfs, bool there);
 
+bool model_same (const dfs_t *a, const dfs_t *b);
 node_t *model_find (dfs_t *dfs, const char *path);
 void model_set (dfs_t *dfs, const node_t *node);
 /* Removes PATH and everything below it. */
