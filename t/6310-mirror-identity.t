@@ -71,6 +71,11 @@ test_expect_success 'a directory is copied if it leaves a private one' '
     away dfs-client mv /docs/older/er /docs/out && round && test "$(inode /docs/out)" != "$before"
 '
 
+test_expect_success 'a rename does not follow the symlink that its new parent replaces' '
+    dfs-client mkdir /outside && ln -s /outside link && away dfs-client put -r link /docs/ && round && away dfs-client rm /docs/link &&
+    away dfs-client mkdir /docs/link && away dfs-client mv /docs/out /docs/link && round && lacks /outside/out && has /docs/link/out
+'
+
 test_expect_success 'a bucket is renamed with its versions' '
     away dfs-client mkdir /docs/bucket && away dfs-client bucket set --versioning enabled /docs/bucket &&
     away dfs-client put text /docs/bucket/key && away dfs-client put card /docs/bucket/key && round &&

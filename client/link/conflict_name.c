@@ -23,8 +23,8 @@ char *link_conflict_name (const char *cluster, const tree_entry_t *entry, int nu
         strftime (when, sizeof when, ", %Y-%m-%d %H.%M", &tm);
     if (number > 1)
         snprintf (count, sizeof count, " %d", number);
-    int len = snprintf (suffix, sizeof suffix, "%s (from %.63s%s)", count,
-                        cluster, when);
+    int len =
+        snprintf (suffix, sizeof suffix, "%s (from %.63s%s)", count, cluster, when);
     size_t stem_max = NAME_MAX_LEN - (size_t)len - strlen (dot),
            stem = (size_t)(dot - name);
     if (stem > stem_max)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A pass applies the directory steps of a plan, so that each new parent exists and is
- * protected. A directory that cannot be renamed is left to the plan, which copies it. */
+ * protected. A directory that cannot be renamed is left to the plan, which copies it.
+ */
 #include "client/link/renames.h"
 
 #include <inttypes.h>
@@ -15,13 +16,15 @@
 
 #define KEY_OF(entry, key) (snprintf (key, sizeof key, "%" PRIx64, (entry)->inode), key)
 
-static int note_origin (const tree_entry_t *from, const tree_entry_t *to, void *arg, dfs_error_t *err)
+static int note_origin (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                        dfs_error_t *err)
 {
     link_renames_t *self = arg;
     char key[17];
 
     (void)err;
-    if (from->type != DFS_DIRECTORY || to->type == DFS_NONE || link_bucket_set_find (self->round.set, to->path))
+    if (from->type != DFS_DIRECTORY || to->type == DFS_NONE ||
+        link_bucket_set_find (self->round.set, to->path))
         return TREE_SKIP;
     spool_put (&self->origins, KEY_OF (from, key), &(tree_step_t){.to.path = to->path});
     return 0;
@@ -61,24 +64,30 @@ static char *locate (const link_renames_t *self, const char *path)
 
 /* Refuses to move a directory out of a protection that it LACKS itself, because it may
  * still have files that the source has deleted. */
-static int check_way (const tree_root_t *tree, const char *from, const char *to, unsigned lacks, dfs_error_t *err)
+static int check_way (const tree_root_t *tree, const char *from, const char *to,
+                      unsigned lacks, dfs_error_t *err)
 {
     char *parent = tree_parent (from);
     tree_entry_t dir = {0};
     int rc = 0;
 
-    if (!path_is_within (to, parent) && (rc = tree_stat (tree, parent, 0, &dir, err)) == 0)
-        rc = tree_properties_of (&dir) & lacks ? DFS_EXDEV : check_way (tree, parent, to, lacks, err);
+    if (!path_is_within (to, parent) &&
+        (rc = tree_stat (tree, parent, 0, &dir, err)) == 0)
+        rc = tree_properties_of (&dir) & lacks
+                 ? DFS_EXDEV
+                 : check_way (tree, parent, to, lacks, err);
     tree_entry_clear (&dir);
     free (parent);
     return rc;
 }
 
 /* Gives the PATH to the directory that was at FORMER when the trees matched. */
-static int move (link_renames_t *self, const char *former, const char *path, dfs_error_t *err)
+static int move (link_renames_t *self, const char *former, const char *path,
+                 dfs_error_t *err)
 {
     const tree_root_t *to = self->round.to;
-    char *at = locate (self, former), *source = tree_join (to->path, at), *dest = tree_join (to->path, path);
+    char *at = locate (self, former), *source = tree_join (to->path, at),
+         *dest = tree_join (to->path, path);
     tree_entry_t then = {0}, now = {0};
 
     dfs_read_at (to->dfs, self->to_version);
@@ -86,7 +95,9 @@ static int move (link_renames_t *self, const char *former, const char *path, dfs
     dfs_read_at (to->dfs, 0);
     if (rc == 0 && (rc = tree_stat (to, at, 0, &now, err)) == 0)
         rc = now.type == DFS_DIRECTORY && now.inode == then.inode
-                 ? check_way (to, at, path, KEEP_PROTECTION & ~tree_properties_of (&now), err) : DFS_ENOENT;
+                 ? check_way (to, at, path,
+                              KEEP_PROTECTION & ~tree_properties_of (&now), err)
+                 : DFS_ENOENT;
     if (rc == 0 && (rc = dfs_rename (to->dfs, source, dest, true, err)) == 0) {
         spool_put (&self->moved, former, &(tree_step_t){.to.path = path});
         spool_put (&self->tried, at, NULL); /* another directory may take that path */
@@ -107,7 +118,8 @@ static int before_step (const tree_step_t *step, void *arg, dfs_error_t *err)
 
     if (self->failure.code || spool_covers (&self->tried, step->to.path))
         return TREE_SKIP;
-    if (step->to.type != DFS_NONE || !spool_get (&self->origins, KEY_OF (&step->from, key), &origin))
+    if (step->to.type != DFS_NONE ||
+        !spool_get (&self->origins, KEY_OF (&step->from, key), &origin))
         return 0;
     const int rc = move (self, origin.to.path, step->to.path, err);
     if (dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL))
@@ -123,9 +135,12 @@ static int add_step (const tree_step_t *step, void *arg, dfs_error_t *err)
     link_renames_t *self = arg;
 
     (void)err;
-    if (!link_bucket_set_find (self->round.set, step->to.path)) {
+    if (step->phase == TREE_REPLACE) /* a symlink there could lead out of the mirror */
+        spool_put (&self->tried, step->to.path, NULL);
+    else if (!link_bucket_set_find (self->round.set, step->to.path)) {
         tree_add (self->pass, step);
-        self->wanted |= step->to.type == DFS_NONE && step->from.inode <= self->max_inode;
+        self->wanted |=
+            step->to.type == DFS_NONE && step->from.inode <= self->max_inode;
     }
     return 0;
 }
@@ -136,11 +151,13 @@ int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_
     if (self->done || !self->from_version)
         return 0;
     self->origins.failure = self->moved.failure = self->tried.failure = &self->failure;
-    self->pass = tree_job_new (&(tree_options_t){*self->round.from, *self->round.to, .requested = KEEP_FOR_MIRROR, .exact = true,
-        .compare = true, .before = before_step, .progress = self->round.progress, .arg = self});
+    self->pass = tree_job_new (&(tree_options_t){
+        *self->round.from, *self->round.to, .requested = KEEP_FOR_MIRROR, .exact = true,
+        .compare = true, .before = before_step, .progress = self->round.progress,
+        .arg = self});
     self->wanted = false;
     self->done = true;
-    int rc = tree_steps (plan, TREE_DIRECTORY, TREE_DIRECTORY, add_step, self, err);
+    int rc = tree_steps (plan, TREE_REPLACE, TREE_DIRECTORY, add_step, self, err);
     if (rc == 0 && self->wanted && !self->origins.count)
         rc = find_origins (self, err);
     if (rc == 0 && self->wanted && self->origins.count) {
@@ -149,5 +166,6 @@ int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_
     }
     tree_job_destroy (&self->pass);
     spool_clear (&self->tried);
-    return self->failure.code ? fail_from (err, self->failure.code, &self->failure) : rc;
+    return self->failure.code ? fail_from (err, self->failure.code, &self->failure)
+                              : rc;
 }
