@@ -76,6 +76,11 @@ test_expect_success 'a rename does not follow the symlink that its new parent re
     away dfs-client mkdir /docs/link && away dfs-client mv /docs/out /docs/link && round && lacks /outside/out && has /docs/link/out
 '
 
+test_expect_success 'a vault is renamed with its key' '
+    away dfs-client mkdir --encrypt end-to-end /docs/vault >/dev/null && away dfs-client put text /docs/vault/ && round &&
+    moves round vault safe "mv /docs/vault /docs/safe"
+'
+
 test_expect_success 'a bucket is renamed with its versions' '
     away dfs-client mkdir /docs/bucket && away dfs-client bucket set --versioning enabled /docs/bucket &&
     away dfs-client put text /docs/bucket/key && away dfs-client put card /docs/bucket/key && round &&

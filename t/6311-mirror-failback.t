@@ -60,6 +60,13 @@ test_expect_success 'it protects a tree whose parent has become private' '
     holds secret /closed/top/new && test_must_fail dfs-client --user ben cat /closed/top/new
 '
 
+test_expect_success 'a vault gets a conflict name if the new primary has plaintext under its name' '
+    away store old /keys/old && mirror /keys && dfs-client mirror promote --lost /keys && store plain /keys/dir/file &&
+    away dfs-client mkdir --encrypt end-to-end /keys/dir >token && away store secret /keys/dir/file && fail_back /keys &&
+    vault="/keys/$(dfs-client ls /keys | grep -o "^dir (.*)")" && holds plain /keys/dir/file && dfs-client vault import - "$vault" <token &&
+    holds secret "$vault/file"
+'
+
 test_expect_success 'a directory that is renamed during a drill keeps its settings in the old primary' '
     away store old /drill/dir/file && away dfs-client admin policy create year --replicas 1 --history 365d &&
     away dfs-client admin policy assign year /drill/dir && away dfs-client stat --json /drill/dir >before.json && mirror /drill &&
@@ -82,6 +89,14 @@ test_expect_success 'the advice for an independent directory leads to a merge' '
     test_expect_code 4 away dfs-client mirror create home:/long /long 2>err && grep "add --merge" err &&
     fail_back /long "--merge --dry-run" && grep "^create  */long/apart" out && lacks /long/apart &&
     fail_back /long --merge && grep "1 conflict " out && round away /long && away holds apart /long/apart && away holds both /long/same
+'
+
+test_expect_success 'a takeover returns the files that a primary has lost in a restore' '
+    away store old /lost/changed && away dfs-client admin backup create backup && away store newer /lost/changed &&
+    away store newer /lost/new && mirror /lost && dfs-cluster kill away b1 KILL && rm -rf away/data/b1 &&
+    dfs-cluster label --new away b1 && dfs-broker --config away/cluster.cfg --node b1 --restore backup && dfs-cluster start away b1 &&
+    wait_until 60 away store later /lost/later && round home /lost && dfs-client mirror promote --lost /lost && fail_back /lost &&
+    round away /lost && away holds newer /lost/changed && away holds newer /lost/new && away holds later /lost/later
 '
 
 test_expect_success 'the clusters stop cleanly' '

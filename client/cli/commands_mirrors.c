@@ -220,7 +220,10 @@ static const tool_verb_t mirror_commands[] = {
          "Allow the mirror PATH to apply a mass deletion. dfs-link waits "
          "for this confirmation when more than 1000 entries, and more than "
          "a third of all entries, were deleted on the primary. Versions "
-         "that a lifecycle rule of a mirrored bucket has expired do not count.",
+         "that a lifecycle rule of a mirrored bucket has expired do not count. It also "
+         "waits "
+         "if the primary was restored to an earlier state, and the mirror would lose "
+         "any entry.",
      .details = "The confirmation covers only the number of entries that 'mirror list' "
                 "reports. --dry-run lists the files and trees that would be deleted.",
      .examples = "dfs-client mirror confirm-deletes /docs\n"},
