@@ -46,9 +46,12 @@ moves () { # ROUND FORMER PATH COMMAND...
     for command; do away dfs-client $command || return 1; done &&
     $next && test "$(inode "$path")" = "$before" && dfs-client mirror check /docs
 }
-# Runs a round of the dfs-link that keeps running, which compares only the changes.
+step () { # PATH
+    echo >&7 && read -r reply <&8 && has "$1"
+}
+# Runs the dfs-link that compares only the changes, until it has received all events.
 next_round () {
-    echo >&7 && read -r done <&8
+    away dfs-client put text /docs/mark$((marks += 1)) && wait_until 60 step /docs/mark$marks
 }
 
 test_expect_success 'a large directory is renamed without a confirmation' '

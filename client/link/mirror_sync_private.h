@@ -51,6 +51,8 @@ struct mirror_sync {
     uint64_t reported_at, fetched; /* the last report, and the bytes fetched by then */
     uint64_t as_of; /* wall-clock time at which the mirror last matched its primary */
     uint64_t local_version; /* the local version at which it matched */
+    uint64_t
+        earlier; /* the previous version; a late event may concern a change since */
     uint64_t compare_ns;    /* the duration of the last comparison */
     bool obsolete;          /* the record was removed, or no longer needs this thread */
     uint64_t deletions;     /* those that stopped the last round, or 0 */

@@ -175,13 +175,11 @@ static int check_plan (mirror_sync_t *self, tree_job_t *job, uint64_t version,
     if (rc == 0 && went_back (self, version) &&
         (rc = link_count_losses (job, &lost, err)) == 0 &&
         (lost += self->buckets.n) > self->record.remove_max)
-        return fail (
-            err, DFS_ECONFLICT,
-            "%" PRIu64 " of %" PRIu64 " entries may be newer than on the primary, "
-                                      "which has gone back to an earlier state; "
-            "to keep them, run 'dfs-client mirror promote --lost %.130s'; to discard "
-            "them, run 'dfs-client mirror confirm-deletes %.130s'",
-            self->deletions = lost, result->dest_entries, self->path, self->path);
+        return fail (err, DFS_ECONFLICT,
+                     "%" PRIu64 " of %" PRIu64 " entries may be newer than on the "
+                     "primary, which has gone back in time; run 'dfs-client mirror "
+                     "promote --lost %.200s' to keep them, or 'mirror confirm-deletes'",
+                     self->deletions = lost, result->dest_entries, self->path);
     tree_confirm_deletions (job, self->record.remove_max);
     return rc < 0 ? rc
                   : check_removal (result->deletions, result->dest_entries, self, err);
@@ -259,16 +257,13 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
                        tree_job_t **job, dfs_error_t *err)
 {
     mirror_sync_t *self = mirror_of (round);
-    link_renames_t renames = {
-        *round,
-        dirs,
-        n,
-        went_back (self, round->version) ? 0 : self->record.version,
-        self->record.local_version,
-        .max_inode = dirs ? *change_tracker_max_inode (self->tracker) : UINT64_MAX};
+    link_renames_t renames = {*round, dirs, n, .earlier = dirs ? self->earlier : 0};
     mirror_record_t primary = {0};
     int rc;
 
+    renames.from_version = went_back (self, round->version) ? 0 : self->record.version;
+    renames.to_version = self->record.local_version;
+    renames.max_inode = dirs ? *change_tracker_max_inode (self->tracker) : UINT64_MAX;
     if (!self->record.version &&
         mirror_record_load (self->remote, self->record.source, &primary,
                             &(dfs_error_t){0}) == 0 &&
@@ -282,8 +277,7 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
         *job = new_job (round, dirs, n);
         if ((rc = tree_plan (*job, err)) == 0 &&
             (rc = link_renames_apply (&renames, *job, err)) > 0)
-            link_settings_end (self->settings, *job,
-                               false); /* drops the former paths */
+            link_settings_end (self->settings, *job, false); /* of former paths */
     } while (rc > 0);
     spool_clear (&renames.origins);
     spool_clear (&renames.moved);
@@ -475,6 +469,8 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
     if (!is_due)
         return 0;
     self->local_version = local.version;
+    if (moment.version != self->record.version)
+        self->earlier = went_back (self, moment.version) ? 0 : self->record.version;
     mirror_sync_report (self,
                         &(sync_report_t){.self = self, .version = moment.version});
     return changed;

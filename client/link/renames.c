@@ -31,7 +31,7 @@ static int note_origin (const tree_entry_t *from, const tree_entry_t *to, void *
 }
 
 /* Walks the source as it was, in the scopes that have changed since. */
-static int find_origins (link_renames_t *self, dfs_error_t *err)
+static int find_origins (link_renames_t *self, uint64_t version, dfs_error_t *err)
 {
     tree_options_t options = link_comparison (self->round.from, self->round.to);
 
@@ -41,7 +41,7 @@ static int find_origins (link_renames_t *self, dfs_error_t *err)
     options.progress = self->round.progress;
     options.arg = self;
     tree_job_t *job = tree_job_new (&options);
-    dfs_read_at (options.from.dfs, self->from_version);
+    dfs_read_at (options.from.dfs, version);
     const int rc = tree_plan (job, err);
     dfs_read_at (options.from.dfs, self->round.version);
     tree_job_destroy (&job);
@@ -158,8 +158,9 @@ int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_
     self->wanted = false;
     self->done = true;
     int rc = tree_steps (plan, TREE_REPLACE, TREE_DIRECTORY, add_step, self, err);
-    if (rc == 0 && self->wanted && !self->origins.count)
-        rc = find_origins (self, err);
+    if (rc == 0 && self->wanted && !self->origins.count &&
+        (!self->earlier || (rc = find_origins (self, self->earlier, err)) == 0))
+        rc = find_origins (self, self->from_version, err);
     if (rc == 0 && self->wanted && self->origins.count) {
         rc = tree_apply (self->pass, TREE_DIRECTORY, TREE_DIRECTORY, err);
         rc = tree_result (self->pass)->stopped ? rc : 1; /* the plan meets the others */

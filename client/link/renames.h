@@ -13,6 +13,7 @@ typedef struct link_renames {
     size_t n_scopes;
     uint64_t from_version, to_version; /* when both trees last matched; 0: unknown */
     uint64_t max_inode;                /* of the source at that time */
+    uint64_t earlier; /* if not 0, the trees may lack a rename since this version */
     /* The other members start zeroed. The caller clears the first two. */
     spool_t origins, moved; /* the former paths by inode, and the new ones by those */
     spool_t tried;          /* the paths that this pass leaves to the next one */

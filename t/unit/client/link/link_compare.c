@@ -372,6 +372,10 @@ static void a_directory_keeps_its_identity (void **state)
                                   .from_version = 1,
                                   .to_version = 1,
                                   .max_inode = 999};
+        if (!reuse && model_pick (4) == 0) { /* the last round has missed the events */
+            renames.earlier = 1;
+            renames.from_version = 2;
+        }
         tree_job_t *plan = NULL;
         int rc;
         do {
