@@ -135,7 +135,7 @@ test_expect_success 'following again after forget does not send the deletion of 
 '
 
 test_expect_success 'cluster remove has a preview, and revokes the users that an interrupted run has left' '
-    away dfs-client admin user add bert --here && dfs-client admin tree follow away:/bin /mirror && wait_until 60 has /mirror/owned &&
+    dfs-client admin tree forget /site/docs && away dfs-client admin user add bert --here && dfs-client admin tree follow away:/bin /mirror && wait_until 60 has /mirror/owned &&
     wait_until 60 dfs-client admin tree check /mirror && link_down && dfs-client ls /.dfs/trees >before && dfs-client admin cluster add --users away &&
     dfs-client admin cluster remove --dry-run away >out && grep "^revoke  *bert@away" out && grep "^disconnect  /mirror" out &&
     dfs-client rm "/.dfs/trees/$(dfs-client ls /.dfs/trees | grep -vxFf before)" &&

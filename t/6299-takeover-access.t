@@ -94,7 +94,11 @@ test_expect_success 'a repeated takeover undoes no revocation, and a failback na
     away dfs-client mirror promote /docs 2>err && cat err && grep "key prefix of this cluster stays valid" err && ! grep -e "key wide" -e staff err
 '
 
-test_expect_success 'the mirror then follows revocations, and a planned takeover has the latest state' '
+test_expect_success 'the demotion withdraws the permissions, groups and keys of the takeover' '
+    settle && wait_until 60 gets wide 403 /docs/f && test -z "$(readers /docs/hr)" && dfs-client admin group list >out && ! grep @away out
+'
+
+test_expect_success 'a planned takeover has the latest state' '
     away dfs-client key remove wide && away dfs-client admin group add staff ben && away dfs-client admin group remove staff anna && settle &&
     wait_until 60 gets wide 403 /docs/f && test -z "$(readers /docs/hr)" &&
     away dfs-client share / carl && away dfs-client unshare /docs/open staff && chosen_key late --dir /docs && dfs-client mirror promote /docs &&
@@ -102,8 +106,16 @@ test_expect_success 'the mirror then follows revocations, and a planned takeover
     test "$(readers /docs/open)" = carl@away && gets carls 200 /docs/f && gets carls 403 /docs/by-carl -T file
 '
 
-test_expect_success 'removing the other cluster removes its groups and keys' '
-    end_job $link && end_job $back && dfs-client remote remove away && wait_until 60 gets late 403 /docs/f &&
+test_expect_success 'a key that reaches two trees loses only the demoted one' '
+    away dfs-client put -p file /docs3/f && dfs-client mirror create away:/docs3 && wait_until 60 dfs-client mirror check /docs3 &&
+    dfs-client mirror promote /docs3 && wait_until 60 gets carls 200 /docs3/f && away dfs-client mirror promote /docs3 &&
+    wait_until 60 gets carls 403 /docs3/f && gets carls 200 /docs/f && test "$(readers /docs/hr)" = ben@away && dfs-client mirror remove /docs3
+'
+
+test_expect_success 'removing the other cluster removes its groups and keys, but not from a live primary' '
+    end_job $link && end_job $back && dfs-client remote remove --dry-run away >out && ! grep revoke out &&
+    dfs-client remote remove away 2>err && grep "users, groups and keys stay" err && test "$(readers /docs/hr)" = ben@away && gets late 200 /docs/f &&
+    dfs-client mirror remove /docs && dfs-client remote remove away && wait_until 60 gets late 403 /docs/f &&
     dfs-client share /docs/hr >out && ! grep staff out && cluster_down away
 '
 
@@ -111,7 +123,7 @@ test_expect_success OLD 'a primary of release 4 is mirrored, and its groups and 
     mv away former && release 4 cluster_up away --workers 1 --replicas 1 --base-port $away_port &&
     away dfs-client put -p file /old/f && away dfs-client admin user add anna --here && away dfs-client admin group add staff anna &&
     away dfs-client share /old anna staff && chosen_key early && away dfs-client remote invite --admin home >card &&
-    dfs-client mirror remove /docs && dfs-client remote add card && dfs-client remote add --users away &&
+    dfs-client remote add card && dfs-client remote add --users away &&
     dfs-client mirror create away:/old && link_up && wait_until 60 dfs-client mirror check /old && end_job $link &&
     dfs-client mirror promote --lost /old 2>err && cat err && grep "access keys not copied" err && grep "staff had read" err &&
     test "$(readers /old)" = anna@away && cluster_down away

@@ -90,7 +90,9 @@ static const tool_verb_t remote_commands[] = {
      .run = verb_remote_remove,
      .description =
          "Delete the key and configuration of the cluster NAME from this machine. The "
-         "users of that cluster can no longer authenticate here.",
+         "users of that cluster can no longer authenticate here, unless a primary here "
+         "was taken over from it. In that case, repeat the command after 'mirror "
+         "remove'.",
      .details =
          "--dry-run lists those files and users, and the mirrors that would stop.",
      .examples = "dfs-client remote remove office\n"},

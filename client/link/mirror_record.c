@@ -65,7 +65,8 @@ static const struct {
     FLAG ("home", is_primary),          FLAG ("spread", spread),
     FLAG ("lost", must_fence),          FLAG ("late", fenced),
     FLAG ("people", syncs_users),       FLAG ("summarized", summarized),
-    FLAG ("versions", copies_versions),
+    FLAG ("versions", copies_versions), FLAG ("rebuilt", rebuilt),
+    FLAG ("demoted", demoted),
 };
 #define N_FLAGS (sizeof flags / sizeof *flags)
 
@@ -369,4 +370,19 @@ const char *mirror_record_state (const mirror_record_t *record)
            : record->syncs_users                  ? "users"
            : record->version                      ? "follower"
                                                   : "first copy";
+}
+
+int mirror_records_taken_from (dfs_t *dfs, const char *cluster, const char *except,
+                               dfs_error_t *err)
+{
+    mirror_records_t records = {0};
+    const int rc = mirror_records_load (dfs, &records, err);
+    bool found = false;
+
+    for (size_t i = 0; i < records.n; i++)
+        found |= records.all[i].is_primary && !records.all[i].spread &&
+                 strcmp (records.all[i].cluster, cluster) == 0 && records.all[i].id &&
+                 strcmp (records.all[i].id, except) != 0;
+    mirror_records_clear (&records);
+    return rc < 0 ? rc : found;
 }

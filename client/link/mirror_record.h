@@ -26,6 +26,8 @@ typedef struct mirror_record {
     bool spread;
     /* with is_primary: the old primary does not know of the takeover yet */
     bool must_fence;
+    /* The primary took over from this cluster, or from a lost one of the same name. */
+    bool demoted, rebuilt;
     /* The remote cluster took over while this cluster was unreachable. The directory
      * accepts no changes, and its changes since the takeover have yet to be merged. */
     bool fenced;
@@ -62,6 +64,10 @@ typedef struct mirror_records {
 
 int mirror_records_load (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err);
 void mirror_records_clear (mirror_records_t *records);
+/* Returns 1 if a local primary was taken over from a cluster named CLUSTER, other than
+ * the one with the ID EXCEPT, which may be "". */
+int mirror_records_taken_from (dfs_t *dfs, const char *cluster, const char *except,
+                               dfs_error_t *err);
 
 /* Loads the record of PATH. Returns DFS_ENOENT if PATH has none. */
 int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *record,

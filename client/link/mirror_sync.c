@@ -49,6 +49,8 @@ static void close_remote (mirror_sync_t *self)
     change_tracker_destroy (&self->tracker);
     link_bucket_set_clear (&self->buckets);
     self->level_checked_at = 0;
+    json_decref (self->holders);
+    self->holders = NULL;
     dfs_close (&self->remote);
 }
 
@@ -200,6 +202,34 @@ int mirror_sync_principals (mirror_sync_t *self, uint64_t version, dfs_error_t *
     return 0;
 }
 
+/* A demoted directory gives up its access only when the new primary has copied it. The
+ * withdrawal also waits for a round if a takeover could precede that round. */
+static int follow_demotion (mirror_sync_t *self, dfs_error_t *err)
+{
+    const mirror_record_t *tree = &self->record;
+    dfs_rights_t rights;
+    json_t *adopted = NULL;
+    int rc = 0;
+
+    if (tree->demoted && !self->holders &&
+        (rc = dfs_rights (self->remote, tree->source, NULL, &rights, NULL, NULL,
+                          err)) == 0 &&
+        (rc = link_record_load (self->remote, tree->source, LINK_ADOPTED, &adopted,
+                                err)) == 0) {
+        self->holders = json_incref (json_object_get (adopted, LINK_HOLDERS));
+        if (!self->holders && !rights.in_mirror) /* the takeover has copied nothing */
+            self->holders = json_object ();
+        self->partial |= self->holders != NULL; /* compare the whole tree */
+    }
+    json_decref (adopted);
+    if (!self->holders || self->withdrawn || (tree->version && !tree->local_version))
+        return rc == DFS_EPERM || rc == DFS_ENOENT ? 0 : rc;
+    if ((rc = link_principals_withdraw (self->local, tree, err)) == 0)
+        rc = link_principals_revoke (self->local, tree->cluster, "", NULL, err);
+    self->withdrawn = rc >= 0;
+    return rc < 0 ? rc : 0;
+}
+
 uint64_t mirror_sync_step (mirror_sync_t *self)
 {
     dfs_error_t err = {0};
@@ -237,7 +267,7 @@ uint64_t mirror_sync_step (mirror_sync_t *self)
     self->compare_ns = self->deletions = 0;
     if (rc == 0)
         rc = open_remote (self, &err);
-    if (rc == 0)
+    if (rc == 0 && (rc = follow_demotion (self, &err)) == 0)
         rc = mirror_sync_round (self, &err);
     if (was_active && !self->active) /* another dfs-link has taken the lock meanwhile */
         return REPORT_INTERVAL;

@@ -34,6 +34,8 @@ struct mirror_sync {
     change_tracker_t *tracker; /* the changes at the primary */
     link_settings_t *settings;
     uint64_t principals_version, principals_due; /* of their last and next update */
+    json_t *holders; /* of the takeover that has demoted this directory, or NULL */
+    bool withdrawn;  /* the access that this directory had adopted */
     link_bucket_set_t buckets;
     bool copies_versions; /* both clusters have the format level for them */
     uint64_t level_checked_at;

@@ -208,7 +208,10 @@ static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg
     if (from->type != DFS_DIRECTORY)
         return 0;
     if (link_settings_note (self->settings, ((link_buckets_t *)arg)->from, from->path,
-                            from, err) < 0)
+                            from, err) < 0 ||
+        (self->holders && self->record.demoted && to->shares &&
+         link_settings_limit (self->settings, self->local, &self->record, from->path,
+                              self->holders, err) < 0))
         return wrap (err,
                      "cannot read the permissions of the source directory '%.300s'",
                      *from->path ? from->path : ".");

@@ -13,6 +13,7 @@
 #include "common/memory.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/config/cluster.h"
+#include "msgs/path.h"
 
 bool link_principal_is_from (const json_t *entry, const char *cluster)
 {
@@ -128,8 +129,8 @@ static int record_secret (dfs_t *remote, const keypair_t *pair, const json_t *ol
 
 /* --- following the primary --- */
 
-int link_principals_remove_key (dfs_t *local, const json_t *list, const json_t *key,
-                                dfs_error_t *err)
+static int remove_key (dfs_t *local, const json_t *list, const json_t *key,
+                       dfs_error_t *err)
 {
     const json_t *owner = credentials_find (list, credentials_number (key, "owner"));
     char *name = memory_printf ("%s/%s", credentials_text (owner, "name"),
@@ -156,7 +157,7 @@ static int revoke_entry (dfs_t *local, const char *cluster, const json_t *list,
         (!owner || json_object_get (owner, "disabled") ||
          json_object_get (original, "disabled") ||
          (json_object_get (original, "id") && !agree (original, entry, "id"))))
-        rc = link_principals_remove_key (local, list, entry, err);
+        rc = remove_key (local, list, entry, err);
     if (members && !original)
         rc = dfs_group_edit (local, name, NULL, 0, true, err);
     for (size_t i = 0; rc == 0 && original && i < json_array_size (members); i++) {
@@ -172,13 +173,15 @@ static int revoke_entry (dfs_t *local, const char *cluster, const json_t *list,
     return rc;
 }
 
-int link_principals_revoke (dfs_t *local, const char *cluster, const json_t *principals,
-                            dfs_error_t *err)
+int link_principals_revoke (dfs_t *local, const char *cluster, const char *except,
+                            const json_t *principals, dfs_error_t *err)
 {
-    json_t *list, *entry;
+    json_t *list = NULL, *entry;
     const char *id;
-    int rc = credentials_list (local, NULL, NULL, &list, err);
+    int rc = mirror_records_taken_from (local, cluster, except, err);
 
+    if (rc == 0)
+        rc = credentials_list (local, NULL, NULL, &list, err);
     json_object_foreach (list, id, entry)
     {
         if (rc == 0 && link_principal_is_from (entry, cluster))
@@ -215,11 +218,79 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
             rc = record_secret (remote, &pair, before, entry, err);
     }
     if (rc == 0 && !json_equal (old, now) &&
-        (rc = link_principals_revoke (local, tree->cluster, now, err)) == 0)
+        (rc = link_principals_revoke (local, tree->cluster, tree->id ? tree->id : "",
+                                      now, err)) >= 0)
         rc = link_record_save (local, tree->path, LINK_PRINCIPALS, now, err);
     rc = rc < 0 ? rc : (int)json_object_size (now);
     explicit_bzero (&pair, sizeof pair);
     json_decref (old);
     json_decref (now);
     return rc;
+}
+
+/* --- withdrawing a takeover --- */
+
+bool link_grant_is_in (const json_t *grant, const mirror_record_t *tree)
+{
+    char *dir = credentials_unescape (memory_strdup (credentials_text (grant, "dir")));
+    const bool inside = path_is_within (dir, tree->path);
+
+    free (dir);
+    return inside;
+}
+
+/* A KEY that also reaches another tree is imported again with those grants. */
+static int withdraw_key (dfs_t *local, const mirror_record_t *tree, const json_t *list,
+                         json_t *key, dfs_error_t *err)
+{
+    const uint32_t id = (uint32_t)credentials_number (key, "number");
+    json_t *grants = json_object_get (key, "grants"), *secrets = NULL;
+    const size_t n = json_array_size (grants);
+
+    for (size_t i = n; i-- > 0;)
+        if (link_grant_is_in (json_array_get (grants, i), tree))
+            json_array_remove (grants, i);
+    if (json_array_size (grants) == 0)
+        return remove_key (local, list, key, err);
+    int rc = json_array_size (grants) == n
+                 ? 1
+                 : credentials_list (local, "/", &id, &secrets, err);
+    json_object_set (key, "secret",
+                     json_object_get (credentials_find (secrets, id), "secret"));
+    if (rc == 0)
+        rc = credentials_detach_key (list, key)
+                 ? remove_key (local, list, credentials_find (secrets, id), err)
+                 : credentials_import_one (local, key, err);
+    json_decref (secrets);
+    return rc < 0 ? rc : 0;
+}
+
+int link_principals_withdraw (dfs_t *local, const mirror_record_t *tree,
+                              dfs_error_t *err)
+{
+    json_t *adopted, *list = NULL, *entry;
+    int rc = link_record_load (local, tree->path, LINK_ADOPTED, &adopted, err);
+    const char *who, *text;
+
+    json_object_foreach (adopted, who, entry)
+    {
+        for (size_t i = 0;
+             rc == 0 && (text = json_string_value (json_array_get (entry, i))); i++) {
+            char *path = credentials_unescape (memory_strdup (text));
+
+            rc = link_settings_lower (local, path, who, DFS_RIGHT_NONE, err);
+            free (path);
+        }
+    }
+    if (rc == 0)
+        rc = link_principals_list (local, "/", &list, err);
+    json_object_foreach (list, who, entry)
+    {
+        if (rc == 0 && json_object_get (entry, "owner") &&
+            link_principal_is_from (entry, tree->cluster))
+            rc = withdraw_key (local, tree, list, entry, err);
+    }
+    json_decref (adopted);
+    json_decref (list);
+    return rc < 0 ? rc : link_record_save (local, tree->path, LINK_ADOPTED, NULL, err);
 }

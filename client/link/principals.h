@@ -21,12 +21,16 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
 json_t *link_principals_secret (const char *config, const char *cluster,
                                 const json_t *key);
 /* Removes the keys, groups and members that an earlier takeover has brought from
- * CLUSTER, and that its PRINCIPALS no longer include. PRINCIPALS may be NULL. */
-int link_principals_revoke (dfs_t *local, const char *cluster, const json_t *principals,
-                            dfs_error_t *err);
-/* Revokes the KEY in the LIST of the local principals. */
-int link_principals_remove_key (dfs_t *local, const json_t *list, const json_t *key,
-                                dfs_error_t *err);
+ * CLUSTER, and that its PRINCIPALS no longer include. PRINCIPALS may be NULL. Returns 1
+ * and removes nothing if mirror_records_taken_from finds a primary that needs them. */
+int link_principals_revoke (dfs_t *local, const char *cluster, const char *except,
+                            const json_t *principals, dfs_error_t *err);
+/* Removes the permissions, public grants and quotas that the last takeover of TREE has
+ * added, and the access of the primary's keys to TREE. */
+int link_principals_withdraw (dfs_t *local, const mirror_record_t *tree,
+                              dfs_error_t *err);
+/* Returns true if the GRANT of a local key lies in TREE. */
+bool link_grant_is_in (const json_t *grant, const mirror_record_t *tree);
 /* Returns true if ENTRY is a remote user, group or key from CLUSTER. */
 bool link_principal_is_from (const json_t *entry, const char *cluster);
 bool link_group_includes (const json_t *group, json_int_t id);

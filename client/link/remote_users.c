@@ -345,12 +345,10 @@ int remote_users_sync (dfs_t *local, const char *config, const char *cluster, si
 int remote_users_remove_all (dfs_t *local, const char *cluster, dfs_error_t *err)
 {
     user_list_t local_users = {0};
-    int rc = user_list_fetch (local, &local_users, err);
+    int rc = link_principals_revoke (local, cluster, "", NULL, err);
 
-    if (rc == 0)
+    if (rc == 0 && (rc = user_list_fetch (local, &local_users, err)) == 0)
         rc = remove_stale (local, &local_users, NULL, cluster, err);
-    if (rc == 0)
-        rc = link_principals_revoke (local, cluster, NULL, err);
     user_list_clear (&local_users);
     return rc;
 }

@@ -13,7 +13,8 @@
  * path of the local cluster.cfg. */
 int remote_users_sync (dfs_t *local, const char *config, const char *cluster, size_t *n,
                        dfs_error_t *err);
-/* Removes all remote users, groups and keys of CLUSTER. */
+/* Removes all remote users, groups and keys of CLUSTER. Returns 1 and removes nothing
+ * if a local primary was taken over from that cluster. */
 int remote_users_remove_all (dfs_t *local, const char *cluster, dfs_error_t *err);
 
 #endif

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "client/lib/internal.h"
-#include "client/link/mirror_record.h"
+#include "client/tool/credentials.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
@@ -202,7 +202,7 @@ static int fetch_shares (const tree_root_t *from, const char *path, json_t *entr
     if (rc < 0)
         json_object_set_new (entry, "hash", json_integer (0));
     free (source);
-    return rc == DFS_ENOENT || rc == DFS_ENOTDIR || rc == DFS_EPERM ? 0 : rc;
+    return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc;
 }
 
 int link_settings_note (link_settings_t *self, const tree_root_t *from,
@@ -235,7 +235,7 @@ int link_settings_note (link_settings_t *self, const tree_root_t *from,
         json_object_set_new (self->visited, key, json_true ());
     }
     free (key);
-    return rc;
+    return rc == DFS_EPERM ? 0 : rc;
 }
 
 /* Returns true if the path of KEY, or a directory above it, is a key of REMOVED. */
@@ -276,6 +276,59 @@ void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full
         }
     }
     json_decref (removed);
+}
+
+/* --- limiting the mirror's access --- */
+
+int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int right,
+                         dfs_error_t *err)
+{
+    const int rc = strcmp (who, LINK_PUBLIC) == 0
+                       ? dfs_public_set (dfs, path, NULL, err)
+                   : strcmp (who, LINK_QUOTA) == 0
+                       ? dfs_quota_set (dfs, (dfs_at_t){0, path}, 0, 0, err)
+                       : dfs_share (dfs, path, who, (enum dfs_right)right, err);
+
+    return credentials_is_refusal (rc) ? 0 : rc;
+}
+
+int link_settings_limit (const link_settings_t *self, dfs_t *dfs,
+                         const mirror_record_t *tree, const char *path,
+                         const json_t *holders, dfs_error_t *err)
+{
+    char *key = key_of (path), *local = tree_join (tree->path, path);
+    json_t *theirs = json_object_get (self->directories, key), *ours = json_object (),
+           *id, *other;
+    const bool unknown = json_is_true (json_object_get (theirs, "omitted")) ||
+                         (json_object_get (theirs, "ids") && !number (theirs, "hash"));
+    int rc = unknown ? 0 : fetch_shares (&(tree_root_t){dfs, local}, "", ours, err);
+    const json_t *policy = json_object_get (ours, "public");
+    /* The first round also ends the permissions that the takeover has never seen. */
+    const bool first = !tree->local_version && json_object_size (holders) > 0;
+    const char *who, *name;
+
+    json_object_foreach (json_object_get (ours, "ids"), who, id)
+    {
+        const json_t *same =
+            tree->rebuilt ? json_object_get (json_object_get (holders, "names"), who)
+                          : credentials_find (holders, json_integer_value (id));
+        uint64_t right = 0;
+
+        json_object_foreach (json_object_get (theirs, "ids"), name, other)
+        {
+            if (json_equal (same, other))
+                right = number (json_object_get (theirs, "shares"), name);
+        }
+        if (rc == 0 && (same ? json_is_integer (same) : first) &&
+            right < number (json_object_get (ours, "shares"), who))
+            rc = link_settings_lower (dfs, local, who, (int)right, err);
+    }
+    if (rc == 0 && policy && !json_equal (policy, json_object_get (theirs, "public")))
+        rc = link_settings_lower (dfs, local, LINK_PUBLIC, 0, err);
+    json_decref (ours);
+    free (local);
+    free (key);
+    return rc;
 }
 
 /* --- reading --- */

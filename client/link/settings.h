@@ -10,12 +10,17 @@
 #include <jansson.h>
 
 #include "client/lib/tree/plan.h"
+#include "client/link/mirror_record.h"
 
 /* The functions below access one KIND of JSON record of the mirror at PATH. A missing
  * record is an empty object, which the caller owns. Saving NULL removes the record. */
 #define LINK_DIRECTORIES ""
 #define LINK_PRINCIPALS  ".principals"
-#define LINK_ADOPTED     ".adopted" /* the permissions that the last takeover has set */
+#define LINK_ADOPTED     ".adopted" /* the settings that the last takeover has added */
+/* These members of LINK_ADOPTED cannot be names of users. */
+#define LINK_PUBLIC  ":public"
+#define LINK_QUOTA   ":quota"
+#define LINK_HOLDERS ":holders"
 int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,
                       dfs_error_t *err);
 int link_record_save (dfs_t *dfs, const char *path, const char *kind,
@@ -39,6 +44,15 @@ int link_settings_note (link_settings_t *self, const tree_root_t *from,
 /* Drops the directories that PLAN removes. If FULL is true, the whole tree was compared
  * completely, and all directories that were not visited are dropped too. */
 void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full);
+
+/* Lowers the access to the directory PATH of the former primary TREE to that in the
+ * record. HOLDERS is the member LINK_HOLDERS of the new primary's LINK_ADOPTED. */
+int link_settings_limit (const link_settings_t *self, dfs_t *dfs,
+                         const mirror_record_t *tree, const char *path,
+                         const json_t *holders, dfs_error_t *err);
+/* Works like dfs_share, but can also remove LINK_PUBLIC or LINK_QUOTA. */
+int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int right,
+                         dfs_error_t *err);
 
 typedef struct link_share {
     const char *who;

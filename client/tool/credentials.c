@@ -167,8 +167,7 @@ int credentials_list (dfs_t *dfs, const char *dir, const uint32_t *secrets,
     return rc < 0 ? rc : users_request_pages (dfs, body, add_page, *out, err);
 }
 
-/* Makes KEY independent of LIST. Returns NULL, or the cause why KEY is useless. */
-static const char *detach_key (const json_t *list, json_t *key)
+const char *credentials_detach_key (const json_t *list, json_t *key)
 {
     const json_t *owner = credentials_find (list, credentials_number (key, "owner"));
     json_t *grant;
@@ -210,7 +209,7 @@ int credentials_export (dfs_t *dfs, json_t **out, credentials_omitted_f *omitted
     {
         const char *name = credentials_text (entry, "name");
         const bool is_key = json_object_get (entry, "owner");
-        const char *cause = is_key ? detach_key (list, entry) : NULL;
+        const char *cause = is_key ? credentials_detach_key (list, entry) : NULL;
 
         if (cause)
             report_omitted (entry, cause, omitted, arg);

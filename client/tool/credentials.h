@@ -29,6 +29,8 @@ bool credentials_is_refusal (int code);
  * principals, the call is audited and includes those secrets. SECRETS may be NULL. */
 int credentials_list (dfs_t *dfs, const char *dir, const uint32_t *secrets,
                       json_t **out, dfs_error_t *err);
+/* Makes KEY independent of LIST. Returns NULL, or the cause why KEY is useless. */
+const char *credentials_detach_key (const json_t *list, json_t *key);
 /* Returns the borrowed principal ID of such a LIST, or NULL. */
 json_t *credentials_find (const json_t *list, json_int_t id);
 /* These return a member of ENTRY, or else "" and 0. */

@@ -54,45 +54,20 @@ static const char *find_cluster (json_t *principals, const char *name)
     return at;
 }
 
+void adoption_record (adoption_t *self, const char *who, const char *path)
+{
+    if (!json_object_get (self->adopted, who))
+        json_object_set_new (self->adopted, who, json_array ());
+    json_array_append_new (json_object_get (self->adopted, who), out_text (path));
+}
+
 int adoption_share (adoption_t *self, const char *path, const char *who, int right,
                     dfs_error_t *err)
 {
-    dfs_rights_t here = {0};
-
-    /* An inherited permission must not return from a failover as a separate one. */
-    if (!find_cluster (self->ours, who) &&
-        dfs_rights (self->dfs, path, who, &here, NULL, NULL, err) < 0)
-        return err->code;
-    if ((int)here.right >= right)
-        return 0;
     const int rc = dfs_share (self->dfs, path, who, (enum dfs_right)right, err);
 
-    if (find_cluster (self->ours, who) && !json_object_get (self->adopted, who))
-        json_object_set_new (self->adopted, who, json_array ());
-    json_array_append_new (json_object_get (self->adopted, who), out_text (path));
+    adoption_record (self, who, path);
     self->shares += rc == 0;
-    return rc;
-}
-
-int adoption_withdraw (adoption_t *self, dfs_error_t *err)
-{
-    int rc = link_record_load (self->dfs, self->tree->path, LINK_ADOPTED,
-                               &self->adopted, err);
-    const json_t *paths;
-    const char *who, *text;
-
-    json_object_foreach (self->adopted, who, paths)
-    {
-        for (size_t i = 0;
-             rc == 0 && (text = json_string_value (json_array_get (paths, i))); i++) {
-            char *path = credentials_unescape (memory_strdup (text));
-
-            rc = dfs_share (self->dfs, path, who, DFS_RIGHT_NONE, err);
-            rc = credentials_is_refusal (rc) ? 0 : rc;
-            free (path);
-        }
-    }
-    json_object_clear (self->adopted);
     return rc;
 }
 
@@ -113,15 +88,17 @@ static const json_t *find_counterpart (const adoption_t *self, const json_t *ent
     char *name = adoption_name (self, credentials_text (entry, "name"));
     const json_int_t home_id = credentials_number (
         entry, json_object_get (entry, "origin") ? "origin" : "number");
+    const bool remote = find_cluster (self->ours, name);
     const json_t *local, *found = NULL;
     const char *id;
 
     json_object_foreach (self->ours, id, local)
     {
         if (strcmp (credentials_text (local, "name"), name) == 0 &&
-            credentials_number (local, find_cluster (self->ours, name)
-                                           ? "origin"
-                                           : "number") == home_id)
+            (credentials_number (local, remote ? "origin" : "number") == home_id ||
+             (!remote && self->tree->rebuilt && !json_object_get (local, "owner") &&
+              !json_object_get (local, "members") ==
+                  !json_object_get (entry, "members"))))
             found = local;
     }
     free (name);
@@ -203,18 +180,32 @@ bool adoption_provide (adoption_t *self, const char *who, uint32_t id)
     return json_is_true (json_object_get (entry, "provided"));
 }
 
-/* --- access keys --- */
-
-static bool is_in_tree (const adoption_t *self, const json_t *grant)
+int adoption_save (adoption_t *self, dfs_error_t *err)
 {
-    char *top = tool_shown (self->tree->path);
-    const char *dir = credentials_text (grant, "dir");
-    const bool inside = !top[1] || (strncmp (dir, top, strlen (top)) == 0 &&
-                                    strchr ("/", dir[strlen (top)]));
+    json_t *names = json_object (), *holders = json_pack ("{s:o}", "names", names),
+           *entry;
+    const char *id;
 
-    free (top);
-    return inside;
+    json_decref (self->ours); /* it lacks the IDs of the new accounts */
+    const int rc = link_principals_list (self->dfs, NULL, &self->ours, err);
+    json_object_foreach (self->theirs, id, entry)
+    {
+        json_t *same = json_object_get (entry, "provided");
+
+        if (json_is_true (same))
+            same = json_object_get (find_counterpart (self, entry), "number");
+        json_object_set (holders, id, same);
+        json_object_set (names, credentials_text (entry, "name"), same);
+    }
+    if (self->tree->omitted) /* the record lacks some permissions */
+        json_object_clear (holders);
+    json_object_set_new (self->adopted, LINK_HOLDERS, holders);
+    return rc < 0 ? rc
+                  : link_record_save (self->dfs, self->tree->path, LINK_ADOPTED,
+                                      self->adopted, err);
 }
+
+/* --- access keys --- */
 
 /* Sets *NAME to the local owner of KEY. A remote user is never an
  * administrator, so the keys of an administrator go to the one who takes over. Any
@@ -263,6 +254,10 @@ void adoption_provide_owners (adoption_t *self)
         char *name = NULL;
         dfs_error_t err;
 
+        if (link_principal_is_from (key, self->own_name))
+            json_object_set_new (
+                credentials_find (self->theirs, credentials_number (key, "owner")),
+                "owns_our_key", json_true ());
         if (self->imports && !self->failure.code &&
             *credentials_text (key, "encrypted") &&
             provide_owner (self, key, &name, &err) < 0 &&
@@ -344,8 +339,6 @@ static int import_key (adoption_t *self, const json_t *original, json_t *key,
     if (!json_object_get (original, "id") || json_object_get (original, "origin"))
         rc = fail (err, DFS_EINVAL, "it is not an access key of cluster %s",
                    self->tree->cluster);
-    else if (json_array_size (grants) == 0)
-        rc = fail (err, DFS_ENOENT, "it no longer reaches this tree");
     else if (!self->imports)
         rc = fail (err, DFS_EVERSION, "this cluster needs format level 5");
     else if (json_object_set_new (
@@ -388,20 +381,14 @@ static void adopt_key (adoption_t *self, const json_t *original)
     json_array_foreach (json_object_get (earlier ? local : NULL, "grants"), n, grant)
     {
         json_object_del (grant, "owner_right");
-        if (!is_in_tree (self, grant))
-            json_array_append (grants, grant);
+        json_array_append (grants, grant);
     }
-    const bool was_here = json_array_size (grants) < n;
-    if (was_here || json_array_size (json_object_get (original, "grants")) > 0) {
+    if (json_array_size (json_object_get (original, "grants")) > 0) {
         const int rc = local && !earlier
                            ? fail (&err, DFS_EEXIST, "a key of this cluster has its ID")
                            : import_key (self, original, key, &err);
 
         self->keys += adoption_check (self, rc, self->tree->path, what, &err);
-        if (was_here && self->applies && credentials_is_refusal (rc))
-            adoption_check (
-                self, link_principals_remove_key (self->dfs, self->ours, local, &err),
-                self->tree->path, what, &err);
     }
     json_decref (key);
     free (what);
@@ -419,7 +406,8 @@ void adoption_import_keys (adoption_t *self)
     {
         hidden |= json_object_get (key, "owner") && !json_object_get (key, "grants");
         if (json_object_get (key, "owner") && !self->failure.code &&
-            !link_principal_is_from (key, self->own_name))
+            (!link_principal_is_from (key, self->own_name) ||
+             (tree->rebuilt && !find_access_key (self->ours, key))))
             adopt_key (self, key);
     }
     if (hidden || json_object_size (self->theirs) == 0)
@@ -439,7 +427,8 @@ void adoption_import_keys (adoption_t *self)
 
         json_array_foreach (json_object_get (key, "grants"), i, grant)
         {
-            reaches |= is_in_tree (self, grant) || !credentials_text (grant, "dir")[1];
+            reaches |=
+                link_grant_is_in (grant, tree) || !credentials_text (grant, "dir")[1];
         }
         if (reaches && json_object_get (key, "id") &&
             !find_access_key (self->theirs, key))

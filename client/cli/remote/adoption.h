@@ -15,7 +15,7 @@ typedef struct adoption {
     char *own_name;
     char *administrator;   /* the current name of the user who takes over */
     json_t *theirs, *ours; /* results of credentials_list */
-    json_t *adopted;       /* the paths that were shared with each remote principal */
+    json_t *adopted;       /* the next record LINK_ADOPTED */
     uint64_t quotas, shares, keys; /* the numbers that were applied */
     dfs_error_t failure;           /* the first one that a repetition can resolve */
 } adoption_t;
@@ -34,9 +34,10 @@ bool adoption_provide (adoption_t *self, const char *who, uint32_t id);
 /* Works like dfs_share, and records the permission. */
 int adoption_share (adoption_t *self, const char *path, const char *who, int right,
                     dfs_error_t *err);
-/* Removes the permissions of the last takeover, which the primary may have revoked
- * since. */
-int adoption_withdraw (adoption_t *self, dfs_error_t *err);
+/* Records a setting that the next demotion withdraws. */
+void adoption_record (adoption_t *self, const char *who, const char *path);
+/* Stores that record, with the local IDs of the principals that were provided. */
+int adoption_save (adoption_t *self, dfs_error_t *err);
 /* Gives the owners of access keys accounts, which can then receive permissions. */
 void adoption_provide_owners (adoption_t *self);
 /* Imports the access keys. The permissions must already be in place. */

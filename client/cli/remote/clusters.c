@@ -307,8 +307,9 @@ static int check_name (const char *config, const char *name,
         memcmp (existing->id, invitation->cluster_id.data, 16) != 0)
         rc = fail (err, DFS_EEXIST,
                    "a different cluster is already named '%s' here; choose another "
-                   "name, as in 'remote add INVITATION %s2'",
-                   name, name);
+                   "name, as in 'remote add INVITATION %s2', or, if that cluster was "
+                   "rebuilt, first run 'remote remove %s'",
+                   name, name, name);
     if (rc == 0 && !existing)
         rc = check_former_links (config, name, invitation->cluster_id.data, err);
     cluster_destroy (&own);
@@ -439,11 +440,14 @@ int verb_remote_remove (tool_call_t *call)
     const tool_preview_t *args = TOOL_ARGS (call, tool_preview_t);
     const char *name = call->operands[0];
     char *config = own_config (), *path = cluster_known (config, name);
+    char *former = former_id_path (config, name);
     dfs_error_t err = {0};
     int status = 0;
 
-    if (remote_clusters_check (config, name, &err) < 0)
-        status = tool_fail (NULL, &err);
+    if (remote_clusters_check (config, name, &err) < 0) /* users may have stayed */
+        status = access (former, F_OK) != 0 ? tool_fail (NULL, &err)
+                 : args->dry_run            ? clusters_users_preview (name)
+                                            : clusters_users_revoke (name);
     else if (args->dry_run) {
         char *dir = dirname_of (path);
         preview_line ("delete -r", dir);
@@ -459,6 +463,7 @@ int verb_remote_remove (tool_call_t *call)
             "'dfs-client admin user remove' or 'admin user revoke' on that cluster\n",
             name);
     }
+    free (former);
     free (path);
     free (config);
     return status;

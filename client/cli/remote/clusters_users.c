@@ -59,12 +59,18 @@ int clusters_users_admit (const char *name)
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
     size_t n = 0;
+    char id[33];
     mirror_record_t record = {0};
     int rc = mirror_record_load (dfs, path, &record, &err);
 
     if (rc == 0 || rc == DFS_ENOENT)
         rc = clusters_check_id (name, record.id, &err);
     mirror_record_clear (&record);
+    if (rc == 0 && (rc = clusters_id (name, id, &err)) == 0 &&
+        (rc = mirror_records_taken_from (dfs, name, id, &err)) > 0)
+        rc = fail (&err, DFS_ECONFLICT,
+                   "a primary here still needs the users of the lost cluster of this "
+                   "name; fail back first, or run 'dfs-client mirror remove'");
     if (rc == 0)
         rc = remote_users_sync (dfs, config, name, &n, &err);
     if (rc == 0)
@@ -104,6 +110,10 @@ int clusters_users_revoke (const char *name)
     /* An interrupted command may have left users without a record. */
     if (rc == 0 || rc == DFS_ENOENT)
         rc = remote_users_remove_all (dfs, name, &err);
+    if (rc > 0)
+        tool_error (name, "its users, groups and keys stay, because a primary here was "
+                          "taken over from it; to remove them, run 'dfs-client mirror "
+                          "remove' for that directory, and repeat this command");
     /* An ordinary user, or a cluster at format level 1, has not admitted any. */
     if (!had_record && (rc == DFS_EPERM || rc == DFS_EVERSION))
         rc = 0;
@@ -135,7 +145,7 @@ int clusters_users_preview (const char *name)
             strcmp (record->cluster, name) == 0)
             preview_line ("disconnect", record->path);
     }
-    if (rc >= 0)
+    if (rc >= 0 && (rc = mirror_records_taken_from (dfs, name, "", &err)) == 0)
         rc = dfs_users (dfs, preview_user, &name, &err);
     mirror_records_clear (&records);
     dfs_close (&dfs);

@@ -151,7 +151,7 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
         rc = clusters_check_id (name, tree.id, err);
     if (rc == DFS_ENOENT || (rc == 0 && (late || (tree.is_primary && !other)))) {
         tree.inode = 0;
-        rc = takeover_rejoin (dfs, name, source, path, late,
+        rc = takeover_rejoin (dfs, name, source, path, &tree,
                               args->merge && !tree.is_primary, args->dry_run, err);
         if (rc == 0 && tree.is_primary)
             rc = fail (err, DFS_EEXIST,
@@ -162,7 +162,7 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
             rc = check_destination (dfs, name, source, path, args->dry_run, &tree.inode,
                                     err);
         tree.is_primary = tree.must_fence = tree.fenced = false;
-        tree.version = tree.time_ns = tree.omitted = 0;
+        tree.version = tree.local_version = tree.time_ns = tree.omitted = 0;
     } else if (other)
         rc = fail (
             err, DFS_EEXIST, "%s %s %s:%s; run 'dfs-client mirror remove' first", path,

@@ -39,9 +39,15 @@ static void adopt_share (adoption_t *self, const char *path, link_share_t share)
     dfs_error_t err;
 
     if (adoption_provide (self, share.who, share.id)) {
-        if (self->applies)
-            adoption_check (self, adoption_share (self, path, name, share.right, &err),
-                            path, "permission", &err);
+        int rc = self->applies
+                     ? dfs_rights (self->dfs, path, name, &rights, find_share,
+                                   &(link_share_t){name, share.right, 0}, &err)
+                     : 1;
+        /* A key's inherited permission must not return as a separate one. */
+        if (rc == 0 &&
+            !(json_object_get (holder, "owns_our_key") && rights.right >= share.right))
+            rc = adoption_share (self, path, name, share.right, &err);
+        adoption_check (self, rc, path, "permission", &err);
     } else if (dfs_rights (self->dfs, path, NULL, &rights, find_share, &share, NULL) !=
                1)
         adoption_warn (self, path,
@@ -59,11 +65,17 @@ static void adopt_public (adoption_t *self, const char *path,
 {
     dfs_error_t err = {0};
     char *shown = tool_shown (path);
+    dfs_public_t now = {0};
+    int rc = dfs_public_get (self->dfs, path, &now, &err);
 
-    if (adoption_check (self, dfs_public_set (self->dfs, path, policy, &err), path,
-                        "bucket policy", &err))
+    if (rc == 0 && (!now.document || strcmp (now.document, policy->document) != 0) &&
+        (rc = dfs_public_set (self->dfs, path, policy, &err)) == 0) {
+        adoption_record (self, LINK_PUBLIC, path);
         tool_say ("copied the bucket policy of %s; anonymous requests now run as %s\n",
                   shown, client_user (self->dfs));
+    }
+    adoption_check (self, rc, path, "bucket policy", &err);
+    dfs_public_clear (&now);
     free (shown);
 }
 
@@ -72,6 +84,7 @@ static void adopt (const link_setting_t *setting, void *arg)
     adoption_t *self = arg;
     char *path = tree_join (self->tree->path, setting->path);
     dfs_error_t err = {0};
+    dfs_usage_t now = {0};
 
     if (setting->omitted && self->applies)
         tool_error (path,
@@ -79,12 +92,16 @@ static void adopt (const link_setting_t *setting, void *arg)
                     "directory in cluster %s",
                     self->tree->cluster);
     if (self->applies && !self->failure.code &&
-        (setting->quota_bytes || setting->quota_files))
-        self->quotas += adoption_check (self,
-                                        dfs_quota_set (self->dfs, (dfs_at_t){0, path},
-                                                       setting->quota_bytes,
-                                                       setting->quota_files, &err),
-                                        path, "quota", &err);
+        (setting->quota_bytes || setting->quota_files)) {
+        int rc = dfs_usage (self->dfs, (dfs_at_t){0, path}, &now, &err);
+
+        if (rc == 0 && !now.quota_bytes && !now.quota_files)
+            adoption_record (self, LINK_QUOTA, path);
+        if (rc == 0)
+            rc = dfs_quota_set (self->dfs, (dfs_at_t){0, path}, setting->quota_bytes,
+                                setting->quota_files, &err);
+        self->quotas += adoption_check (self, rc, path, "quota", &err);
+    }
     for (size_t i = 0; i < setting->n_shares && !self->failure.code; i++)
         adopt_share (self, path, setting->shares[i]);
     if (self->applies && !self->failure.code && setting->public_grants.document)
@@ -95,18 +112,19 @@ static void adopt (const link_setting_t *setting, void *arg)
 int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies,
                            dfs_error_t *err)
 {
-    adoption_t self = {
-        .dfs = dfs, .tree = tree, .applies = applies, .own_name = clusters_own_name ()};
+    adoption_t self = {dfs, tree, applies, .own_name = clusters_own_name (),
+                       .adopted = json_object ()};
     link_settings_t *settings = link_settings_load (dfs, tree->path, err);
     int rc = settings ? link_record_load (dfs, tree->path, LINK_PRINCIPALS,
                                           &self.theirs, err)
                       : err->code;
     /* A takeover ends by removing that record, so that a repetition undoes no
-     * revocation. */
-    const bool pending = !tree->is_primary || json_object_size (self.theirs) > 0;
+     * revocation. A demoted directory keeps its access until its first round. */
+    const bool pending = (!tree->demoted || tree->local_version) &&
+                         (!tree->is_primary || json_object_size (self.theirs) > 0);
 
     if (rc == 0 && pending && applies)
-        rc = adoption_withdraw (&self, err);
+        rc = link_principals_withdraw (dfs, tree, err);
     if (rc == 0 && pending &&
         !(self.administrator = clusters_users_own_name (dfs, err)))
         rc = err->code;
@@ -125,8 +143,7 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
                   self.quotas, self.quotas == 1 ? "" : "s", self.shares,
                   self.shares == 1 ? "" : "s", self.keys, self.keys == 1 ? "" : "s",
                   tree->cluster);
-        if ((rc = link_record_save (dfs, tree->path, LINK_ADOPTED, self.adopted,
-                                    err)) == 0)
+        if ((rc = adoption_save (&self, err)) == 0)
             rc = link_record_save (dfs, tree->path, LINK_PRINCIPALS, NULL, err);
     }
     if (rc == 0 && pending)

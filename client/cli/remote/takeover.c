@@ -194,6 +194,8 @@ static int demote_old_primary (dfs_t *dfs, dfs_t *remote, const mirror_record_t 
         remote_record.is_primary = remote_record.must_fence = remote_record.fenced =
             false;
         remote_record.seen_ns = remote_record.omitted = remote_record.inode = 0;
+        remote_record.local_version = remote_record.rebuilt = 0;
+        remote_record.demoted = true;
         mirror_record_set_text (&remote_record.error, NULL);
         remote_record.version = now.version;
         remote_record.time_ns = clock_wall ();
@@ -232,7 +234,8 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
         if (rc == 0)
             rc = link_principals_refresh (dfs, remote, config, tree, true, err);
         free (config);
-        if (rc >= 0)
+        /* The old primary must not follow the record of an earlier takeover. */
+        if (rc >= 0 && (rc = link_principals_withdraw (dfs, tree, err)) == 0)
             rc = demote_old_primary (dfs, remote, tree, name, err);
         if (rc < 0) /* the remote directory remains the primary */
             remote_path_set_primary (remote, tree->source, "", NULL);
@@ -297,8 +300,8 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
         mirror_record_clear (&tree);
         return rc == DFS_EPERM ? 0 : rc; /* only administrators see the settings */
     }
-    if (rc == 0 && !lost)
-        rc = hand_over (dfs, &tree, err);
+    if (rc == 0 && !lost && (rc = hand_over (dfs, &tree, err)) == 0)
+        tree.demoted = false; /* it has completed a round */
     if (rc == 0)
         rc = promote (dfs, &tree, lost, err);
     if (rc == 0 && lost)
@@ -433,20 +436,25 @@ static bool awaits_merge (dfs_t *dfs, const char *path, const mirror_record_t *p
 }
 
 int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                     bool late, bool unite, bool dry_run, dfs_error_t *err)
+                     mirror_record_t *tree, bool unite, bool dry_run, dfs_error_t *err)
 {
     dfs_t *remote = clusters_open (name), *planned = NULL;
     mirror_record_t remote_record = {0};
-    char id[33], *primary = NULL;
+    char id[33], *primary = NULL, *own_name = clusters_own_name ();
     dfs_error_t why = {0};
     int rc = clusters_id (NULL, id, err);
-    bool ours = rc == 0 &&
-                mirror_record_load (remote, source, &remote_record, &why) == 0 &&
-                remote_record.is_primary && remote_record.id &&
-                strcmp (remote_record.id, id) == 0 &&
-                strcmp (remote_record.source, path) == 0 &&
-                awaits_merge (dfs, path, &remote_record);
 
+    if (rc == 0 && mirror_record_load (remote, source, &remote_record, &why) < 0 &&
+        why.code != DFS_ENOENT && why.code != DFS_EPERM)
+        rc = fail_from (err, why.code, &why);
+    const bool taken = rc == 0 && remote_record.is_primary && remote_record.id &&
+                       strcmp (remote_record.source, path) == 0;
+    const bool same = taken && strcmp (remote_record.id, id) == 0;
+    bool ours = same && awaits_merge (dfs, path, &remote_record);
+
+    tree->rebuilt = taken && !same && strcmp (remote_record.cluster, own_name) == 0;
+    tree->demoted = same || tree->rebuilt;
+    free (own_name);
     if (rc == 0 && unite && !ours) { /* a record without a version means no base */
         mirror_record_clear (&remote_record);
         mirror_record_set_text (&remote_record.path, source);
@@ -471,7 +479,7 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
                 break;
             rc = 0; /* a user changed the new primary in the meantime */
         }
-        if (rc < 0 && !late)
+        if (rc < 0 && !tree->fenced)
             remote_path_set_primary (dfs, path, "", NULL);
         progress_end ();
         if (rc < 0)

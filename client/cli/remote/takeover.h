@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "client/lib/dfs.h"
+#include "client/link/mirror_record.h"
 
 /* Makes the mirror PATH the primary. If LOST is set, the old primary is not
  * contacted. */
@@ -16,9 +16,10 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
 
 /* If SOURCE in the cluster NAME has taken over from PATH, sends it the changes that
  * were made here since the takeover, and returns 1. Returns 0 if there was no such
- * takeover, or a negative code. If LATE is set, PATH stays read-only even after a
- * failure. UNITE merges even without a takeover. A DRY_RUN only lists the changes. */
+ * takeover, or a negative code. TREE is the record of PATH, and gets the flags
+ * "demoted" and "rebuilt". If it is fenced, PATH stays read-only even after a failure.
+ * UNITE merges even without a takeover. A DRY_RUN only lists the changes. */
 int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                     bool late, bool unite, bool dry_run, dfs_error_t *err);
+                     mirror_record_t *tree, bool unite, bool dry_run, dfs_error_t *err);
 
 #endif
