@@ -9,35 +9,38 @@
 
 #include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
+#include "common/clock.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "msgs/config/cluster.h"
 
-/* Marks the old primary as a mirror of this cluster. The fenced flag in its record
- * keeps any dfs-link there from overwriting the unmerged changes. */
-static int demote (dfs_t *remote, mirror_record_t *remote_record,
-                   const mirror_record_t *record, const cluster_t *local_cluster,
-                   dfs_error_t *err)
+int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tree,
+                  const char *config, uint64_t version, dfs_error_t *err)
 {
-    char *primary = NULL, id[33];
+    cluster_t *own = cluster_load_client (config, err);
+    char id[33];
 
-    primary = memory_printf ("%s:%s", local_cluster->name, record->path);
-    int rc = remote_path_set_primary (remote, record->source, primary, err);
+    if (!own)
+        return err->code;
+    char *primary = memory_printf ("%s:%s", own->name, tree->path);
+    const int rc = remote_path_set_primary (remote, tree->source, primary, err);
+    digest_hex (own->id, 16, id);
+    mirror_record_set_text (&old->path, tree->source);
+    mirror_record_set_text (&old->cluster, own->name);
+    mirror_record_set_text (&old->source, tree->path);
+    mirror_record_set_text (&old->id, id);
+    mirror_record_set_text (&old->error, NULL);
+    old->is_primary = old->must_fence = old->rebuilt = false;
+    old->seen_ns = old->omitted = old->inode = old->local_version = 0;
+    old->demoted = true;
+    old->fenced = version == 0;
+    old->version = version;
+    old->time_ns = version ? clock_wall () : 0;
+    cluster_destroy (&own);
     free (primary);
-    if (rc < 0)
-        return rc;
-    digest_hex (local_cluster->id, 16, id);
-    mirror_record_set_text (&remote_record->path, record->source);
-    mirror_record_set_text (&remote_record->cluster, local_cluster->name);
-    mirror_record_set_text (&remote_record->source, record->path);
-    mirror_record_set_text (&remote_record->id, id);
-    mirror_record_set_text (&remote_record->error, NULL);
-    remote_record->is_primary = remote_record->must_fence = false;
-    remote_record->fenced = true;
-    remote_record->version = remote_record->local_version = remote_record->time_ns = 0;
-    return mirror_record_save (remote, remote_record, err);
+    return rc < 0 ? rc : mirror_record_save (remote, old, err);
 }
 
 /* Returns true if the remote directory is already a mirror, of this cluster or of
@@ -62,14 +65,14 @@ static int record_result (mirror_record_t *record, void *arg, dfs_error_t *err)
 /* Fences the old primary and records the result. A negative result means that the
  * caller should try again later. */
 static int fence (dfs_t *local, dfs_t *remote, const mirror_record_t *record,
-                  const cluster_t *local_cluster, dfs_error_t *err)
+                  const char *config, dfs_error_t *err)
 {
     char message[256];
     mirror_record_t remote_record = {0};
     int rc = mirror_record_load (remote, record->source, &remote_record, err);
 
     if (rc == DFS_ENOENT || (rc == 0 && !is_mirror (&remote_record)))
-        rc = demote (remote, &remote_record, record, local_cluster, err);
+        rc = fence_demote (remote, &remote_record, record, config, 0, err);
     mirror_record_clear (&remote_record);
     if (rc == DFS_ENOENT) /* the directory no longer exists */
         rc = 0;
@@ -94,12 +97,10 @@ void fence_old_primary (dfs_t *local, const mirror_record_t *record, const char 
     if (remote_clusters_check_id (config, record->cluster, record->id, &err) < 0)
         return;
     dfs_t *remote = remote_clusters_open (config, record->cluster, &options, &err);
-    cluster_t *local_cluster = remote ? cluster_load_client (config, &err) : NULL;
     char path[300];
 
-    if (local_cluster && fence (local, remote, record, local_cluster, &err) == 0)
+    if (remote && fence (local, remote, record, config, &err) == 0)
         log_info ("old_home_knows", "path=%s cluster=%s",
                   log_quote (path, sizeof path, record->path), record->cluster);
-    cluster_destroy (&local_cluster);
     dfs_close (&remote);
 }

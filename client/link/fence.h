@@ -13,5 +13,10 @@
  * cluster.cfg. */
 void fence_old_primary (dfs_t *local, const mirror_record_t *record,
                         const char *config);
+/* Makes the old primary of TREE a mirror that has the local VERSION, and saves its
+ * record OLD. VERSION 0 fences it, so that no dfs-link overwrites its unmerged changes.
+ */
+int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tree,
+                  const char *config, uint64_t version, dfs_error_t *err);
 
 #endif

@@ -20,75 +20,50 @@
 
 /* --- the index of keys --- */
 
-typedef struct key_entry {
-    const uint8_t *key;
-    const user_keys_t *owner;
-} key_entry_t;
-
-typedef struct key_index {
-    key_entry_t *all; /* sorted by key */
-    size_t n;
-} key_index_t;
-
-static int by_key (const void *a, const void *b)
+/* Returns an object that maps each public key of USERS to the name of its user. */
+static json_t *index_keys (const user_list_t *users)
 {
-    return memcmp (((const key_entry_t *)a)->key, ((const key_entry_t *)b)->key, 32);
-}
+    json_t *out = json_object ();
 
-static key_index_t index_keys (const user_list_t *persons)
-{
-    key_index_t out = {0};
-    size_t n = 0;
-
-    for (size_t i = 0; i < persons->n; i++)
-        n += persons->all[i].n_keys;
-    out.all = memory_calloc (n + 1, sizeof *out.all);
-    for (size_t i = 0; i < persons->n; i++)
-        for (size_t k = 0; k < persons->all[i].n_keys; k++)
-            out.all[out.n++] = (key_entry_t){persons->all[i].keys[k], &persons->all[i]};
-    if (out.n > 1)
-        qsort (out.all, out.n, sizeof *out.all, by_key);
+    for (size_t i = 0; i < users->n; i++)
+        for (size_t k = 0; k < users->all[i].n_keys; k++)
+            json_object_setn_new_nocheck (out, (const char *)users->all[i].keys[k], 32,
+                                          json_string_nocheck (users->all[i].name));
     return out;
 }
 
-/* Returns the local user who has KEY, or NULL. */
-static const user_keys_t *owner_of (const key_index_t *key_index, const uint8_t key[32])
+/* Returns the name of the user who has KEY, or NULL. */
+static const char *owner_of (const json_t *key_index, const uint8_t key[32])
 {
-    const key_entry_t wanted = {.key = key};
-    const key_entry_t *key_entry =
-        key_index->n
-            ? bsearch (&wanted, key_index->all, key_index->n, sizeof wanted, by_key)
-            : NULL;
-
-    return key_entry ? key_entry->owner : NULL;
+    return json_string_value (json_object_getn (key_index, (const char *)key, 32));
 }
 
 /* --- one user --- */
 
 /* Gives USER the keys of ORIGINAL. A key that already belongs to another local user is
  * skipped, so it keeps authenticating that user. */
-static void copy_keys (const key_index_t *key_index, const user_keys_t *original,
+static void copy_keys (const json_t *key_index, const user_keys_t *original,
                        user_keys_t *user)
 {
     for (size_t i = 0; i < original->n_keys && user->n_keys < KEYS_MAX; i++) {
-        const user_keys_t *owner = owner_of (key_index, original->keys[i]);
-        if (!owner || strcmp (owner->name, user->name) == 0)
+        const char *owner = owner_of (key_index, original->keys[i]);
+        if (!owner || strcmp (owner, user->name) == 0)
             memcpy (user->keys[user->n_keys++], original->keys[i], 32);
     }
 }
 
-/* Returns true if OLD, whose keys are in KEY_INDEX, has exactly the keys of USER. */
-static bool has_same_keys (const key_index_t *key_index, const user_keys_t *old,
+/* Returns true if OLD has exactly the keys of USER, none of which has another owner. */
+static bool has_same_keys (const json_t *key_index, const user_keys_t *old,
                            const user_keys_t *user)
 {
     for (size_t i = 0; i < user->n_keys; i++)
-        if (owner_of (key_index, user->keys[i]) != old)
+        if (!owner_of (key_index, user->keys[i]))
             return false;
     return old->n_keys == user->n_keys;
 }
 
 static int sync_user (dfs_t *local, const user_list_t *local_users,
-                      const key_index_t *key_index, const user_keys_t *original,
+                      const json_t *key_index, const user_keys_t *original,
                       const char *cluster, size_t *n, dfs_error_t *err)
 {
     uint8_t keys[KEYS_MAX][32];
@@ -248,19 +223,20 @@ static int remove_stale (dfs_t *local, const user_list_t *local_users,
     return rc;
 }
 
-/* Returns the user of USERS whose key CONFIG has, or NULL. The name in CONFIG may be
- * from before a rename. */
-static const user_keys_t *find_own (const user_list_t *users, const cluster_t *config)
+/* Returns the owned name of the user of USERS whose key CONFIG has, or NULL. The name
+ * in CONFIG may be from before a rename. */
+static char *find_own (const user_list_t *users, const cluster_t *config)
 {
-    key_index_t key_index = index_keys (users);
+    json_t *key_index = index_keys (users);
     keypair_t pair;
-    const user_keys_t *own =
+    const char *name =
         keys_load_secret (config->keys_dir, "user", config->user, &pair, NULL) == 0
-            ? owner_of (&key_index, pair.public_key)
+            ? owner_of (key_index, pair.public_key)
             : NULL;
+    char *own = name ? memory_strdup (name) : NULL;
 
     explicit_bzero (&pair, sizeof pair);
-    free (key_index.all);
+    json_decref (key_index);
     return own;
 }
 
@@ -285,16 +261,11 @@ static int fetch_users (const char *config, const char *cluster, char **own_name
             cluster);
     if (rc == 0)
         rc = user_list_fetch (remote, remote_users, err);
-    if (rc == 0) {
-        const user_keys_t *own = find_own (remote_users, remote_config);
-        if (own)
-            *own_name = memory_strdup (own->name);
-        else
-            rc = fail (err, DFS_EVERSION,
-                       "cluster %s does not report the public keys of its users: its "
-                       "brokers run an older version of dfs",
-                       cluster);
-    }
+    if (rc == 0 && !(*own_name = find_own (remote_users, remote_config)))
+        rc = fail (err, DFS_EVERSION,
+                   "cluster %s does not report the public keys of its users: its "
+                   "brokers run an older version of dfs",
+                   cluster);
     cluster_destroy (&remote_config);
     dfs_close (&remote);
     free (path);
@@ -321,7 +292,7 @@ int remote_users_sync (dfs_t *local, const char *config, const char *cluster, si
         rc = user_list_fetch (local, &local_users, err);
     if (rc == 0)
         rc = follow_renames (local, &local_users, &remote_users, cluster, err);
-    key_index_t key_index = index_keys (&local_users);
+    json_t *key_index = index_keys (&local_users);
     /* The failure for one user must not keep the revoked keys of another one valid. */
     const bool fetched = rc == 0;
     if (fetched)
@@ -331,11 +302,11 @@ int remote_users_sync (dfs_t *local, const char *config, const char *cluster, si
          i++) {
         dfs_error_t cause = {0};
         if (is_importable (&remote_users.all[i], own_name) &&
-            sync_user (local, &local_users, &key_index, &remote_users.all[i], cluster,
-                       n, &cause) < 0)
+            sync_user (local, &local_users, key_index, &remote_users.all[i], cluster, n,
+                       &cause) < 0)
             rc = fail (err, cause.code, "%s", cause.text);
     }
-    free (key_index.all);
+    json_decref (key_index);
     free (own_name);
     user_list_clear (&local_users);
     user_list_clear (&remote_users);

@@ -17,6 +17,7 @@
 #include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
+#include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
@@ -28,11 +29,6 @@
 #include "msgs/path.h"
 
 #define CARD_USER "clusters" /* the default user for other clusters */
-
-static char *dirname_of (const char *path)
-{
-    return memory_strndup (path, (size_t)(strrchr (path, '/') - path));
-}
 
 /* --- opening --- */
 
@@ -321,7 +317,7 @@ static int check_name (const char *config, const char *name,
 /* Removes the keys and directories that a failed join has left behind. */
 static void remove_unused_keys (const char *path, const Dfs__Invitation *invitation)
 {
-    char *dir = dirname_of (path), *keys = NULL;
+    char *dir = path_above (path), *keys = NULL;
 
     keys = memory_printf ("%s/keys", dir);
     if (access (path, F_OK) != 0) {
@@ -420,7 +416,7 @@ int verb_remote_list (tool_call_t *call)
 static int remove_files (const char *path, dfs_error_t *err)
 {
     cluster_t *cluster = cluster_load_client (path, NULL);
-    char *dir = dirname_of (path);
+    char *dir = path_above (path);
 
     if (cluster && path_is_within (cluster->keys_dir, dir)) {
         keys_forget (cluster->keys_dir, "user", cluster->user);
@@ -449,7 +445,7 @@ int verb_remote_remove (tool_call_t *call)
                  : args->dry_run            ? clusters_users_preview (name)
                                             : clusters_users_revoke (name);
     else if (args->dry_run) {
-        char *dir = dirname_of (path);
+        char *dir = path_above (path);
         preview_line ("delete -r", dir);
         free (dir);
         status = clusters_users_preview (name);

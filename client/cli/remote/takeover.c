@@ -7,6 +7,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
 #include "client/link/buckets/bucket_steps.h"
+#include "client/link/fence.h"
 #include "client/link/merge.h"
 #include "client/link/mirror_record.h"
 #include "client/link/precondition.h"
@@ -177,34 +178,14 @@ static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error
 
 /* Records in the remote cluster that its directory is now a mirror of this one. */
 static int demote_old_primary (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
-                               const char *own_name, dfs_error_t *err)
+                               const char *config, dfs_error_t *err)
 {
     mirror_record_t remote_record = {0};
     dfs_moment_t now = {0};
     int rc = mirror_record_load (remote, tree->source, &remote_record, err);
 
-    if (rc == DFS_ENOENT)
-        rc = 0;
-    if (rc == 0)
-        rc = dfs_moment (dfs, "0s", &now, err);
-    if (rc == 0) {
-        mirror_record_set_text (&remote_record.path, tree->source);
-        mirror_record_set_text (&remote_record.cluster, own_name);
-        mirror_record_set_text (&remote_record.source, tree->path);
-        remote_record.is_primary = remote_record.must_fence = remote_record.fenced =
-            false;
-        remote_record.seen_ns = remote_record.omitted = remote_record.inode = 0;
-        remote_record.local_version = remote_record.rebuilt = 0;
-        remote_record.demoted = true;
-        mirror_record_set_text (&remote_record.error, NULL);
-        remote_record.version = now.version;
-        remote_record.time_ns = clock_wall ();
-        char id[33];
-        rc = clusters_id (NULL, id, err);
-        mirror_record_set_text (&remote_record.id, id);
-    }
-    if (rc == 0)
-        rc = mirror_record_save (remote, &remote_record, err);
+    if ((rc == 0 || rc == DFS_ENOENT) && (rc = dfs_moment (dfs, "0s", &now, err)) == 0)
+        rc = fence_demote (remote, &remote_record, tree, config, now.version, err);
     mirror_record_clear (&remote_record);
     return rc;
 }
@@ -233,10 +214,10 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
         char *config = clusters_config (NULL);
         if (rc == 0)
             rc = link_principals_refresh (dfs, remote, config, tree, true, err);
-        free (config);
         /* The old primary must not follow the record of an earlier takeover. */
         if (rc >= 0 && (rc = link_principals_withdraw (dfs, tree, err)) == 0)
-            rc = demote_old_primary (dfs, remote, tree, name, err);
+            rc = demote_old_primary (dfs, remote, tree, config, err);
+        free (config);
         if (rc < 0) /* the remote directory remains the primary */
             remote_path_set_primary (remote, tree->source, "", NULL);
     }
