@@ -47,6 +47,7 @@ test_expect_success FLAKE8,MYPY 'Python' '
     (cd t/mount && /usr/bin/python3 -m mypy --strict --cache-dir "$found/mypy" crash_search.py exchange.py handles.py listings.py nfs.py upgrade.py) &&
     (cd t/access && /usr/bin/python3 -m mypy --strict --cache-dir "$found/mypy" replay.py) &&
     (cd t/copies && MYPYPATH=../access:../sweep:../../client/python /usr/bin/python3 -m mypy --strict --follow-imports silent --cache-dir "$found/mypy" ./*.py) &&
+    (cd t/drills && MYPYPATH=../access:../sweep:../../client/python /usr/bin/python3 -m mypy --strict --allow-untyped-calls --follow-imports silent --cache-dir "$found/mypy" ./*.py) &&
     (cd t/faults && MYPYPATH=../../client/python /usr/bin/python3 -m mypy --strict --allow-untyped-calls --follow-imports silent --cache-dir "$found/mypy" power*.py) &&
     (cd client/python && /usr/bin/python3 -m mypy --strict --cache-dir "$found/mypy" dfs tests)
 '

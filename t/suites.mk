@@ -34,7 +34,7 @@ LONGEST_TESTS = t/6112-guards.t t/6011-public-address.t \
 	t/6300-mirror-versions.t t/6550-room.t t/6570-settings.t t/3500-codes.t t/3501-code-faults.t \
 	t/4047-handover.t t/4049-feed-filter.t t/5290-import.t t/7014-upgrade-5.t t/4500-known-faults.t \
 	t/4510-power-search.t t/5161-mount-episodes.t t/6590-copy-properties.t t/6591-copy-search.t \
-	t/6620-backup-nights.t $(SWEEP_TESTS)
+	t/6620-backup-nights.t t/6320-drill-search.t $(SWEEP_TESTS)
 extended_tests = $(LONGEST_TESTS) $(filter-out $(LONGEST_TESTS),$(EXTENDED_TESTS)) $(EXTENDED_SIMULATIONS)
 
 .PHONY: extended-programs check-extended check-all clean-tests

@@ -1,0 +1,349 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Draws changes, takeovers and failbacks on two real clusters, and checks the promises of doc/admin/mirrors.md.
+
+usage: search.py SEED
+The search creates its clusters in the current directory, prints its steps, and stops at the first violation."""
+import json
+import os
+import random
+import subprocess
+import sys
+import time
+from typing import Callable, Optional
+
+from interfaces import Refused, mounted
+from sites import BULK, TOP, Site, wait_until
+
+LONG = bool(os.environ.get("DFS_LONG"))
+
+
+class Violation(Exception):
+    pass
+
+
+def require(condition: object, promise: str, *details: object) -> None:
+    if not condition:
+        raise Violation(f"{promise}: {str(details)[:1500]}")
+
+
+class Search:
+    def __init__(self, seed: int) -> None:
+        self.draw, self.count = random.Random(seed), 0
+        self.primary, self.mirror = Site("office", seed, ["anna", "ben"]), Site("annex", seed, ["carl", "dora"])
+        self.primary.other, self.mirror.other = self.mirror, self.primary
+
+    def fresh(self, prefix: str) -> str:
+        self.count += 1
+        return f"{prefix}{self.count}"
+
+    def do(self, site: Site, *words: str, data: bytes = b"") -> str:
+        print(f"{site.name}: {' '.join(words)}", flush=True)
+        return site.run(*words, data=data)
+
+    def directory(self, site: Site) -> str:
+        return self.draw.choice(site.paths("directory") or [TOP])
+
+    def holder(self, site: Site) -> str:
+        return self.draw.choice([*site.users, site.group, *(f"{user}@{site.other.name}" for user in site.other.users)])
+
+    # --- changes ---
+
+    def write(self, site: Site, directory: str = "") -> None:
+        old = [path for path in site.paths("file") if BULK not in path and "/patched" not in path]
+        path = self.draw.choice(old) if old and not directory and self.draw.random() < 0.4 else f"{directory or self.directory(site)}/{self.fresh('f')}"
+        print(f"{site.name}: write {path}")
+        site.store(path, self.fresh("content ").encode())
+
+    def remove(self, site: Site) -> None:
+        for path in self.draw.sample([path for path in site.paths("file") if BULK not in path], 1):
+            self.do(site, "rm", path)
+        self.write(site, TOP)
+
+    def mkdir(self, site: Site) -> None:
+        path = f"{self.directory(site)}/{self.fresh('d')}"
+        self.do(site, "mkdir", path)
+        self.write(site, path)
+
+    def rename(self, site: Site, path: str = "") -> None:
+        path = path or self.directory(site)
+        if path != TOP:
+            self.do(site, "mv", path, f"{os.path.dirname(path)}/{self.fresh('d')}")
+
+    def protect(self, site: Site) -> None:
+        path = self.directory(site)
+        self.do(site, "share", "--private", path)
+        self.write(site, path)
+
+    def share(self, site: Site) -> None:
+        self.do(site, "share", self.directory(site), self.holder(site), *self.draw.choice([(), ("--write",)]))
+
+    def unshare(self, site: Site) -> None:
+        directories = site.settings()["directories"]
+        shares = [(item["path"], row["name"]) for item in directories if item["path"].startswith(TOP) for row in item.get("permissions", [])]
+        for path, name in self.draw.sample(shares, min(2, len(shares))):
+            self.do(site, "unshare", path, name)
+
+    def publish(self, site: Site) -> None:
+        if any("public" in item for item in site.settings()["directories"]):
+            self.do(site, "unshare", "--anonymous", "-r", TOP)
+        if self.draw.random() < 0.4:
+            self.set_policy(site, TOP)
+
+    def set_policy(self, site: Site, path: str) -> None:
+        public = {"author": "admin", "policy": {"document": self.fresh("policy "), "grants": [{"actions": 1, "key": "", "prefix": True}]}}
+        now = next(item for item in [*site.settings()["directories"], {"path": path}] if item["path"] == path)
+        self.do(site, "admin", "settings", "import", "-", data=json.dumps({"dfs_settings": 1, "directories": [now | {"public": public}]}).encode())
+
+    def quota(self, site: Site) -> None:
+        self.do(site, "quota", self.directory(site), f"{self.draw.randint(1, 9)}GiB")
+
+    def people(self, site: Site) -> None:
+        user = self.draw.choice(site.users[1:])
+        members = next(item for item in site.settings()["groups"] if item["name"] == site.group)["members"]
+        self.do(site, "admin", "group", "remove" if user in members else "add", site.group, user)
+
+    def add_key(self, site: Site) -> None:
+        site.keys.append(self.fresh("key"))
+        self.do(site, "key", "add", "--s3", site.keys[-1], "--dir", self.directory(site))
+
+    def change_key(self, site: Site) -> None:
+        listed = site.run("key", "list")
+        for key in [key for key in site.keys if f"{key} " in listed][-1:]:
+            self.do(site, "key", *self.draw.choice([["remove", key], ["set", key, "--owner", self.draw.choice(site.users)]]))
+            site.keys.remove(key)
+            site.keys.insert(0, key)
+
+    def patch(self, site: Site) -> None:
+        """Changes a file that ends in a part of a chunk, and keeps its size and time."""
+        os.environ["DFS_CONFIG"] = site.config
+        print(f"{site.name}: patch")
+        with mounted(top := site.dir + "/mnt", "admin", "0s"):
+            with open(f"{top}{TOP}/patched", "wb") as file:
+                file.write(random.Random(self.fresh("")).randbytes(300000))
+            os.truncate(f"{top}{TOP}/patched", 200000)
+            os.utime(f"{top}{TOP}/patched", (1e9, 1e9))
+
+    def change(self, site: Site, apart: bool = False) -> None:
+        """While the sites are apart, the changes concern no accounts, because neither site could follow them."""
+        changes: list[Callable[[Site], None]] = [self.write, self.write, self.remove, self.mkdir, self.rename, self.protect, self.share, self.unshare, self.publish]
+        for change in self.draw.sample(changes + [self.quota, self.people, self.add_key, self.change_key] * (not apart), 4):
+            try:
+                change(site)
+            except Refused as refusal:
+                if change != self.change_key:  # the new owner may lack access
+                    raise
+                print("refused:", refusal)
+
+    def fill(self) -> str:
+        """Returns a new directory whose deletion needs a confirmation."""
+        name = self.fresh("d")
+        os.mkdir(local := f"{self.primary.dir}/{name}")
+        for i in range(1050):
+            open(f"{local}/{BULK}{name}-{i}", "w").close()
+        self.do(self.primary, "put", "-q", "-r", local, TOP + "/")
+        self.settle()
+        return f"{TOP}/{name}"
+
+    # --- rounds and takeovers ---
+
+    def is_stopped(self) -> bool:
+        return {"trouble", "deletions"} <= set(self.mirror.record())
+
+    def catch_up(self) -> bool:
+        """Returns false if the mirror waits for the confirmation of a deletion."""
+        self.primary.store("/tick", b"")
+        version = self.primary.version()
+        wait_until("a round", lambda: self.is_stopped() or self.mirror.record().get("version", 0) >= version)
+        return not self.is_stopped()
+
+    def settle(self) -> None:
+        """A demoted directory withdraws its access before its second round."""
+        self.mirror.start_link()
+        self.primary.start_link()
+        require(self.catch_up() and self.catch_up(), "the mirror stops", self.mirror.record().get("trouble"))
+        theirs, ours = self.primary.files(), self.mirror.files()
+        require(theirs == ours, "the mirror differs", [path for path in {*theirs, *ours} if theirs.get(path) != ours.get(path)])
+        for path in theirs:
+            surplus = BULK not in path and self.mirror.readers(path) - self.primary.readers(path)
+            require(not surplus, "the mirror allows what the primary denies", self.mirror.name, path, surplus)
+
+    def interrupt(self, site: Site, *words: str) -> None:
+        """A killed process may hold the mirror's lock for 30 s, so only the long form kills."""
+        kills, delay = self.draw.random() < 0.4, self.draw.random() ** 3
+        if kills and LONG:
+            print(f"{site.name}: kill {' '.join(words)} after {delay:.3f} s")
+            process = subprocess.Popen(["dfs-client", "--config", site.config, *words])
+            time.sleep(delay)
+            process.kill()
+            process.wait()
+
+    def promote(self, *options: str) -> None:
+        self.interrupt(self.mirror, "mirror", "promote", *options, TOP)
+        try:
+            self.do(self.mirror, "mirror", "promote", *options, TOP)
+        except Refused as refusal:
+            require(LONG and "is already the primary" in str(refusal), "the takeover fails", refusal)
+        self.primary, self.mirror = self.mirror, self.primary
+
+    def switch(self) -> None:
+        before = self.primary
+        readers = {path: before.readers(path) for path in before.paths("directory")}
+        self.promote()
+        for path, names in readers.items():
+            require(self.primary.readers(path) == names, "a takeover changes the access", path, names, self.primary.readers(path))
+
+    def fail_back(self, mass: bool = False, expired: bool = False) -> None:
+        """Loses the primary after its last changes, and merges them when it returns."""
+        old, new = self.primary, self.mirror
+        old.stop_link()
+        new.stop_link()
+        base = set(new.files().values())
+        self.protect(old)
+        self.change(old, apart=True)
+        self.promote("--lost")
+        self.change(new, apart=True)
+        if expired:
+            self.do(old, "admin", "history", "prune", TOP)
+        mine, theirs = old.files(), set(new.files().values())
+        secrets = {content for path, content in mine.items() if content not in base and old.is_protected(path)}
+        if self.draw.random() < 0.5:
+            new.start_link()
+            wait_until("the fence", lambda: old.record().get("late"))
+        self.interrupt(old, "mirror", "create", f"{new.name}:{TOP}", TOP)
+        try:
+            self.do(old, "mirror", "create", f"{new.name}:{TOP}", TOP)
+        except Refused as refusal:
+            raise Violation(f"there is no way back: {refusal}") from None
+        old.keys, new.keys = [], []  # the grants of keys are not merged
+        merged = new.files()
+        kept = {content for content in theirs if expired or content in mine.values() or (mass and BULK.encode() in content)}
+        lost = ({*mine.values(), *theirs} - base | kept) - {*merged.values()}
+        require(not lost, "the merge loses content", len(lost), sorted(lost)[:5])
+        exposed = [path for path, content in merged.items() if content in secrets and not new.is_protected(path)]
+        require(not exposed, "the merge exposes content", exposed)
+
+    # --- episodes, which begin and end with a current mirror ---
+
+    def work(self) -> None:
+        self.change(self.primary)
+        self.mirror.stop_link(kill=LONG and self.draw.random() < 0.3)
+        self.change(self.primary)
+
+    def idle_drill(self, renamed: str = "") -> None:
+        """The directory RENAMED has another name for a part of the drill."""
+        before = {site: site.state() for site in (self.primary, self.mirror)}
+        self.switch()
+        self.settle()
+        for names in [(renamed, renamed + "x"), (renamed + "x", renamed)] * bool(renamed):
+            self.do(self.primary, "mv", *names)
+            self.settle()
+        self.switch()
+        self.settle()
+        for site, facts in before.items():
+            require(site.state() == facts, "a drill changes a cluster", site.name, "lost", facts - site.state(), "gained", site.state() - facts)
+
+    def drill(self) -> None:
+        for _ in range(2):
+            self.switch()
+            self.unshare(self.primary)
+            self.settle()
+            self.change(self.primary)
+            self.settle()
+
+    def disaster(self) -> None:
+        self.fail_back()
+
+    def long_absence(self) -> None:
+        self.fail_back(expired=True)
+
+    def mass_deletion(self) -> None:
+        path = self.fill()
+        self.mirror.stop_link()  # one round must see all deletions
+        self.do(self.primary, "rm", "-r", path)
+        self.mirror.start_link()
+        if self.catch_up():  # earlier episodes have made the tree too large
+            return
+        self.fail_back(mass=True)
+
+    def large_rename(self) -> None:
+        self.rename(self.primary, self.fill())
+        self.settle()
+        public = {item["path"] for item in self.primary.settings()["directories"] if "public" in item}  # a rename ends a bucket policy
+        path = self.draw.choice([path for path in self.primary.paths("directory") if path not in public])
+        self.do(self.primary, "admin", "policy", "assign", "long", path)
+        self.idle_drill(renamed=path)
+
+    def change_in_place(self) -> None:
+        self.patch(self.primary)
+        self.settle()
+        self.mirror.stop_link()  # a round would see the other size
+        self.patch(self.primary)
+
+    def erasure(self) -> None:
+        """Erases a deleted file and shreds a directory at both sites."""
+        sites, plain, encrypted = (self.primary, self.mirror), f"{TOP}/{self.fresh('f')}", f"{TOP}/{self.fresh('d')}"
+        self.primary.admin.mkdir_encrypted(encrypted)
+        for path in plain, encrypted + "/f":
+            self.primary.store(path, b"to be erased")
+        self.settle()
+        self.switch()
+        self.settle()
+        versions = [(site, site.version()) for site in sites]
+        self.do(self.primary, "rm", plain)
+        self.do(self.primary, "admin", "encryption", "shred", "--force", encrypted)
+        self.settle()
+        try:
+            self.do(self.mirror, "admin", "encryption", "shred", "--force", encrypted)
+        except Refused as refusal:  # a mirror is read-only, so the names stay in its history
+            require("the key is destroyed" in str(refusal), "a shred fails", refusal)
+        for site in sites:
+            self.do(site, "admin", "history", "prune", plain)
+        self.switch()
+        self.settle()
+        for site, version in versions:
+            for path in plain, encrypted + "/f":
+                for words in ["cat", path], ["cat", "--at", str(version), path]:
+                    try:
+                        require(not site.run(*words), "erased content is readable", site.name, words)
+                    except Refused as refusal:
+                        require(refusal.args[1] != 2, "the check is wrong", refusal)
+
+    def run(self, seed: int) -> None:
+        office, annex = self.primary, self.mirror
+        for site in office, annex:
+            site.start()
+        for site in office, annex:
+            site.other.run("remote", "add", "--users", site.run("remote", "invite", "--admin", site.other.name).strip())
+        office.run("mkdir", TOP)
+        for _ in range(3):
+            self.mkdir(office)
+            self.share(office)
+        self.add_key(office)
+        self.set_policy(office, self.directory(office))
+        annex.run("mirror", "create", f"office:{TOP}", TOP)
+        self.settle()
+        episodes: list[Callable[[], None]] = [self.drill, self.disaster, self.idle_drill, self.long_absence, self.mass_deletion, self.large_rename,
+                                              self.change_in_place, self.erasure, self.work]
+        for episode in episodes[(seed - 1) % len(episodes)], *self.draw.choices(episodes[:4] + episodes, k=4 * LONG):
+            print("episode:", episode.__name__, flush=True)
+            episode()
+            self.settle()
+
+
+def main(seed: int) -> Optional[str]:
+    search = Search(seed)
+    try:
+        search.run(seed)
+    except Violation as violation:
+        return f"VIOLATION: DFS_SEED={seed}: {violation}"
+    finally:
+        try:
+            search.primary.stop_link()
+            search.mirror.stop_link()
+        finally:
+            search.primary.stop()
+            search.mirror.stop()
+    return None
+
+
+sys.exit(main(int(sys.argv[1])))
