@@ -84,6 +84,11 @@ test_expect_success 'it deletes nothing if the history has expired' '
     round away /long && away dfs-client mirror check /long
 '
 
+test_expect_success 'a pruned history, which shows the new content at the old version, hides no change' '
+    away store old /pruned/f && mirror /pruned && dfs-client mirror promote --lost /pruned && away store office /pruned/f &&
+    away dfs-client admin history prune /pruned && fail_back /pruned && holds office "/pruned/$(dfs-client ls /pruned | grep "^f (")"
+'
+
 test_expect_success 'the advice for an independent directory leads to a merge' '
     away dfs-client mirror remove /long && dfs-client mirror remove /long && away store apart /long/apart && store both /long/same &&
     test_expect_code 4 away dfs-client mirror create home:/long /long 2>err && grep "add --merge" err &&

@@ -50,7 +50,8 @@ static int note_my_entry (const tree_entry_t *from, const tree_entry_t *to, void
 {
     merge_t *self = arg;
 
-    (void)err;
+    if (self->trees->version && to->version > self->trees->version)
+        return fail (err, DFS_EPRUNED, "the history of %.300s was erased", to->path);
     if (from->type == DFS_DIRECTORY)
         spool_put (&self->tables[MY_DIRECTORIES], from->path,
                    &(tree_step_t){.from = *from, .to = *to});
@@ -423,14 +424,12 @@ static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
                    : merge_deletion (&my->to, self);
     }
     lookup (self, THEIR_CHANGES, path, &their);
-    their.set |=
-        self->trees->base.dfs ? 0 : KEEP_ALL; /* either side may have changed any */
+    their.set |= self->trees->base.dfs ? 0 : KEEP_ALL; /* any may have changed */
     if (my->phase == TREE_DIRECTORY) {
         if (my->to.type == DFS_NONE)
             free (place_directory (self, path));
     } else if (link_buckets_drop (my, self->trees->buckets)) {
-        if (my->phase ==
-            TREE_FILE) /* its version needs the protection of its parents */
+        if (my->phase == TREE_FILE) /* its version needs its parents' protection */
             free (place_entry (self, path));
     } else if (my->phase >= TREE_ATTRIBUTES)
         merge_attributes (self, my, &their);
@@ -496,5 +495,6 @@ int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err)
         tree_result (out)->progress.files_total)
         return rc;
     merge->base.dfs = NULL;
+    merge->version = 0;
     return link_merge (merge, out, err);
 }

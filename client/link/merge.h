@@ -17,6 +17,7 @@ typedef struct link_merge {
     size_t conflicts; /* the result: the entries that get another path */
     /* My deletions if they exceed the limit, so that none is merged. Otherwise 0. */
     uint64_t withheld;
+    uint64_t version; /* of the base, where a later file replaces an erased one */
 } link_merge_t;
 
 /* Adds the changes for the new primary to the job OUT. No file that either side has

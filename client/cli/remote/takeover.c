@@ -361,7 +361,8 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
         .recover = recover_step, .progress = progress_update, .arg = &buckets});
     dfs_moment_t now = {0};
 
-    dfs_read_at (then, remote_record->version);
+    merge.version = remote_record->version;
+    dfs_read_at (then, merge.version);
     int rc = dfs_moment (remote, "0s", &now, err);
     dfs_read_at (planned, now.version);
     if (rc == 0)
