@@ -228,7 +228,8 @@ int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
     message_set (&removal, expected_version, plan->version);
     op.op_case = DFS__OP__OP_UNLINK;
     op.unlink = &removal;
-    rc = at_change (dfs, &op, at, NULL, err);
+    if (plan->exists) /* a mirror would refuse even the removal of a missing name */
+        rc = at_change (dfs, &op, at, NULL, err);
     if (rc == 0 || rc == DFS_ENOENT)
         rc = dfs_erase_and_wait (dfs, path, 0, report, err);
     if (report->state != DFS_ERASE_NOT_STARTED)
