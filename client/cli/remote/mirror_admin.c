@@ -181,7 +181,8 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
         if (args->hours)
             mirror_record_set_text (&tree.hours, args->hours);
         bool fresh = tree.record_version == 0 || late;
-        rc = mirror_record_save (dfs, &tree, err);
+        if ((rc = mirror_record_save (dfs, &tree, err)) == DFS_EEXIST)
+            rc = DFS_ECONFLICT; /* the new primary has fenced PATH meanwhile */
         if (rc == 0 && fresh)
             tool_say ("%s is now a mirror of %s:%s; copying starts when dfs-link is "
                       "running, and 'dfs-client mirror list' shows the progress\n",
