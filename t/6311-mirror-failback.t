@@ -27,6 +27,15 @@ fail_back () { # PATH [OPTION]
     away dfs-client mirror create $2 "home:$1" "$1" >out && cat out
 }
 
+may_read () { # USER PATH
+    dfs-client share --who "$2" >holders && grep "^$1 " holders
+}
+# Replaces the metadata of the old primary with the backup.
+restore_away () {
+    dfs-cluster kill away b1 KILL && rm -rf away/data/b1 && dfs-cluster label --new away b1 &&
+    dfs-broker --config away/cluster.cfg --node b1 --restore backup && dfs-cluster start away b1 && wait_until 60 away has /
+}
+
 test_expect_success 'two clusters know each other' '
     cluster_up away --workers 1 --replicas 1 --base-port $away_port && cluster_up home --workers 1 --replicas 1 &&
     away dfs-client remote invite --admin home >card && dfs-client remote add card &&
@@ -98,10 +107,19 @@ test_expect_success 'the advice for an independent directory leads to a merge' '
 
 test_expect_success 'a takeover returns the files that a primary has lost in a restore' '
     away store old /lost/changed && away dfs-client admin backup create backup && away store newer /lost/changed &&
-    away store newer /lost/new && mirror /lost && dfs-cluster kill away b1 KILL && rm -rf away/data/b1 &&
-    dfs-cluster label --new away b1 && dfs-broker --config away/cluster.cfg --node b1 --restore backup && dfs-cluster start away b1 &&
+    away store newer /lost/new && mirror /lost && restore_away &&
     wait_until 60 away store later /lost/later && round home /lost && dfs-client mirror promote --lost /lost && fail_back /lost &&
     round away /lost && away holds newer /lost/changed && away holds newer /lost/new && away holds later /lost/later
+'
+
+# Both restores continue with the same version numbers.
+test_expect_success 'so it does after a second restore from the same backup' '
+    away store old /twice/f && away store old /twice/g && away dfs-client admin backup create backup2 && mv backup2 backup && restore_away &&
+    wait_until 60 away store newer /twice/new && for i in $(seq 10); do away dfs-client mkdir /first$i || return 1; done &&
+    mirror /twice && restore_away && wait_until 60 away store later /twice/later &&
+    for i in $(seq 40); do away dfs-client mkdir /second$i || return 1; done &&
+    round home /twice && holds newer /twice/new && dfs-client mirror promote --lost /twice && fail_back /twice &&
+    round away /twice && away holds newer /twice/new && away holds later /twice/later
 '
 
 test_expect_success 'the clusters stop cleanly' '

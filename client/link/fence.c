@@ -34,6 +34,7 @@ int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tr
     mirror_record_set_text (&old->error, NULL);
     old->is_primary = old->must_fence = old->rebuilt = false;
     old->seen_ns = old->omitted = old->inode = old->local_version = 0;
+    old->incarnation = 0;
     old->demoted = true;
     old->fenced = version == 0;
     old->version = version;

@@ -51,6 +51,7 @@ static const struct {
     NUMBER ("deletions", deletions),
     NUMBER ("inode", inode),
     NUMBER ("locked", locked),
+    NUMBER ("incarnation", incarnation),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)
 

@@ -37,6 +37,7 @@ typedef struct mirror_record {
     /* The last remote version that was copied completely, and the time at which the
      * mirror last matched its primary. Both are 0 before the first complete round. */
     uint64_t version, time_ns;
+    uint64_t incarnation; /* of the remote cluster at VERSION; 0 if unknown */
     /* the local version at which PATH matched VERSION; 0 if unknown */
     uint64_t local_version;
     uint64_t bandwidth;  /* bytes per second; 0: no limit */

@@ -41,6 +41,7 @@ struct mirror_sync {
     uint64_t level_checked_at;
     uint64_t locked;       /* versions that a lock has kept from changing */
     dfs_error_t refusal;   /* describes them */
+    uint64_t incarnation;  /* of the primary when the round began */
     uint64_t source_inode; /* the inode that the source path led to */
     bool source_encrypted;
     bool source_private;      /* the source lies in a private directory */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
 #include "client/link/mirror_sync_private.h"
@@ -36,6 +37,7 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
     record->copies_versions = report->self->copies_versions;
     if (report->version) {
         record->version = report->version;
+        record->incarnation = report->self->incarnation;
         record->remove_max = 0;
         record->omitted = link_settings_omitted (report->self->settings);
         if (report->self->served_check == record->check_ns)
@@ -157,10 +159,15 @@ static bool in_bucket (const char *path, void *buckets)
     return link_bucket_set_find (((link_buckets_t *)buckets)->set, path) != NULL;
 }
 
-/* Returns true if the primary at VERSION may lack changes that the mirror has. */
+/* Returns true if the primary at VERSION may lack changes that the mirror has. Two
+ * restores of one backup use the same versions, but in different incarnations. */
 static bool went_back (const mirror_sync_t *self, uint64_t version)
 {
-    return self->record.version && !backup_supersedes (version, self->record.version);
+    const mirror_record_t *last = &self->record;
+
+    return last->version &&
+           (!backup_supersedes (version, last->version) ||
+            (last->incarnation && last->incarnation != self->incarnation));
 }
 
 /* Checks the deletions of JOB against the limit. If the primary has gone back in time,
@@ -444,6 +451,8 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
     int rc = dfs_moment (self->remote, "0s", &moment, err);
     if (rc < 0)
         return rc;
+    self->incarnation = dfs_inode_epoch (self->remote);
+    self->partial |= went_back (self, moment.version); /* compare the whole tree */
     bool changed =
         check_levels (self) ||
         (self->locked && clock_mono () - self->reported_at >= REPORT_INTERVAL) ||

@@ -4,6 +4,7 @@
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/remote/takeover.h"
+#include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
 #include "client/link/buckets/bucket_steps.h"
@@ -19,6 +20,7 @@
 #include "common/error.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/backup/backup.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -442,6 +444,10 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
         mirror_record_set_text (&remote_record.path, source);
         ours = true;
     }
+    /* After another restore, that version may stand for a different state. */
+    if (remote_record.version >= BACKUP_INDEX_JUMP && remote_record.incarnation &&
+        remote_record.incarnation != dfs_inode_epoch (dfs))
+        remote_record.version = 0;
     if (ours)
         planned = clusters_open (name);
     if (ours && dry_run)
