@@ -91,16 +91,17 @@ test_expect_success 'a repeated takeover undoes no revocation, and a failback na
     dfs-client key remove prefix@away && test_expect_code 4 dfs-client mirror promote --lost /docs && wait_until 60 gets prefix 403 /docs/open/f &&
     dfs-cluster start away && link_up && dfs-client remote invite --admin away >card && away dfs-client remote add card &&
     away dfs-client mirror create home:/docs /docs && back_up && wait_until 60 away dfs-client mirror check /docs &&
+    dfs-client mkdir /outside && dfs-client share /outside staff@away &&
     away dfs-client mirror promote /docs 2>err && cat err && grep "key prefix of this cluster stays valid" err && ! grep -e "key wide" -e staff err
 '
 
-test_expect_success 'the demotion withdraws the permissions, groups and keys of the takeover' '
-    settle && wait_until 60 gets wide 403 /docs/f && test -z "$(readers /docs/hr)" && dfs-client admin group list >out && ! grep @away out
+test_expect_success 'the demotion withdraws the permissions and keys of the takeover, and no permission outside the tree' '
+    settle && wait_until 60 gets wide 403 /docs/f && test -z "$(readers /docs/hr)" && test "$(readers /outside)" = anna@away
 '
 
 test_expect_success 'a planned takeover has the latest state' '
     away dfs-client key remove wide && away dfs-client admin group add staff ben && away dfs-client admin group remove staff anna && settle &&
-    wait_until 60 gets wide 403 /docs/f && test -z "$(readers /docs/hr)" &&
+    wait_until 60 gets wide 403 /docs/f && test -z "$(readers /docs/hr)" && test -z "$(readers /outside)" &&
     away dfs-client share / carl && away dfs-client unshare /docs/open staff && chosen_key late --dir /docs && dfs-client mirror promote /docs &&
     test "$(readers /docs/hr)" = ben@away && gets late 200 /docs/late -T file && gets wide 403 /docs/f &&
     test "$(readers /docs/open)" = carl@away && gets carls 200 /docs/f && gets carls 403 /docs/by-carl -T file

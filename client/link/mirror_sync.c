@@ -224,10 +224,9 @@ static int follow_demotion (mirror_sync_t *self, dfs_error_t *err)
     json_decref (adopted);
     if (!self->holders || self->withdrawn || (tree->version && !tree->local_version))
         return rc == DFS_EPERM || rc == DFS_ENOENT ? 0 : rc;
-    if ((rc = link_principals_withdraw (self->local, tree, err)) == 0)
-        rc = link_principals_revoke (self->local, tree->cluster, "", NULL, err);
-    self->withdrawn = rc >= 0;
-    return rc < 0 ? rc : 0;
+    rc = link_principals_withdraw (self->local, tree, err);
+    self->withdrawn = rc == 0;
+    return rc;
 }
 
 uint64_t mirror_sync_step (mirror_sync_t *self)
