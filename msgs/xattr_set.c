@@ -194,6 +194,31 @@ static bool must_change (const xattr_set_t *source, const xattr_set_t *dest,
     return !same_value (source, dest, name) && (!base || same_value (dest, base, name));
 }
 
+/* If both sides have changed the ACL NAME, adds one that admits only the users whom
+ * both admit. A side that has removed it admits no named user and no group. */
+static void intersect (xattr_set_t *self, const xattr_set_t *source,
+                       const xattr_set_t *dest, const xattr_set_t *base,
+                       const char *text)
+{
+    const ProtobufCBinaryData name = {strlen (text), (uint8_t *)(uintptr_t)text};
+    const ProtobufCBinaryData *a = value_of (dest, &name),
+                              *b = value_of (source, &name);
+
+    if (!base || same_value (source, dest, &name) || same_value (source, base, &name) ||
+        same_value (dest, base, &name))
+        return;
+    posix_file_t file = {.acl = {(a ? a : b)->data, (a ? a : b)->len}}, limit = {0};
+    if (a && b)
+        limit.acl = (posix_acl_t){b->data, b->len};
+    if (!posix_acl_is_valid (file.acl) || (a && b && !posix_acl_is_valid (limit.acl)))
+        return;
+    file.mode = posix_acl_mode (file.acl);
+    limit.mode = a && b ? posix_acl_mode (limit.acl) : file.mode & 0707;
+    add (self, &name, a ? a : b);
+    file.acl.data = self->list[self->n - 1]->value.data;
+    posix_acl_intersect (file, self->list[self->n - 1]->value.data, limit);
+}
+
 xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *dest,
                             const xattr_set_t *base)
 {
@@ -208,6 +233,8 @@ xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *dest,
         if (!value_of (source, name) && must_change (source, dest, base, name))
             add (&self, name, NULL);
     }
+    intersect (&self, source, dest, base, XATTR_ACL_ACCESS);
+    intersect (&self, source, dest, base, XATTR_ACL_DEFAULT);
     return self;
 }
 

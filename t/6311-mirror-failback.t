@@ -84,6 +84,13 @@ test_expect_success 'a directory that is renamed during a drill keeps its settin
     test "$(json inode after.json)" = "$(json inode before.json)" && away lacks /drill/dir
 '
 
+test_expect_success ACL 'an ACL that both sides have changed admits only the users whom both admit' '
+    mkdir -p acl/dir && echo old >acl/file && setfacl -m u:1:rx,u:2:rx,u:3:rx,o::- acl/dir acl/file && away dfs-client sync -a acl/ :/acl/ &&
+    mirror /acl && dfs-client mirror promote --lost /acl && cp -a acl acl2 && setfacl -x u:2 acl2/dir acl2/file && dfs-client sync -a acl2/ :/acl/ &&
+    echo secret >acl/file && setfacl -x u:1 acl/dir acl/file && away dfs-client sync -a acl/ :/acl/ && fail_back /acl && holds secret /acl/file &&
+    dfs-client sync -a :/acl/ merged/ && getfacl -n merged/dir merged/file >out && cat out && ! grep "^user:[12]:r" out && test $(grep -c ^user:3:r out) = 2
+'
+
 test_expect_success 'it deletes nothing if the history has expired' '
     for name in same mine theirs gone; do away store old /long/$name || return 1; done && mirror /long &&
     dfs-client mirror promote --lost /long &&
