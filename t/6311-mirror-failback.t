@@ -84,11 +84,30 @@ test_expect_success 'a directory that is renamed during a drill keeps its settin
     test "$(json inode after.json)" = "$(json inode before.json)" && away lacks /drill/dir
 '
 
+test_expect_success 'it repeats the revocations of the old primary' '
+    away dfs-client admin user add anna --here && dfs-client remote add --users away &&
+    for dir in gone lower kept; do away store old /acc/$dir/f && away dfs-client share /acc/$dir anna --write || return 1; done &&
+    mirror /acc && dfs-client mirror promote --lost /acc && dfs-client share /acc/gone ben &&
+    away dfs-client unshare /acc/gone anna &&
+    away dfs-client share /acc/lower anna &&
+    fail_back /acc --dry-run && grep "would limit.*/acc/gone" out && may_read anna@away /acc/gone &&
+    fail_back /acc && grep "limited.*/acc/gone" out && may_read ben /acc/gone && may_read anna@away /acc/kept | grep write &&
+    may_read anna@away /acc/lower | grep -v write && ! may_read anna@away /acc/gone
+'
+
 test_expect_success ACL 'an ACL that both sides have changed admits only the users whom both admit' '
     mkdir -p acl/dir && echo old >acl/file && setfacl -m u:1:rx,u:2:rx,u:3:rx,o::- acl/dir acl/file && away dfs-client sync -a acl/ :/acl/ &&
     mirror /acl && dfs-client mirror promote --lost /acl && cp -a acl acl2 && setfacl -x u:2 acl2/dir acl2/file && dfs-client sync -a acl2/ :/acl/ &&
     echo secret >acl/file && setfacl -x u:1 acl/dir acl/file && away dfs-client sync -a acl/ :/acl/ && fail_back /acl && holds secret /acl/file &&
     dfs-client sync -a :/acl/ merged/ && getfacl -n merged/dir merged/file >out && cat out && ! grep "^user:[12]:r" out && test $(grep -c ^user:3:r out) = 2
+'
+
+test_expect_success 'a takeover replaces the permissions that were given on the mirror' '
+    away store old /local/dir/f && away dfs-client share /local/dir anna && mirror /local && dfs-client share /local ben &&
+    dfs-client share /local/dir everyone && dfs-client share /local/dir anna@away --write &&
+    dfs-client mirror promote --lost --dry-run /local 2>err && grep "/local: .*dir.* end" err && may_read ben /local &&
+    dfs-client mirror promote --lost /local 2>err && grep "/local: .*dir.* end" err && ! may_read ben /local/dir/f &&
+    may_read anna@away /local/dir | grep -v write
 '
 
 test_expect_success 'it deletes nothing if the history has expired' '

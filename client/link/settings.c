@@ -292,43 +292,74 @@ int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int righ
     return credentials_is_refusal (rc) ? 0 : rc;
 }
 
+/* Lowers the access to DIR to that in the entry THEIRS. HOLDERS maps the local IDs, or
+ * the names if BY_NAME is true, to their IDs. If STRICT, other users lose all access.
+ */
+static int limit (const json_t *theirs, const tree_root_t *dir, const json_t *holders,
+                  bool by_name, bool strict, dfs_error_t *err)
+{
+    json_t *ours = json_object (), *had, *other;
+    int rc = fetch_shares (dir, "", ours, err);
+    const json_t *policy = json_object_get (ours, "public");
+    const char *who, *name;
+
+    json_object_foreach (json_object_get (ours, "shares"), who, had)
+    {
+        const json_int_t id = credentials_number (json_object_get (ours, "ids"), who);
+        const json_t *same =
+            by_name ? json_object_get (json_object_get (holders, "names"), who)
+                    : credentials_find (holders, id);
+        json_int_t right = 0;
+
+        json_object_foreach (json_object_get (theirs, "ids"), name, other)
+        {
+            if (json_equal (same, other))
+                right = credentials_number (json_object_get (theirs, "shares"), name);
+        }
+        if (rc == 0 && (same ? json_is_integer (same) : !holders || (strict && id)) &&
+            right < json_integer_value (had))
+            rc = link_settings_lower (dir->dfs, dir->path, who, (int)right, err);
+    }
+    if (rc == 0 && policy && !json_equal (policy, json_object_get (theirs, "public")))
+        rc = link_settings_lower (dir->dfs, dir->path, LINK_PUBLIC, 0, err);
+    json_decref (ours);
+    return rc;
+}
+
 int link_settings_limit (const link_settings_t *self, dfs_t *dfs,
                          const mirror_record_t *tree, const char *path,
                          const json_t *holders, dfs_error_t *err)
 {
     char *key = key_of (path), *local = tree_join (tree->path, path);
-    json_t *theirs = json_object_get (self->directories, key), *ours = json_object (),
-           *id, *other;
+    const json_t *theirs = self ? json_object_get (self->directories, key) : NULL;
     const bool unknown = json_is_true (json_object_get (theirs, "omitted")) ||
                          (json_object_get (theirs, "ids") && !number (theirs, "hash"));
-    int rc = unknown ? 0 : fetch_shares (&(tree_root_t){dfs, local}, "", ours, err);
-    const json_t *policy = json_object_get (ours, "public");
     /* The first round also ends the permissions that the takeover has never seen. */
     const bool first = !tree->local_version && json_object_size (holders) > 0;
-    const char *who, *name;
+    const int rc = unknown ? 0
+                           : limit (theirs, &(tree_root_t){dfs, local}, holders,
+                                    tree->rebuilt, first, err);
 
-    json_object_foreach (json_object_get (ours, "ids"), who, id)
-    {
-        const json_t *same =
-            tree->rebuilt ? json_object_get (json_object_get (holders, "names"), who)
-                          : credentials_find (holders, json_integer_value (id));
-        uint64_t right = 0;
-
-        json_object_foreach (json_object_get (theirs, "ids"), name, other)
-        {
-            if (json_equal (same, other))
-                right = number (json_object_get (theirs, "shares"), name);
-        }
-        if (rc == 0 && (same ? json_is_integer (same) : first) &&
-            right < number (json_object_get (ours, "shares"), who))
-            rc = link_settings_lower (dfs, local, who, (int)right, err);
-    }
-    if (rc == 0 && policy && !json_equal (policy, json_object_get (theirs, "public")))
-        rc = link_settings_lower (dfs, local, LINK_PUBLIC, 0, err);
-    json_decref (ours);
     free (local);
     free (key);
     return rc;
+}
+
+int link_settings_merge (const link_settings_t *base, const char *path,
+                         const tree_root_t *mine, const tree_root_t *theirs,
+                         const json_t *holders, dfs_error_t *err)
+{
+    char *key = key_of (path);
+    json_t *was = json_object_get (base->directories, key), *now = json_deep_copy (was);
+    json_object_del (now, "public");
+    int rc = number (was, "hash") ? fetch_shares (mine, "", now, err) : 0;
+    const bool changed = number (now, "hash") && !json_equal (was, now);
+
+    if (rc == 0 && changed && holders)
+        rc = limit (now, theirs, holders, false, false, err);
+    json_decref (now);
+    free (key);
+    return rc < 0 ? rc : changed;
 }
 
 /* --- reading --- */

@@ -46,9 +46,16 @@ int link_settings_note (link_settings_t *self, const tree_root_t *from,
 void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full);
 
 /* Lowers the access to the directory PATH of the former primary TREE to that in the
- * record. HOLDERS is the member LINK_HOLDERS of the new primary's LINK_ADOPTED. */
+ * record. HOLDERS is the member LINK_HOLDERS of the new primary's LINK_ADOPTED. If SELF
+ * and HOLDERS are NULL, all access ends. */
 int link_settings_limit (const link_settings_t *self, dfs_t *dfs,
                          const mirror_record_t *tree, const char *path,
+                         const json_t *holders, dfs_error_t *err);
+/* Returns 1 if the access to the directory MINE differs from that to PATH in BASE. Then
+ * lowers the access to THEIRS to mine, unless HOLDERS, which maps their IDs to mine, is
+ * NULL. */
+int link_settings_merge (const link_settings_t *base, const char *path,
+                         const tree_root_t *mine, const tree_root_t *theirs,
                          const json_t *holders, dfs_error_t *err);
 /* Works like dfs_share, but can also remove LINK_PUBLIC or LINK_QUOTA. */
 int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int right,

@@ -109,6 +109,19 @@ static void adopt (const link_setting_t *setting, void *arg)
     free (path);
 }
 
+static int drop_access (const tree_entry_t *entry, void *arg)
+{
+    adoption_t *self = arg;
+
+    if (!entry->shares)
+        return 0;
+    adoption_warn (self, self->tree->path,
+                   "the permissions that this cluster gave on '%s' end",
+                   *entry->path ? entry->path : ".");
+    return self->applies && link_settings_limit (NULL, self->dfs, self->tree,
+                                                 entry->path, NULL, &self->failure) < 0;
+}
+
 int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies,
                            dfs_error_t *err)
 {
@@ -125,6 +138,10 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
 
     if (rc == 0 && pending && applies)
         rc = link_principals_withdraw (dfs, tree, err);
+    if (rc == 0 && pending && !tree->demoted && /* dfs-link limits a demoted one */
+        (rc = tree_each (&(tree_root_t){dfs, tree->path}, "", drop_access, &self,
+                         err)) > 0)
+        rc = fail_from (err, self.failure.code, &self.failure);
     if (rc == 0 && pending &&
         !(self.administrator = clusters_users_own_name (dfs, err)))
         rc = err->code;
@@ -156,6 +173,67 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
     free (self.administrator);
     free (self.own_name);
     return rc;
+}
+
+/* --- a failback --- */
+
+static int merge_directory (const tree_entry_t *my, void *arg)
+{
+    settings_merge_t *self = arg;
+
+    if (my->type != DFS_DIRECTORY)
+        return 0;
+    char *mine = tree_join (self->mine.path, my->path),
+         *theirs = tree_join (self->theirs.path, my->path),
+         *shown = tool_shown (theirs);
+    const bool applies = !self->dry_run && json_object_size (self->holders) > 0;
+    const int rc =
+        link_settings_merge (self->base, my->path, &(tree_root_t){self->mine.dfs, mine},
+                             &(tree_root_t){self->theirs.dfs, theirs},
+                             applies ? self->holders : NULL, &self->err);
+
+    if (rc > 0)
+        tool_say ("%s the permissions of %s in the new primary to the local ones\n",
+                  applies         ? "limited"
+                  : self->dry_run ? "would limit"
+                                  : "could not limit",
+                  shown);
+    free (shown);
+    free (theirs);
+    free (mine);
+    return rc < 0;
+}
+
+int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primary,
+                           dfs_error_t *err)
+{
+    json_t *adopted, *id;
+    const char *my;
+    char their[24];
+    int rc = link_record_load (self->theirs.dfs, self->theirs.path, LINK_ADOPTED,
+                               &adopted, err);
+
+    self->holders = json_object ();
+    json_object_foreach (json_object_get (adopted, LINK_HOLDERS), my, id)
+    {
+        snprintf (their, sizeof their, "%lld", json_integer_value (id));
+        json_object_set_new (self->holders, their,
+                             json_is_integer (id) ? json_integer (atoll (my))
+                                                  : json_false ());
+    }
+    if (rc == 0 &&
+        !(self->base = link_settings_load (self->theirs.dfs, self->theirs.path, err)))
+        rc = err->code;
+    if (rc == 0 && primary->id &&
+        (rc = tree_each (&self->mine, "", merge_directory, self, err)) > 0)
+        rc = fail_from (err, self->err.code, &self->err);
+    if (rc == DFS_EPERM)
+        tool_say ("only an administrator of the new primary can merge permissions; "
+                  "repeat each 'unshare' there\n");
+    link_settings_destroy (&self->base);
+    json_decref (self->holders);
+    json_decref (adopted);
+    return rc == DFS_EPERM ? 0 : rc;
 }
 
 /* --- omitted directories --- */

@@ -5,12 +5,23 @@
 #ifndef CLIENT_CLI_REMOTE_MIRROR_SETTINGS_H
 #define CLIENT_CLI_REMOTE_MIRROR_SETTINGS_H
 
-#include "client/lib/tree/plan.h"
-#include "client/link/mirror_record.h"
+#include "client/link/settings.h"
 
 /* Lists the settings that a takeover of TREE cannot keep. If APPLIES is true, it also
  * sets the quotas, permissions, groups and access keys of the old primary. */
 int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies,
+                           dfs_error_t *err);
+
+typedef struct settings_merge {
+    tree_root_t mine, theirs; /* the old and the new primary */
+    bool dry_run;
+    link_settings_t *base; /* this and the next members start zeroed */
+    json_t *holders;
+    dfs_error_t err;
+} settings_merge_t;
+
+/* Repeats my revocations since the takeover that their record PRIMARY describes. */
+int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primary,
                            dfs_error_t *err);
 /* Prints the directories that the mirror TREE omits. */
 void mirror_settings_print_omitted (dfs_t *dfs, const mirror_record_t *tree);

@@ -284,7 +284,7 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
         return rc == DFS_EPERM ? 0 : rc; /* only administrators see the settings */
     }
     if (rc == 0 && !lost && (rc = hand_over (dfs, &tree, err)) == 0)
-        tree.demoted = false; /* it has completed a round */
+        tree.local_version = UINT64_MAX; /* it has completed a round */
     if (rc == 0)
         rc = promote (dfs, &tree, lost, err);
     if (rc == 0 && lost)
@@ -347,6 +347,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
                       mine = {dfs, path};
     const tree_root_t theirs = {remote, remote_record->path},
                       known = {planned, remote_record->path};
+    settings_merge_t settings = {mine, theirs, .dry_run = dry_run};
     link_bucket_set_t set = {0};
     link_buckets_t buckets = {.set = remote_buckets_supported (remote) ? &set : NULL,
                               .arg = planned,
@@ -365,7 +366,9 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
 
     merge.version = remote_record->version;
     dfs_read_at (then, merge.version);
-    int rc = dfs_moment (remote, "0s", &now, err);
+    int rc = mirror_settings_merge (&settings, remote_record, err);
+    if (rc == 0)
+        rc = dfs_moment (remote, "0s", &now, err);
     dfs_read_at (planned, now.version);
     if (rc == 0)
         rc = link_merge (&merge, job, err);
