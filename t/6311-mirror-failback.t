@@ -84,15 +84,25 @@ test_expect_success 'a directory that is renamed during a drill keeps its settin
     test "$(json inode after.json)" = "$(json inode before.json)" && away lacks /drill/dir
 '
 
-test_expect_success 'it repeats the revocations of the old primary' '
+test_expect_success 'it repeats the revocations of the old primary, also in renamed directories' '
     away dfs-client admin user add anna --here && dfs-client remote add --users away &&
-    for dir in gone lower kept; do away store old /acc/$dir/f && away dfs-client share /acc/$dir anna --write || return 1; done &&
+    for dir in gone lower kept there here closed; do away store old /acc/$dir/f && away dfs-client share /acc/$dir anna --write || return 1; done &&
     mirror /acc && dfs-client mirror promote --lost /acc && dfs-client share /acc/gone ben &&
-    away dfs-client unshare /acc/gone anna &&
-    away dfs-client share /acc/lower anna &&
+    dfs-client mv /acc/here /acc/here2 && dfs-client mv /acc/closed /acc/closed2 && store new /acc/there/new &&
+    for dir in gone there here; do away dfs-client unshare /acc/$dir anna || return 1; done &&
+    away dfs-client share /acc/lower anna && away dfs-client mv /acc/there /acc/there2 && away dfs-client share --private /acc/closed &&
     fail_back /acc --dry-run && grep "would limit.*/acc/gone" out && may_read anna@away /acc/gone &&
     fail_back /acc && grep "limited.*/acc/gone" out && may_read ben /acc/gone && may_read anna@away /acc/kept | grep write &&
-    may_read anna@away /acc/lower | grep -v write && ! may_read anna@away /acc/gone
+    may_read anna@away /acc/lower | grep -v write && dfs-client share /acc/closed2 | grep -i private &&
+    for dir in gone there there2 here2; do ! may_read anna@away /acc/$dir || return 1; done
+'
+
+test_expect_success 'a directory that the old primary has renamed keeps its settings in the new primary' '
+    away store old /moved/dir/f && away dfs-client share /moved/dir anna && mirror /moved &&
+    dfs-client mirror promote --lost /moved && dfs-client share /moved ben && dfs-client share --private /moved/dir &&
+    dfs-client admin policy create month --replicas 1 --history 30d && dfs-client admin policy assign month /moved/dir &&
+    away dfs-client mv /moved/dir /moved/new && fail_back /moved && lacks /moved/dir && ! may_read ben /moved/new/f &&
+    may_read anna@away /moved/new/f && dfs-client stat --json /moved/new >after.json && test "$(json policy after.json)" = month
 '
 
 test_expect_success ACL 'an ACL that both sides have changed admits only the users whom both admit' '

@@ -4,6 +4,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/remote/clusters_users.h"
+#include "client/lib/dfs_past.h"
 #include "client/link/settings.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
@@ -177,21 +178,110 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
 
 /* --- a failback --- */
 
+/* A table of paths maps "/INODE" to a directory's path at the takeover. Their table
+ * also maps that path to the current entry. */
+#define KEY_OF(entry) (snprintf (key, sizeof key, "/%" PRIx64, (entry)->inode), key)
+
+static int note_former (const tree_entry_t *entry, void *paths)
+{
+    char key[18];
+
+    if (entry->type == DFS_DIRECTORY)
+        spool_put (paths, KEY_OF (entry), &(tree_step_t){.to.path = entry->path});
+    return 0;
+}
+
+static int note_current (const tree_entry_t *entry, void *paths)
+{
+    tree_step_t former = {0};
+    char key[18];
+
+    if (entry->type == DFS_DIRECTORY && spool_get (paths, KEY_OF (entry), &former))
+        spool_put (paths, former.to.path, &(tree_step_t){.from = *entry});
+    tree_step_clear (&former);
+    return 0;
+}
+
+static int find_former (const tree_root_t *tree, uint64_t version, spool_t *paths,
+                        dfs_error_t *err)
+{
+    dfs_read_at (tree->dfs, version);
+    const int rc = tree_each (tree, "", note_former, paths, err);
+    dfs_read_at (tree->dfs, 0);
+    return rc == DFS_EPRUNED || rc == DFS_ENOENT ? 0 : rc;
+}
+
+/* Gives DIR, whose entry is OWN, the protections of OTHER. */
+static int protect (const tree_root_t *dir, const tree_entry_t *own,
+                    const tree_entry_t *other, dfs_error_t *err)
+{
+    const int rc = other->is_private > own->is_private
+                       ? dfs_share_private (dir->dfs, dir->path, true, err)
+                       : 0;
+
+    return rc == 0 && other->enforces_modes > own->enforces_modes
+               ? dfs_enforce_modes (dir->dfs, dir->path, true, err)
+               : rc;
+}
+
+int mirror_settings_carry (const settings_merge_t *self, const tree_step_t *step,
+                           dfs_error_t *err)
+{
+    const unsigned carried = KEEP_POLICY | KEEP_PERMISSIONS | KEEP_QUOTA | KEEP_USER;
+    tree_step_t former = {0}, their = {0};
+    tree_entry_t parent = {0};
+    char key[18];
+    int rc = 0;
+
+    if (step->phase == TREE_DIRECTORY && step->to.type == DFS_NONE &&
+        spool_get (&self->my_paths, KEY_OF (&step->from), &former) &&
+        strcmp (former.to.path, step->from.path) != 0 &&
+        spool_get (&self->their_paths, former.to.path, &their)) {
+        tree_job_t *job = tree_job_new (
+            &(tree_options_t){self->theirs, self->theirs, .same_cluster = true});
+        char *above = tree_parent (their.from.path);
+
+        rc = tree_stat (&(tree_root_t){self->planned, self->theirs.path}, above, 0,
+                        &parent, err);
+        their.from.own_policy = their.from.policy != parent.policy;
+        tree_add (job, &(tree_step_t){TREE_DIRECTORY,
+                                      tree_properties_of (&their.from) & carried,
+                                      .from = their.from, .to = step->to});
+        rc = rc < 0 ? rc : tree_apply (job, TREE_DIRECTORY, TREE_DIRECTORY, err);
+        tree_job_destroy (&job);
+        free (above);
+    }
+    tree_entry_clear (&parent);
+    tree_step_clear (&former);
+    tree_step_clear (&their);
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
 static int merge_directory (const tree_entry_t *my, void *arg)
 {
     settings_merge_t *self = arg;
+    tree_step_t former = {0}, their = {0};
+    char key[18];
 
     if (my->type != DFS_DIRECTORY)
         return 0;
+    const char *was =
+        spool_get (&self->my_paths, KEY_OF (my), &former) ? former.to.path : my->path;
+    const bool found = spool_get (&self->their_paths, was, &their);
     char *mine = tree_join (self->mine.path, my->path),
-         *theirs = tree_join (self->theirs.path, my->path),
+         *theirs = tree_join (self->theirs.path, found ? their.from.path : was),
          *shown = tool_shown (theirs);
+    const tree_root_t a = {self->mine.dfs, mine}, b = {self->theirs.dfs, theirs};
     const bool applies = !self->dry_run && json_object_size (self->holders) > 0;
-    const int rc =
-        link_settings_merge (self->base, my->path, &(tree_root_t){self->mine.dfs, mine},
-                             &(tree_root_t){self->theirs.dfs, theirs},
-                             applies ? self->holders : NULL, &self->err);
+    int rc = self->err.code; /* of a table */
 
+    if (rc == 0 && found && !self->dry_run &&
+        (rc = protect (&a, my, &their.from, &self->err)) == 0)
+        rc = protect (&b, &their.from, my, &self->err);
+    if (rc == 0)
+        rc = link_settings_merge (self->base, was, &a, &b,
+                                  applies ? self->holders : NULL, &self->err);
+    self->err.code = rc < 0 ? rc : 0;
     if (rc > 0)
         tool_say ("%s the permissions of %s in the new primary to the local ones\n",
                   applies         ? "limited"
@@ -201,6 +291,8 @@ static int merge_directory (const tree_entry_t *my, void *arg)
     free (shown);
     free (theirs);
     free (mine);
+    tree_step_clear (&former);
+    tree_step_clear (&their);
     return rc < 0;
 }
 
@@ -224,7 +316,13 @@ int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primar
     if (rc == 0 &&
         !(self->base = link_settings_load (self->theirs.dfs, self->theirs.path, err)))
         rc = err->code;
+    self->my_paths.failure = self->their_paths.failure = &self->err;
     if (rc == 0 && primary->id &&
+        (rc = find_former (&self->mine, primary->version, &self->my_paths, err)) == 0 &&
+        (rc = find_former (&self->theirs, primary->local_version, &self->their_paths,
+                           err)) == 0 &&
+        (rc = tree_each (&self->theirs, "", note_current, &self->their_paths, err)) ==
+            0 &&
         (rc = tree_each (&self->mine, "", merge_directory, self, err)) > 0)
         rc = fail_from (err, self->err.code, &self->err);
     if (rc == DFS_EPERM)

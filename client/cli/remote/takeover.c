@@ -315,11 +315,12 @@ static void report_deletion (const link_buckets_t *buckets, const tree_step_t *s
 static int check_step (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
     const link_buckets_t *buckets = arg;
-    const int rc = precondition_check (buckets->arg, buckets->to, step, err);
+    const settings_merge_t *settings = buckets->arg;
+    const int rc = precondition_check (settings->planned, buckets->to, step, err);
 
     if (rc == TREE_SKIP)
         report_deletion (buckets, step);
-    return rc;
+    return rc == 0 ? mirror_settings_carry (settings, step, err) : rc;
 }
 
 /* An obstacle that has appeared since the plan was made is a conflict. */
@@ -347,10 +348,10 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
                       mine = {dfs, path};
     const tree_root_t theirs = {remote, remote_record->path},
                       known = {planned, remote_record->path};
-    settings_merge_t settings = {mine, theirs, .dry_run = dry_run};
+    settings_merge_t settings = {mine, theirs, planned, .dry_run = dry_run};
     link_bucket_set_t set = {0};
     link_buckets_t buckets = {.set = remote_buckets_supported (remote) ? &set : NULL,
-                              .arg = planned,
+                              .arg = &settings,
                               .progress = progress_update,
                               .from = &mine,
                               .to = &theirs,
@@ -405,6 +406,8 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     tree_job_destroy (&job);
     free (name);
     link_bucket_set_clear (&set);
+    spool_clear (&settings.my_paths);
+    spool_clear (&settings.their_paths);
     dfs_close (&then);
     return rc;
 }
