@@ -6,8 +6,8 @@ test_description="Random takeovers and failbacks lose nothing and open nothing, 
 . "$srcdir/t/lib/releases.sh"
 skip_all_without FUSE
 
-seeds=8
-test -z "${DFS_LONG-}" || seeds=45
+seeds=10
+test -z "${DFS_LONG-}" || seeds=44
 sanitizer=$(ldd "$builddir/client/.libs/libdfs.so.0" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 
 # search SEED…: runs four seeds at a time, because each one mostly waits. A seed writes SEED.log.
@@ -23,9 +23,10 @@ test_expect_success 'changes, drills, lost sites, expired history and erasures' 
 '
 
 test_expect_success OLD 'the faults of release 5 are found' '
-    rm -rf office-* annex-* && ! (unset DFS_LONG && release 5 search 1 3 4 5 6 7 11) &&
-    grep "the mirror allows what the primary denies" 1.log && grep "the merge exposes content" 11.log && grep "a drill changes a cluster" 3.log &&
-    grep "there is no way back" 4.log && grep "the merge loses content" 5.log && grep "the mirror stops" 6.log && grep "the mirror differs" 7.log
+    rm -rf office-* annex-* && ! (unset DFS_LONG && release 5 search 1 3 4 5 6 7 9 10 13) &&
+    grep "the mirror allows what the primary denies" 1.log && grep "the merge exposes content" 13.log && grep "a drill changes a cluster" 3.log &&
+    grep "there is no way back" 4.log && grep "the merge loses content" 5.log && grep "the mirror stops" 6.log && grep "the mirror differs" 7.log &&
+    grep "follows its primary back in time" 9.log && grep "the permissions do not return" 10.log
 '
 
 test_done

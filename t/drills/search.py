@@ -6,13 +6,14 @@ The search creates its clusters in the current directory, prints its steps, and 
 import json
 import os
 import random
+import shutil
 import subprocess
 import sys
 import time
 from typing import Callable, Optional
 
 from interfaces import Refused, mounted
-from sites import BULK, TOP, Site, wait_until
+from sites import ADOPTED, BULK, TOP, Site, wait_until
 
 LONG = bool(os.environ.get("DFS_LONG"))
 
@@ -29,6 +30,8 @@ def require(condition: object, promise: str, *details: object) -> None:
 class Search:
     def __init__(self, seed: int) -> None:
         self.draw, self.count = random.Random(seed), 0
+        self.admitted: set[str] = set()  # the readers whom the latest changes may have added
+        self.renamed = False  # those changes have renamed a directory
         self.primary, self.mirror = Site("office", seed, ["anna", "ben"]), Site("annex", seed, ["carl", "dora"])
         self.primary.other, self.mirror.other = self.mirror, self.primary
 
@@ -67,6 +70,7 @@ class Search:
     def rename(self, site: Site, path: str = "") -> None:
         path = path or self.directory(site)
         if path != TOP:
+            self.renamed = True
             self.do(site, "mv", path, f"{os.path.dirname(path)}/{self.fresh('d')}")
 
     def protect(self, site: Site) -> None:
@@ -75,7 +79,9 @@ class Search:
         self.write(site, path)
 
     def share(self, site: Site) -> None:
-        self.do(site, "share", self.directory(site), self.holder(site), *self.draw.choice([(), ("--write",)]))
+        holder = self.holder(site)
+        self.admitted |= set(site.users) if holder == site.group else {holder.split("@")[0]}
+        self.do(site, "share", self.directory(site), holder, *self.draw.choice([(), ("--write",)]))
 
     def unshare(self, site: Site) -> None:
         directories = site.settings()["directories"]
@@ -90,6 +96,7 @@ class Search:
             self.set_policy(site, TOP)
 
     def set_policy(self, site: Site, path: str) -> None:
+        self.admitted.add("the public")
         public = {"author": "admin", "policy": {"document": self.fresh("policy "), "grants": [{"actions": 1, "key": "", "prefix": True}]}}
         now = next(item for item in [*site.settings()["directories"], {"path": path}] if item["path"] == path)
         self.do(site, "admin", "settings", "import", "-", data=json.dumps({"dfs_settings": 1, "directories": [now | {"public": public}]}).encode())
@@ -192,35 +199,50 @@ class Search:
         for path, names in readers.items():
             require(self.primary.readers(path) == names, "a takeover changes the access", path, names, self.primary.readers(path))
 
+    def rejoin(self) -> None:
+        words = "mirror", "create", f"{self.primary.name}:{TOP}", TOP
+        self.interrupt(self.mirror, *words)
+        try:
+            self.do(self.mirror, *words)
+        except Refused as refusal:
+            raise Violation(f"there is no way back: {refusal}") from None
+
     def fail_back(self, mass: bool = False, expired: bool = False) -> None:
         """Loses the primary after its last changes, and merges them when it returns."""
         old, new = self.primary, self.mirror
         old.stop_link()
         new.stop_link()
         base = set(new.files().values())
+        revoked = {content: old.readers(path) for path, content in old.files().items() if BULK not in path}
+        self.renamed = False
         self.protect(old)
+        self.unshare(old)
         self.change(old, apart=True)
+        revoked = {content: revoked[content] - old.readers(path) for path, content in old.files().items() if content in revoked}
+        anonymous = self.renamed and expired  # nothing shows which directory had that name before
+        if self.renamed:  # the merge copies that directory, and no grant of a key follows a copy
+            old.keys, new.keys = [], []
         self.promote("--lost")
+        self.admitted = {*old.keys, *new.keys}
         self.change(new, apart=True)
         if expired:
             self.do(old, "admin", "history", "prune", TOP)
         mine, theirs = old.files(), set(new.files().values())
         secrets = {content for path, content in mine.items() if content not in base and old.is_protected(path)}
+        secrets |= {content for path, content in new.files().items() if new.is_protected(path) and not (anonymous and content in base)}
         if self.draw.random() < 0.5:
             new.start_link()
             wait_until("the fence", lambda: old.record().get("late"))
-        self.interrupt(old, "mirror", "create", f"{new.name}:{TOP}", TOP)
-        try:
-            self.do(old, "mirror", "create", f"{new.name}:{TOP}", TOP)
-        except Refused as refusal:
-            raise Violation(f"there is no way back: {refusal}") from None
-        old.keys, new.keys = [], []  # the grants of keys are not merged
+        self.rejoin()
         merged = new.files()
         kept = {content for content in theirs if expired or content in mine.values() or (mass and BULK.encode() in content)}
         lost = ({*mine.values(), *theirs} - base | kept) - {*merged.values()}
         require(not lost, "the merge loses content", len(lost), sorted(lost)[:5])
         exposed = [path for path, content in merged.items() if content in secrets and not new.is_protected(path)]
         require(not exposed, "the merge exposes content", exposed)
+        for path, content in merged.items():
+            back = not anonymous and revoked.get(content) and revoked[content] & new.readers(path) - self.admitted
+            require(not back, "the merge undoes a revocation", path, back)
 
     # --- episodes, which begin and end with a current mirror ---
 
@@ -231,7 +253,7 @@ class Search:
 
     def idle_drill(self, renamed: str = "") -> None:
         """The directory RENAMED has another name for a part of the drill."""
-        before = {site: site.state() for site in (self.primary, self.mirror)}
+        before = {site: site.state(renamed) for site in (self.primary, self.mirror)}
         self.switch()
         self.settle()
         for names in [(renamed, renamed + "x"), (renamed + "x", renamed)] * bool(renamed):
@@ -240,7 +262,10 @@ class Search:
         self.switch()
         self.settle()
         for site, facts in before.items():
-            require(site.state() == facts, "a drill changes a cluster", site.name, "lost", facts - site.state(), "gained", site.state() - facts)
+            now = site.state(renamed)
+            require(not any("public" in item for item in site.settings()["directories"] if item["path"] == renamed), "a rename keeps a bucket policy")
+            gained = {fact for fact in now - facts if not fact.startswith(ADOPTED)}  # like an account, it stays without permissions
+            require(facts <= now and not gained, "a drill changes a cluster", site.name, "lost", facts - now, "gained", gained)
 
     def drill(self) -> None:
         for _ in range(2):
@@ -268,8 +293,8 @@ class Search:
     def large_rename(self) -> None:
         self.rename(self.primary, self.fill())
         self.settle()
-        public = {item["path"] for item in self.primary.settings()["directories"] if "public" in item}  # a rename ends a bucket policy
-        path = self.draw.choice([path for path in self.primary.paths("directory") if path not in public])
+        public = [item["path"] for item in self.primary.settings()["directories"] if "public" in item and item["path"] != TOP]
+        path = self.draw.choice(public or self.primary.paths("directory"))
         self.do(self.primary, "admin", "policy", "assign", "long", path)
         self.idle_drill(renamed=path)
 
@@ -278,6 +303,53 @@ class Search:
         self.settle()
         self.mirror.stop_link()  # a round would see the other size
         self.patch(self.primary)
+
+    def restored(self) -> None:
+        """The primary returns to a backup. After the second time, it repeats the version numbers of the first."""
+        backup = f"{self.primary.dir}/{self.fresh('backup')}"
+        self.do(self.primary, "admin", "backup", "create", backup)
+        if self.draw.random() < 0.7:
+            self.mirror.stop_link()
+            self.primary.stop_link()
+            self.primary.restore(backup)
+        self.mkdir(self.primary)
+        self.settle()
+        self.primary.stop_link()
+        self.mirror.stop_link()
+        newer, version = set(self.mirror.files().values()), self.primary.version()
+        self.primary.restore(backup)
+        self.mkdir(self.primary)
+        while self.primary.version() <= version:
+            self.primary.store("/tick", b"")
+        newer |= set(self.primary.files().values())
+        self.mirror.start_link()
+        require(not self.catch_up(), "the mirror follows its primary back in time")
+        self.promote("--lost")
+        self.rejoin()
+        require(newer <= set(self.primary.files().values()), "the merge loses content")
+
+    def rebuilt(self) -> None:
+        """Follows the manual after the destruction of the primary."""
+        old, new, settings = self.primary, self.mirror, os.path.abspath(self.fresh(os.path.basename(self.primary.dir) + ".settings"))
+        files, readers = old.files(), {path: old.readers(path) for path in old.paths("directory")}
+        self.do(old, "admin", "settings", "export", "--secrets", settings)
+        old.stop_link()
+        old.stop()
+        shutil.rmtree(old.dir)
+        self.promote("--lost")
+        old.create()
+        self.do(old, "admin", "settings", "import", settings)
+        self.do(new, "remote", "remove", old.name)
+        for path, names in readers.items():
+            require(new.readers(path) == names, "the permissions do not return", path, names, new.readers(path))
+        new.connect()
+        old.connect("--users")
+        self.rejoin()
+        self.settle()
+        self.switch()
+        self.do(new, "remote", "add", "--users", old.name)
+        require(old.files() == files, "the rebuilt cluster lacks content")
+        os.remove(settings)
 
     def erasure(self) -> None:
         """Erases a deleted file and shreds a directory at both sites."""
@@ -292,10 +364,7 @@ class Search:
         self.do(self.primary, "rm", plain)
         self.do(self.primary, "admin", "encryption", "shred", "--force", encrypted)
         self.settle()
-        try:
-            self.do(self.mirror, "admin", "encryption", "shred", "--force", encrypted)
-        except Refused as refusal:  # a mirror is read-only, so the names stay in its history
-            require("the key is destroyed" in str(refusal), "a shred fails", refusal)
+        self.do(self.mirror, "admin", "encryption", "shred", "--force", encrypted)
         for site in sites:
             self.do(site, "admin", "history", "prune", plain)
         self.switch()
@@ -313,7 +382,7 @@ class Search:
         for site in office, annex:
             site.start()
         for site in office, annex:
-            site.other.run("remote", "add", "--users", site.run("remote", "invite", "--admin", site.other.name).strip())
+            site.other.connect("--users")
         office.run("mkdir", TOP)
         for _ in range(3):
             self.mkdir(office)
@@ -323,7 +392,7 @@ class Search:
         annex.run("mirror", "create", f"office:{TOP}", TOP)
         self.settle()
         episodes: list[Callable[[], None]] = [self.drill, self.disaster, self.idle_drill, self.long_absence, self.mass_deletion, self.large_rename,
-                                              self.change_in_place, self.erasure, self.work]
+                                              self.change_in_place, self.erasure, self.restored, self.rebuilt, self.work]
         for episode in episodes[(seed - 1) % len(episodes)], *self.draw.choices(episodes[:4] + episodes, k=4 * LONG):
             print("episode:", episode.__name__, flush=True)
             episode()

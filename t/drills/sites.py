@@ -13,6 +13,7 @@ from state import read
 
 TOP = "/docs"
 BULK = "bulk-"  # the files that make a directory large
+ADOPTED = "adopted group"
 RECORD = "/.dfs/trees/" + hashlib.sha256(TOP.encode()).hexdigest()[:32]
 
 
@@ -33,12 +34,15 @@ class Site:
         self.keys: list[str] = []
         self.link: Optional[subprocess.Popen[bytes]] = None
 
-    def start(self) -> None:
+    def create(self) -> None:
         subprocess.run(["dfs-cluster", "-q", "init", self.dir, "--name", self.name, "--workers", "1", "--replicas", "1", "--base-port", "0", "--master-key"],
                        check=True, capture_output=True)
         subprocess.run(["sed", "-i", "/^heartbeat/,/^[a-z]/ s/timeout = .*/timeout = 60s/", self.config], check=True)
         subprocess.run(["dfs-cluster", "-q", "start", self.dir], check=True)
         self.admin = dfs.Client(config=self.config, user="admin", timeout=120)
+
+    def start(self) -> None:
+        self.create()
         self.run("admin", "policy", "create", "long", "--replicas", "1", "--history", "365d")
         for user in self.users:
             self.run("admin", "user", "add", user, "--here")
@@ -48,6 +52,19 @@ class Site:
         if self.link:
             self.link.kill()
         subprocess.run(["dfs-cluster", "-q", "stop", self.dir], check=False)
+
+    def restore(self, backup: str) -> None:
+        """Replaces the metadata."""
+        for words in (["dfs-cluster", "kill", self.dir, "b1", "KILL"], ["rm", "-r", self.dir + "/data/b1"], ["dfs-cluster", "label", "--new", self.dir, "b1"],
+                      ["dfs-broker", "--config", self.config, "--node", "b1", "--restore", backup], ["dfs-cluster", "start", self.dir, "b1"]):
+            subprocess.run(words, check=True)
+        with open(self.dir + "/run/b1.ready") as ready:  # the broker has new ports
+            port = next(line.split()[1] for line in ready if line.startswith("ports "))
+        subprocess.run(["sed", "-i", f"s/port = .*/port = {port}/", f"{self.other.dir}/clusters/{self.name}/cluster.cfg"], check=True)
+        self.admin = dfs.Client(config=self.config, user="admin", timeout=120)
+
+    def connect(self, *options: str) -> None:
+        self.run("remote", "add", *options, self.other.run("remote", "invite", "--admin", self.name).strip())
 
     def run(self, *words: str, data: bytes = b"") -> str:
         return command("admin", "--config", self.config, *words, data=data)
@@ -98,12 +115,17 @@ class Site:
     def settings(self) -> Any:
         return json.loads(self.run("admin", "settings", "export"))
 
-    def state(self) -> set[str]:
-        """Returns the facts that a drill must keep."""
+    def state(self, renamed: str) -> set[str]:
+        """Returns the facts that a drill must keep. As in a single cluster, the directory RENAMED loses its bucket policy."""
         settings = self.settings()
-        holders = {row["name"] for item in settings["directories"] for row in item.get("permissions", [])}
-        # A demotion removes the adopted groups, and only a permission brings one back.
-        settings["groups"] = [group for group in settings["groups"] if "origin" not in group or group["name"] in holders]
+        for item in settings["directories"]:
+            if item["path"] == renamed:
+                item.pop("public", None)
+        settings["directories"] = [item for item in settings["directories"] if len(item) > 1]
+        # The members of an adopted group are those of its own cluster, and show as readers.
+        adopted = {f"{ADOPTED} {group['name']}" for group in settings["groups"] if "origin" in group}
+        settings["groups"] = [group for group in settings["groups"] if "origin" not in group]
         facts = {f"{kind} {json.dumps(item, sort_keys=True)}" for kind in ("policies", "users", "groups", "directories") for item in settings.get(kind, [])}
         facts |= {f"{path} has {hashlib.sha256(content).hexdigest()[:8]}" for path, content in self.files().items()}
-        return facts | {f"{name} reads {path}" for path in self.paths("directory") for name in self.readers(path)}
+        return facts | adopted | {f"{name} reads {path}" for path in self.paths("directory") for name in self.readers(path)
+                                  if name != "the public" or not renamed or not f"{path}/".startswith(renamed + "/")}
