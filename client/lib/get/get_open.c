@@ -6,6 +6,7 @@
 #include "client/lib/get/get.h"
 #include "client/lib/util/attr.h"
 #include "common/units.h"
+#include "msgs/path.h"
 
 #define OPEN_FLIGHT 4
 #define DATA_MIN    (32 * KIB) /* consecutive small reads share one page of extents */
@@ -126,7 +127,9 @@ static bool ask_open (get_t *get)
 
     TAILQ_FOREACH (file, &get->files[FILE_UNOPENED], link)
     {
-        if (n == OPEN_BATCH)
+        /* The brokers refuse a complete request for one overlong path. */
+        if (n == OPEN_BATCH ||
+            (n && MAX (paths[0].len, strlen (file->item->source)) > PATH_MAX_LEN))
             break;
         paths[n].data = (uint8_t *)(uintptr_t)file->item->source;
         paths[n].len = strlen (file->item->source);
@@ -141,11 +144,13 @@ static bool ask_open (get_t *get)
     env.body_case = DFS__ENVELOPE__BODY_OPEN;
     env.open = &body;
     uint64_t seq =
-        requests_send (get->dfs->requests, &get->op, &env, 0, open_done, get);
+        paths[0].len > PATH_MAX_LEN
+            ? 0
+            : requests_send (get->dfs->requests, &get->op, &env, 0, open_done, get);
     for (size_t i = 0; i < n; i++) {
         files[i]->seq = seq;
         get_file_stage (files[i], FILE_OPENING);
-        if (seq == 0) { /* paths longer than a message: no file has one */
+        if (seq == 0) {
             get_file_failed (files[i], DFS_ENAMETOOLONG, "path is too long");
             get_file_stage (files[i], FILE_CUTTING);
             get_file_step (files[i]);
