@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
 """Runs each copy and each recursive reader on a tree in which a rename has made one path too long."""
 import json
+import os
+import shutil
 import subprocess
 
 from commands import COMMANDS, DISK, HOME, Call, program, remove_mirrors, session
@@ -58,6 +60,15 @@ def check_reader(line: str, top: str) -> bool:
     return good
 
 
+def check_download(top: str, line: str, failed: bool) -> bool:
+    """The file next to an overlong path is copied in any case."""
+    shutil.rmtree("download", ignore_errors=True)
+    result = program(f"dfs-client {line.format(top)} download")(Call("admin", "", "", False, False, lambda: None))
+    if not (good := result.failed == failed and os.path.exists("download/open")):
+        print(f"VIOLATION: {line.format(top)}: {result}")
+    return good
+
+
 def check_all(long: bool) -> list[bool]:
     copies = [(name, encrypt) for name, tool in COMMANDS.items() if tool.source is not DISK for encrypt in (False, True)[:1 + tool.moves]]
     results = [check_copy(name, length, encrypt) for turn, (name, encrypt) in enumerate(copies)
@@ -69,4 +80,7 @@ def check_all(long: bool) -> list[bool]:
         results.append(b"omitted" in session("admin").call("GET", "search", path=top, text="deep"))
     plant(HOME, "/longest", LENGTHS[0])
     results.append(command("admin", "ls", "-R", "/longest").count("/deep") == 1)
+    results += [check_download("/longest", line, True) for line in ("get -r {}", "sync -a :{}/")]
+    results += [check_download("/read4300", f"sync {options} --exclude {name} :{{}}/", name != "m")
+                for options in ("-a", "-ac") for name in ("m", "other")]
     return results

@@ -13,8 +13,7 @@
 #include "common/units.h"
 
 #define STAT_BATCH    2048
-#define PAGE_INTERVAL (15 * SEC) /* the brokers forget a listing after an idle minute  \
-                                  */
+#define PAGE_INTERVAL (15 * SEC) /* the brokers forget a listing after a minute */
 
 typedef struct name {
     char *stored;  /* relative to the path of its level */
@@ -25,6 +24,8 @@ typedef struct level {
     struct level *outer;
     char *rel, *path; /* of the directory; PATH is "" for several sources */
     listing_t *listing;
+    dfs_error_t omission;
+    bool deep;      /* an included directory is deep enough to have the omitted paths */
     spool_t listed; /* its entries that were read in advance */
     uint64_t listed_at;
     uint64_t page_due, page_read; /* see cursor_keep_alive */
@@ -106,8 +107,7 @@ static bool is_excluded (const tree_cursor_t *self, const tree_entry_t *entry)
            options->exclude (entry, options->arg);
 }
 
-/* Tests the local destination's entry at PATH under the name that it has on the
- * disk. */
+/* Tests the local destination's entry at PATH under its name on the disk. */
 static bool is_stored_excluded (const tree_cursor_t *self, const char *path,
                                 enum dfs_type type)
 {
@@ -262,13 +262,11 @@ static bool read_listing (tree_cursor_t *self, level_t *level, tree_entry_t *ent
     dfs_error_t err = {0};
     const int rc = listing_read_entry (level->listing, entry, &err);
 
-    if (rc < 0 && rc == level->listing->omission.code) {
-        const tree_entry_t top = {.type = DFS_DIRECTORY, .path = level->rel};
-        job_unreadable (self->job, &top, self->is_source, &err);
-        level->listing->omission.code = 0;
-    } else if (rc < 0 &&
-               wrap (&err, self->job->options.compare ? "cannot list %.200s" : "%.200s",
-                     level->path))
+    if (rc < 0 && rc == level->listing->omission.code)
+        level->omission = err;
+    else if (rc < 0 &&
+             wrap (&err, self->job->options.compare ? "cannot list %.200s" : "%.200s",
+                   level->path))
         self->job->fatal = err;
     level->page_read++;
     return rc > 0;
@@ -288,8 +286,7 @@ void cursor_keep_alive (tree_cursor_t *self)
     level->page_due = clock_mono () + PAGE_INTERVAL;
 }
 
-/* The hashes of extended attributes suffice for a copy between clusters that keeps
- * all. */
+/* A copy between clusters that keeps all extended attributes needs only hashes. */
 static void open_listing (tree_cursor_t *self, level_t *level)
 {
     const tree_job_t *job = self->job;
@@ -303,8 +300,7 @@ static void open_listing (tree_cursor_t *self, level_t *level)
     level->page_due = clock_mono () + PAGE_INTERVAL;
     if (!job->options.checksum)
         return;
-    /* The brokers may not keep the listed version for as long as the comparison
-     * takes. */
+    /* The brokers may not keep the listed version until the comparison ends. */
     while (read_listing (self, level, &step.from))
         spool_add (&level->listed, &step);
     listing_close (&level->listing);
@@ -445,6 +441,8 @@ static bool read_listed (tree_cursor_t *self, level_t *level)
         entry.path = rel;
         entry.excluded = is_excluded (self, &entry);
         self->entry = tree_entry_copy (&entry);
+        level->deep |= entry.type == DFS_DIRECTORY && !entry.excluded &&
+                       strlen (step.from.path) + NAME_MAX_LEN >= PATH_MAX_LEN;
     }
     if (spooled)
         tree_step_clear (&step);
@@ -465,8 +463,12 @@ tree_entry_t *cursor_peek (tree_cursor_t *self)
         else if (level->partial) {
             if ((errno = read_names (self, level)) != 0)
                 fail_errno (&self->job->fatal, "%.400s", level->path);
-        } else if (!read_listed (self, level))
+        } else if (!read_listed (self, level)) {
+            const tree_entry_t top = {.type = DFS_DIRECTORY, .path = level->rel};
+            if (level->omission.code && (level->deep || self->job->options.after))
+                job_unreadable (self->job, &top, self->is_source, &level->omission);
             pop_level (self);
+        }
     }
     return NULL;
 }
