@@ -201,6 +201,11 @@ void settings_import_protection (settings_job_t *self)
     self->directories = NULL;
     for (size_t i = 0; !self->err.code && i < self->wanted->n_directories; i++) {
         const char *path = self->wanted->directories[i]->path;
+        if (strlen (path) > PATH_MAX_LEN) { /* dfs 0.5.0 exported such paths */
+            if (self->pass != PASS_CHECK)
+                settings_omit (self, path, "the path is too long");
+            continue;
+        }
         settings_enter (self, "", path);
         settings_check_path (self, path);
         while (dir && !path_is_within (path, dir->now->path))

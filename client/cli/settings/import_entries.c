@@ -220,6 +220,10 @@ static void read_batch (reader_t *self, FILE *file)
         json_decref (json);
         if (job->err.code)
             break;
+        if (strlen (entry->path) > PATH_MAX_LEN) { /* dfs 0.5.0 exported such paths */
+            self->missing += job->pass == PASS_APPLY;
+            continue;
+        }
         if (entry->owner && json_object_get (job->dropped, entry->owner))
             entry->owner = NULL;
         check_entry (job, entry);
