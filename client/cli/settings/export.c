@@ -30,6 +30,7 @@ typedef struct exporter {
     settings_job_t job;
     output_t entries;
     json_t *omitted;    /* the count and the first example of each kind */
+    json_t *key_dirs;   /* the set of the directories of keys */
     Dfs__Attr *parents; /* the policy and the key of the directory at each depth */
 } exporter_t;
 
@@ -206,14 +207,17 @@ static void write_entry (exporter_t *self, char *path, const Dfs__Attr *attr)
     message_set (job->now, entries, job->now->entries + 1);
 }
 
-/* Returns true if the directory has settings, which then stay in the arena. */
+/* Returns true if the directory has settings, which then stay in the arena. A key needs
+ * its directory even if the caller does not copy it. */
 static bool add_directory (exporter_t *self, char *path, const Dfs__Attr *attr,
                            const Dfs__Attr *parent)
 {
     settings_job_t *job = &self->job;
     Dfs__Doc__Directory *dir = settings_read_directory (job, path, attr, parent);
 
-    if (!settings_differs (dir, MESSAGE (Doc__Directory, doc__directory, .path = path)))
+    if (!settings_differs (dir,
+                           MESSAGE (Doc__Directory, doc__directory, .path = path)) &&
+        !(job->options->allow_missing && json_object_get (self->key_dirs, path)))
         return false;
     if (dir->bucket && dir->bucket->versioning)
         omit (self, "the old versions and version IDs of buckets", path);
@@ -278,13 +282,14 @@ static void walk_tree (exporter_t *self)
 }
 
 /* The grants of keys have current paths, which must mean the same in the snapshot. */
-static void check_key_paths (settings_job_t *job, const json_t *keys)
+static void check_key_paths (settings_job_t *job, const json_t *keys, json_t *dirs)
 {
     for (size_t i = 0; job->options->at && i < json_array_size (keys); i++) {
         const json_t *grants = json_object_get (json_array_get (keys, i), "grants");
         for (size_t k = 0; k < json_array_size (grants); k++) {
             const char *path = credentials_unescape (settings_text (
                 job, "%s", credentials_text (json_array_get (grants, k), "dir")));
+            json_object_set_new_nocheck (dirs, path, json_true ());
             dfs_read_at (job->dfs, job->options->at);
             const Dfs__Attr *then = settings_stat (job, path);
             dfs_read_at (job->dfs, 0);
@@ -325,7 +330,8 @@ int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
 {
     exporter_t self = {
         .job = {.dfs = dfs, .options = options, .arena = arena_new (SIZE_MAX)},
-        .omitted = json_object ()};
+        .omitted = json_object (),
+        .key_dirs = json_object ()};
     settings_job_t *job = &self.job;
     json_t *credentials = NULL;
     output_t out = {0};
@@ -342,7 +348,7 @@ int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
     if (options->secrets)
         SETTINGS_TRY (job,
                       credentials_export (dfs, &credentials, add_omission, job, &why));
-    check_key_paths (job, json_object_get (credentials, "keys"));
+    check_key_paths (job, json_object_get (credentials, "keys"), self.key_dirs);
     review_principals (&self);
     walk_tree (&self);
     settings_read_audit (job, options->at ? options->at : start->index,
@@ -366,5 +372,6 @@ int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
         free (shown);
     }
     json_decref (self.omitted);
+    json_decref (self.key_dirs);
     return settings_finish (job, err);
 }
