@@ -147,7 +147,10 @@ static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *
 {
     const dfs_attr_t *attr = &entry->attr;
     const char *first = map_get (self->first_names, attr->inode);
-    const bool omitted = is_omitted (self, path, attr);
+    const bool omitted = is_omitted (self, path, attr), dir = S_ISDIR (attr->mode);
+    const int rc = dir && !omitted ? check_key (self, path, attr->key_id, err) : 0;
+    const int kind =
+        attr->key_id == self->vault_key ? DFS_KEY_END_TO_END : DFS_KEY_MANAGED;
     const struct {
         const char *name;
         int64_t value, omitted;
@@ -159,7 +162,7 @@ static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *
                    {"atime_ns", attr->atime_ns, attr->mtime_ns},
                    {"rdev", (int64_t)attr->rdev, 0},
                    {"implicit", attr->implicit != 0, 0},
-                   {"encrypted", attr->key_id != 0, 0}};
+                   {"encrypted", attr->key_id ? kind : DFS_KEY_NONE, 0}};
     json_t *line =
         json_pack ("{s:o, s:o*, s:o*, s:o}", "path", out_text (path), "target",
                    entry->target ? out_text (entry->target) : NULL, "link",
@@ -169,18 +172,16 @@ static int write_entry (manifest_t *self, const dfs_entry_t *entry, const char *
         if (numbers[i].value != numbers[i].omitted)
             json_object_set_new (line, numbers[i].name,
                                  json_integer (numbers[i].value));
-    const bool written = (omitted && !S_ISDIR (attr->mode)) ||
-                         (json_dumpf (line, self->file, JSON_COMPACT) == 0 &&
-                          fputc ('\n', self->file) != EOF);
+    const bool written =
+        (omitted && !dir) || (json_dumpf (line, self->file, JSON_COMPACT) == 0 &&
+                              fputc ('\n', self->file) != EOF);
     json_decref (line);
     if (!written)
         return fail_errno (err, "cannot write the list of files");
-    if (omitted)
-        return 0;
+    if (omitted || dir)
+        return rc;
     if (entry->target && strlen (entry->target) >= PATH_MAX)
         skip (self, path, false); /* only the manifest can hold its target */
-    if (S_ISDIR (attr->mode))
-        return check_key (self, path, attr->key_id, err);
     if (!first && attr->nlink > 1)
         map_put (self->first_names, attr->inode, memory_strdup (path));
     if (S_ISREG (attr->mode)) {

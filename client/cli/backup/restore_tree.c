@@ -220,18 +220,20 @@ static int finish_batch (dfs_t *dfs, batch_t *self, int rc, dfs_error_t *err)
     return rc;
 }
 
-/* The content of an encrypted directory is never stored without a key. */
+/* The content of an encrypted directory is never stored under a weaker kind of key. */
 static int make_directory (dfs_t *dfs, batch_t *self, const json_t *line,
                            const char *path, dfs_error_t *err)
 {
-    dfs_attr_t attr;
+    dfs_key_info_t key;
     int rc = dfs_mkdir (dfs, path, 0700, true, err);
 
     if (rc == 0 && member_number (line, "encrypted") &&
-        (rc = dfs_at_stat (dfs, (dfs_at_t){0, path}, false, &attr, err)) == 0 &&
-        !attr.key_id)
-        rc = fail (err, DFS_ENOKEY, "the directory was encrypted, but has no key now");
-    if (rc == DFS_ENOKEY && self->partial) {
+        (rc = dfs_key_info (dfs, (dfs_at_t){0, path}, &key, err)) == 0 &&
+        key.kind < member_number (line, "encrypted"))
+        rc = fail (err, DFS_ENOKEY,
+                   "the directory was encrypted, but lacks its key now%s",
+                   path[1] ? "" : ": use a cluster from 'dfs-cluster init --encrypt'");
+    if (rc == DFS_ENOKEY && self->partial && path[1]) {
         tool_error (path, "not restored: its encryption is missing or unknown");
         ++*self->failed;
         snprintf (self->skipped, sizeof self->skipped, "%s", path);
@@ -282,8 +284,8 @@ static int take_line (dfs_t *dfs, batch_t *self, json_t *line, dfs_error_t *err)
 }
 
 /* A mode can be wider than its lost ACL, so only the owner's bits stay. Without the
- * settings, any directory may have been ENCRYPTED. */
-static json_t *closed_line (const FTSENT *found, const char *path, bool encrypted)
+ * settings, any directory may have been a vault, which ENCRYPTED then says. */
+static json_t *closed_line (const FTSENT *found, const char *path, int encrypted)
 {
     const struct stat *st = found->fts_statp;
     char target[PATH_MAX_LEN + 1] = "";
@@ -302,7 +304,7 @@ static int fill_gap (dfs_t *dfs, batch_t *self, const json_t *last, const json_t
 {
     char *after = manifest_unescape (last ? member_text (last, "path") : "/", NULL),
          *before = manifest_unescape (member_text (next, "path"), NULL);
-    const bool encrypted = restore_lacks_settings ();
+    const int encrypted = restore_lacks_settings () ? DFS_KEY_END_TO_END : DFS_KEY_NONE;
     char top[] = BACKUP_FILES "/";
     FTS *tree = fts_open ((char *[]){top, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     int rc = 0;
