@@ -49,6 +49,7 @@ class Backup:
     tokens: dict
     obstacles: set
     has_rule: bool
+    is_unnumbered: bool
     id: str = ""
     state: str = ""
 
@@ -159,7 +160,8 @@ class Search:
             with open(directory + "/file", "w") as file:
                 file.write(text)
         obstacles = {path for path in self.office.obstacles if not any(within(path, top) for top in schedule.exclude)}
-        new = Backup(schedule, date or self.now, self.office.observe(), local, dict(self.office.tokens), obstacles, self.office.has_rule)
+        new = Backup(schedule, date or self.now, self.office.observe(), local, dict(self.office.tokens), obstacles, self.office.has_rule,
+                     bool(self.programs))
         status, output = self.execute(schedule.name, new.date, fault, reader)
         condition, interrupted = self.condition(schedule.name), os.path.exists("notes/fault")
         print(f"  {schedule.name} --keep {schedule.keep} at {new.date} {fault}: status {status}", *(
@@ -211,7 +213,7 @@ class Search:
             assert damaged != "list", "blocked: a damaged list has ended the restore"
             return new.destroy()
         for user in USERS[1:]:
-            new.command("admin", "user", "invite", "--here", user)
+            new.command("admin", "user", "add" if damaged and "settings.json: not imported" in output else "invite", "--here", user)
         for (user, path), token in backup.tokens.items():
             with contextlib.suppress(OSError):  # The comparison finds the consequences.
                 new.client(user).import_vault(token, path)
@@ -238,7 +240,8 @@ class Search:
             self.check_restore(backup)
         status, output = self.call("extract", "--password-file=../password", self.repository, "old")
         if status:
-            assert len({backup.schedule.name for backup in complete}) != 1 and "--id" in output, f"cannot extract: {output}"
+            is_doubtful = any(backup.is_unnumbered and backup.date > complete[-1].date for backup in complete)
+            assert (len({backup.schedule.name for backup in complete}) != 1 or is_doubtful) and "--id" in output, f"cannot extract: {output}"
             return
         assert f"using the backup {complete[-1].id}" in output, f"outdated: {complete[-1].id} is the newest: {output}"
         for directory in complete[-1].schedule.include:
@@ -359,7 +362,7 @@ class Search:
         kept = list(self.backups)
         assert "new repository" in self.night(damaged=True), "the next run has forgotten the damage"
         assert self.backups[:len(kept)] == kept, "displaced: a run has deleted a backup in a damaged repository"
-        if kind in ("content", "data") and action != "flip":
+        if kind == "index" or kind in ("content", "data") and action != "flip":
             run(*self.restic("rebuild-index"))  # as the manual advises
         for backup in [backup for backup in kept if backup.state == "complete"][-1:]:
             self.check_restore(backup, damaged=True)

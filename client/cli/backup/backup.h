@@ -78,7 +78,7 @@ int restic_call (const char *const *words, const json_t *more, json_t **result,
  * NULL if there are none or too many, or if a name is not exact. */
 const json_t *restic_unreadable (void);
 /* Returns the backups, oldest first, as "backup list --json" prints them. If restic has
- * skipped a damaged one, the text of ERR says so. */
+ * skipped a damaged one, the text of ERR says so. "date_rank" orders them by date. */
 json_t *restic_backups (dfs_error_t *err);
 
 /* --- expire.c --- */

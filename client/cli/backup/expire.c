@@ -82,6 +82,7 @@ int backup_expire (const backup_t *self, const json_t *backups, const char *stat
     json_t *ids = json_array (), *seen = json_pack ("[{}{}{}{}{}]");
     char last[PERIODS][16] = {""}, periods[64];
     dfs_policy_past_t keep;
+    int64_t first = INT64_MAX; /* the date_rank of the first backup with a number */
     int rc = 0;
 
     retention_parse_keep (*text ? text : BACKUP_KEEP, &keep);
@@ -104,7 +105,10 @@ int backup_expire (const backup_t *self, const json_t *backups, const char *stat
             kept |= strcmp (period, last[p]) != 0 && json_object_get (set, period);
             snprintf (last[p], sizeof last[p], "%s", period);
         }
-        if (kept)
+        /* After a downgrade, a backup of dfs 0.5.0 is newer than its place suggests. */
+        if (*member_text (one, "schedule"))
+            first = member_number (one, "date_rank");
+        if (kept || member_number (one, "date_rank") > first)
             continue;
         if (covers (self, one) && json_array_append_new (ids, json_string (id)) == 0)
             tool_say ("deleting the expired backup %s of %.19s\n", id, date);

@@ -263,10 +263,11 @@ json_t *restic_backups (dfs_error_t *err)
 {
     const char *repository = getenv ("RESTIC_REPOSITORY");
     json_t *all = NULL, *backups = NULL, *one;
-    char *config = path_join (repository, "config");
+    char *config = path_join (repository, "config"),
+         *keys = path_join (repository, "keys");
 
     if (*config == '/' && access (config, F_OK) < 0 && errno == ENOENT)
-        fail (err, DFS_ENOENT,
+        fail (err, access (keys, F_OK) == 0 ? DFS_EDAMAGED : DFS_ENOENT,
               "there is no repository in %s: check the path, and that its disk is "
               "mounted",
               repository);
@@ -280,11 +281,13 @@ json_t *restic_backups (dfs_error_t *err)
         const char *tag = tag_value (one, TAG_NUMBER);
         const json_int_t number = tag ? atoll (tag) : 0;
         json_t *backup = json_pack (
-            "{ss ss ss ss ss? sI ss sO?}", "id", member_text (one, "short_id"), "time",
-            member_text (one, "time"), "cluster", tag_value (one, TAG_CLUSTER), "state",
+            "{ss ss ss ss ss? sI si ss sO?}", "id", member_text (one, "short_id"),
+            "time", member_text (one, "time"), "cluster", tag_value (one, TAG_CLUSTER),
+            "state",
             tag_value (one, "repaired") ? "incomplete" : tag_value (one, TAG_STATE),
-            "schedule", tag_value (one, TAG_SCHEDULE), "number", number, "host",
-            member_text (one, "hostname"), "paths", json_object_get (one, "paths"));
+            "schedule", tag_value (one, TAG_SCHEDULE), "number", number, "date_rank",
+            (int)i, "host", member_text (one, "hostname"), "paths",
+            json_object_get (one, "paths"));
         size_t n = json_array_size (backups);
         while (n && member_number (json_array_get (backups, n - 1), "number") > number)
             n--;
@@ -292,5 +295,6 @@ json_t *restic_backups (dfs_error_t *err)
     }
     json_decref (all);
     free (config);
+    free (keys);
     return backups;
 }

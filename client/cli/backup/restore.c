@@ -85,6 +85,8 @@ int backup_list (tool_call_t *call)
     if (!backups)
         return tool_fail (NULL, &err);
     if (tool_common.json) {
+        for (i = 0; (one = json_array_get (backups, i)); i++)
+            json_object_del (one, "date_rank");
         out_json (backups);
         return 0;
     }
@@ -107,6 +109,7 @@ static int choose_backup (const char *wanted, marker_t *chosen, dfs_error_t *err
 {
     json_t *backups = restic_backups (err), *one, *found = NULL;
     int rc = backups ? 0 : err->code;
+    int64_t unnumbered = 0; /* the date_rank of the last backup of dfs 0.5.0 */
     size_t i;
 
     if (rc == 0 && !wanted && strstr (err->text, "load snapshot"))
@@ -126,7 +129,13 @@ static int choose_backup (const char *wanted, marker_t *chosen, dfs_error_t *err
                        "the repository has backups of several clusters or schedules: "
                        "choose an --id from 'dfs-client backup list'");
         found = one;
+        if (!*member_text (one, "schedule"))
+            unnumbered = member_number (one, "date_rank");
     }
+    if (rc == 0 && unnumbered > member_number (found, "date_rank"))
+        rc = fail (err, DFS_ECONFLICT,
+                   "a backup of dfs 0.5.0 may be the newest: choose an --id from "
+                   "'dfs-client backup list'");
     if (rc == 0 && !found)
         rc = fail (err, DFS_ENOENT,
                    "the repository has no backup %s: choose an --id from 'dfs-client "
