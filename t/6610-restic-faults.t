@@ -54,10 +54,11 @@ test_expect_success 'a stopped run and a killed restic reach the health' '
     dfs-client snapshot list >list && ! grep backup- list
 '
 
-test_expect_success 'a missing disk, a missing restic and a full disk reach the health' '
-    mount -t tmpfs none disk && run_fails "its disk is mounted" && test ! -e disk/repo && umount disk &&
-    run_fails "restic: it is not installed" env PATH=/nonexistent &&
+test_expect_success 'a missing disk, a missing restic and a full disk reach the health, and do not count as damage' '
+    mount -t tmpfs none disk && run_fails "its disk is mounted" && ! grep "new repository" err && test ! -e disk/repo && umount disk &&
+    run_fails "restic: it is not installed" env PATH=/nonexistent && ! grep "new repository" err &&
     random_file new 3000000 2 && dfs-client put new /new && mount -o remount,size=3m disk && run_fails "no space left" &&
+    ! cat /dev/zero >disk/filler && run_fails "no space left" && ! grep "new repository" err && rm disk/filler &&
     mount -o remount,size=64m disk && states_are complete
 '
 

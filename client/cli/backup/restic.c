@@ -185,6 +185,8 @@ static void read_message (char *line, pid_t pid, json_t **result, dfs_error_t *f
         kill (pid, SIGKILL); /* restic 0.14 would retry each lost blob for a minute */
     } else if (strncmp (line, "Fatal: ", 7) == 0)
         fail (fatal, DFS_ESYS, "%s", line + 7);
+    else if (*fatal->text && strcmp (line, "unable to create lock in backend") == 0)
+        wrap (fatal, "%s", line); /* restic 0.14 says this after its stack trace */
     else if (!message && *line && !fatal->code) {
         tool_error (NULL, "restic: %s", line);
         if (!*fatal->text)

@@ -19,15 +19,21 @@
 #define SNAPSHOT_LIFETIME (SEC * 86400 * 14)
 enum { SNAPSHOT_ATTEMPTS = 5, VERIFIED_PARTS = 30 };
 
-/* restic 0.14 cannot repair a repository, and would not store damaged data again. */
+/* restic 0.14 cannot repair a repository, and would not store damaged data again. It is
+ * "unable to" open or lock a repository that is unreachable, read-only or full. */
 static int add_remedy (const dfs_error_t *cause, dfs_error_t *err)
 {
-    return fail (err, cause->code, "%.300s%s", cause->text,
-                 cause->code == DFS_EINUSE || cause->code == DFS_ECANCELED ? ""
-                 : strstr (cause->text, "invalid lock")
-                     ? "; run 'restic unlock --remove-all'"
-                     : "; if the repository is damaged, keep it for its old backups, "
-                       "unschedule the backup, and schedule it with a new repository");
+    const bool damaged =
+        cause->code == DFS_EDAMAGED ||
+        (cause->code == DFS_ESYS && !strstr (cause->text, "unable to ") &&
+         strncmp (cause->text, "restic: ", 8) == 0);
+
+    return fail (
+        err, cause->code, "%.300s%s", cause->text,
+        strstr (cause->text, "invalid lock") ? "; run 'restic unlock --remove-all'"
+        : damaged ? "; if the repository is damaged, keep it for its old backups, "
+                    "unschedule the backup, and schedule it with a new repository"
+                  : "");
 }
 
 /* restic would choose the parent by its host and paths, even from another cluster. */
@@ -36,13 +42,17 @@ static int choose_parent (backup_t *self, dfs_error_t *err)
     dfs_error_t cause = {0};
     json_t *backups = restic_backups (&cause), *one;
     const char *parent = NULL;
+    size_t others = 0;
 
     if (!backups)
         return add_remedy (&cause, err);
     for (size_t i = 0; (one = json_array_get (backups, i)); i++) {
         self->number = (uint64_t)member_number (one, "number");
         parent = backup_is_own (self, one) ? member_text (one, "id") : parent;
+        others += !backup_is_own (self, one);
     }
+    if (others)
+        tool_say ("keeping the backups of other schedules or clusters (%zu)\n", others);
     json_array_append_new (self->options, parent ? json_sprintf ("--parent=%s", parent)
                                                  : json_string ("--force"));
     json_decref (backups);

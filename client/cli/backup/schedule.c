@@ -30,6 +30,9 @@ static schedule_names_t names_of (const char *name)
     snprintf (self.file, sizeof self.file, "%s/%s.json", self.dir, self.name);
     snprintf (self.timer, sizeof self.timer, "%s/dfs-backup@%s.timer", self.dir,
               self.name);
+    json_t *old = json_load_file (self.file, 0, NULL); /* it outlasts a host name */
+    sscanf (member_text (old, "record"), "%64[^:]", host);
+    json_decref (old);
     snprintf (self.record, sizeof self.record, "%s:%s", host, self.name);
     return self;
 }
