@@ -228,7 +228,8 @@ class Search:
                 assert damaged != "list" or have.get("size") == want.get("size"), f"blocked: {path[:200]!r} has not returned"
                 differences = {user: differences[user] for user in USERS if user in differences and have.get(user, "denied") != "denied"}
             assert not differences, f"differs: {path[:200]!r} has, and should have: {differences}"
-        for path in (backup.schedule.exclude | backup.obstacles) & backup.facts.keys() if not damaged else ():
+        tops = set() if damaged else (backup.schedule.exclude | backup.obstacles) & backup.facts.keys()
+        for path in (path for path in tops if not any(within(path, top) for top in tops - {path})):
             is_unreadable = path in backup.obstacles and "mmm" in path  # restic finds these only after the lists are written.
             assert is_unreadable or re.search(f"{stem(path)}.*: not in the backup", output), f"the restore has not listed {path!r}"
         return None
