@@ -22,24 +22,26 @@ enum guard {
     LEADER = 4,    /* the cluster runs with a quorum */
     VERSIONS = 8,  /* all nodes can reload the list of brokers */
     DEPARTED = 16, /* this host has left the cluster */
+    QUORUM = 32,   /* the other brokers have a quorum */
+    VOTERS = 64,   /* three of them remain, unless --force is given */
+    CHUNKS = 128,  /* no chunk is unavailable, unless --force is given */
 };
 
-/* brokers_check_removal and change_check_lost follow, once a command knows which nodes
- * it takes away. t/6112-guards.t tests each cell. */
+/* change_may_drop runs the last three guards. t/6112-guards.t tests each cell. */
 static const struct {
     const char *command;
     unsigned guards;
 } table[] = {
     {"host", LOCK | CURRENT}, /* this is all for --this-host, which stops the brokers */
     {"host add", LOCK | CURRENT | LEADER | VERSIONS},
-    {"host replace", LOCK | CURRENT | LEADER | VERSIONS},
-    {"host remove", LOCK | CURRENT | LEADER | VERSIONS},
+    {"host replace", LOCK | CURRENT | LEADER | VERSIONS | QUORUM | CHUNKS},
+    {"host remove", LOCK | CURRENT | LEADER | VERSIONS | QUORUM | VOTERS | CHUNKS},
     {"broker add", LOCK | CURRENT | LEADER | VERSIONS},
-    {"broker remove", LOCK | CURRENT | LEADER | VERSIONS},
+    {"broker remove", LOCK | CURRENT | LEADER | VERSIONS | QUORUM | VOTERS},
     {"worker add", LOCK | CURRENT},
     {"worker remove", LOCK | CURRENT}, /* only its last step needs no leader */
     {"disk remove", LOCK | CURRENT},   /* likewise */
-    {"replace", LOCK | CURRENT | LEADER},
+    {"replace", LOCK | CURRENT | LEADER | CHUNKS},
     {"label", LOCK}, /* each host uses its own configuration */
     {"apply", LOCK}, /* it compares the files itself */
     {"gateway add", LOCK | CURRENT},
@@ -148,10 +150,15 @@ bool change_in_service (const change_t *self, const char *name)
     return broker && broker->voter && strcmp (broker->role, "down") != 0;
 }
 
-int change_check_lost (const change_t *self, const nodes_t *nodes)
+int change_may_drop (const change_t *self, const nodes_t *nodes, bool successors)
 {
-    if (self->force || self->status.chunks_lost == 0)
-        return 0;
+    const bool may_shrink = self->force || !(self->passed & VOTERS);
+    int status = 0;
+
+    if (self->passed & QUORUM && !successors)
+        status = brokers_check_removal (&self->status, nodes, may_shrink);
+    if (status || !(self->passed & CHUNKS) || self->force || !self->status.chunks_lost)
+        return status;
     EACH_CHOSEN (node, nodes)
         if (change_is (node, "worker") && !node->config->bucket.url) {
             tool_error (node->config->name,

@@ -37,8 +37,8 @@ int change_refresh (change_t *self);
 /* Returns the worker NAME in the status, or NULL. */
 const dfs_worker_info_t *change_worker (const change_t *self, const char *name);
 bool change_in_service (const change_t *self, const char *name);
-/* Fails if chunks are unavailable that a worker of NODES may hold, unless forced. */
-int change_check_lost (const change_t *self, const nodes_t *nodes);
+/* Passes the guards for taking NODES away. With SUCCESSORS, new brokers join first. */
+int change_may_drop (const change_t *self, const nodes_t *nodes, bool successors);
 
 /* Returns the chosen node after NODE, the first one for NULL, or NULL at the end. */
 node_t *change_next (const nodes_t *nodes, node_t *node);

@@ -203,7 +203,7 @@ static int check_workers (const change_t *change, const nodes_t *nodes)
         draining += node->chosen && (up || !change->force);
     }
     if (draining == 0 || staying >= change->status.replicas)
-        return change_check_lost (change, nodes);
+        return 0;
     tool_error (NULL,
                 "chunks need %u replicas, but only %zu of the other workers are up: "
                 "add a host first, or use 'dfs-cluster host replace'",
@@ -218,7 +218,7 @@ static int remove_host (request_t *self)
     if (!has_node (change->cluster, self->hosts[0], NULL))
         return was_begun (self, "remove") ? remove_nodes (self) : no_such_host (self);
     nodes_t *nodes = change_nodes_on (change, self->hosts[0]);
-    int status = brokers_check_removal (&change->status, nodes, change->force);
+    int status = change_may_drop (change, nodes, false);
     if (status == 0)
         status = check_workers (change, nodes);
     if (status == 0) {
@@ -239,12 +239,10 @@ static int renew_host (request_t *self, const char *from, const char *to)
     change_t *change = &self->change;
     nodes_t *nodes = change_nodes_on (change, from);
     draft_t draft = draft_open (change->dir);
-    int status = brokers_check_removal (&change->status, nodes, true);
+    int status = change_may_drop (change, nodes, false);
 
     EACH_CHOSEN (node, nodes)
         draft_move (&draft, node, to, NULL);
-    if (status == 0)
-        status = change_check_lost (change, nodes);
     if (status == 0 && strcasecmp (from, to) == 0)
         status = preflight_hosts (nodes, PREFLIGHT_INHERITED);
     if (status == 0 && (status = show_plan (self, &draft)) == 0) {
@@ -289,7 +287,7 @@ static int migrate_host (request_t *self, const char *from, char *to)
             draft_clone (&first_step, node, to);
             draft_clone (&plan, node, to);
         }
-    int status = change_check_lost (change, nodes);
+    int status = change_may_drop (change, nodes, true);
     if (status == 0 && (status = show_plan (self, &plan)) == 0) {
         EACH_CHOSEN (node, nodes)
             if (node->config->n_data > 0)

@@ -178,7 +178,7 @@ static int remove_broker (request_t *self)
     if (!cluster_broker (change->cluster, self->name))
         return has_key (self) ? finish_removal (self) : no_such_node (self);
     nodes_t *nodes = nodes_new (change->dir, &self->name, 1, false);
-    int status = brokers_check_removal (&change->status, nodes, change->force);
+    int status = change_may_drop (change, nodes, false);
     if (status == 0 && change->dry_run)
         printf (
             "would stop broker %s, and delete its vote, its key and its entry in %s\n",

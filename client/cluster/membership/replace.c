@@ -83,7 +83,7 @@ static int move (replacement_t *self)
     }
     draft_t draft = draft_open (change->dir);
     draft_move (&draft, self->node, self->host, self->location);
-    int status = change_check_lost (change, self->nodes);
+    int status = change_may_drop (change, self->nodes, false);
     if (status == 0 && (status = draft_preflight (
                             &draft, PREFLIGHT_NEW_DISKS | PREFLIGHT_INHERITED)) == 0) {
         tool_say ("plan for %s %s:\n", self->node->role, self->name);
@@ -116,7 +116,7 @@ static int replace_disks (replacement_t *self)
             "empty file system in place of the failed disk, and run the command again");
         return dfs_error_status (DFS_EINUSE);
     }
-    int status = self->has_new_disk ? change_check_lost (change, self->nodes) : 0;
+    int status = self->has_new_disk ? change_may_drop (change, self->nodes, false) : 0;
     if (status != 0)
         return status;
     tool_say ("plan for %s %s:\n", self->node->role, self->name);
