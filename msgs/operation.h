@@ -9,6 +9,8 @@
 #include "msgs/entry.pb-c.h"
 #include "msgs/operation_table.h"
 
+#define FENCE_MARGIN 2000000000ULL /* late saves this close are concurrent */
+
 enum operation_sender {
     BY_CLIENT,
     BY_LEADER, /* no client may send it, but an administrator's request may cause it */

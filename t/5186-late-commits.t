@@ -19,7 +19,7 @@ case_failed () { kill -CONT "$(mount_pid a)"; end_job "$writer" KILL; }
 test_expect_success 'without a cut, the save that ends last wins' '
     cluster_up c --workers 1 --replicas 1 && mkdir a b && mkfifo go && mount -t tmpfs none /run && mount_key &&
     { dfs-mount -f -o user=machine "$PWD/a" 2>a.log & } && wait_until 60 mountpoint a && mount_at b &&
-    for name in plain save range put alone log rotated ranges role; do printf oldoldold >a/$name || return 1; done &&
+    for name in plain save range put alone log rotated ranges role held both; do printf oldoldold >a/$name || return 1; done &&
     begin_writes 0 save:a/plain && echo other >b/plain && end_writes && accepted plain
 '
 
@@ -39,16 +39,22 @@ test_expect_success 'appends, other ranges and uncontested saves are still commi
     accepted log && has log oldoldoldmorelate && accepted rotated && has rotated completelate
 '
 
+test_expect_success 'a reconnection does not refuse a save because of an earlier one' '
+    begin_writes 0 held:a/held save:b/both save:a/both && dfs-cluster restart c b1 && end_writes &&
+    accepted held && has held late && accepted both && has both late
+'
+
 test_expect_success 'the user can save again' '
     printf again >a/save && has save again
 '
 
 # The real script controls imitations of the system's programs. smbd runs while the file "running" exists.
 fake_system () {
-    mkdir fake /run/dfs-file-server && echo "#!/bin/sh" >fake/arping && write_script fake/ip <<-\END &&
+    mkdir fake /run/dfs-file-server && echo "#!/bin/sh" | tee fake/arping >fake/rpcinfo &&
+        echo "test ! -e hung || exec tail -f /dev/null" | write_script fake/smbcontrol && write_script fake/ip <<-\END &&
 	case $* in *route*) echo "192.0.2.0/24 dev fake0 scope link" ;; esac
 	END
-        write_script fake/systemctl <<-\END && chmod +x fake/arping
+        write_script fake/systemctl <<-\END && chmod +x fake/arping fake/rpcinfo
 	case $* in
 	"show -p UnitFileState smbd") echo UnitFileState=enabled ;;
 	"show -p LoadState smbd") echo LoadState=loaded ;;

@@ -143,7 +143,7 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     int rc = authorize (op, entry, what, &refusal);
     op->view->checked = op->checked;
     if (rc == 0 && entry->fence && namespace_level (op->ns) >= FEATURE_LOCK_FENCING)
-        rc = file_locks_check_fence (op, entry->fence, what, &refusal);
+        rc = file_locks_check_fence (op, entry->fence, &refusal);
     if (rc == 0)
         rc = apply_op (op, what, &refusal);
     op->view->checked = NULL;

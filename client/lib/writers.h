@@ -49,13 +49,12 @@ typedef struct file_observer {
  * path of the symbolic link that names the lock of a file server. */
 const char *fence_enable (dfs_t *dfs);
 
-/* The changes of this thread's calls fail at their next attempt unless ALLOWS, which
- * may be NULL, accepts the monotonic time SINCE. */
-typedef struct change_gate {
-    bool (*allows) (uint64_t since);
-    uint64_t since;
-} change_gate_t;
-extern _Thread_local change_gate_t change_gate;
+/* The client of a gateway for which this thread works. Its changes carry a fence. */
+typedef struct requester {
+    int socket;
+    uint64_t log_offset; /* the log time minus clock_boot, or 0 */
+} requester_t;
+extern _Thread_local const requester_t *client_requester;
 
 file_state_t file_state (dfs_file_t *file);
 /* Returns the size of FILE without its buffered appends, whose offsets are not final.

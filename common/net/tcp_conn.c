@@ -22,6 +22,14 @@ bool tcp_conn_bytes_read (int fd, uint64_t *bytes)
     return true;
 }
 
+uint64_t tcp_conn_idle (int fd, uint64_t closed)
+{
+    struct tcp_info info = {0}; /* the state 1 is TCP_ESTABLISHED */
+
+    getsockopt (fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info});
+    return info.tcpi_last_data_recv * 1000000ULL + (info.tcpi_state == 1 ? 0 : closed);
+}
+
 uint16_t tcp_conn_local_port (int fd)
 {
     struct sockaddr_in6 own = {0}; /* IPv4 has the port at the same offset */

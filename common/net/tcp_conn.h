@@ -11,6 +11,8 @@
 /* Stores in *BYTES the number of bytes that have been read from FD so far. Returns
  * false if FD is not a TCP connection or the kernel does not count its bytes. */
 bool tcp_conn_bytes_read (int fd, uint64_t *bytes);
+/* Returns the ns since FD last received data, plus CLOSED if the peer has closed it. */
+uint64_t tcp_conn_idle (int fd, uint64_t closed);
 /* Returns the local port of FD, or 0 if it has none. */
 uint16_t tcp_conn_local_port (int fd);
 /* Lets the listening socket FD ignore a new connection until it sends data, or for

@@ -303,6 +303,7 @@ typedef struct op {
     view_t *view;
     uint64_t index;
     uint64_t time;
+    const Dfs__Fence *late; /* the entry's fence, if its time has passed */
     uint64_t session;
     uint32_t user;     /* who does it */
     uint32_t asker;    /* whose session it is: the same, or who speaks for a program */

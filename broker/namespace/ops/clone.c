@@ -72,6 +72,7 @@ int file_take_content (op_t *op, Dfs__RecInode *rec, const Dfs__RecInode *then,
                                          : remake_pages (op, rec, rec->policy, err);
     rec->version = op->index;
     set_field (rec, generation, op->index);
+    set_field (rec, saved_ns, SAVED_NS (op));
     return rc;
 }
 
@@ -187,6 +188,8 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR && !clone->imported &&
         namespace_level (op->ns) >= FEATURE_MODE_RULES)
         rc = inode_must (op->view, op->scratch, to.inode, &old, err);
+    if (rc == 0 && old)
+        rc = check_stale (op, old, false, 0, err);
     const uint32_t owner = old ? usage_owner (old) : principal_creator (op);
     if (rc == 0)
         rc = version_check_quota (op, &change, rec->size, owner, err);

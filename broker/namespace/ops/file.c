@@ -68,7 +68,7 @@ static int plan_target (op_t *op, plan_t *plan, dfs_error_t *err)
         return rc;
     if (!c->replace && !c->append)
         return refuse (err, DFS_EEXIST);
-    rc = check_version (plan->old, c->has_expected_version, c->expected_version, err);
+    rc = check_stale (op, plan->old, c->has_expected_version, c->expected_version, err);
     if (rc < 0)
         return rc;
     if (at->type == DFS__FILE_TYPE__FILE_REGULAR) {
@@ -396,6 +396,8 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
     rec->version = op->index;
     if (!plan.new_inode && !plan.append)
         set_field (rec, generation, op->index);
+    if (plan.new_inode ? op->late != NULL : !plan.append)
+        set_field (rec, saved_ns, SAVED_NS (op));
     rec->mtime_ns = commit->has_mtime_ns ? commit->mtime_ns : op->time;
     rc = set_ownership (op, &plan, rec, err);
     if (rc == 0)

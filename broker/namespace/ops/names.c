@@ -32,6 +32,20 @@ int check_version (const Dfs__RecInode *rec, bool asked, uint64_t version,
     return 0;
 }
 
+int check_stale (const op_t *op, const Dfs__RecInode *rec, bool asked, uint64_t version,
+                 dfs_error_t *err)
+{
+    if (asked || !op->late)
+        return check_version (rec, asked, version, err);
+    const uint64_t saved =
+        rec->saved_ns || op->late->version ? rec->saved_ns : inode_written (rec);
+    /* The truncation of an empty file makes no version, and alone it is no save. */
+    if (rec->version <= op->late->version || saved <= op->late->time_ns ||
+        saved > op->time)
+        return 0;
+    return fail_reason (err, DFS_ESTALE, REASON_FILE_SAVED_AGAIN);
+}
+
 int inherited_policy (op_t *op, place_t *at, uint32_t *policy, dfs_error_t *err)
 {
     int rc = 0;
@@ -217,8 +231,8 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
         return fail_reason (err, DFS_EINVAL, REASON_ROOT_REMOVAL);
     if (directory && !unlink->recursive)
         return refuse (err, DFS_EISDIR);
-    rc = check_version (rec, unlink->has_expected_version, unlink->expected_version,
-                        err);
+    rc = check_stale (op, rec, unlink->has_expected_version, unlink->expected_version,
+                      err);
     if (rc == 0 && directory)
         rc = restore_gate_above (op->view, op->scratch, at.inode, err);
     if (rc == 0 && directory)

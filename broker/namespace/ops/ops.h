@@ -7,6 +7,7 @@
 #include "broker/namespace/db/state.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/operation.h"
 
 int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err);
 int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err);
@@ -60,12 +61,18 @@ int object_prune_below (op_t *op, where_t key, dfs_error_t *err);
 int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err);
 int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err);
 
+/* The value of RecInode.saved_ns for the content that OP saves. */
+#define SAVED_NS(op) ((op)->late ? (op)->late->time_ns - FENCE_MARGIN : (op)->time)
+
 /* Version, inode and size of REC into the result. */
 void answer (op_t *op, uint64_t id, const Dfs__RecInode *rec);
 int check_symlink_target (const ProtobufCBinaryData *target, dfs_error_t *err);
 /* DFS_ECONFLICT unless REC has the version asked for. */
 int check_version (const Dfs__RecInode *rec, bool asked, uint64_t version,
                    dfs_error_t *err);
+/* Works like check_version, but also keeps a late change from undoing a later save. */
+int check_stale (const op_t *op, const Dfs__RecInode *rec, bool asked, uint64_t version,
+                 dfs_error_t *err);
 /* Prepares REC, in memory, for new content: it calls object_headers_renew, and applies
  * the operation's SET, which may be NULL. */
 int renew_attributes (op_t *op, const Dfs__OpSetattr *set, bool appends,

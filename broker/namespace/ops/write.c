@@ -52,7 +52,8 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
         return fail_reason (err, DFS_EINVAL, REASON_MERGE_INVALID);
     if (w->merge && object_lock_is_active (op, plan->rec))
         return fail_reason (err, DFS_EPERM, REASON_MERGE_LOCKED_VERSION);
-    return check_version (plan->rec, w->has_expected_version, w->expected_version, err);
+    return check_stale (op, plan->rec, w->has_expected_version, w->expected_version,
+                        err);
 }
 
 /* Validates the ranges, and converts their extents into *PACKED. The extents of all
@@ -277,7 +278,7 @@ int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (leaves_no_old_content (write))
-        set_field (plan.rec, rewritten, op->index);
+        set_field (plan.rec, saved_ns, SAVED_NS (op));
     answer (op, plan.at.inode, plan.rec);
     op->shares = true;
     if (new_content)

@@ -276,25 +276,14 @@ int file_locks_check_token (op_t *op, uint64_t token, dfs_error_t *err)
     return MIN (rc, 0);
 }
 
-int file_locks_check_fence (op_t *op, const Dfs__Fence *fence, const Dfs__Op *what,
-                            dfs_error_t *err)
+int file_locks_check_fence (op_t *op, const Dfs__Fence *fence, dfs_error_t *err)
 {
     const Dfs__RecLocks *held;
-    Dfs__RecInode *rec;
     const uint64_t id = fence->session;
     int rc = id ? read_locks (op->view, op->scratch, fence->inode, id, &held, err) : 1;
 
-    if (rc == 0)
-        return fail_reason (err, DFS_ESTALE, REASON_ROLE_LOST);
-    if (rc < 0 || !fence->version || what->op_case != DFS__OP__OP_WRITE ||
-        what->write->path.len > 0)
-        return MIN (rc, 0);
-    rc = inode_read (op->view, op->scratch, what->write->path_base, &rec, err);
-    /* The truncation of an empty file makes no version, and alone it is no save. */
-    if (rc > 0 &&
-        MIN (rec->version, MAX (rec->generation, rec->rewritten)) > fence->version)
-        return fail_reason (err, DFS_ESTALE, REASON_FILE_SAVED_AGAIN);
-    return MIN (rc, 0);
+    op->late = fence->time_ns && fence->time_ns < op->time ? fence : NULL;
+    return rc == 0 ? fail_reason (err, DFS_ESTALE, REASON_ROLE_LOST) : MIN (rc, 0);
 }
 
 int namespace_lock_token (namespace_t *ns, uint64_t id, uint64_t *out, dfs_error_t *err)

@@ -19,7 +19,6 @@
 #define INTERVAL    (1 * SEC) /* between two status requests */
 #define LEADER_MS   3000      /* after this wait for the leader, any broker is asked */
 #define MAX_AGE     (10 * SEC)
-#define MAX_GAP     (5 * SEC) /* longer than an election */
 #define POLL_MS     500
 #define MAX_WORKERS 4096
 #define TIME_EVERY  (5 * SEC)
@@ -52,10 +51,9 @@ struct status_cache {
     size_t n_samples, next_sample;
 };
 
-/* The time of the cluster minus the boot clock, or 0. It is static because the poller
- * may outlive the cache. */
-static atomic_ullong time_offset;
-static atomic_ullong leader_since, leader_at; /* its first and last reply in a row */
+/* These are static because the poller may outlive the cache. */
+_Atomic uint64_t status_cache_offset;
+static atomic_ullong leader_at; /* its last reply */
 
 /* Runs after each reply of the leader. */
 static void ask_time (dfs_t *dfs)
@@ -66,7 +64,6 @@ static void ask_time (dfs_t *dfs)
     uint64_t time;
     dfs_error_t err;
 
-    leader_since = status_cache_kept_leader (UINT64_MAX) ? leader_since : clock_mono ();
     leader_at = clock_mono ();
     if (began < due || dfs_cluster_time (dfs, &time, &err) < 0 ||
         clock_boot () - began >= TIME_NOISE)
@@ -74,7 +71,7 @@ static void ask_time (dfs_t *dfs)
     const int64_t ahead = (int64_t)(clock_wall () - time);
     const bool differs = llabs (ahead) >= TIME_NOISE;
 
-    time_offset = time - began;
+    status_cache_offset = time - began;
     due = differs ? 0 : began + TIME_EVERY;
     if (differs && !differed)
         log_info ("clock_differs", "seconds=%lld", (long long)ahead / (long long)SEC);
@@ -83,7 +80,7 @@ static void ask_time (dfs_t *dfs)
 
 uint64_t status_cache_now (void)
 {
-    const uint64_t offset = time_offset, own = clock_wall ();
+    const uint64_t offset = status_cache_offset, own = clock_wall ();
     const uint64_t time = offset + clock_boot ();
 
     return offset && llabs ((int64_t)(own - time)) >= TIME_NOISE ? time : own;
@@ -92,11 +89,6 @@ uint64_t status_cache_now (void)
 bool status_cache_has_leader (void)
 {
     return leader_at && clock_mono () < leader_at + MAX_AGE;
-}
-
-bool status_cache_kept_leader (uint64_t since)
-{
-    return clock_mono () < leader_at + MAX_GAP && leader_since <= since;
 }
 
 static void mean_add (mean_t *self, uint64_t value)

@@ -38,8 +38,8 @@ typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
 /* Returns true if the leader, not just any broker, has replied recently. */
 bool status_cache_has_leader (void);
-/* Returns true if the leader has kept replying since the monotonic time SINCE. */
-bool status_cache_kept_leader (uint64_t since);
+/* The time of the cluster minus the boot clock, or 0. */
+extern _Atomic uint64_t status_cache_offset;
 /* Returns the time of the cluster in ns since 1970, or that of this host until a broker
  * has replied. */
 uint64_t status_cache_now (void);

@@ -40,6 +40,7 @@ struct request {
     bool has_slot;
     uint64_t queued_ns; /* when it began to wait for a thread; 0: it did not wait */
     struct MHD_Connection *connection;
+    int socket;                /* of that connection */
     uint64_t start_ns;         /* monotonic time */
     enum exchange_phase phase; /* used only by the library's thread */
     /* body bytes needed before the handler starts; used only by the library's thread */

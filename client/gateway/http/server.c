@@ -59,7 +59,9 @@ static void run_request (void *task, void *arg)
     server_t *self = arg;
     request_t *request = task;
     const server_options_t *options = &self->options;
-    change_gate = (change_gate_t){options->may_commit, request->start_ns};
+    const requester_t requester = {request->socket,
+                                   options->log_offset ? *options->log_offset : 0};
+    client_requester = &requester;
     if (request->queued_ns) {
         pthread_mutex_lock (&self->lock);
         self->queued--;
@@ -69,6 +71,7 @@ static void run_request (void *task, void *arg)
         reply_busy (request);
     else
         options->serve (options->arg, request);
+    client_requester = NULL;
     exchange_finish (request);
     if (options->count)
         options->count (options->arg, request->operation, request->status,
@@ -188,6 +191,9 @@ static bool admit (server_t *self, request_t *request,
 {
     head_t *head = &request->head;
     request->connection = connection;
+    request->socket =
+        MHD_get_connection_info (connection, MHD_CONNECTION_INFO_CONNECTION_FD)
+            ->connect_fd;
     request->phase = EXCHANGE_HEAD;
     head->tls = self->options.tls;
     head->method = memory_strdup (method);

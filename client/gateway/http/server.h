@@ -33,7 +33,7 @@ typedef struct server_options {
      * both bodies. Any thread may call it. */
     void (*count) (void *arg, const char *operation, unsigned status, uint64_t ns,
                    uint64_t latency_ns);
-    bool (*may_commit) (uint64_t request_began); /* see change_gate; may be NULL */
+    const _Atomic uint64_t *log_offset; /* see requester_t; may be NULL */
     void *arg;
     access_log_t log;
 } server_options_t;

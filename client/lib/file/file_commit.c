@@ -93,6 +93,7 @@ static void apply_result (file_commit_t *self)
     file->size_before_append = UINT64_MAX;
     file_account_memory (file);
     file->fence.version = attr.version;
+    file->fence.time = MAX (file->fence.time, (uint64_t)attr.ctime_ns);
     if (file->own_version)
         file->own_version =
             self->entry.pending.previous == file->own_version ? attr.version : 0;

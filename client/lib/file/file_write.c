@@ -31,6 +31,8 @@ void file_account_memory (dfs_file_t *self)
     else if (!self->fence.began && self->dfs->fenced) {
         self->fence = fence_new (self->dfs);
         self->fence.version = self->attr.version;
+        self->fence.time =
+            MAX (clock_boot () + self->dfs->log_offset, (uint64_t)self->attr.ctime_ns);
     }
     if (now == self->accounted)
         return;

@@ -173,7 +173,7 @@ int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
     call->thread = pthread_self ();
     call->caller = client_caller ();
     call->groups = client_caller_groups ();
-    call->gate = change_gate;
+    call->requester = client_requester;
     if (dfs->trace_done) {
         call->hops = trace_new ();
         trace_begin (call->hops);

@@ -254,12 +254,8 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
         }
         /* The stored result of a repetition may precede other tentative results. */
         message_tell (request, early, !change->sent && early_accepts (early, op));
-        const change_gate_t *gate = change->op->call ? &change->op->call->gate : NULL;
         /* A broker of an older release would pass over what it does not know. */
-        if ((gate && gate->allows && !gate->allows (gate->since) &&
-             fail (&err, DFS_EUNAVAIL,
-                   "the leader was unreachable during the request") < 0) ||
-            early_check (early, &err) < 0 ||
+        if (early_check (early, &err) < 0 ||
             level_check_program (conn_facts (self->conn)->level_max, &request->base,
                                  &err) < 0) {
             if (n > 0) /* those before it go first */

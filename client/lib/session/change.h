@@ -23,6 +23,7 @@ typedef struct fence {
     uint64_t began;          /* monotonic; 0 if the fence is not set */
     uint64_t session, inode; /* of the file server's lock at that time, or 0 */
     uint64_t version;        /* that the buffered writes are based on, or 0 */
+    uint64_t time;           /* the estimated log time at which they began */
 } fence_t;
 
 /* Part of the caller's object, from changes_add until its done () or changes_drop. */

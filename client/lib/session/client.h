@@ -41,7 +41,7 @@ struct call {
     uint64_t number; /* one for all that it causes, on every host */
     local_user_t caller;
     local_groups_t groups;
-    change_gate_t gate;
+    const requester_t *requester;
     trace_t *hops; /* NULL: not wanted */
     TAILQ_ENTRY (call) link;
     /* under the lock of the handle */
@@ -98,6 +98,7 @@ struct dfs {
     atomic_uint_fast64_t timeout_ns;
     atomic_bool stalled, fail_fast; /* see dfs_was_stalled and dfs_fail_fast */
     atomic_bool fenced;             /* see fence_enable */
+    atomic_ullong log_offset;       /* the log time minus clock_boot */
     char lock_link[64];             /* constant once FENCED is set */
     atomic_bool caches_xattrs, hides_mapped_ids; /* see dfs_fs.h */
     atomic_uint_fast64_t at;                     /* version that is read; 0: now */

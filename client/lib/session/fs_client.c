@@ -13,11 +13,13 @@
 #include "client/lib/util/xattr_cache.h"
 #include "common/clock.h"
 #include "common/hash/digest.h"
+#include "common/net/tcp_conn.h"
+#include "common/units.h"
 #include "msgs/features.h"
 #include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
 
-_Thread_local change_gate_t change_gate;
+_Thread_local const requester_t *client_requester;
 static _Thread_local local_user_t caller;
 static _Thread_local local_groups_t groups;
 static _Thread_local unsigned exposed;
@@ -177,18 +179,35 @@ fence_t fence_new (const dfs_t *dfs)
     return self;
 }
 
+/* Returns the log time after which the requester of CALL may have saved again through
+ * another gateway, or 0. TCP delivers data for minutes after a client has given up. */
+static uint64_t request_time (const call_t *call, const Dfs__Op *op)
+{
+    const requester_t *from = call ? call->requester : NULL;
+    const bool replaces = op->op_case == DFS__OP__OP_COMMIT ||
+                          op->op_case == DFS__OP__OP_CLONE ||
+                          (op->op_case == DFS__OP__OP_UNLINK && op->unlink->object);
+
+    if (!replaces || !from || !from->log_offset)
+        return 0;
+    return clock_boot () + from->log_offset + FENCE_MARGIN -
+           tcp_conn_idle (from->socket, 120 * SEC);
+}
+
 Dfs__Fence *fence_message (const change_t *change, const Dfs__Op *op, arena_t *arena)
 {
     const fence_t *self = &change->fence;
     const bool cut_off = self->version && self->began < change->op->dfs->up_since;
+    const uint64_t time = cut_off ? self->time : request_time (change->op->call, op);
 
     /* A refused unlock would keep a lock from the next server. */
-    if ((!self->session && !cut_off) || op->op_case == DFS__OP__OP_LOCK ||
+    if ((!self->session && !time) || op->op_case == DFS__OP__OP_LOCK ||
         op->op_case == DFS__OP__OP_RELEASE)
         return NULL;
     Dfs__Fence *out = message_new (arena, fence);
     message_tell (out, session, self->session);
     message_tell (out, inode, self->inode);
     message_tell (out, version, cut_off ? self->version : 0);
+    message_tell (out, time_ns, time);
     return out;
 }

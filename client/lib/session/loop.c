@@ -55,6 +55,7 @@ static void on_connect (dfs_t *dfs)
     if (op->kind->reconnected && !op->aborting)
         op->kind->reconnected (op, new_session);
     dfs->up_since = clock_mono ();
+    dfs->log_offset = facts->log_offset + dfs->up_since - clock_boot ();
     changes_resend (dfs->changes);
     requests_resend (dfs->requests);
 }

@@ -71,7 +71,7 @@
     P (since, NOTHING, NEW) S (policy, POLICY, SETTINGS) OWN (root) OWN (extents) \
     OWN (chunks) OWN (chain) OWN (tree) S (target, NOTHING, MANIFEST) OWN (parent) \
     S (rdev, SPECIALS, MANIFEST) OWN (generation) OWN (orphan) OWN (orphan_owner) \
-    OWN (moved) OWN (moved_from) OWN (moved_before) OWN (rewritten) \
+    OWN (moved) OWN (moved_from) OWN (moved_before) OWN (saved_ns) \
     L (xattrs, XATTRS, MANIFEST) S (user, USER, SETTINGS) \
     S (atime_ns, NOTHING, MANIFEST) S (special, SPECIALS, MANIFEST) OWN (subdirs) \
     OWN (by) OWN (via) S (owner_gid, GROUP, MANIFEST) OWN (origin) OWN (origin_at) \

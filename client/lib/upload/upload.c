@@ -45,7 +45,7 @@ static void *store_thread (void *arg)
         .key_id = &self->key_id,
         .version = &self->version};
 
-    change_gate = self->gate;
+    client_requester = &self->requester;
     put_commit_files (self->dfs, &request, 1, &self->options, NULL);
     stream_pipe_close_reader (self->stream);
     return NULL;
@@ -55,7 +55,6 @@ static int start_thread (dfs_upload_t *self, dfs_error_t *err)
 {
     self->stream = stream_pipe_new (self->buffer, self->buffered);
     self->buffer = NULL;
-    self->gate = change_gate;
     if (thread_start (&self->thread, 0, store_thread, self) != 0) {
         stream_pipe_destroy (&self->stream);
         self->item.code = fail (&self->item.error, DFS_ESYS, "cannot start a thread");
@@ -183,6 +182,8 @@ int dfs_upload_commit_version (dfs_upload_t **self_p, dfs_put_item_t *result,
 {
     dfs_upload_t *self = *self_p;
 
+    if (client_requester)
+        self->requester = *client_requester;
     if (self->stream)
         stop_thread (self, true);
     else if (self->compose)

@@ -27,7 +27,7 @@ struct dfs_upload {
     size_t buffered;
     stream_pipe_t *stream; /* feeds THREAD; NULL if there is no thread */
     pthread_t thread;
-    change_gate_t gate; /* of the caller, for that thread */
+    requester_t requester; /* of the commit, for that thread */
     Dfs__OpSetattr set; /* extended attributes */
     uint64_t key_id;    /* of the committed file */
     bool compose;       /* the content is in COMPOSED */
