@@ -9,7 +9,9 @@
 #include "msgs/entry.pb-c.h"
 #include "msgs/operation_table.h"
 
-#define FENCE_MARGIN 2000000000ULL /* late saves this close are concurrent */
+#define FENCE_MARGIN      2000000000ULL /* late saves this close are concurrent */
+#define FILE_SERVER_OWNER 0x66696c6573727672ULL /* the locks of this Lock.owner... */
+#define FILE_SERVER_GRACE 20000000000ULL        /* ...expire after this much silence */
 
 enum operation_sender {
     BY_CLIENT,

@@ -93,6 +93,12 @@ test_expect_success 'a service that stays down releases the lock, and the health
     rm broken && serve && wait_until 120 health_is ok && kill $server && wait $server
 '
 
+test_expect_success 'so does a service or a mount that hangs' '
+    serve && touch hung && wait_until 60 grep "or hangs" server.log && ! wait $server && rm hung &&
+    serve && frozen=$(mount_pid a) && kill -STOP $frozen && wait_until 60 grep "or hangs" server.log &&
+    kill -CONT $frozen && ! wait $server
+'
+
 test_expect_success 'the cluster stops' '
     umount a b && cluster_down c
 '

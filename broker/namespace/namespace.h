@@ -521,9 +521,10 @@ int namespace_job_state (namespace_t *self, uint64_t id, uint32_t user, arena_t 
 /* Answers the request Events at the log time NOW. */
 int namespace_events (namespace_t *self, const Dfs__Events *request, uint64_t now,
                       arena_t *arena, Dfs__EventsReply *out, dfs_error_t *err);
-/* Sessions that have locks, at most MAX, from *AT on; it is where to go on then. */
+/* Sessions that have locks, at most MAX, from *AT on; it is where to go on then.
+ * SERVES marks those with a lock of FILE_SERVER_OWNER. */
 size_t namespace_lockers (namespace_t *self, namespace_place_t *at, uint64_t *out,
-                          size_t max);
+                          bool *serves, size_t max);
 /* Sessions whose last entry is older than TIME_NS, at most MAX, from number *FROM on;
  * it is where to go on then, 0 at the end. Few enough are looked at for a look-up. */
 size_t namespace_idle_sessions (namespace_t *self, uint64_t time_ns, uint64_t *from,

@@ -117,8 +117,8 @@ void lookup_chores (tables_t *tables, mail_chores_t *mail)
     mail->n_sessions =
         namespace_idle_sessions (tables->ns, mail->idle_before, &mail->idle_from,
                                  mail->sessions, CHORES_SESSIONS);
-    mail->n_lockers =
-        namespace_lockers (tables->ns, &mail->lock_at, mail->lockers, CHORES_SESSIONS);
+    mail->n_lockers = namespace_lockers (tables->ns, &mail->lock_at, mail->lockers,
+                                         mail->serves, CHORES_SESSIONS);
 }
 
 void lookup_change (tables_t *tables, mail_change_t *mail)

@@ -259,6 +259,7 @@ typedef struct mail_chores {
     namespace_place_t lock_at;     /* as AT, in the table of locks */
     size_t n_lockers;              /* sessions that have some */
     uint64_t lockers[CHORES_SESSIONS];
+    bool serves[CHORES_SESSIONS]; /* the locker is a file server */
 } mail_chores_t;
 
 /* May a client's change be proposed? If not, it may have been decided before: then its

@@ -5,7 +5,7 @@ test_description="SMB and S3 clients keep their last save, and soon work again, 
 . "$srcdir/t/hosts/lib/file-server.sh"
 
 s3_address=10.77.0.200 smb_address=10.77.0.201 servers="store1 store2 store3" seed=$DFS_SEED
-faults=(power cable brokers deaf vrrp quorum smbd smbd_broken gateway broker mount)
+faults=(power cable brokers deaf vrrp quorum smbd smbd_broken smbd_hung gateway gateway_frozen broker mount mount_frozen)
 roles=(s3 smb leader)
 
 # --- the clients, on the workstation ---
@@ -37,7 +37,7 @@ clients_start () {
         for kind in smb s3; do
             mkdir -p /shared/$kind && rm -f /shared/$kind/stop && echo 0 >>/shared/$kind/saves || exit
             save_repeatedly $kind </dev/null >/shared/$kind/log 2>&1 &
-        done' && both_work "$EPOCHSECONDS" 30
+        done' && both_work "$EPOCHSECONDS"
 }
 clients_stop () {
     touch shared/{smb,s3}/stop && flock -w 300 shared/smb/lock true && flock -w 300 shared/s3/lock true
@@ -48,12 +48,12 @@ during_a_save () { # COMMAND…
     rm shared/smb/hold && return $status
 }
 has_saved () { test "$(tail -n 1 "shared/$1/saves")" -gt "$2"; }
-works () { # smb|s3 SINCE SECONDS
-    wait_at_most $(($3 + $(slack 30) + 10)) has_saved "$1" "$2" || { tail -n 3 "shared/$1/log" && return 1; }
+works () { # smb|s3 SINCE
+    wait_at_most $((40 + $(slack 30))) has_saved "$1" "$2" || { tail -n 3 "shared/$1/log" && return 1; }
     local took=$(($(awk -v since="$2" '$1 > since { print; exit }' "shared/$1/saves") - $2))
-    echo "# $1 works after $took s" >&5 && test $took -le $(($3 + $(slack 30)))
+    echo "# $1 works after $took s" >&5 && test $took -le $((30 + $(slack 30)))
 }
-both_work () { works s3 "$1" 30 && works smb "$1" "$2"; } # SINCE SMB_SECONDS
+both_work () { works s3 "$1" && works smb "$1"; } # SINCE
 saves_are_intact () {
     local file
     for file in shared/smb/doc*; do dfs-client cat "/office/files/${file##*/}" | cmp - "$file" || return; done
@@ -102,6 +102,13 @@ fault_cable () { host_disconnect $victim && undo="host_connect $victim"; }
 fault_brokers () { drop "th dport 9000-9004" "th dport 9000-9004"; }
 fault_deaf () { drop "ip protocol { tcp, udp, 112 }"; }
 fault_vrrp () { drop "ip protocol 112" "ip protocol 112" && wait_until 10 is_unhealthy; }
+freeze () { # COMMAND that prints processes
+    local pids
+    pids=$(root_on $victim "$1" | xargs) && undo="root_on $victim kill -CONT $pids || :" && root_on $victim "kill -STOP $pids || :"
+}
+fault_smbd_hung () { freeze "pgrep smbd || :"; }
+fault_gateway_frozen () { freeze "systemctl show -P MainPID 'dfs-gateway@*'"; }
+fault_mount_frozen () { freeze "pgrep -f '^[^ ]*mount.dfs '"; }
 fault_smbd () { kill_unit smbd; }
 fault_smbd_broken () { root_on $victim chmod -x /usr/sbin/smbd && kill_unit smbd && undo="root_on $victim chmod +x /usr/sbin/smbd"; }
 fault_gateway () { kill_unit "dfs-gateway@*"; }
@@ -112,15 +119,13 @@ fault_quorum () {
         wait_until 10 eval "! holders $s3_address | grep ." && host_connect $other && undo="host_boot $victim"
 }
 
-# The clients stop before the repair, so that no further save hides a late commit. The standby of an
-# unreachable file server must wait 30 seconds for the lock, and those count only under a leader.
+# The clients stop before the repair, so that no further save hides a late commit.
 episode () { # FAULT ROLE
-    local smb_seconds=30 undo=:
-    case $1 in power | cable | brokers | deaf | quorum) smb_seconds=50 ;; esac
+    local undo=:
     wait_until 60 is_settled && victim=$(host_of "$2") && clients_start && during_a_save "fault_$1" &&
-        both_work "$EPOCHSECONDS" $smb_seconds && clients_stop
+        both_work "$EPOCHSECONDS" && clients_stop
     local status=$?
-    $undo && clients_stop && wait_until 60 is_settled && saves_are_intact && return $status
+    eval "$undo" && clients_stop && wait_until 60 is_settled && saves_are_intact && return $status
 }
 
 test_expect_success 'three servers run the cluster, the gateways and Samba' '
@@ -144,7 +149,7 @@ test_expect_success 'a replaced server that boots again never takes the public a
     ws dfs-cluster host replace --stolen office store3 store4 && host_boot store3 &&
     wait_until 30 root_on store3 systemctl is-active dfs-gateway@g3 dfs-address@g3 &&
     ws dfs-cluster stop office g1 g2 g3 && ! wait_at_most 15 eval "holders $s3_address | grep ." &&
-    ws dfs-cluster start office g1 g2 g3 && both_work $EPOCHSECONDS 50 && clients_stop && saves_are_intact
+    ws dfs-cluster start office g1 g2 g3 && both_work $EPOCHSECONDS && clients_stop && saves_are_intact
 '
 
 test_expect_success 'destroy --here refuses a member, and clears the replaced server' '

@@ -16,6 +16,7 @@
 #include "broker/links/proposals/pending.h"
 #include "common/clock.h"
 #include "msgs/features.h"
+#include "msgs/operation.h"
 
 #define STEP_RECORDS      4096        /* records in one job step or pruning step */
 #define PRUNE_PAUSE       (10 * SEC)  /* between rescans of long-lived history */
@@ -370,7 +371,8 @@ static void free_locks (links_t *links, const mail_chores_t *mail)
 
         if (links_time_since (links, last_seen > self->leader_since
                                          ? last_seen
-                                         : self->leader_since) >= SESSION_GRACE_NS)
+                                         : self->leader_since) >=
+            (mail->serves[i] ? FILE_SERVER_GRACE : SESSION_GRACE_NS))
             expired[expire.n_sessions++] = mail->lockers[i];
     }
     if (expire.n_sessions == 0)

@@ -438,7 +438,7 @@ static bool has_number (const uint64_t *list, size_t n, uint64_t number)
 }
 
 size_t namespace_lockers (namespace_t *self, namespace_place_t *at, uint64_t *out,
-                          size_t max)
+                          bool *serves, size_t max)
 {
     size_t n = 0, looked = 0;
     MDB_val k, v;
@@ -451,8 +451,13 @@ size_t namespace_lockers (namespace_t *self, namespace_place_t *at, uint64_t *ou
     int rc = kv_cursor_get (cursor, &k, &v, at->len ? MDB_SET_RANGE : MDB_FIRST);
     for (; rc == 0 && n < max && looked < SESSIONS_LOOKED; looked++) {
         uint64_t session = get_be64 ((const uint8_t *)k.mv_data + 8);
-        if (!has_number (out, n, session))
+        if (!has_number (out, n, session)) {
+            Dfs__RecLocks *rec = dfs__rec_locks__unpack (NULL, v.mv_size, v.mv_data);
+            serves[n] =
+                rec && rec->n_locks && rec->locks[0]->owner == FILE_SERVER_OWNER;
+            dfs__rec_locks__free_unpacked (rec, NULL);
             out[n++] = session;
+        }
         rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
     at->len = rc == 0 ? k.mv_size : 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The brokers release the lock 30 seconds after the last contact. If a check blocks or
+/* The brokers release the lock 20 seconds after the last contact. If a check blocks or
  * the process is frozen, systemd's watchdog stops the services before that time. */
 #include "client/mount/system/file_server.h"
 
@@ -16,10 +16,11 @@
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
 #include "common/units.h"
+#include "msgs/operation.h"
 
 enum { CHECK_SECONDS = 2 };
 /* The brokers cannot fence the address of a file server, so it needs a lease. */
-#define LEASE_TIMEOUT (20 * SEC)
+#define LEASE_TIMEOUT (14 * SEC)
 
 static volatile sig_atomic_t stopping;
 
@@ -45,7 +46,8 @@ static int check_file (dfs_t *dfs, dfs_at_t at, dfs_file_t *file, dfs_attr_t *ow
 /* A test is only a read, whereas each attempt adds an entry to the metadata log. */
 static int try_lock (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
 {
-    dfs_lock_t lock = {.type = DFS_LOCK_WRITE, .flock = true};
+    dfs_lock_t lock = {
+        .type = DFS_LOCK_WRITE, .owner = FILE_SERVER_OWNER, .flock = true};
     lock_grant_t grant;
     char text[64];
 
@@ -87,7 +89,7 @@ int file_server_hold (const options_t *options, dfs_error_t *err)
         if (rc < 0)
             break;
         since = start;
-        daemon_notify ("STATUS=serving\nWATCHDOG_USEC=20000000\nWATCHDOG=1");
+        daemon_notify ("STATUS=serving\nWATCHDOG_USEC=14000000\nWATCHDOG=1");
         if (!service_manager_run ("unset NOTIFY_SOCKET; \"$1\" up", options->argument))
             rc = fail (err, DFS_ESYS, "cannot start the services");
         else if (!stopping)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
+#include "msgs/operation.h"
 #include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
@@ -190,12 +191,17 @@ static void locks_keep_others_out (void **state)
     assert_ok (lock_code (fx, g, WRITE, 1, 0, 0));
     namespace_place_t at = {.len = 0};
     uint64_t sessions[8];
-    assert_int_equal (namespace_lockers (fx->ns, &at, sessions, 8), 1);
+    bool serves[8];
+    assert_int_equal (namespace_lockers (fx->ns, &at, sessions, serves, 8), 1);
+    assert_false (serves[0]);
     assert_int_equal (sessions[0], 6);
     assert_int_equal (at.len, 0);
     assert_ok (lock_code (fx, f, NONE, 1, 0, 0));
     assert_ok (release (fx, g));
-    assert_int_equal (namespace_lockers (fx->ns, &at, sessions, 8), 0);
+    assert_int_equal (namespace_lockers (fx->ns, &at, sessions, serves, 8), 0);
+    assert_ok (lock_code (fx, f, WRITE, FILE_SERVER_OWNER, 0, 0));
+    assert_int_equal (namespace_lockers (fx->ns, &at, sessions, serves, 8), 1);
+    assert_true (serves[0]);
 }
 
 /* Compares random locks of three owners with an array of 40 bytes for each. */
