@@ -139,7 +139,8 @@ static size_t on_data (char *data, size_t size, size_t n, void *arg)
     size_t len = size * n, at = request->reply_len;
 
     if (sink && succeeded (request) && !is_web_page (request))
-        return sink->write (sink->arg, (uint8_t *)data, len, &request->failure) < 0
+        return sink->write && sink->write (sink->arg, (uint8_t *)data, len,
+                                           &request->failure) < 0
                    ? CURL_WRITEFUNC_ERROR
                    : len;
     if (at < sizeof request->reply)

@@ -29,7 +29,7 @@ typedef struct s3_cursor {
 /* Receives the body of a successful reply. */
 typedef struct s3_sink {
     void (*start) (void *arg); /* may be NULL; precedes each attempt of the request */
-    /* A negative result ends the request with that code. */
+    /* A negative result ends the request with that code. NULL discards the data. */
     int (*write) (void *arg, const uint8_t *data, size_t len, dfs_error_t *err);
     void *arg;
     const atomic_bool *cancel; /* may be NULL; true causes DFS_ECANCELED */

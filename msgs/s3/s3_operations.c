@@ -90,20 +90,11 @@ int s3_client_delete_version (s3_client_t *self, const char *name, const char *v
     return s3_perform (self, &request, err);
 }
 
-static int ignore_data (void *arg, const uint8_t *data, size_t len, dfs_error_t *err)
-{
-    (void)arg;
-    (void)data;
-    (void)len;
-    (void)err;
-    return DFS_OK;
-}
-
 /* Returns DFS_ENOENT if no version is left, and DFS_OK if the bucket keeps one. */
 static int delete_versions (s3_client_t *self, const char *name, dfs_error_t *err)
 {
     char version[S3_VERSION_MAX], text[600];
-    s3_sink_t sink = {.write = ignore_data, .version = version};
+    s3_sink_t sink = {.version = version};
     dfs_error_t why = {.text = "the object has too many versions"};
     int rc = DFS_OK;
 

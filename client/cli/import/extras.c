@@ -52,15 +52,6 @@ bool import_extras_has (import_key_t *key, const char *id)
     return *find_slot (key->bucket, key->name, id, &fingerprint);
 }
 
-static int ignore_data (void *arg, const uint8_t *data, size_t len, dfs_error_t *err)
-{
-    (void)arg;
-    (void)data;
-    (void)len;
-    (void)err;
-    return 0;
-}
-
 /* The request is a GET, because only its reply tells a missing key from a missing
  * bucket. */
 int import_probe (import_key_t *key, const char *id, bool has_data, s3_reply_t *reply,
@@ -73,7 +64,7 @@ int import_probe (import_key_t *key, const char *id, bool has_data, s3_reply_t *
         .key = key->key,
         .query = {{"versionId", is_null ? import_source_id (bucket, id) : id}},
         .first_byte = has_data};
-    const s3_sink_t sink = {.write = ignore_data};
+    const s3_sink_t sink = {0};
     const int rc = import_source_read (bucket->import, &read, &sink, reply, err);
 
     /* A server may ignore the range. */

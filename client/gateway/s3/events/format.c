@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "client/gateway/s3/events/events.h"
 #include "client/gateway/s3/protocol/content.h"
@@ -13,7 +12,6 @@
 #include "client/gateway/s3/protocol/notification.h"
 #include "client/gateway/s3/protocol/stored_headers.h"
 #include "client/tool/output.h"
-#include "common/units.h"
 
 /* MinIO's sequencers are times in nanoseconds. These are larger, so that an application
  * that has moved does not take new events for outdated ones. */
@@ -68,18 +66,9 @@ static void add_content (json_t *object, const dfs_object_event_t *event)
     json_object_set_new (object, "userMetadata", metadata);
 }
 
-static json_t *event_time (uint64_t ns)
-{
-    char text[32];
-
-    strftime (text, sizeof text, "%FT%T",
-              gmtime_r (&(time_t){(time_t)(ns / SEC)}, &(struct tm){0}));
-    return json_sprintf ("%s.%03uZ", text, (unsigned)(ns % SEC / MS));
-}
-
 char *event_format (const dfs_object_event_t *event, const char *bucket, bool webhook)
 {
-    char *escaped = key_escape_encode (event->key, false);
+    char when[40], *escaped = key_escape_encode (event->key, false);
     const char *key = escaped ? escaped : event->key;
     const char *name = notification_next_name (&(uint32_t){event->kind});
     json_t *user = text_value (event->user), *bucket_name = text_value (bucket);
@@ -101,8 +90,8 @@ char *event_format (const dfs_object_event_t *event, const char *bucket, bool we
         "EventName", webhook ? name : NULL,
         "Key", webhook ? json_sprintf ("%s/%s", bucket, key) : NULL,
         "Records", "eventVersion", "2.0", "eventSource", "minio:s3", "awsRegion", "",
-        "eventTime", event_time (event->time_ns), "eventName", name,
-        "userIdentity", "principalId", user,
+        "eventTime", json_sprintf ("%.23sZ", out_time_json (event->time_ns, when, sizeof when)),
+        "eventName", name, "userIdentity", "principalId", user,
         "requestParameters", "principalId", user, "region", "", "sourceIPAddress", "",
         "responseElements", "x-amz-id-2", "", "x-amz-request-id", "",
             "x-minio-deployment-id", "", "x-minio-origin-endpoint", "",

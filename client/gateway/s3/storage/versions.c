@@ -5,13 +5,13 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <sys/param.h>
 
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/iso_time.h"
 #include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/storage/headers.h"
-#include "common/units.h"
+#include "client/tool/output.h"
 
 #define MODE  "x-amz-object-lock-mode"
 #define UNTIL "x-amz-object-lock-retain-until-date"
@@ -126,9 +126,7 @@ static bool is_hidden (const s3_t *s3, const char *action)
 void versions_describe (const s3_t *s3, const dfs_version_info_t *version)
 {
     const dfs_object_lock_t *lock = &version->lock;
-    const time_t seconds = (time_t)(lock->until_ns / SEC);
     char when[40];
-    struct tm tm;
 
     versions_add_id (s3, version);
     add_expiry (s3, version);
@@ -138,8 +136,7 @@ void versions_describe (const s3_t *s3, const dfs_version_info_t *version)
         reply_field (s3->request, HOLD, "ON");
     if (lock->mode == DFS_RETENTION_NONE || is_hidden (s3, "GetObjectRetention"))
         return;
-    strftime (when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r (&seconds, &tm));
     reply_field (s3->request, MODE, "%s", documents_mode_name (lock->mode));
-    reply_field (s3->request, UNTIL, "%s.%03uZ", when,
-                 (unsigned)(lock->until_ns % SEC / MS));
+    reply_field (s3->request, UNTIL, "%.23sZ", /* in milliseconds */
+                 out_time_json (MIN (lock->until_ns, INT64_MAX), when, sizeof when));
 }

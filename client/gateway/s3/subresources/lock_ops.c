@@ -2,6 +2,7 @@
 /* Implements the operations on the retention and the legal hold of a version. They run
  * on the request's thread. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/bucket_replies.h"
@@ -14,19 +15,19 @@
 
 #define BODY_MAX (16 * 1024)
 
-static const failure_t *get (s3_t *s3, enum dfs_object_lock_fields field)
+const failure_t *s3_get_lock (s3_t *s3)
 {
+    const bool retention = strcmp (s3->route->query, "retention") == 0;
     object_t object = {0};
     const dfs_object_lock_t *lock = &object.version.lock;
     const failure_t *failure = object_read_subject (s3, &object);
 
     if (!failure && !versions_is_locked (lock))
         failure = settings_require_lock (s3);
-    if (!failure && field == DFS_OBJECT_RETENTION && lock->mode == DFS_RETENTION_NONE)
+    if (!failure && retention && lock->mode == DFS_RETENTION_NONE)
         failure = &FAILURE_NO_OBJECT_LOCK;
     if (!failure) {
-        xml_t *xml = field == DFS_OBJECT_RETENTION ? replies_retention (lock)
-                                                   : replies_legal_hold (lock);
+        xml_t *xml = retention ? replies_retention (lock) : replies_legal_hold (lock);
         xml_reply (s3->request, 200, &xml);
     }
     object_clear (&object);
@@ -58,8 +59,10 @@ static const failure_t *set_lock (s3_t *s3, dfs_object_lock_t *lock, int fields)
     return failure;
 }
 
-static const failure_t *put (s3_t *s3, enum dfs_object_lock_fields field)
+const failure_t *s3_put_lock (s3_t *s3)
 {
+    const bool retention = strcmp (s3->route->query, "retention") == 0;
+    const int field = retention ? DFS_OBJECT_RETENTION : DFS_OBJECT_LEGAL_HOLD;
     const failure_t *failure;
     dfs_object_lock_t lock = {0};
     dfs_error_t err = {0};
@@ -68,33 +71,11 @@ static const failure_t *put (s3_t *s3, enum dfs_object_lock_fields field)
 
     if (!text)
         return failure;
-    failure = field == DFS_OBJECT_RETENTION
-                  ? documents_read_retention (text, len, &lock, &err)
-                  : documents_read_legal_hold (text, len, &lock, &err);
+    failure = retention ? documents_read_retention (text, len, &lock, &err)
+                        : documents_read_legal_hold (text, len, &lock, &err);
     free (text);
-    return failure
-               ? s3_refuse (s3, failure, "%s", err.text)
-               : set_lock (s3, &lock,
-                           field |
-                               (versions_bypass (s3, s3->key) ? DFS_OBJECT_BYPASS : 0));
-}
-
-const failure_t *s3_get_retention (s3_t *s3)
-{
-    return get (s3, DFS_OBJECT_RETENTION);
-}
-
-const failure_t *s3_put_retention (s3_t *s3)
-{
-    return put (s3, DFS_OBJECT_RETENTION);
-}
-
-const failure_t *s3_get_legal_hold (s3_t *s3)
-{
-    return get (s3, DFS_OBJECT_LEGAL_HOLD);
-}
-
-const failure_t *s3_put_legal_hold (s3_t *s3)
-{
-    return put (s3, DFS_OBJECT_LEGAL_HOLD);
+    if (failure)
+        return s3_refuse (s3, failure, "%s", err.text);
+    const int bypass = versions_bypass (s3, s3->key) ? DFS_OBJECT_BYPASS : 0;
+    return set_lock (s3, &lock, field | bypass);
 }

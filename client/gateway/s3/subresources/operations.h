@@ -10,11 +10,8 @@ s3_operation_f s3_get_tags, s3_put_tags, s3_delete_tags;
 s3_operation_f s3_get_cors, s3_put_cors, s3_delete_cors;
 s3_operation_f s3_get_encryption, s3_put_encryption;
 s3_operation_f s3_get_policy, s3_get_policy_status, s3_put_policy, s3_delete_policy;
-s3_operation_f s3_get_versioning, s3_put_versioning;
-s3_operation_f s3_get_object_lock, s3_put_object_lock;
-s3_operation_f s3_get_notification, s3_put_notification;
-s3_operation_f s3_get_lifecycle, s3_put_lifecycle, s3_delete_lifecycle;
-s3_operation_f s3_get_retention, s3_put_retention, s3_get_legal_hold, s3_put_legal_hold;
+s3_operation_f s3_get_document, s3_put_document, s3_delete_lifecycle;
+s3_operation_f s3_get_lock, s3_put_lock;
 s3_operation_f s3_get_acl, s3_put_acl, s3_get_setting, s3_delete_setting;
 
 #endif

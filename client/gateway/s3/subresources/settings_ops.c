@@ -2,6 +2,7 @@
 /* Implements the operations on the versioning, object lock configuration, lifecycle
  * rules and notification rules of a bucket. They run on the request's thread. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/bucket_replies.h"
@@ -13,8 +14,34 @@
 
 #define BODY_MAX (1024 * 1024)
 
-static const failure_t *get (s3_t *s3, enum dfs_bucket_fields field)
+typedef struct document {
+    const char *query; /* of its routes */
+    enum dfs_bucket_fields field;
+    const failure_t *(*read) (const char *, size_t, dfs_bucket_t *, dfs_error_t *);
+    xml_t *(*write) (const dfs_bucket_t *);
+} document_t;
+
+/* clang-format off */
+static const document_t documents[] = {
+    {"versioning", DFS_BUCKET_VERSIONING, documents_read_versioning, replies_versioning},
+    {"object-lock", DFS_BUCKET_OBJECT_LOCK, documents_read_object_lock, replies_object_lock},
+    {"lifecycle", DFS_BUCKET_RULES, documents_read_lifecycle, replies_lifecycle},
+    {"notification", DFS_BUCKET_NOTIFICATIONS, notification_read, replies_notification},
+};
+/* clang-format on */
+
+static const document_t *document_of (const s3_t *s3)
 {
+    const document_t *document = documents;
+
+    while (strcmp (document->query, s3->route->query) != 0)
+        document++;
+    return document;
+}
+
+const failure_t *s3_get_document (s3_t *s3)
+{
+    const enum dfs_bucket_fields field = document_of (s3)->field;
     dfs_bucket_t bucket;
     const failure_t *failure = settings_load (s3, &bucket);
 
@@ -23,21 +50,16 @@ static const failure_t *get (s3_t *s3, enum dfs_bucket_fields field)
     if (!failure && field == DFS_BUCKET_RULES && bucket.n_rules == 0)
         failure = &FAILURE_NO_LIFECYCLE;
     if (!failure) {
-        xml_t *xml = field == DFS_BUCKET_VERSIONING ? replies_versioning (&bucket)
-                     : field == DFS_BUCKET_RULES    ? replies_lifecycle (&bucket)
-                     : field == DFS_BUCKET_NOTIFICATIONS
-                         ? replies_notification (&bucket)
-                         : replies_object_lock (&bucket);
+        xml_t *xml = document_of (s3)->write (&bucket);
         xml_reply (s3->request, 200, &xml);
     }
     dfs_bucket_clear (&bucket);
     return failure;
 }
 
-static const failure_t *put (s3_t *s3, enum dfs_bucket_fields field,
-                             const failure_t *(*read) (const char *, size_t,
-                                                       dfs_bucket_t *, dfs_error_t *))
+const failure_t *s3_put_document (s3_t *s3)
 {
+    const enum dfs_bucket_fields field = document_of (s3)->field;
     const failure_t *failure;
     dfs_bucket_t bucket = {0};
     dfs_error_t err = {0};
@@ -46,7 +68,7 @@ static const failure_t *put (s3_t *s3, enum dfs_bucket_fields field,
 
     if (!text)
         return failure;
-    if ((failure = read (text, len, &bucket, &err)))
+    if ((failure = document_of (s3)->read (text, len, &bucket, &err)))
         failure = s3_refuse (s3, failure, "%s", err.text);
     else if (field == DFS_BUCKET_VERSIONING && bucket.versioning == DFS_VERSIONING_OFF)
         failure = object_check_exists (s3); /* the document asks for no change */
@@ -57,46 +79,6 @@ static const failure_t *put (s3_t *s3, enum dfs_bucket_fields field,
     dfs_bucket_clear (&bucket);
     free (text);
     return failure;
-}
-
-const failure_t *s3_get_versioning (s3_t *s3)
-{
-    return get (s3, DFS_BUCKET_VERSIONING);
-}
-
-const failure_t *s3_put_versioning (s3_t *s3)
-{
-    return put (s3, DFS_BUCKET_VERSIONING, documents_read_versioning);
-}
-
-const failure_t *s3_get_object_lock (s3_t *s3)
-{
-    return get (s3, DFS_BUCKET_OBJECT_LOCK);
-}
-
-const failure_t *s3_put_object_lock (s3_t *s3)
-{
-    return put (s3, DFS_BUCKET_OBJECT_LOCK, documents_read_object_lock);
-}
-
-const failure_t *s3_get_notification (s3_t *s3)
-{
-    return get (s3, DFS_BUCKET_NOTIFICATIONS);
-}
-
-const failure_t *s3_put_notification (s3_t *s3)
-{
-    return put (s3, DFS_BUCKET_NOTIFICATIONS, notification_read);
-}
-
-const failure_t *s3_get_lifecycle (s3_t *s3)
-{
-    return get (s3, DFS_BUCKET_RULES);
-}
-
-const failure_t *s3_put_lifecycle (s3_t *s3)
-{
-    return put (s3, DFS_BUCKET_RULES, documents_read_lifecycle);
 }
 
 /* Deleting missing rules needs neither the manage permission nor format level 4. */
