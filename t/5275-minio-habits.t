@@ -59,7 +59,9 @@ list_with () { # ACTION
 }
 test_expect_success 'the policy of a key decides whether a listing has metadata and tags' '
     s3_curl -T policy -H "x-amz-tagging: a=b" "$s3/open/tagged" && list_with PutObject && ! grep crimson out &&
-    list_with GetObject && grep crimson out && ! grep a=b out
+    list_with GetObject && grep crimson out && ! grep a=b out &&
+    access="x-amz-tagging-directive: ACCESS" && s3_curl -i -H "$access" "$s3/open/tagged" | grep "^x-amz-tagging: a=b" &&
+    (s3_key reader --policy grants && s3_curl -i -H "$access" "$s3/open/tagged" >out) && ! grep a=b out
 '
 
 test_expect_success 'an existing server keeps its behavior' '

@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlsplit
 
 import boto3
-from botocore.auth import S3SigV4Auth, SigV4Auth
+from botocore.auth import S3SigV4Auth, S3SigV4QueryAuth, SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.config import Config
 
@@ -65,6 +65,14 @@ def case_unknown_words_change_nothing(s3, bucket):
         ("PUT", "", {"If-Unmodified-Since": "Sat, 01 Jan 2000 00:00:00 GMT"}), ("DELETE", "", {"If-None-Match": "*"}),
     ]:
         assert signed(s3, method, f"{bucket}/k{query}", b"new" * (method == "PUT"), headers)[0] == 501, (method, query, headers)
+    for method, query in [
+        ("PUT", "future"), ("DELETE", "future"), ("PUT", "uploadId=1"), ("PUT", "versionId=null"), ("DELETE", "partNumber=1"),
+        ("DELETE", "retention=1"), ("PUT", "If-None-Match=%2A"), ("PUT", "x-amz-future=1"), ("GET", "lambdaArn=a"), ("HEAD", "acl"),
+        ("GET", "x-amz-server-side-encryption-customer-algorithm=AES256"),
+    ]:
+        assert signed(s3, method, f"{bucket}/k?{query}", signer=S3SigV4QueryAuth)[0] == 501, (method, query)
+    assert signed(s3, "DELETE", f"{bucket}?future=1", signer=S3SigV4QueryAuth)[0] == 501
+    assert signed(s3, "GET", f"{bucket}/k", headers={"x-amz-future": "1"})[2] == b"old"
     assert signed(s3, "GET", f"{bucket}/k?v=2&x-id=GetObject")[2] == b"old"
 
 

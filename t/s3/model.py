@@ -4,7 +4,7 @@
 
 usage: model.py ENDPOINT MANUAL
 An operation that the manual's table does not list, or an option that is not in UNDERSTOOD, must be refused
-and change nothing. A listed operation must not be refused as unknown."""
+and change nothing, also in a presigned URL. A listed operation must not be refused as unknown."""
 import datetime
 import os
 import re
@@ -12,6 +12,8 @@ import sys
 
 import boto3
 from botocore import xform_name
+from botocore.auth import S3SigV4QueryAuth
+from botocore.awsrequest import AWSRequest
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
@@ -25,6 +27,7 @@ UNDERSTOOD = re.compile(
     "|IfMatch(Size|LastModifiedTime)|ObjectLock(Mode|RetainUntilDate|LegalHoldStatus|EnabledForBucket)|TransitionDefault.*"
     "|OptionalObjectAttributes|PartNumber|Prefix|Range|RequestPayer|Response.*|StartAfter|StorageClass|Tagging(Directive)?)$")
 BUCKET = "model"
+CREDENTIALS = boto3.Session().get_credentials()
 # Encrypted buckets also accept this option. encryption.py tests its effect.
 ALSO_UNDERSTOOD = "ServerSideEncryption" if os.environ.get("DFS_TEST_ENCRYPT") else None
 
@@ -35,6 +38,16 @@ s3 = boto3.client("s3", endpoint_url=ENDPOINT, config=config)
 
 def stay_local(request, **_):
     assert request.url.startswith(ENDPOINT + "/"), request.url
+
+
+def presign(request, **_):
+    """Moves the signature into the URL, where the gateway ignores more parameters."""
+    headers = {name: value for name, value in request.headers.items()
+               if name.lower() not in ("authorization", "x-amz-date", "x-amz-content-sha256")}
+    link = AWSRequest(request.method, request.url, {name: value.decode() if isinstance(value, bytes) else value
+                                                    for name, value in headers.items()})
+    S3SigV4QueryAuth(CREDENTIALS, "s3", "us-east-1").add_auth(link)
+    request.url, request.headers = link.url, headers
 
 
 def sample(shape):
@@ -104,8 +117,11 @@ def main():
     assert "RenameObject" in model.operation_names
     names = prepare()
     before, wrong, calls = state(), [], 0
-    for name in model.operation_names:
+    on_objects = [name for name in model.operation_names if "{Key+}" in model.operation_model(name).http["requestUri"]]
+    for i, name in enumerate(model.operation_names + on_objects):
         operation = model.operation_model(name)
+        if i == len(model.operation_names):
+            s3.meta.events.register("before-send", presign)
         for option in options_to_refuse(operation) if name in listed else [None]:
             code = call(operation, names, option)
             calls += 1

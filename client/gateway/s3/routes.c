@@ -29,9 +29,14 @@
     "x-amz-expected-bucket-owner x-amz-source-expected-bucket-owner "                  \
     "x-amz-storage-class x-amz-acl"
 
-#define LISTING    "prefix delimiter encoding-type "
-#define OPTIONAL   "x-amz-optional-object-attributes"
-#define READING    "versionId partNumber response-"
+/* These select an operation on an object, or a version or a part of it. */
+#define SELECTORS                                                                      \
+    "acl annotation attributes encryption lambdaArn legal-hold partNumber "            \
+    "renameObject retention tagging torrent uploadId versionId"
+#define LISTING                                                                        \
+    "prefix delimiter encoding-type max- marker key-marker version-id-marker "         \
+    "upload-id-marker continuation-token start-after fetch-owner bucket-region"
+#define READING    "versionId partNumber response- download"
 #define CONDITIONS "if-match if-none-match "
 #define SOURCE                                                                         \
     "x-amz-copy-source-if-match x-amz-copy-source-if-none-match "                      \
@@ -49,17 +54,14 @@
 /* clang-format off */
 static const route_t routes[] = {
     {"GetObjectAcl", "GET", OBJECT, s3_get_acl, .query = "acl", .parameters = "versionId"},
-    {"GetObjectAttributes", "GET", OBJECT, s3_get_attributes, .query = "attributes", .parameters = "versionId",
-     .headers = "x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker"},
+    {"GetObjectAttributes", "GET", OBJECT, s3_get_attributes, .query = "attributes", .parameters = "versionId"},
     {"GetObjectLegalHold", "GET", OBJECT, s3_get_lock, .query = "legal-hold", .parameters = "versionId"},
     {"GetObjectRetention", "GET", OBJECT, s3_get_lock, .query = "retention", .parameters = "versionId"},
     {"GetObjectTagging", "GET", OBJECT, s3_get_tags, .query = "tagging", .parameters = "versionId"},
     {"ListParts", "GET", OBJECT, s3_list_parts, .query = "uploadId",
      .parameters = "max-parts part-number-marker encoding-type", .action = DFS_PUBLIC_LIST_PARTS},
-    {"GetObject", "GET", OBJECT, s3_get, .parameters = READING, .by_acl = true,
-     .action = DFS_PUBLIC_GET},
-    {"HeadObject", "HEAD", OBJECT, s3_get, .parameters = READING, .by_acl = true,
-     .action = DFS_PUBLIC_GET},
+    {"GetObject", "GET", OBJECT, s3_get, .parameters = READING, .by_acl = true, .action = DFS_PUBLIC_GET},
+    {"HeadObject", "HEAD", OBJECT, s3_get, .parameters = READING, .by_acl = true, .action = DFS_PUBLIC_GET},
 
     {"PutObjectAcl", "PUT", OBJECT, s3_put_acl, .query = "acl", .parameters = "versionId"},
     {"PutObjectLegalHold", "PUT", OBJECT, s3_put_lock, .query = "legal-hold", .parameters = "versionId"},
@@ -85,13 +87,11 @@ static const route_t routes[] = {
      .headers = UNLOCKED "if-match x-amz-if-match-size x-amz-if-match-last-modified-time",
      .by_acl = true, .action = DFS_PUBLIC_DELETE},
 
-    {"ListObjectsV2", "GET", BUCKET, s3_list_objects_v2, .query = "list-type",
-     .parameters = LISTING "max-keys continuation-token start-after fetch-owner marker", .headers = OPTIONAL,
+    {"ListObjectsV2", "GET", BUCKET, s3_list_objects_v2, .query = "list-type", .parameters = LISTING,
      .by_acl = true, .action = DFS_PUBLIC_LIST},
-    {"ListObjectVersions", "GET", BUCKET, s3_list_versions, .query = "versions",
-     .parameters = LISTING "max-keys key-marker version-id-marker", .headers = OPTIONAL},
-    {"ListMultipartUploads", "GET", BUCKET, s3_list_uploads, .query = "uploads",
-     .parameters = LISTING "max-uploads key-marker upload-id-marker", .action = DFS_PUBLIC_LIST_UPLOADS},
+    {"ListObjectVersions", "GET", BUCKET, s3_list_versions, .query = "versions", .parameters = LISTING},
+    {"ListMultipartUploads", "GET", BUCKET, s3_list_uploads, .query = "uploads", .parameters = LISTING,
+     .action = DFS_PUBLIC_LIST_UPLOADS},
     {"ListenBucketNotification", "GET", BUCKET, s3_watch, .query = "events", .parameters = "prefix suffix ping"},
     {"GetBucketAcl", "GET", BUCKET, s3_get_acl, .query = "acl"},
     {"GetBucketCors", "GET", BUCKET, s3_get_cors, .query = "cors"},
@@ -111,8 +111,7 @@ static const route_t routes[] = {
     {"GetBucketWebsite", "GET", BUCKET, s3_get_setting, .query = "website"},
     {"GetObjectLockConfiguration", "GET", BUCKET, s3_get_document, .query = "object-lock"},
     {"GetPublicAccessBlock", "GET", BUCKET, s3_get_setting, .query = "publicAccessBlock"},
-    {"ListObjects", "GET", BUCKET, s3_list_objects, .parameters = LISTING "max-keys marker", .headers = OPTIONAL,
-     .by_acl = true, .action = DFS_PUBLIC_LIST},
+    {"ListObjects", "GET", BUCKET, s3_list_objects, .parameters = LISTING, .by_acl = true, .action = DFS_PUBLIC_LIST},
     {"HeadBucket", "HEAD", BUCKET, s3_head_bucket, .by_acl = true, .action = DFS_PUBLIC_LIST},
 
     {"PutBucketAcl", "PUT", BUCKET, s3_put_acl, .query = "acl"},
@@ -139,8 +138,7 @@ static const route_t routes[] = {
     {"DeletePublicAccessBlock", "DELETE", BUCKET, s3_delete_setting, .query = "publicAccessBlock"},
     {"DeleteBucket", "DELETE", BUCKET, s3_delete_bucket, .query = NULL},
 
-    {"ListBuckets", "GET", SERVICE, s3_list_buckets,
-     .parameters = "prefix max-buckets continuation-token bucket-region"},
+    {"ListBuckets", "GET", SERVICE, s3_list_buckets, .parameters = LISTING},
 };
 /* A form names its key in the body, and its fields count as headers. */
 static const route_t form_route =
@@ -203,15 +201,21 @@ const failure_t *route_find (s3_t *s3)
 }
 
 /* S3 ignores parameters that begin with "x-", and those with "x-amz-" count as headers.
- * A read may also carry a value such as "v=2", which only defeats a cache. */
+ * Another word may select a future operation, unless a read gives it a value. The link
+ * to an object carries words such as "filename=x", so it needs only one of the two. */
 static bool knows_parameter (const s3_t *s3, const field_t *field)
 {
     const route_t *route = s3->route;
+    const char *name = field->name;
 
-    return (route->query && strcmp (field->name, route->query) == 0) ||
-           is_listed (route->parameters, field->name) ||
-           is_listed (ANY_PARAMETER, field->name) || begins (field->name, "x-") ||
-           (s3_is_read (s3) && *field->value);
+    if (is_listed (route->query, name) || is_listed (route->parameters, name) ||
+        is_listed (ANY_PARAMETER, name) || begins (name, "x-"))
+        return true;
+    if (s3->key && (is_listed (SELECTORS, name) || begins (name, "if-")))
+        return false;
+    return s3->key && !head_field (s3->head, "authorization")
+               ? s3_is_read (s3) || *field->value
+               : s3_is_read (s3) && *field->value;
 }
 
 /* A write must also obey, or refuse, the conditions and ranges of HTTP. */
@@ -221,11 +225,9 @@ static bool knows_header (const s3_t *s3, const field_t *field)
     const char *name = field->name;
     if (is_listed (MINIO, name))
         return strcasecmp (field->value, "false") == 0;
-
-    if (!begins (name, "x-amz-") &&
-        (s3_is_read (s3) || (!begins (name, "if-") && !begins (name, "content-range"))))
-        return true;
-    return (route->header && strcmp (name, route->header) == 0) ||
+    const bool matters = s3_is_read (s3) ? begins (name, "x-amz-server-side-encryption")
+                                         : is_listed ("x-amz- if- content-range", name);
+    return !matters || is_listed (route->header, name) ||
            is_listed (route->headers, name) || is_listed (ANY_HEADER, name) ||
            strcasecmp (field->value, "false") == 0; /* it turns a feature off */
 }

@@ -6,6 +6,7 @@
 #include "client/gateway/http/range.h"
 #include "client/gateway/http/send.h"
 #include "client/gateway/s3/objects/operations.h"
+#include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/object.h"
@@ -59,6 +60,15 @@ const failure_t *s3_get (s3_t *s3)
     size_t fields = reply_field_count (s3->request);
     if (!failure)
         headers_describe_object (s3, &object);
+    const char *tags = object.metadata.text[METADATA_TAGS]; /* mc asks for them */
+    if (!failure && *tags && !s3->anonymous &&
+        head_field (s3->head, "x-amz-tagging-directive")) {
+        failure = permit_operation (s3, "GetObjectTagging", s3->bucket, s3->key,
+                                    s3_query (s3, "versionId"));
+        if (!failure)
+            reply_field (s3->request, "x-amz-tagging", "%s", tags);
+        failure = failure == &FAILURE_ACCESS_DENIED ? NULL : failure;
+    }
     if (!failure && !unchanged && has_bytes)
         failure = read_span (s3, &object, &part, &offset, &length);
     dfs_error_t err = {0};

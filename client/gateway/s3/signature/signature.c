@@ -231,8 +231,9 @@ bool signature_is_header (const field_t *field)
                                       "expires",   "signature",  "signedheaders"};
 
     if (strncasecmp (field->name, "x-amz-", 6) != 0)
-        return strcmp (field->name, "content-type") == 0 ||
-               strcmp (field->name, "content-md5") == 0;
+        return strcasecmp (field->name, "cache-control") == 0 ||
+               (strncasecmp (field->name, "content-", 8) == 0 &&
+                strcasecmp (field->name, "content-length") != 0);
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)
         if (strcasecmp (field->name + 6, own[i]) == 0)
             return false;
