@@ -11,7 +11,7 @@
 
 typedef struct local_user {
     uint32_t uid;
-    bool author_only; /* as in Request */
+    bool author_only, copies; /* as in Request */
 } local_user_t;
 
 /* The groups of that user. They are valid only during a rename or a hard link. */

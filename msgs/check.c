@@ -404,10 +404,11 @@ int notification_check (const Dfs__Notifications *rules, dfs_error_t *err)
             return fail (err, DFS_EINVAL, "notification rule %zu names no event",
                          i + 1);
         if (strlen (rule->id) > RULE_ID_MAX || strlen (rule->prefix) > OBJECT_KEY_MAX ||
-            strlen (rule->suffix) > OBJECT_KEY_MAX)
+            strlen (rule->suffix) > OBJECT_KEY_MAX ||
+            (rule->region && strlen (rule->region) > RULE_ID_MAX))
             return fail (err, DFS_EINVAL,
-                         "notification rule %zu has an ID of more than %d bytes, or a "
-                         "filter of more than %d bytes",
+                         "notification rule %zu has an ID or a region of more than %d "
+                         "bytes, or a filter of more than %d bytes",
                          i + 1, RULE_ID_MAX, OBJECT_KEY_MAX);
     }
     return 0;

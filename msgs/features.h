@@ -103,6 +103,7 @@ enum {
     FEATURE_MOUNT_RESULTS = 6,   /* the expired session of a mount keeps its results */
     FEATURE_KEPT_HEIRS = 6,      /* deleting history gives nobody access */
     FEATURE_LOCK_FENCING = 6,    /* a commit under a lock that was freed is refused */
+    FEATURE_EXACT_EVENTS = 6,    /* copies queue no events; rules keep their region */
     FEATURE_UNSEEN_REQUESTS = 6, /* an expired session knows which requests are new */
     FEATURE_VERSION_MODES = 6,   /* no deletion lifts a mode that protects a version */
 };

@@ -84,7 +84,7 @@ test_expect_success 'a full queue drops its oldest events, and the rest outlives
     events register small 2 && events rule /full small && write /full/1 a && write /full/2 a && dfs-client rm -r /full &&
     wait_until 60 has_condition EVENTS_DROPPED && dfs-client admin webhook >out && grep "^ *2  *2  *2  small" out &&
     events take small 2 >out && test "$(grep -c "^16 /full/[12] " out)" = 2 &&
-    dfs-client admin webhook remove small && dfs-client admin webhook list --json >out && ! grep small out
+    wait_until 60 dfs-client admin webhook remove small && dfs-client admin webhook list --json >out && ! grep small out
 '
 
 test_expect_success 'the events of a deleted bucket have its last name' '

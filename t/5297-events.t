@@ -77,7 +77,6 @@ test_expect_success 'mc adds, lists and removes rules, and each refusal names it
     mc event rm dfs/rules $arn --event put,delete,get && mc event ls dfs/rules >out && test_must_be_empty out &&
     refused OTHER mc event add dfs/rules arn:minio:sqs::OTHER:webhook &&
     refused ObjectAccessed mc event add dfs/rules $arn --event get &&
-    refused ObjectRestore mc event add dfs/rules $arn --event put,ilm &&
     (s3_key writer && refused manage mc event add dfs/rules $arn) &&
     steps documents "$s3" && mc event rm --force dfs/rules &&
     mc event add dfs/rules $arn --event put --prefix a/ --suffix "*.jpg" &&
@@ -115,6 +114,25 @@ test_expect_success 'an import copies the rules after the objects, and predicts 
     old_mc event rm --force dfs/moved && $import && mc event ls dfs/moved >out && test_must_be_empty out &&
     mc event add dfs/moved $arn && $import && mc event ls dfs/moved | grep APP
 '
+
+# count PREFIX: prints the number of distinct events that both servers have sent for keys with PREFIX.
+count () {
+    grep -h "\"Key\": \"$1" theirs got | grep -o "\"sequencer\": \"[0-9A-F]*" | sort -u | wc -l
+}
+has_count () {
+    test "$(count "$1")" = "$2"
+}
+test_expect_success 'across imports, both servers together report each change once' '
+    old_mc mb dfs/once && old_mc mb --with-versioning dfs/once2 &&
+    for bucket in once once2; do
+        import="dfs-client --user s3-user import --delete $old/$bucket" &&
+        old_mc cp small dfs/$bucket/gone && old_mc mb dfs/$bucket/folder/ && old_mc event add dfs/$bucket $arn --event put,delete && $import &&
+        old_mc cp small dfs/$bucket/a && old_mc cp small dfs/$bucket/b && old_mc rm dfs/$bucket/b && old_mc rm --versions --force dfs/$bucket/gone &&
+        (s3=$old && s3_curl -X DELETE "$s3/$bucket/folder/") && wait_until 30 has_count $bucket/ 5 &&
+        put $bucket/own && $import && mc stat dfs/$bucket/a && ! mc stat dfs/$bucket/gone &&
+        put $bucket/last && arrives Created:Put $bucket/last && grep "$bucket/own" got && has_count $bucket/ 7 || return 1
+    done
+'
 end_job "${minio-}"
 
 test_expect_success FUSE 'a mount produces events, with the ETag that S3 shows' '
@@ -132,11 +150,20 @@ test_expect_success SAMBA,SMB 'SMB produces events' '
     smb anna "del report.docx" && arrives Removed:Delete office/files/report.docx && samba_kill && wait_until 30 umount /srv/office
 '
 
-test_expect_success 'a receiver that hangs or redirects delays events, but no writes' '
+test_expect_success 'a receiver that hangs delays events, but no writes' '
     echo hang >got.mode && put files/first && wait_until 30 grep hanging got.log && put "files/[1-50]" &&
-    rm got.mode && arrives Created:Put files/50 &&
-    echo 307 >got.mode && put files/later && wait_until 30 grep "webhook_failed.*307" c/logs/g1.log &&
-    rm got.mode && arrives Created:Put files/later && files_lack redirected got &&
+    rm got.mode && arrives Created:Put files/50
+'
+
+# redirects STATUS LOCATION KEY: checks that the gateway reports the redirect, and delivers the event later.
+redirects () {
+    echo "$1 $2" >got.mode && put "files/$3" && wait_until 30 grep "webhook_failed.*files/$3.*$1" c/logs/g1.log &&
+        refused delivering dfs-client admin webhook remove APP && rm got.mode && arrives Created:Put "files/$3"
+}
+test_expect_success 'a redirect leads to no other server, and the queue of a failing receiver cannot be removed' '
+    own=$(cat got.port) && receiver other && redirects 307 "http://127.0.0.1:$port/" port && redirects 308 "//127.0.0.1:$port/" relative &&
+    redirects 307 "http://127.0.0.1:$own@127.0.0.1:$port/" user && redirects 307 "http://localhost:$own/" name &&
+    redirects 307 "https://127.0.0.1:$own/" scheme && redirects 307 /loop loop && redirects 302 / get && test_must_be_empty other &&
     files_lack "/hidden" c/logs c/data && files_lack top-secret c/logs c/data
 '
 

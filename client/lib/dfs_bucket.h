@@ -72,7 +72,8 @@ typedef struct dfs_notification {
     char *target;
     char *prefix, *suffix;
     uint32_t kinds; /* enum dfs_object_event_kind; other bits are only stored */
-    uint64_t reserved[4];
+    char *region;   /* of the target's ARN; it is only stored, from format level 6 */
+    uint64_t reserved[3];
 } dfs_notification_t;
 
 typedef struct dfs_bucket {

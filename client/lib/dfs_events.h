@@ -69,7 +69,7 @@ dfs_events_t *dfs_events_read (dfs_t *dfs, const char *target, uint64_t after,
 int dfs_events_acknowledge (dfs_t *dfs, const char *target, uint64_t sequence,
                             dfs_error_t *err);
 /* Deletes the queue of TARGET with its events. Requires an administrator, and returns
- * DFS_EINUSE while another handle has reserved the queue. */
+ * DFS_EINUSE until the last other handle that has read the queue is closed. */
 int dfs_events_remove (dfs_t *dfs, const char *target, dfs_error_t *err);
 
 #ifdef __cplusplus

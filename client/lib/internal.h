@@ -91,6 +91,12 @@ int list_with_xattrs (dfs_t *dfs, const char *path, const dfs_list_options_t *op
 
 /* Returns true if the format level in force is at least LEVEL. */
 bool client_has_level (dfs_t *dfs, uint32_t level);
+/* Marks the changes of this thread as copies, whose source has reported their events.
+ */
+void client_set_copies (void);
+/* Works like dfs_events_acknowledge, but a REFUSED event counts as dropped. */
+int client_events_finish (dfs_t *dfs, const char *target, uint64_t sequence,
+                          bool refused, dfs_error_t *err);
 /* Returns true if the broker reports the settings of directories in tree_entry_t. */
 bool client_lists_settings (dfs_t *dfs);
 /* Returns the limit of compliance locks that the broker has reported, in ns. */

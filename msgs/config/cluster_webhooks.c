@@ -14,7 +14,7 @@ static const schema_key_t keys[] = {
     {"url", SCHEMA_TEXT, offsetof (cluster_webhook_t, url), .syntax = "url",
      .required = true, .example = "http://127.0.0.1:8080/events",
      .help = "The HTTP or HTTPS address to which a gateway posts each event. The "
-             "gateway follows no redirects and uses no proxy."},
+             "gateway uses no proxy, and follows no redirect to another server."},
     {"token-file", SCHEMA_TEXT, offsetof (cluster_webhook_t, token_file),
      .syntax = "path", .example = "keys/webhook-token",
      .help = "A file with one line for the header 'Authorization'. A token without a "

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: MPL-2.0
 """Searches for lost and reordered events. Usage: event_search.py CLUSTER-DIRECTORY SEED ROUNDS.
 
-Writers create and delete objects while the leader, the gateways and the receiver fail in a random order.
+Writers create and delete objects while the leader, the gateways and the receiver fail in a random order. The
+receiver also redirects, and refuses single events forever. Only those events may be dropped.
 """
 import itertools
 import json
 import os
 import random
+import re
 import socket
 import subprocess
 import sys
@@ -17,9 +19,11 @@ from pathlib import Path
 
 CLUSTER, SEED, ROUNDS = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
 PUT, DELETE = "s3:ObjectCreated:Put", "s3:ObjectRemoved:Delete"
-rng, done = random.Random(SEED), threading.Event()
+rng, done, pause = random.Random(SEED), threading.Event(), threading.Lock()
 changes = []  # (event, key, start, end) of each acknowledged change
 attempts = set()
+refused = []  # the keys that the receiver never accepts
+long_faults = 0  # those that may have lasted for six attempts, after which a gateway tries a later event
 
 
 def run(*words):
@@ -47,7 +51,8 @@ def request(gateway, method, path, body=""):
 def write(number):
     choices = random.Random(SEED * 100 + number)
     for i in itertools.takewhile(lambda _: not done.wait(0.02), itertools.count()):
-        key = f"load/{number}/{i}"
+        with pause:
+            key = f"load/{number}/{i}"
         for method, event in (("PUT", PUT), ("DELETE", DELETE))[:choices.randint(1, 2)]:
             start = time.monotonic()
             attempts.add((event, key))
@@ -77,6 +82,10 @@ def leader():
     return next((b["name"] for b in json.loads(status or "{}").get("brokers", []) if b["role"] == "leader"), None)
 
 
+def queue():
+    return json.loads(run("dfs-client", "admin", "webhook", "list", "--json"))[0]
+
+
 def inject(fault):
     global receiver
     mode = Path("got.mode")
@@ -88,6 +97,18 @@ def inject(fault):
     elif fault == "errors":
         mode.write_text(rng.choice(("400", "500", "hang")))
         await_writes()
+    elif fault == "redirect":
+        Path("new").write_text(f"{rng.choice((307, 308))} {rng.choice(('', f'http://127.0.0.1:{PORT}'))}/moved/")
+        Path("new").rename("got.moved")
+        await_writes()
+        await_event()
+    elif fault.startswith("refuse"):
+        refused.append(f"load/{len(refused)}-refuse-{rng.choice((413, 422) if fault == 'refuse' else (400, 404, 500))}")
+        assert request("g1", "PUT", refused[-1])
+        await_writes()
+        with pause:
+            wait(lambda: any(re.search(f"event_dropped.*{refused[-1]}", log.read_text()) for log in Path(CLUSTER).glob("logs/g*.log")))
+        assert queue()["dropped"] == len(refused)
     else:
         if rng.random() < 0.5:  # the node dies with a backlog, and with a request in flight
             mode.write_text("hang")
@@ -105,9 +126,16 @@ def inject(fault):
 def check():
     lines = Path("got").read_text().splitlines()
     seen, position, last = {}, {}, ""
-    for line in lines:
-        body = json.loads(line[line.rindex('{"time"'):])["body"]  # a kill may have cut a line
-        sequence, name = body["Records"][0]["s3"]["object"]["sequencer"], (body["EventName"], body["Key"])
+    bodies = [json.loads(line[line.rindex('{"time"'):])["body"] for line in lines]  # a kill may have cut a line
+    sequences = [body["Records"][0]["s3"]["object"]["sequencer"] for body in bodies]
+    first = {sequence: i for i, sequence in reversed(list(enumerate(sequences)))}
+    early = 0
+    for i, (sequence, body) in enumerate(zip(sequences, bodies)):
+        name = body["EventName"], body["Key"]
+        if any(later < sequence and first[later] > i for later in sequences[i + 1:i + 3]):
+            early += 1  # it must arrive again in order, or else it counts as lost
+            assert early <= 2 * long_faults, f"out of order: {name}"
+            continue
         if sequence not in seen:
             assert sequence > last, f"out of order: {name}"
             assert name in attempts and name not in position or name[1] == "load/end", f"invented: {name}"
@@ -115,6 +143,7 @@ def check():
         assert seen.setdefault(sequence, body) == body, f"a repetition differs: {name}"
     lost = [change[:2] for change in changes if change[:2] not in position]
     assert not lost, f"lost: {lost}"
+    assert queue()["dropped"] == len(refused)
     latest = 0
     for event, key, start, end in sorted(changes, key=lambda change: position[change[:2]]):
         assert end > latest, f"out of order: {event} {key}"
@@ -136,9 +165,12 @@ try:
                          "</QueueConfiguration></NotificationConfiguration>"))
     writers = ThreadPoolExecutor(3).map(write, range(3))
     await_event()
-    for fault in rng.sample(["leader", "g1", "g2", "receiver", "errors"] * ROUNDS, 5 * ROUNDS):
+    faults = ["leader", "g1", "g2", "receiver", "errors", "redirect", "refuse", "refuse vaguely"] * ROUNDS
+    for fault in rng.sample(faults, len(faults)):
         print(fault, flush=True)
+        began = time.monotonic()
         inject(fault)
+        long_faults += fault in ("receiver", "errors", "leader", "g1", "g2") and time.monotonic() - began > 5
     done.set()
     list(writers)
     wait(lambda: request("g1", "PUT", "load/end"))

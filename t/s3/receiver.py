@@ -2,7 +2,9 @@
 """Receives webhook requests on loopback. Usage: receiver.py FILE [PORT [CERTIFICATE]].
 
 The program prints its port, and appends each accepted request to FILE as a line of JSON. While FILE.mode
-exists, it accepts nothing. That file contains an HTTP status, or "hang".
+exists, it accepts nothing. That file contains an HTTP status and an optional location, or "hang". It always
+refuses a key that ends with "refuse-STATUS". If FILE.moved has a status and a location, only /moved/ accepts
+requests.
 """
 import http.server
 import json
@@ -22,7 +24,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             mode = switch.read_text().strip() or "500"
         except FileNotFoundError:
             mode = None
-        if not mode or self.path == "/redirected":
+        mode, _, location = (mode or body["Key"].partition("refuse-")[2]).partition(" ")
+        moved = Path(sys.argv[1] + ".moved")
+        if not mode and moved.exists() and self.path != "/moved/":
+            mode, location = moved.read_text().split()
+        if not mode:
             mode = "204"
             line = {"time": time.time(), "path": self.path, "headers": dict(self.headers), "body": body}
             log.write(json.dumps(line).encode() + b"\n")
@@ -32,7 +38,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 time.sleep(0.05)
             mode = "503"
         self.send_response_only(int(mode))
-        self.send_header("Location", "/redirected")
+        self.send_header("Location", location or "/")
         self.send_header("Content-Length", "0")
         self.end_headers()
 

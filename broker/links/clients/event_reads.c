@@ -53,11 +53,13 @@ int event_reads_request (links_t *links, conn_t *conn, job_t *job)
 }
 
 /* The last reader under the previous leader may still be delivering its events, so it
- * gets the first lease. */
+ * gets the first lease. A reader has no lease while its receiver fails, so the check
+ * before a removal also fails as long as that reader is connected. */
 static bool take_lease (links_t *links, const job_t *job, const Dfs__EventQueue *queue)
 {
-    const uint64_t until =
-        links->now + MIN (job->env->events->lease_ms * MS, LEASE_MAX);
+    const Dfs__Events *request = job->env->events;
+    const uint64_t until = links->now + MIN (request->lease_ms * MS, LEASE_MAX);
+    const bool removes = request->after == UINT64_MAX && !request->lease_ms;
     lease_t *lease = map_get (links->event_reads->leases, queue->id);
 
     if (!lease) {
@@ -65,7 +67,9 @@ static bool take_lease (links_t *links, const job_t *job, const Dfs__EventQueue 
         *lease = (lease_t){queue->reader, queue->reader ? until : 0};
         map_put (links->event_reads->leases, queue->id, lease);
     }
-    if (lease->session != job->session && links->now < lease->until)
+    const session_t *reader = clients_get (links->clients, lease->session);
+    if (lease->session != job->session &&
+        (links->now < lease->until || (removes && reader && reader->conn)))
         return false;
     *lease = (lease_t){job->session, until};
     return true;

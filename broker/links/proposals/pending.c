@@ -225,6 +225,7 @@ void change_propose (links_t *links, pending_change_t *change)
         entry.hash = (ProtobufCBinaryData){sizeof change->hash, change->hash};
     }
     entry.fence = change->fence;
+    message_tell (&entry, copies, change->copies);
     entry.op = op.out;
     int rc = level_check_entry (links->level, &entry, &err);
     size_t len = dfs__entry__get_packed_size (&entry);
@@ -308,6 +309,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->mount =
         links->level >= FEATURE_MOUNT_RESULTS && session->conn && session->conn->mount;
     change->fence = links->level >= FEATURE_LOCK_FENCING ? request->fence : NULL;
+    change->copies = links->level >= FEATURE_EXACT_EVENTS && request->copies;
     change->caller_uid = request->caller_uid;
     change->caller_gids = request->caller_gids;
     change->n_caller_gids = MIN (request->n_caller_gids, CALLER_GIDS_MAX);

@@ -17,7 +17,7 @@ typedef struct pending_change {
     uint32_t user;
     uint32_t program;      /* program key or user for whom `user` acts, or 0 */
     uint32_t caller_uid;   /* as in Request; 0: none */
-    bool author_only;      /* as in Request */
+    bool author_only, copies; /* as in Request */
     uint32_t *caller_gids; /* as in Request; `job` owns them */
     size_t n_caller_gids;
     Dfs__Fence *fence; /* likewise */

@@ -312,6 +312,7 @@ typedef struct op {
     uint32_t caller_uid;   /* the local user who limits the permissions; 0: none */
     uint32_t *caller_gids; /* the groups of that user, as in Entry */
     size_t n_caller_gids;
+    bool copies;      /* as in Request */
     bool not_owner;   /* modes are enforced, and the file belongs to another user */
     unsigned records; /* written so far */
     unsigned limit;

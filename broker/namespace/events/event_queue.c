@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "broker/namespace/db/tables.h"
+#include "common/log.h"
 #include "msgs/transport/envelope.h"
 
 enum {
@@ -89,7 +90,8 @@ static int append (op_t *op, Dfs__EventQueue *queue, Dfs__ObjectEvent *event,
     for (int i = 0; rc == 0 && i < DROPS_MAX && is_overfull (queue); i++) {
         rc = delete_first (op, queue, err);
         queue->dropped++;
-        queue->overflow++;
+        if (queue->overflow++ == 0)
+            log_warn ("events_overflow", "name=%s", queue->target);
     }
     return rc < 0 ? rc : write_queue (op, queue, err);
 }
@@ -179,9 +181,11 @@ int op_event_queue (op_t *op, const Dfs__OpEventQueue *request, dfs_error_t *err
     if (request->acknowledged >= queue->next)
         return refuse (err, DFS_EINVAL);
     const uint64_t end = request->remove ? queue->next : request->acknowledged + 1;
-    for (int i = 0; i < DELETES_MAX && queue->first < end; i++)
+    for (int i = 0; i < DELETES_MAX && queue->first < end; i++) {
         if ((rc = delete_first (op, queue, err)) < 0)
             return rc;
+        queue->dropped += request->refused && queue->first == end;
+    }
     set_field (op->result, size, end - MIN (end, queue->first));
     if (request->remove && queue->first == end)
         return table_del (op, T_EVENT_QUEUE, queue->target, strlen (queue->target),

@@ -85,12 +85,12 @@ static int add_to_watch (op_t *op, arena_t *arena, const version_change_t *chang
 }
 
 static int distribute (op_t *op, arena_t *arena, const version_change_t *change,
-                       watched_event_t *where, Dfs__ObjectEvent *event,
+                       watched_event_t *where, Dfs__ObjectEvent *event, bool copied,
                        dfs_error_t *err)
 {
     const tracked_t *bucket = &change->key.bucket;
     const size_t mark = arena_mark (arena);
-    bool hidden = false, queued = false, mirrored = false;
+    bool hidden = false, queued = false, mirrored = copied;
     int rc = 0;
 
     for (where->top = where->dir; rc >= 0 && where->top;) {
@@ -132,7 +132,8 @@ int version_event (op_t *op, const version_change_t *change,
     watched_event_t where = {.dir = named ? change->at.parent : rec->parent,
                              .inode = id};
     const int rc = distribute (op, arena, change, &where,
-                               describe (op, arena, bucket, kind, id, rec), err);
+                               describe (op, arena, bucket, kind, id, rec),
+                               op->copies && !(rec && rec->draft), err);
 
     arena_destroy (&arena);
     return rc;

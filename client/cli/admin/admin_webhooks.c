@@ -63,7 +63,7 @@ const tool_verb_t admin_webhook_commands[] = {
      .help = "list the event queues",
      .run = list_queues,
      .description = "Show how many events each queue holds, and how many it has ever "
-                    "dropped because it was full.",
+                    "dropped because it was full or the receiver refused them.",
      .examples = "dfs-client admin webhook list\n"},
     {.name = "webhook remove",
      .args = "NAME",

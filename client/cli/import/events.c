@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Copies the notification rules of a bucket, on the main thread. This follows the
- * objects, so the first import does not announce them to the application again. */
+/* Copies the notification rules of a bucket, on the main thread. */
 #include <inttypes.h>
 #include <stdlib.h>
 

@@ -9,6 +9,7 @@
 
 #include "client/cli/import/import.h"
 #include "client/gateway/s3/protocol/key_escape.h"
+#include "client/lib/internal.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
@@ -123,6 +124,7 @@ void import_key_task (void *task, void *arg)
     import_key_t *key = task;
     import_t *import = arg;
 
+    client_set_copies ();
     if (!import->stopped)
         key->run (key);
     import_key_destroy (&key);

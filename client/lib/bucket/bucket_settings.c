@@ -47,12 +47,13 @@ static void take_notifications (const Dfs__Notifications *from, dfs_bucket_t *to
     to->notifications = memory_zalloc ((from->n_rules + 1) * sizeof *to->notifications);
     for (size_t i = 0; i < from->n_rules; i++) {
         const Dfs__NotificationRule *rule = from->rules[i];
-        to->notifications[i] =
-            (dfs_notification_t){.id = memory_strdup (rule->id),
-                                 .target = memory_strdup (rule->target),
-                                 .prefix = memory_strdup (rule->prefix),
-                                 .suffix = memory_strdup (rule->suffix),
-                                 .kinds = rule->kinds};
+        to->notifications[i] = (dfs_notification_t){
+            .id = memory_strdup (rule->id),
+            .region = memory_strdup (rule->region ? rule->region : ""),
+            .target = memory_strdup (rule->target),
+            .prefix = memory_strdup (rule->prefix),
+            .suffix = memory_strdup (rule->suffix),
+            .kinds = rule->kinds};
     }
 }
 
@@ -114,6 +115,7 @@ void dfs_bucket_clear (dfs_bucket_t *bucket)
     free (bucket->rules);
     for (size_t i = 0; i < bucket->n_notifications; i++) {
         free (bucket->notifications[i].id);
+        free (bucket->notifications[i].region);
         free (bucket->notifications[i].target);
         free (bucket->notifications[i].prefix);
         free (bucket->notifications[i].suffix);
@@ -171,8 +173,11 @@ Dfs__Lifecycle *bucket_describe_rules (const dfs_bucket_t *from, arena_t *arena)
     return to;
 }
 
-/* protobuf-c packs a required string that is NULL as an empty one. */
-static Dfs__Notifications *describe_notifications (const dfs_bucket_t *from,
+#define SAME(field) !strcmp (a->field ? a->field : "", rule->field ? rule->field : "")
+
+/* protobuf-c packs a required string that is NULL as an empty one. A repeated rule is
+ * omitted, because `mc event add -p` leaves that to the server. */
+static Dfs__Notifications *describe_notifications (dfs_t *dfs, const dfs_bucket_t *from,
                                                    arena_t *arena)
 {
     Dfs__Notifications *to = message_new (arena, notifications);
@@ -185,6 +190,14 @@ static Dfs__Notifications *describe_notifications (const dfs_bucket_t *from,
         rule->prefix = from->notifications[i].prefix;
         rule->suffix = from->notifications[i].suffix;
         rule->kinds = from->notifications[i].kinds;
+        char *region = from->notifications[i].region;
+        if (region && *region && client_has_level (dfs, FEATURE_EXACT_EVENTS))
+            rule->region = region;
+        for (size_t k = 0; k + 1 < to->n_rules; k++) {
+            const Dfs__NotificationRule *a = to->rules[k];
+            to->n_rules -= a->kinds == rule->kinds && SAME (id) && SAME (target) &&
+                           SAME (prefix) && SAME (suffix);
+        }
     }
     return to;
 }
@@ -210,7 +223,7 @@ int dfs_bucket_set (dfs_t *dfs, const char *path, const dfs_bucket_t *bucket,
     if (fields & DFS_BUCKET_RULES)
         body.lifecycle = bucket_describe_rules (bucket, arena);
     if (fields & DFS_BUCKET_NOTIFICATIONS)
-        body.notifications = describe_notifications (bucket, arena);
+        body.notifications = describe_notifications (dfs, bucket, arena);
     body.has_split_links = body.split_links = (fields & DFS_BUCKET_SPLIT_LINKS) != 0;
     body.has_expected_version = (fields & DFS_BUCKET_IF_VERSION) != 0;
     body.expected_version = bucket->version;

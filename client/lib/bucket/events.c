@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_events.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "msgs/transport/envelope.h"
 
@@ -121,7 +122,7 @@ static void take_remaining (void *arg, const Dfs__OpResult *result)
     *(uint64_t *)arg = result->size;
 }
 
-static int change (dfs_t *dfs, const char *target, Dfs__OpEventQueue *body,
+static int change (dfs_t *dfs, const char *target, Dfs__OpEventQueue body,
                    dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
@@ -131,9 +132,10 @@ static int change (dfs_t *dfs, const char *target, Dfs__OpEventQueue *body,
 
     if (rc < 0)
         return rc;
-    body->target = (char *)(uintptr_t)target;
+    body.base.descriptor = &dfs__op_event_queue__descriptor;
+    body.target = (char *)(uintptr_t)target;
     op.op_case = DFS__OP__OP_EVENT_QUEUE;
-    op.event_queue = body;
+    op.event_queue = &body;
     while (rc == 0 && remaining > 0)
         rc = call_change (&call, &op, take_remaining, &remaining, err);
     call_end (&call);
@@ -143,26 +145,29 @@ static int change (dfs_t *dfs, const char *target, Dfs__OpEventQueue *body,
 int dfs_events_register (dfs_t *dfs, const char *target, uint32_t limit,
                          dfs_error_t *err)
 {
-    Dfs__OpEventQueue body = DFS__OP_EVENT_QUEUE__INIT;
+    return change (dfs, target, (Dfs__OpEventQueue){.has_limit = true, .limit = limit},
+                   err);
+}
 
-    message_set (&body, limit, limit);
-    return change (dfs, target, &body, err);
+int client_events_finish (dfs_t *dfs, const char *target, uint64_t sequence,
+                          bool refused, dfs_error_t *err)
+{
+    Dfs__OpEventQueue body = {.has_acknowledged = true, .acknowledged = sequence};
+
+    message_tell (&body, refused, refused);
+    return change (dfs, target, body, err);
 }
 
 int dfs_events_acknowledge (dfs_t *dfs, const char *target, uint64_t sequence,
                             dfs_error_t *err)
 {
-    Dfs__OpEventQueue body = DFS__OP_EVENT_QUEUE__INIT;
-
-    message_set (&body, acknowledged, sequence);
-    return change (dfs, target, &body, err);
+    return client_events_finish (dfs, target, sequence, false, err);
 }
 
 int dfs_events_remove (dfs_t *dfs, const char *target, dfs_error_t *err)
 {
-    Dfs__OpEventQueue body = DFS__OP_EVENT_QUEUE__INIT;
+    const Dfs__OpEventQueue body = {.has_remove = true, .remove = true};
     const int rc = probe (dfs, target, false, err);
 
-    message_set (&body, remove, true);
-    return rc < 0 ? rc : change (dfs, target, &body, err);
+    return rc < 0 ? rc : change (dfs, target, body, err);
 }

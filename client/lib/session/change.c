@@ -246,6 +246,7 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
         request->has_attr = request->attr = change->attr;
         message_tell (request, caller_uid, change->caller.uid);
         message_tell (request, author_only, change->caller.author_only);
+        message_tell (request, copies, change->caller.copies);
         change->build (change, self->arena, op);
         request->fence = fence_message (change, op, self->arena);
         if (op->op_case == DFS__OP__OP_RENAME || op->op_case == DFS__OP__OP_LINK) {

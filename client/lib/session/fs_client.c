@@ -26,12 +26,17 @@ static _Thread_local unsigned exposed;
 
 void dfs_set_caller (uint32_t uid)
 {
-    caller = (local_user_t){uid, false};
+    caller = (local_user_t){.uid = uid};
 }
 
 void dfs_set_author (uint32_t uid)
 {
-    caller = (local_user_t){uid, uid != 0};
+    caller = (local_user_t){.uid = uid, .author_only = uid != 0};
+}
+
+void client_set_copies (void)
+{
+    caller.copies = true;
 }
 
 void dfs_set_caller_groups (const uint32_t *gids, size_t n)

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Delivers the queue of each webhook, with a thread and a libdfs handle for each.
  *
- * A thread posts an event only after the receiver has accepted the previous one, and
- * acknowledges only accepted events. This alone ensures order and completeness. The
- * lease on the queue keeps the other gateways from sending duplicates. */
+ * A thread acknowledges only the events that the receiver has accepted, or that it
+ * drops. The lease on the queue keeps the other gateways from sending duplicates. */
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "client/gateway/s3/events/events.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-enum { TIMEOUT_MS = 4000, LEASE_MS = 5000, POLL_MS = 1000 };
+enum { TIMEOUT_MS = 4000, LEASE_MS = 5000, POLL_MS = 1000, ATTEMPTS = 6 };
 #define BATCH_DELAY (20 * MS) /* lets events accumulate between two reads */
 #define RETRY_MIN   (100 * MS)
 #define RETRY_MAX   (10 * SEC)
@@ -27,6 +27,8 @@ typedef struct sender {
     dfs_t *dfs;
     bool registered;
     uint64_t accepted; /* the last accepted event; 0 once it is acknowledged */
+    uint64_t failed, failures; /* the event that last failed, and how often */
+    uint64_t tried, ahead; /* the number of later events posted, and the accepted one */
     uint64_t renew_at, retry_delay;
     dfs_error_t interruption, logged;
 } sender_t;
@@ -79,6 +81,48 @@ static const char *bucket_name (const char *path)
     return path;
 }
 
+static int post (sender_t *self, const dfs_object_event_t *event, dfs_error_t *err)
+{
+    const char *bucket = bucket_name (event->bucket);
+    char *body = event_format (event, bucket, true);
+    const int rc = webhook_post (&self->webhook, body, err);
+
+    free (body);
+    return rc < 0 ? wrap (err, "%.64s/%.360s", bucket, event->key) : 0;
+}
+
+/* Posts the first of the N ITEMS, and returns 0 if it was accepted or dropped. Only a
+ * later event can show whether the receiver has failed, or refuses this one event. */
+static int deliver (sender_t *self, dfs_object_event_t **items, size_t n,
+                    dfs_error_t *err)
+{
+    const uint64_t sequence = items[0]->sequence;
+    const int rc = post (self, items[0], err);
+    char text[600];
+
+    if (sequence != self->failed || rc != DFS_EUNAVAIL)
+        self->failures = self->tried = 0;
+    self->failures += rc == DFS_EUNAVAIL;
+    self->failed = sequence;
+    if (rc == DFS_EINVAL || (self->failures >= ATTEMPTS && sequence <= self->ahead)) {
+        log_quote (text, sizeof text, err->text);
+        if (client_events_finish (self->dfs, self->name, sequence, true, err) < 0)
+            return wrap (err, "cannot drop %.400s", text);
+        log_warn ("event_dropped", "name=%s err=%s", self->name, text);
+        return 0;
+    }
+    if (rc == 0)
+        self->ahead = 0;
+    else if (self->failures >= ATTEMPTS && n > 1) {
+        const dfs_object_event_t *later = items[1 + self->tried++ % (n - 1)];
+        if (post (self, later, &(dfs_error_t){0}) == 0) {
+            self->ahead = later->sequence;
+            self->failures = self->retry_delay = 0;
+        }
+    }
+    return rc;
+}
+
 static int deliver_batch (sender_t *self, dfs_error_t *err)
 {
     dfs_events_t *batch =
@@ -93,15 +137,11 @@ static int deliver_batch (sender_t *self, dfs_error_t *err)
     self->interruption.code = 0;
     if (batch->n == 0)
         self->retry_delay = 0;
-    for (size_t i = 0; rc == 0 && i < batch->n && proceed (self); i++) {
-        const dfs_object_event_t *event = batch->items[i];
-        char *body = event_format (event, bucket_name (event->bucket), true);
-        if ((rc = webhook_post (&self->webhook, body, err)) == 0) {
-            self->accepted = event->sequence;
+    for (size_t i = 0; rc == 0 && i < batch->n && proceed (self); i++)
+        if ((rc = deliver (self, batch->items + i, batch->n - i, err)) == 0) {
+            self->accepted = batch->items[i]->sequence;
             self->retry_delay = 0;
         }
-        free (body);
-    }
     if (self->interruption.code)
         rc = fail_from (err, self->interruption.code, &self->interruption);
     else if (rc < 0) /* another gateway may reach the receiver */

@@ -19,8 +19,8 @@ typedef struct webhook {
 } webhook_t;
 /* Checks that the files of CONFIG are usable. */
 int webhook_check (const cluster_webhook_t *config, dfs_error_t *err);
-/* Succeeds only if the receiver accepts BODY. No error contains the URL or the token.
- */
+/* Succeeds only if the receiver accepts BODY. DFS_EINVAL means that BODY is the cause,
+ * and DFS_EUNAVAIL that it may be. No error contains the URL or the token. */
 int webhook_post (webhook_t *self, const char *body, dfs_error_t *err);
 void webhook_close (webhook_t *self);
 

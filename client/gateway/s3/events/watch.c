@@ -42,7 +42,7 @@ static const failure_t *read_filter (s3_t *s3, dfs_notification_t *filter)
                               "dfs does not report the event '%.80s'.", field->value);
         filter->kinds |= notification_kinds (field->value);
     }
-    if (!(filter->kinds & NOTIFICATION_CHANGES))
+    if (filter->kinds == NOTIFICATION_ACCESSED)
         return s3_refuse (s3, &FAILURE_NOT_IMPLEMENTED,
                           "dfs does not report s3:ObjectAccessed:*.");
     if (!(filter->prefix = notification_filter (prefix ? prefix : "", true)) ||

@@ -12,7 +12,7 @@
 #include "common/memory.h"
 #include "msgs/s3/libcurl.h"
 
-enum { TOKEN_MAX = 16384, CONNECT_SECONDS = 5, REQUEST_SECONDS = 60 };
+enum { TOKEN_MAX = 16384, CONNECT_SECONDS = 5, REQUEST_SECONDS = 60, HOPS = 4 };
 
 /* Returns the header with the token in PATH. The caller frees it. */
 static char *authorization (const char *path, dfs_error_t *err)
@@ -63,16 +63,16 @@ static int on_progress (void *arg, curl_off_t a, curl_off_t b, curl_off_t c,
     return !self->proceed (self->arg);
 }
 
-static CURLcode perform (webhook_t *self, struct curl_slist *headers, const char *body)
+static CURLcode perform (webhook_t *self, const char *url, struct curl_slist *headers,
+                         const char *body)
 {
     bool ok = true;
 
 #define SET(option, value)                                                             \
     (ok &= libcurl.easy_setopt (self->curl, CURLOPT_##option, value) == CURLE_OK)
-    SET (URL, self->config->url);
+    SET (URL, url);
     SET (HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     SET (PROXY, ""); /* overrides the environment */
-    SET (FOLLOWLOCATION, 0L);
     SET (NOSIGNAL, 1L);
     SET (CONNECTTIMEOUT, (long)CONNECT_SECONDS);
     SET (TIMEOUT, (long)REQUEST_SECONDS);
@@ -92,25 +92,34 @@ static CURLcode perform (webhook_t *self, struct curl_slist *headers, const char
 
 int webhook_post (webhook_t *self, const char *body, dfs_error_t *err)
 {
-    const char *path = self->config->token_file;
+    const char *path = self->config->token_file, *home = self->config->url, *url = home;
+    const char *host = strchr (home, '/') + strlen ("//");
+    const size_t origin = (size_t)(host - home) + strcspn (host, "/?#");
     struct curl_slist token = {0};
     struct curl_slist headers = {(char[]){"Content-Type: application/json"},
                                  path ? &token : NULL};
-    long status = 0;
+    CURLcode code;
+    long status = 0, hops = 0;
 
     if (libcurl_load (err) < 0 || (path && !(token.data = authorization (path, err))))
         return err->code;
     if (!self->curl)
         self->curl = libcurl.easy_init ();
-    const CURLcode code = perform (self, &headers, body);
+    do { /* a redirect must keep the scheme, the host and the port */
+        code = perform (self, url, &headers, body);
+        libcurl.easy_getinfo (self->curl, CURLINFO_RESPONSE_CODE, &status);
+        libcurl.easy_getinfo (self->curl, CURLINFO_REDIRECT_URL, &url);
+    } while (code == CURLE_OK && (status == 307 || status == 308) && ++hops < HOPS &&
+             url && strncmp (url, home, origin) == 0 && url[origin] == '/');
     free (token.data);
     if (code != CURLE_OK)
-        return fail (err, DFS_EUNAVAIL, "cannot post to the receiver: %s",
-                     libcurl.easy_strerror (code));
-    libcurl.easy_getinfo (self->curl, CURLINFO_RESPONSE_CODE, &status);
-    return status / 100 == 2 ? 0
-                             : fail (err, DFS_EUNAVAIL,
-                                     "the receiver replied with status %ld", status);
+        return fail (err, code == CURLE_COULDNT_CONNECT ? DFS_EAGAIN : DFS_EUNAVAIL,
+                     "cannot post to the receiver: %s", libcurl.easy_strerror (code));
+    const int rc = status / 100 == 2                ? 0
+                   : status == 413 || status == 422 ? DFS_EINVAL
+                   : status == 429 || status == 503 ? DFS_EAGAIN
+                                                    : DFS_EUNAVAIL;
+    return rc < 0 ? fail (err, rc, "the receiver replied with status %ld", status) : 0;
 }
 
 void webhook_close (webhook_t *self)

@@ -161,7 +161,9 @@ xml_t *replies_notification (const dfs_bucket_t *bucket)
         }
         for (const char *name; (name = notification_next_name (&rule.kinds));)
             xml_text (xml, "Event", name);
-        XML_PUT (xml, "<Queue>arn:minio:sqs::");
+        XML_PUT (xml, "<Queue>arn:minio:sqs:");
+        xml_put_text (xml, rule.region ? rule.region : "");
+        XML_PUT (xml, ":");
         xml_put_text (xml, rule.target);
         XML_PUT (xml, ":webhook</Queue>");
         xml_close (xml, "QueueConfiguration");

@@ -33,6 +33,14 @@ static const struct {
     {"s3:ObjectRemoved:Delete", DFS_OBJECT_DELETED},
     {"s3:ObjectRemoved:DeleteMarkerCreated", DFS_OBJECT_MARKED},
     {"s3:ObjectAccessed:*", NOTIFICATION_ACCESSED},
+    /* These never occur in a bucket of dfs. Their bits are stored too. */
+    {"s3:ObjectRestore:*", 1 << 9},
+    {"s3:ObjectTransition:*", 1 << 10},
+    {"s3:Replication:*", 1 << 11},
+    {"s3:Scanner:ManyVersions", 1 << 12},
+    {"s3:Scanner:BigPrefix", 1 << 13},
+    {"s3:BucketCreated:*", 1 << 14},
+    {"s3:BucketRemoved:*", 1 << 15},
     {0},
 };
 
@@ -86,7 +94,6 @@ static bool end_filter (schema_reader_t *reader, reading_t *self)
                           self->value);
 }
 
-/* The region is ignored, as in signatures. */
 static bool read_target (schema_reader_t *reader, const char *arn,
                          dfs_notification_t *rule)
 {
@@ -98,6 +105,8 @@ static bool read_target (schema_reader_t *reader, const char *arn,
         return schema_refuse (reader, &FAILURE_INVALID_ARGUMENT,
                               "names '%.100s', which is not a webhook: " WEBHOOKS, arn);
     rule->target = memory_strndup (name, len);
+    rule->region =
+        memory_strndup (arn + strlen (ARN), strcspn (arn + strlen (ARN), ":"));
     return true;
 }
 
@@ -137,7 +146,7 @@ static bool on_element (schema_reader_t *reader, int id, const char *text)
         return end_filter (reader, self);
     case RULE:
         self->rule = NULL;
-        return (rule->kinds & NOTIFICATION_CHANGES) ||
+        return rule->kinds != NOTIFICATION_ACCESSED ||
                schema_refuse (
                    reader, &FAILURE_NOT_IMPLEMENTED,
                    "has only s3:ObjectAccessed:*, which dfs does not report");

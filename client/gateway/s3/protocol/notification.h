@@ -9,7 +9,6 @@
 
 enum {
     NOTIFICATION_RULES_MAX = 100,
-    NOTIFICATION_CHANGES = 63, /* all of enum dfs_object_event_kind */
     /* These bits are stored, so that a client reads back the names that it has sent. */
     NOTIFICATION_ANY_CREATED = 64,
     NOTIFICATION_ANY_REMOVED = 128,
