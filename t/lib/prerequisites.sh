@@ -77,6 +77,7 @@ have_CURRENT () { have_BOTO3; }
 have_MC () { test -x "$srcdir/build-tools/minio/bin/mc"; }
 have_OAUTH2 () { test -x "$srcdir/build-tools/oauth2/bin/oauth2-proxy"; }
 have_MINIO () { command -v minio; }
+have_MINIO_SDK () { grep -qs minio "$srcdir/build-tools/python/installed"; }
 have_AWS_SDK () { test_have_prereq node && test -d "$srcdir/build-tools/node_modules/@aws-sdk"; }
 have_BROWSER () {
     test_have_prereq chromium,node && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
