@@ -312,8 +312,9 @@ static int adopt_copy (kv_t *self)
 
         rc = n < 0 ? errno : (size_t)n < len ? kv_condemn (self, "it is truncated") : 0;
         for (size_t i = 0; rc == 0 && i < len; i += self->page_size)
-            kv_sums_set (self->sums, (at + i) / self->page_size,
-                         kv_sum (block + i, self->page_size));
+            kv_sums_set (
+                self->sums, (at + i) / self->page_size,
+                kv_sum (block + i, (at + i) / self->page_size, self->page_size));
         page_cache_read (self->fd, at, at + len);
     }
     free (block);
@@ -435,6 +436,7 @@ void kv_close (kv_t **self_p)
     kv_sums_destroy (&self->sums);
     pthread_mutex_destroy (&self->committing);
     pthread_mutex_destroy (&self->lock);
+    free (self->wipe);
     free (self->path);
     free (self);
     *self_p = NULL;

@@ -8,10 +8,8 @@
 #include "common/kv_private.h"
 #include "common/memory.h"
 
-#define KEY_MAX 511
-#define PAGE    4096
-/* With 131,071 dirty pages, LMDB begins to move them to the file before the commit. */
-#define SPILL_PAGES     100000
+#define KEY_MAX         511
+#define PAGE            4096
 #define PAGES_PER_WRITE 4
 
 typedef struct kv_table {
@@ -209,7 +207,7 @@ static bool verify_move (kv_cursor_t *self, int direction, const MDB_val *key,
     }
     if (is_mapped (txn, value) && !is_within (txn, leaf, value))
         in_place &= kv_value (txn, leaf, key) == value->mv_data;
-    return in_place || txn->written >= SPILL_PAGES;
+    return in_place || txn->written >= KV_SPILL_PAGES;
 }
 
 static void verify_write (kv_cursor_t *self)
@@ -294,17 +292,24 @@ int kv_cursor_get (kv_cursor_t *self, MDB_val *key, MDB_val *value, MDB_cursor_o
 }
 
 /* LMDB does not report its dirty pages. Each of them is a separate allocation, so the
- * address of a changed record identifies its page. */
+ * address of a changed record identifies its page. LMDB also reuses those
+ * allocations, so the rest of a value's own pages can hold deleted records. */
 static void note_write (kv_cursor_t *self, size_t len)
 {
     kv_t *kv = self->txn->kv;
-    MDB_val key;
+    MDB_val key, value;
 
     self->txn->written += PAGES_PER_WRITE + len / PAGE;
     if (len > PAGE / 2) /* the value has its own pages */
         kv->dirty_bytes += len;
-    if (mdb_cursor_get (self->mdb, &key, NULL, MDB_GET_CURRENT) != 0)
+    if (mdb_cursor_get (self->mdb, &key, len ? &value : NULL, MDB_GET_CURRENT) != 0)
         return;
+    if (len && !is_mapped (self->txn, &value) &&
+        value.mv_data != (uint8_t *)key.mv_data + key.mv_size) {
+        const db_page_t *first = (db_page_t *)value.mv_data - 1;
+        memset ((uint8_t *)value.mv_data + value.mv_size, 0,
+                first->n_pages * kv->page_size - sizeof *first - value.mv_size);
+    }
     const size_t bit = (uintptr_t)key.mv_data / PAGE % KV_PAGE_BITS;
     if (kv->dirty_pages[bit / 8] & 1 << bit % 8)
         return;

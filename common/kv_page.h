@@ -115,6 +115,22 @@ static inline size_t db_load_number (const uint8_t *at)
     return number;
 }
 
+/* Returns the number of unused bytes in PAGE, which begin at *AT. A value of the free
+ * list is a count and that many page numbers. Other values can look the same. */
+static inline size_t db_slack (const db_page_t *page, size_t number, size_t size,
+                               size_t *at)
+{
+    const size_t count = db_load_number ((const uint8_t *)(page + 1));
+    const bool is_tree = db_is_tree_page (page, number, size);
+    const bool is_list = page->number == number && page->flags == DB_PAGE_OVERFLOW &&
+                         count < (size - sizeof *page) / sizeof count;
+
+    *at = is_tree   ? page->lower
+          : is_list ? sizeof *page + (count + 1) * sizeof count
+                    : size;
+    return (is_tree ? page->upper : size) - *at;
+}
+
 static inline MDB_val db_key (const db_node_t *node)
 {
     return (MDB_val){node->key_len, (void *)(uintptr_t)node->key};

@@ -17,6 +17,17 @@
 #define KV_PAGE_BITS (1 << 18) /* far more than the pages of one commit */
 #define KV_RECENT    256       /* pages that a transaction remembers */
 #define KV_USED      96        /* unconfirmed pages; they stay in the CPU's cache */
+/* With 131,071 dirty pages, LMDB begins to move them to the file before the commit. */
+#define KV_SPILL_PAGES 100000
+
+typedef struct kv_wipe {
+    size_t txn;          /* the last commit before the pass */
+    size_t next, n, end; /* BLOCK has N pages from NEXT on */
+    size_t value_end;    /* the page after the last large value */
+    dfs_error_t failure; /* of the read of BLOCK */
+    _Alignas(db_page_t) uint8_t block[512 << 10];
+    uint8_t roles[]; /* of each page; a commit sets those of its pages to 0 */
+} kv_wipe_t;
 
 struct kv {
     MDB_env *env;
@@ -31,6 +42,7 @@ struct kv {
     const char *const *names;
     MDB_dbi dbi[KV_TABLES];
     kv_sums_t *sums;
+    kv_wipe_t *wipe;            /* see kv_file/wipe.h; may be NULL */
     pthread_mutex_t committing; /* held until a commit has its checksums */
     pthread_mutex_t lock;       /* for STAMP, and for the change of DAMAGE */
     kv_stamp_t stamp;           /* of the last commit that has its checksums */
@@ -100,8 +112,8 @@ const void *kv_value (kv_txn_t *txn, const db_page_t *leaf, const MDB_val *key);
 void kv_verify_free_list (kv_txn_t *txn);
 /* Verifies the pages that list the tables. */
 void kv_verify_catalog (kv_txn_t *txn);
-/* These are steps. The first sets MARKED to the free list and the pages that it lists.
- * The second verifies all pages, and that none of them has two uses. */
+/* These are steps. The first sets KEPT to the free list, and MARKED also to the pages
+ * that it lists. The second verifies all pages, and that none of them has two uses. */
 int kv_mark_free (kv_txn_t *txn, void *unused);
 int kv_verify_all (kv_txn_t *txn, void *unused);
 /* Stores the checksums of the commit that has led from BEFORE to TXN->meta. */

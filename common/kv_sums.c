@@ -20,7 +20,7 @@
 #include "common/log.h"
 #include "common/memory.h"
 
-#define MAGIC    "dfssums1"
+#define MAGIC    "dfssums2"
 #define ARRAY_AT 512  /* the offset of the checksums in the file */
 #define BLOCK    1024 /* checksums that are written together */
 
@@ -46,9 +46,13 @@ struct kv_sums {
 
 /* This must not be CRC32C. The records of a worker end with their own CRC32C, so all
  * versions of such a record would give their page the same checksum. */
-uint32_t kv_sum (const void *data, size_t len)
+uint32_t kv_sum (const void *page, size_t number, size_t size)
 {
-    const uint32_t crc = crc32_gzip_refl (0, data, len);
+    const uint8_t *bytes = page;
+    size_t at;
+    const size_t len = db_slack (page, number, size, &at);
+    const uint32_t crc = crc32_gzip_refl (crc32_gzip_refl (0, bytes, at),
+                                          bytes + at + len, size - at - len);
 
     return crc == KV_SUM_UNKNOWN ? 1 : crc;
 }
@@ -81,7 +85,8 @@ static bool read_file (kv_sums_t *self, int fd, kv_stamp_t *stamp)
 
     if (pread (fd, header, sizeof *header, 0) != sizeof *header ||
         memcmp (header->magic, MAGIC, sizeof header->magic) != 0 ||
-        header->checksum != kv_sum (header, offsetof (header_t, checksum)))
+        header->checksum !=
+            crc32_gzip_refl (0, (void *)header, offsetof (header_t, checksum)))
         return false;
     *stamp = header->stamp;
     grow (self, MIN (header->end, self->max_pages));
@@ -191,7 +196,8 @@ void kv_sums_save (kv_sums_t *self, const kv_stamp_t *stamp, bool flush)
     pthread_mutex_lock (&self->lock);
     header_t header = {.stamp = *stamp, .end = self->end, .total = self->total};
     memcpy (header.magic, MAGIC, sizeof header.magic);
-    header.checksum = kv_sum (&header, offsetof (header_t, checksum));
+    header.checksum =
+        crc32_gzip_refl (0, (void *)&header, offsetof (header_t, checksum));
     const bool changed = memcmp (&header, &self->saved, sizeof header) != 0;
     const bool failed = changed && !write_file (self, &header);
     if (!failed)

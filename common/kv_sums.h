@@ -18,8 +18,8 @@ typedef struct kv_stamp {
     uint64_t inode, birth_ns;
 } kv_stamp_t;
 
-/* The result is never KV_SUM_UNKNOWN. */
-uint32_t kv_sum (const void *data, size_t len);
+/* Covers page NUMBER except for its db_slack. The result is never KV_SUM_UNKNOWN. */
+uint32_t kv_sum (const void *page, size_t number, size_t size);
 
 /* Loads the file PATH for a database of at most MAX_PAGES. STAMP is all zeros if the
  * file has no valid header. Returns NULL if there is no address space. */

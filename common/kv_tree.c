@@ -71,13 +71,13 @@ bool kv_page_matches (const kv_txn_t *txn, size_t number, const void *data)
     const uint32_t sum = kv_sums_get (txn->kv->sums, number);
 
     return txn->unchecked || sum == KV_SUM_UNKNOWN ||
-           sum == kv_sum (data, txn->kv->page_size);
+           sum == kv_sum (data, number, txn->kv->page_size);
 }
 
 static void store_sum (kv_txn_t *txn, size_t number)
 {
     kv_sums_set (txn->kv->sums, number,
-                 kv_sum (page_at (txn, number), txn->kv->page_size));
+                 kv_sum (page_at (txn, number), number, txn->kv->page_size));
 }
 
 static void verify (kv_txn_t *txn, size_t number)
@@ -305,6 +305,7 @@ static bool verify_and_mark (kv_txn_t *txn, size_t number)
 {
     verify (txn, number);
     set_once (txn, txn->marked, number);
+    set_once (txn, txn->kept, number);
     return true;
 }
 
@@ -321,6 +322,7 @@ int kv_mark_free (kv_txn_t *txn, void *unused)
 {
     (void)unused;
     reset_bitmap (txn, &txn->marked);
+    reset_bitmap (txn, &txn->kept);
     walk (txn, txn->meta.trees[DB_TREE_FREE].root, 0, verify_and_mark, mark_list);
     return 0;
 }
@@ -366,6 +368,8 @@ static bool visit_new (kv_txn_t *txn, size_t number)
         return false;
     set_once (txn, txn->marked, number);
     store_sum (txn, number);
+    if (txn->kv->wipe && number < txn->kv->wipe->end)
+        txn->kv->wipe->roles[number] = 0;
     return true;
 }
 

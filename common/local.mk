@@ -17,6 +17,7 @@ common_libcommon_a_SOURCES = \
 	common/kv_tree.c common/kv_txn.c \
 	common/page_cache.c common/page_cache.h \
 	common/kv_file/verify.c common/kv_file/verify.h \
+	common/kv_file/wipe.c common/kv_file/wipe.h \
 	common/list.h \
 	common/log.c common/log.h \
 	common/log_queue.c common/log_queue.h \

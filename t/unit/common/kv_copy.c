@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Tests the sequential copy of an LMDB environment against LMDB's own compacting copy.
- */
+/* Tests the sequential copy of an LMDB environment against LMDB's own compacting copy,
+ * and the pass that wipes deleted records. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,6 +16,8 @@
 #include "common/bytes.h"
 #include "common/io.h"
 #include "common/kv_file/copy.h"
+#include "common/kv_file/wipe.h"
+#include "common/kv_page.h"
 #include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
@@ -171,8 +173,14 @@ static void copy_lacks_deleted_records (void **state)
     assert_int_equal (kv_put (kv, txn, TABLE_A, "k", 1, "stays", 5, NULL), 0);
     assert_int_equal (kv_put (kv, txn, TABLE_A, "s", 1, secret, sizeof secret, NULL),
                       0);
+    memcpy (value + 3000, secret, sizeof secret);
+    for (uint8_t key = 0; key < 20; key++)
+        assert_int_equal (kv_put (kv, txn, TABLE_A, &key, 1, value, 4000, NULL), 0);
     assert_int_equal (kv_commit (kv, &txn, NULL), 0);
     txn = kv_begin (kv, true, NULL);
+    /* These values get LMDB's buffers of the previous ones, and fill half of each. */
+    for (uint8_t key = 0; key < 20; key++)
+        assert_int_equal (kv_put (kv, txn, TABLE_A, &key, 1, value, 2100, NULL), 0);
     assert_int_equal (kv_del (kv, txn, TABLE_A, "s", 1, NULL), 1);
     assert_int_equal (kv_commit (kv, &txn, NULL), 0);
     assert_int_equal (copy (NULL), DFS_OK);
@@ -284,6 +292,112 @@ static void damaged_page_fails_the_copy (void **state)
     assert_int_equal (copy (NULL), DFS_EDAMAGED);
 }
 
+static bool has_secret (void)
+{
+    size_t len;
+    void *data;
+
+    assert_int_equal (io_slurp (path_of ("live/data.mdb"), GIB, &data, &len, NULL), 0);
+    const bool found = memmem (data, len, secret, sizeof secret);
+    free (data);
+    return found;
+}
+
+static void reopen (void)
+{
+    kv_close (&kv);
+    kv = kv_open (path_of ("live"), tables, TABLES, GIB, KV_NOSYNC, NULL);
+    assert_true (kv && !kv_adopted (kv));
+}
+
+/* Stores N secrets among the other keys, or deletes them. */
+static void change_secrets (unsigned n, bool deletes)
+{
+    kv_txn_t *txn = kv_begin (kv, true, NULL);
+
+    for (size_t at = 0; at + sizeof secret <= VALUE_MAX; at += sizeof secret)
+        memcpy (value + at, secret, sizeof secret);
+    for (uint64_t i = 0; i < n; i++) {
+        const size_t len = rng_below (&rng, i % 4 ? 4000 : VALUE_MAX);
+        uint8_t key[9] = {0};
+
+        put_be64 (key, i * 7);
+        assert_true ((deletes
+                          ? kv_del (kv, txn, TABLE_A, key, 9, NULL)
+                          : kv_put (kv, txn, TABLE_A, key, 9, value, len, NULL)) >= 0);
+    }
+    assert_int_equal (kv_commit (kv, &txn, NULL), DFS_OK);
+}
+
+/* Commits between the read and the step, so that the step has outdated pages. */
+static void wipe (unsigned changes)
+{
+    dfs_error_t err;
+    int rc;
+
+    reopen ();
+    assert_int_equal (kv_wipe_begin (kv, &err), DFS_OK);
+    do {
+        kv_wipe_read (kv);
+        change (changes);
+    } while ((rc = kv_wipe_step (kv, NULL, &err)) > 0);
+    assert_int_equal (rc, DFS_OK);
+}
+
+/* The small commits copy the secrets from LMDB's buffers into pages that stay in use,
+ * which include those of the free list. */
+static void wipe_leaves_no_deleted_record (void **state)
+{
+    (void)state;
+    change (1000);
+    for (unsigned round = 0; round < 8; round++) {
+        change_secrets (100 + 50 * round, false);
+        change (20);
+        change_secrets (100 + 50 * round, true);
+        change ((unsigned)rng_below (&rng, 3) + 1);
+        assert_true (has_secret ());
+        wipe (round % 2 ? 30 : 4);
+        assert_false (has_secret ());
+        reopen ();
+        kv_txn_t *txn = kv_begin (kv, false, NULL);
+        assert_int_equal (kv_check (txn, NULL), DFS_OK);
+        kv_abort (&txn);
+        expect_same (kv, kv);
+    }
+}
+
+/* The second page of each value claims to be a leaf. The claimed numbers rise by one
+ * and the true ones by two, so one claim is right. */
+static void wipe_spares_values_that_look_like_pages (void **state)
+{
+    const size_t size = (size_t)sysconf (_SC_PAGESIZE),
+                 len = 2 * size - sizeof (db_page_t);
+    uint8_t *data = memset (memory_zalloc (len), 'x', len);
+    db_page_t *fake = (void *)(data + size - sizeof *fake);
+    const uint64_t first = kv_size (kv) / size;
+    kv_txn_t *txn = kv_begin (kv, true, NULL);
+
+    (void)state;
+    for (uint8_t i = 0; i < 20; i++) {
+        *fake = (db_page_t){first + 10 + i, .flags = DB_PAGE_LEAF, .lower = 64,
+                            .upper = 128};
+        assert_int_equal (kv_put (kv, txn, TABLE_EMPTY, &i, 1, data, len, NULL), 0);
+    }
+    assert_int_equal (kv_commit (kv, &txn, NULL), DFS_OK);
+    wipe (4);
+    txn = kv_begin (kv, false, NULL);
+    for (uint8_t i = 0; i < 20; i++) {
+        const void *found;
+        size_t n;
+
+        fake->number = first + 10 + i;
+        assert_int_equal (kv_get (kv, txn, TABLE_EMPTY, &i, 1, &found, &n, NULL), 1);
+        assert_memory_equal (found, data, len);
+    }
+    kv_abort (&txn);
+    free (data);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown (name, setup, teardown)
 
 int main (void)
@@ -295,6 +409,8 @@ int main (void)
         TEST (copy_bypasses_the_page_cache),
         TEST (long_copy_can_be_canceled),
         TEST (damaged_page_fails_the_copy),
+        TEST (wipe_leaves_no_deleted_record),
+        TEST (wipe_spares_values_that_look_like_pages),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
