@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Returns the space of extents to the file system by punching holes. The extent of a
- * replaced replica is freed only after its last reader has closed it. Any thread may
- * call these functions while it holds the disk's lock. */
+/* Returns the space of extents to the file system by punching holes, and overwrites
+ * small chunks with zeros. A replaced replica is freed only after its last reader has
+ * closed it. Any thread may call these functions while it holds the disk's lock. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -82,7 +82,8 @@ void disk_extent_head (const disk_t *disk, const copykey_t *key, const entry_t *
 
 void disk_let_go (disk_t *disk, const copykey_t *key, const entry_t *entry)
 {
-    volume_t *vol = entry->seal_volume ? volume_find (disk, entry->volume) : NULL;
+    static const uint8_t zeros[DIGEST_BLOCK];
+    volume_t *vol = volume_find (disk, entry->volume);
     if (vol && disk_place_open (vol, entry->offset)) {
         orphan_readers (vol, entry->offset);
         return;
@@ -92,9 +93,15 @@ void disk_let_go (disk_t *disk, const copykey_t *key, const entry_t *entry)
     /* The extent may have been freed before a crash. */
     scan_item_t item;
     extent_head_t head;
-    if (scan_at (vol->fd, disk->id, vol->number, entry->offset, &item, NULL) == 0 &&
-        item.kind == SCAN_EXTENT && item.extent.state == EXTENT_RESERVED &&
-        copykey_cmp (&item.extent.key, key) == 0) {
+    if (!entry->seal_volume) { /* after a failure, the data stays until compaction */
+        if (!vol->bad && entry->stored_len <= sizeof zeros &&
+            disk_writable (disk, NULL) == 0)
+            io_pwrite (vol->fd, zeros, entry->stored_len,
+                       entry->offset + entry->head_len, NULL);
+    } else if (scan_at (vol->fd, disk->id, vol->number, entry->offset, &item, NULL) ==
+                   0 &&
+               item.kind == SCAN_EXTENT && item.extent.state == EXTENT_RESERVED &&
+               copykey_cmp (&item.extent.key, key) == 0) {
         disk_extent_head (disk, key, entry, &head);
         volume_free_extent (disk, vol, &head);
     }

@@ -91,10 +91,10 @@ static void apply_state (entry_t *entry, int type, uint64_t seq, uint64_t birth,
  * batch has to be whole after a crash, with all that it seals. */
 static void replaced (disk_t *self, const copykey_t *key, const entry_t *old)
 {
-    if (self->rebuilding || !old->seal_volume)
+    if (self->rebuilding)
         return;
-    if (old->seal_volume != self->folding_volume ||
-        old->seal_offset < self->folding_offset) {
+    if ((old->seal_volume ? old->seal_volume : old->volume) != self->folding_volume ||
+        (old->seal_volume ? old->seal_offset : old->offset) < self->folding_offset) {
         disk_let_go (self, key, old);
         return;
     }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The second step of a deletion: copies whose time in quarantine is over leave the
- * index and give their space back, large ones by a hole at once, small ones when their
- * volume is compacted. No record says so: a freed extent is marked in its own header,
- * and what a rebuild of the index finds again is still in quarantine by its `gone`
- * record. */
+ * index and give their space back, large ones by a hole at once, small ones, which
+ * are zeroed at once, when their volume is compacted. No record says so: a freed extent
+ * is marked in its own header, and what a rebuild of the index finds again is still in
+ * quarantine by its `gone` record. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -20,7 +20,9 @@ static bool free_copy (disk_t *disk, const copykey_t *key, const entry_t *entry)
         return false;
     if (vol && disk_place_open (vol, entry->offset))
         return false;
-    if (vol && entry->seal_volume && volume_use (disk, entry->volume, NULL)) {
+    if (!entry->seal_volume)
+        disk_let_go (disk, key, entry);
+    else if (vol && volume_use (disk, entry->volume, NULL)) {
         extent_head_t head;
         disk_extent_head (disk, key, entry, &head);
         volume_free_extent (disk, vol, &head);

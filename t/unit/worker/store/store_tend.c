@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "common/clock.h"
+#include "common/io.h"
 #include "common/rng.h"
 #include "t/lib/storetest.h"
 #include "worker/store/disk/store_private.h"
@@ -475,11 +476,54 @@ static void lost_volumes_are_reported (void **state)
     storetest_end (&t);
 }
 
+static size_t copies_in_volume (storetest_t *t, uint64_t seed, size_t len)
+{
+    char path[512];
+    copykey_t key;
+    void *chunk = storetest_chunk (seed, len, &key, NULL), *data;
+    size_t size, n = 0;
+
+    snprintf (path, sizeof path, "%s/volumes/00000001.vol", t->dirs[0]);
+    assert_int_equal (io_slurp (path, 1024 * MIB, &data, &size, NULL), 0);
+    for (size_t at = 0; at + len <= size; at++)
+        n += memcmp ((char *)data + at, chunk, len) == 0;
+    free (data);
+    free (chunk);
+    return n;
+}
+
+/* Chunk 1 is stored again while it is in quarantine, which replaces its first replica.
+ */
+static void freed_small_chunks_leave_a_volume_that_stays (void **state)
+{
+    (void)state;
+    storetest_t t;
+    dfs_error_t err;
+    storetest_init (&t, 1);
+    storetest_open (&t);
+    for (uint64_t i = 0; i < 8; i++)
+        storetest_put (&t, i, 5000, 1);
+    storetest_wait_all (&t);
+    storetest_drop (&t, 1, 5000);
+    storetest_wait_changes (&t, GONE, 1);
+    assert_int_equal (storetest_put_wait (&t, 1, 5000, 2), 0);
+    storetest_drop (&t, 1, 5000);
+    storetest_wait_changes (&t, GONE, 2);
+    assert_int_equal (copies_in_volume (&t, 1, 5000), 1);
+    assert_int_equal (store_reclaim (t.store, UINT64_MAX, &err), 0);
+    assert_int_equal (copies_in_volume (&t, 1, 5000), 0);
+    reopen (&t, true);
+    for (uint64_t i = 0; i < 8; i++)
+        assert_int_equal (storetest_check (&t, i, 5000), i == 1 ? DFS_ENOENT : 0);
+    storetest_end (&t);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (quarantine_is_reversible_then_space_returns),
         cmocka_unit_test (space_comes_back_once),
+        cmocka_unit_test (freed_small_chunks_leave_a_volume_that_stays),
         cmocka_unit_test (open_chunks_outlive_drop_and_reclaim),
         cmocka_unit_test (sparse_volumes_are_compacted),
         cmocka_unit_test (an_empty_store_shrinks_to_one_volume),
