@@ -105,6 +105,7 @@ enum {
     FEATURE_LOCK_FENCING = 6,    /* a commit under a lock that was freed is refused */
     FEATURE_EXACT_EVENTS = 6,    /* copies queue no events; rules keep their region */
     FEATURE_UNSEEN_REQUESTS = 6, /* an expired session knows which requests are new */
+    FEATURE_ERASE_PARTS = 6,     /* an erasure covers the parts of multipart uploads */
     FEATURE_VERSION_MODES = 6,   /* no deletion lifts a mode that protects a version */
 };
 

@@ -179,7 +179,7 @@ static int mark_pruned (const erase_t *e, uint64_t id, uint64_t end, dfs_error_t
     int rc = inode_read (e->op->view, e->op->ns->item, id, &rec, err);
     if (rc > 0 && !end && erase_limit (e, rec->policy, &end, err) < 0)
         rc = err->code;
-    if (rc <= 0 || rec->pruned >= end)
+    if (rc <= 0 || rec->pruned >= end || (rc = erase_is_in_parts (e->op, id, err)))
         return rc < 0 ? rc : 0;
     past_alter (e->op);
     set_field (rec, pruned, end);
@@ -495,5 +495,5 @@ int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
     rc = snapshot_exempt_from_erase (op, 0, err);
     if (rc == 0 && !place.name_len && namespace_level (op->ns) < FEATURE_ERASE_REPORT)
         rc = mark_pruned (&e, source, 0, err);
-    return rc < 0 ? rc : job_add (op, &job, err);
+    return rc < 0 ? rc : erase_add_jobs (op, &job, err);
 }

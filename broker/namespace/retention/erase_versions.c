@@ -6,9 +6,13 @@
 
 #include <string.h>
 
+#include "broker/namespace/access/walk.h"
+#include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/job.h"
 #include "broker/namespace/records/last_name.h"
 #include "broker/namespace/versions/version_key.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 #include "msgs/transport/envelope.h"
 
@@ -125,4 +129,36 @@ int erase_versions_leave (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
         return rc < 0 ? rc : 0;
     *dir = rec->version_tree;
     return 1;
+}
+
+static int find_parts (op_t *op, uint64_t *dir, dfs_error_t *err)
+{
+    return op->view->level < FEATURE_ERASE_PARTS
+               ? 0
+               : walk_to_uploads (op->view, op->ns->item, dir, err);
+}
+
+int erase_is_in_parts (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    uint64_t top;
+    const int rc = find_parts (op, &top, err);
+
+    return rc <= 0 ? rc : dirstat_is_within (op->view, op->ns->item, dir, top, err);
+}
+
+/* The result of the entry names the job that is added last. */
+int erase_add_jobs (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+{
+    uint64_t dir, progress = 0;
+    Dfs__RecJob parts = *job;
+    int rc = find_parts (op, &dir, err);
+
+    parts.has_one_name = parts.one_name = false;
+    parts.after.len = 0;
+    parts.erase = NULL;
+    parts.sources = &dir;
+    parts.made = &progress;
+    if (rc > 0)
+        rc = job_add (op, &parts, err);
+    return rc < 0 ? rc : job_add (op, job, err);
 }

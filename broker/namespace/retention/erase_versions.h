@@ -27,4 +27,11 @@ bool erase_versions_passes (const Dfs__RecJob *job);
  * its place. Otherwise it sets RecErase.emptied, and returns 0 or a negative code. */
 int erase_versions_leave (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
 
+/* Adds JOB, and a job for the parts of all multipart uploads, because no record links
+ * an object to its parts. */
+int erase_add_jobs (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
+/* Returns 1 if DIR holds such parts, else 0 or a negative code. It is then not marked
+ * as pruned, so that a copy of an earlier state does not fail for lack of them. */
+int erase_is_in_parts (op_t *op, uint64_t dir, dfs_error_t *err);
+
 #endif
