@@ -146,6 +146,8 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "expired", 5},
     {&dfs__object_lock__descriptor, "awaits_date", 5},
     {&dfs__moment_reply__descriptor, "confirmed_ns", LEVEL_FIRST},
+    {&dfs__op_session_expire__descriptor, "clear_traces", 6},
+    {&dfs__backup_reply__descriptor, "cleared", LEVEL_FIRST},
     {&dfs__rec_file_link__descriptor, "foreign", 6},
     {&dfs__rec_inode__descriptor, "moved", 6},
     {&dfs__rec_inode__descriptor, "moved_from", 6},

@@ -238,8 +238,9 @@ void journal_retain (journal_t *self, uint64_t index)
     pthread_mutex_unlock (&self->lock);
 }
 
-void journal_pin (journal_t *self, uint64_t index)
+void journal_pin (journal_t *self, uint64_t index, uint64_t cleared)
 {
+    atomic_store (&self->cleared, cleared);
     pthread_mutex_lock (&self->lock);
     self->pinned = index;
     pthread_mutex_unlock (&self->lock);

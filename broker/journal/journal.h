@@ -168,8 +168,9 @@ void journal_applied (journal_t *self, uint64_t index);
 void journal_retain (journal_t *self, uint64_t index);
 /* Keeps the entries after INDEX until the next call, within the same limits. UINT64_MAX
  * keeps none. Nothing is trimmed before the first call of this or journal_applied. The
- * journal itself keeps the entries that other brokers need. */
-void journal_pin (journal_t *self, uint64_t index);
+ * journal itself keeps the entries that other brokers need. The entries up to CLEARED
+ * leave the disk as soon as no reader needs them. */
+void journal_pin (journal_t *self, uint64_t index, uint64_t cleared);
 /* Updates the size limits from the size of the state machine and from the free space.
  * Call it every few seconds, on any thread that may wait. */
 void journal_measure (journal_t *self, uint64_t state_bytes);

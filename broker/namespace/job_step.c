@@ -80,6 +80,8 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         break;
     case DFS__JOB_KIND__JOB_ERASE:
         rc = erase_step (op, step->job, job, err);
+        if (!op->ns->counters[C_ERASED])
+            op->ns->counters[C_ERASED] = op->time;
         break;
     case DFS__JOB_KIND__JOB_COPIED:
         rc = restore_links_step (op, job, err);

@@ -14,6 +14,7 @@
 #include "broker/namespace/events/event_watch.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "common/clock.h"
+#include "common/kv_file/wipe.h"
 #include "common/memory.h"
 #include "msgs/level.h"
 
@@ -246,6 +247,30 @@ void namespace_hash (const namespace_t *self, uint8_t hash[16])
 uint64_t namespace_time (const namespace_t *self)
 {
     return self->counters[C_TIME];
+}
+
+uint64_t namespace_cleared (const namespace_t *self)
+{
+    return self->counters[C_CLEARED];
+}
+
+int namespace_begin_wipe (namespace_t *self, dfs_error_t *err)
+{
+    assert (!self->readers && !self->dirty);
+    kv_abort (&self->view.txn);
+    kv_close (&self->view.kv);
+    self->view.kv = kv_open (self->dir, table_names, T_COUNT, KV_MAP_DISK, 0, err);
+    if (!self->view.kv || kv_wipe_begin (self->view.kv, err) < 0)
+        return err->code;
+    self->dirty = true; /* the pass waits for a commit */
+    return state_begin (self, err);
+}
+
+uint64_t namespace_erased (namespace_t *self)
+{
+    if (!self->counters[C_ERASED] || state_begin (self, NULL) < 0)
+        return 0;
+    return table_size (&self->view, T_REAP) ? 0 : self->counters[C_ERASED];
 }
 
 uint64_t namespace_inline_max (const namespace_t *self)

@@ -237,6 +237,12 @@ int namespace_carried (namespace_t *self, const copykey_t *key, const void **dat
 int namespace_carried_rows (namespace_t *self, const copykey_t *after,
                             reclaim_row_t *out, size_t max, dfs_error_t *err);
 uint64_t namespace_carried_bytes (const namespace_t *self);
+/* Return the counters C_CLEARED and C_ERASED. The second is 0 while pages of extents
+ * wait for their deletion, because they can still refer to erased content. */
+uint64_t namespace_cleared (const namespace_t *self);
+uint64_t namespace_erased (namespace_t *self);
+/* Opens the committed database again for kv_wipe_begin. Abandon SELF on failure. */
+int namespace_begin_wipe (namespace_t *self, dfs_error_t *err);
 
 typedef struct chunk_facts {
     uint64_t refs;

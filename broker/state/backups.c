@@ -153,8 +153,8 @@ static int serve_state (backups_t *self, const job_t *job, Dfs__BackupReply *rep
     int rc = copier_get (self->copier, copier_busy (self->copier) ? 0 : COPY_MS, err);
     if (rc < 0)
         return rc;
-    if (copy->index < job->in_force.changed)
-        return fail (err, DFS_EAGAIN, "the master key has changed during the copy");
+    if (copy->index < job->in_force.renew)
+        return fail (err, DFS_EAGAIN, "the copy of the metadata is outdated");
     reply->offset = same ? request->offset : 0;
     if (reply->offset > copy->size)
         return fail (err, DFS_EPROTO,
@@ -252,14 +252,16 @@ static void answer (backups_t *self, job_t *job)
     reply->cluster_id.data = config->cluster_id;
     reply->cluster_id.len = sizeof config->cluster_id;
     reply->last = reply->index = job->index;
-    /* A backup must not depend on keys that a rotation has replaced. */
-    if (copy->token && copy->index < job->in_force.changed)
+    /* A backup must not depend on replaced keys, or hold erased data. */
+    if (copy->token && copy->index < job->in_force.renew)
         copier_discard (self->copier);
     int rc = prepare_key (self, job, &err);
-    if (rc == DFS_OK && request->after && request->after < job->in_force.changed)
+    /* An administrator's backup may keep erased data. */
+    const uint64_t least = job->worker ? job->in_force.renew : job->in_force.changed;
+    if (rc == DFS_OK && request->after && request->after < least)
         rc = fail (&err, DFS_EPRUNED,
-                   "the master key has changed since this backup was written: make a "
-                   "new full backup");
+                   "the master key has changed or data was erased since this backup "
+                   "was written: make a new full backup");
     if (rc == DFS_OK)
         rc = request->after ? serve_entries (self, request, job->out, reply, &err)
                             : serve_state (self, job, reply, &err);
@@ -267,6 +269,7 @@ static void answer (backups_t *self, job_t *job)
         job->retain = self->copy_from;
     else if (rc == DFS_OK)
         job->retain = request->after ? request->after : copy->index;
+    message_tell (reply, cleared, request->after ? job->in_force.cleared : 0);
     reply->key = copy_key (self, job->out);
     message_tell (reply, after, self->key ? request->after : 0);
     if (rc < 0)

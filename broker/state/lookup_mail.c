@@ -105,6 +105,7 @@ void lookup_chores (tables_t *tables, mail_chores_t *mail)
 {
     mail->job = namespace_next_job (tables->ns, mail->now);
     mail->expiry = namespace_expiry_due (tables->ns, mail->now);
+    mail->erased = mail->job ? 0 : namespace_erased (tables->ns);
     mail->running = namespace_running (tables->ns, mail->now);
     history_space_update (&mail->room, tables->ns, tables->locations, tables->core,
                           mail->now);

@@ -32,6 +32,8 @@ keys_in_force_t lookup_keys_in_force (const tables_t *tables)
                            .serial = keys->serial,
                            .rewrapping = keys->rewrapping};
 
+    out.cleared = namespace_cleared (tables->ns);
+    out.renew = out.changed > out.cleared ? out.changed : out.cleared;
     if (keys->recovery.len == SECRET_LEN)
         memcpy (out.recovery, keys->recovery.data, SECRET_LEN);
     return out;

@@ -245,6 +245,7 @@ typedef struct mail_chores {
     uint64_t idle_from;   /* the first to look at; in the answer: the next time's */
     uint64_t job;         /* 0: none is open */
     bool expiry;          /* in the reply: a lifecycle rule is due */
+    uint64_t erased;      /* in the reply: see namespace_erased */
     uint64_t now;         /* log time */
     uint64_t running;     /* in the reply: the running time at NOW */
     uint64_t prune_now;   /* likewise; 0: nothing is to be pruned yet */

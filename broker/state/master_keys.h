@@ -13,7 +13,8 @@ typedef struct master_keys master_keys_t;
 /* The part of ClusterKeys that other threads than the storage thread need. */
 typedef struct keys_in_force {
     uint64_t master, previous, next; /* IDs, or 0 */
-    uint64_t changed;
+    uint64_t changed, cleared;       /* log indexes; the second is namespace_cleared */
+    uint64_t renew;                  /* the later one: no worker's backup crosses it */
     uint32_t serial;
     bool rewrapping;
     uint8_t recovery[SECRET_LEN];

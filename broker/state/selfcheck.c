@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Schedules and paces the daily check of all records (namespace/db/record_scan.h).
+/* Schedules and paces the daily check of all records (namespace/db/record_scan.h), and
+ * the pass that wipes erased data (common/kv_file/wipe.h), which comes first.
  *
  * The check's own thread waits until a step is due and reads the step's pages from the
  * disk. The storage thread then performs the step on cached pages, and passes the turn
@@ -14,9 +15,11 @@
 #include <sys/stat.h>
 
 #include "broker/namespace/db/record_scan.h"
+#include "broker/namespace/db/state.h"
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/io.h"
+#include "common/kv_file/wipe.h"
 #include "common/log.h"
 #include "common/map.h"
 #include "common/memory.h"
@@ -36,6 +39,7 @@ typedef struct saved {
     uint64_t database; /* the inode number of data.mdb: a copy has not been checked */
     uint64_t finished; /* wall clock; 0: no check has succeeded */
     uint64_t altered;  /* the last check has found altered records */
+    uint64_t wiped;    /* see selfcheck_wiped */
     uint64_t checksum;
 } saved_t;
 
@@ -111,6 +115,11 @@ void selfcheck_save (selfcheck_t *self)
         save (self);
 }
 
+uint64_t selfcheck_wiped (const selfcheck_t *self)
+{
+    return self->saved.wiped;
+}
+
 /* --- the thread of the check --- */
 
 /* Returns false if the thread must stop. The only other mail passes the turn. */
@@ -136,7 +145,10 @@ static void *run (void *arg)
         const uint64_t start = clock_mono ();
         dfs_error_t ignored; /* the step itself meets any lasting error */
 
-        record_scan_prefetch (ns, &self->from, &ignored);
+        if (self->storage->wiping)
+            kv_wipe_read (ns->view.kv);
+        else
+            record_scan_prefetch (ns, &self->from, &ignored);
         busy = clock_mono () - start;
         atomic_store (&self->ready, true);
         storage_push (self->storage, mail_new (MAIL_CHECKED, sizeof (mail_checked_t)));
@@ -168,12 +180,46 @@ static void finish (selfcheck_t *self, int result, const dfs_error_t *err)
                   mail_checked_new (result != SCAN_INTACT, false));
 }
 
+static uint64_t first_delay (const selfcheck_t *self)
+{
+    const uint64_t now = clock_wall (), finished = self->saved.finished;
+
+    if (self->scanning || finished > now || now - finished >= PERIOD - START_DELAY ||
+        namespace_size (self->storage->tables.ns) < ALWAYS_BELOW)
+        return START_DELAY;
+    return PERIOD - (now - finished);
+}
+
+static void wipe (selfcheck_t *self, const view_t *view)
+{
+    dfs_error_t err;
+    const int rc = kv_wipe_step (view->kv, view->txn, &err);
+
+    self->delay = rc < 0 ? SAVE_INTERVAL : STEP_PAUSE;
+    if (rc < 0 && error_passes (rc))
+        log_warn ("wipe_postponed", "err=\"%s\"", err.text);
+    else if (rc < 0)
+        storage_give_up (self->storage, &err);
+    else if (rc == 0) {
+        log_info ("namespace_wiped", "index=%" PRIu64, self->storage->wiping);
+        self->saved.wiped = self->storage->wiping;
+        self->storage->wiping = 0;
+        self->delay = first_delay (self);
+        save (self);
+    }
+    mailbox_push (self->in, mail_new (MAIL_CHECKED, sizeof (mail_checked_t)));
+}
+
 void selfcheck_step (selfcheck_t *self)
 {
     /* The mail may come from the check of a namespace that was closed since. */
     if (!self || self->storage->broken || !atomic_exchange (&self->ready, false))
         return;
     namespace_t *ns = self->storage->tables.ns;
+    if (self->storage->wiping) {
+        wipe (self, &ns->view);
+        return;
+    }
     dfs_error_t err;
     const int result = record_scan_step (ns, &err);
 
@@ -190,16 +236,6 @@ void selfcheck_step (selfcheck_t *self)
     mailbox_push (self->in, mail_new (MAIL_CHECKED, sizeof (mail_checked_t)));
 }
 
-static uint64_t first_delay (const selfcheck_t *self)
-{
-    const uint64_t now = clock_wall (), finished = self->saved.finished;
-
-    if (self->scanning || finished > now || now - finished >= PERIOD - START_DELAY ||
-        namespace_size (self->storage->tables.ns) < ALWAYS_BELOW)
-        return START_DELAY;
-    return PERIOD - (now - finished);
-}
-
 selfcheck_t *selfcheck_new (storage_t *storage)
 {
     selfcheck_t *self = memory_zalloc (sizeof *self);
@@ -211,7 +247,7 @@ selfcheck_t *selfcheck_new (storage_t *storage)
         mailbox_push (storage->config.out, mail_checked_new (true, false));
     self->from = *record_scan_of (storage->tables.ns);
     self->scanning = self->from.table || self->from.key_len;
-    self->delay = first_delay (self);
+    self->delay = storage->wiping ? 0 : first_delay (self);
     self->in = mailbox_new ();
     if (pthread_create (&self->thread, NULL, run, self))
         abort ();

@@ -353,6 +353,8 @@ static void *storage_main (void *arg)
             storage_answer_lookup (self);
             going = do_mail (self, mail);
             steps_tell (self);
+            if (going)
+                storage_wipe_if_due (self);
             storage_commit_if_due (self);
             if (going && clock_mono () - self->idle_at >= IDLE_EVERY &&
                 waits_for_idle (self))

@@ -155,7 +155,7 @@ static bool answer (storage_t *self, job_t *job)
     if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
         job->in_force = lookup_keys_in_force (&self->tables);
         /* A backup copies only what is durable. */
-        if ((namespace_durable (self->tables.ns) < job->in_force.changed ||
+        if ((namespace_durable (self->tables.ns) < job->in_force.renew ||
              backups_will_copy (self->backups, job->env->backup)) &&
             !commit_for (self, job))
             return true;

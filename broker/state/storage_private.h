@@ -81,6 +81,8 @@ struct storage {
     uint64_t growth;       /* that the uncommitted entries may be */
     list_t kept;           /* what they came in: applied again when a commit fails */
     uint64_t told_effects; /* the core heard of entries up to here */
+    uint64_t wiping;       /* the namespace_cleared of the running pass, or 0 */
+    uint64_t wipe_by;      /* clock_mono: a due pass waits no longer for listings */
     uint64_t ahead;        /* room that the namespace should have in its file */
     uint64_t ahead_limit;  /* AHEAD grows up to this */
     enum pressure pressure;
@@ -122,6 +124,8 @@ void selfcheck_step (struct selfcheck *self);
 /* Saves the position of a running check, if the namespace is committed. SELF may be
  * NULL. */
 void selfcheck_save (struct selfcheck *self);
+/* Returns the namespace_cleared of the last complete pass of kv_file/wipe.h. */
+uint64_t selfcheck_wiped (const struct selfcheck *self);
 
 /* core_steps.c. An event from the reactor; MAIL is taken. */
 void steps_take (storage_t *self, mail_event_t *mail);
@@ -200,6 +204,8 @@ void storage_close_namespace (storage_t *self, bool commit);
 void storage_lock_swap (storage_t *self);
 /* Opens the namespace anew as it is on the disk. */
 int storage_reopen (storage_t *self, dfs_error_t *err);
+/* Begins to wipe erased data from the database, if that is due. */
+void storage_wipe_if_due (storage_t *self);
 int storage_open_namespace (storage_t *self, dfs_error_t *err);
 /* Nobody may read any more: the namespace can be closed. */
 void storage_close_readers (storage_t *self);

@@ -4,8 +4,13 @@
 #include <semaphore.h>
 #include <string.h>
 
+#include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/verify.h"
 #include "broker/state/groups.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define WIPE_WAIT (6 * 3600 * SEC) /* for a moment without a paged listing */
 
 void storage_fail (storage_t *self, enum storage_fault fault, const dfs_error_t *err)
 {
@@ -65,6 +70,7 @@ void storage_close_namespace (storage_t *self, bool commit)
     const bool failed = storage_failed (self);
 
     watch (self, NULL);
+    self->wiping = 0;
     if (commit && !failed && !tentative_any (self->tables.tentative))
         namespace_close (&self->tables.ns);
     else
@@ -147,6 +153,38 @@ int storage_reopen (storage_t *self, dfs_error_t *err)
     if (rc >= 0)
         storage_start_reader (self);
     return rc;
+}
+
+void storage_wipe_if_due (storage_t *self)
+{
+    const uint64_t cleared = self->broken ? 0 : namespace_cleared (self->tables.ns);
+    dfs_error_t err;
+
+    if (!cleared || self->wiping || cleared == selfcheck_wiped (self->selfcheck))
+        return;
+    const uint64_t now = clock_mono ();
+    self->wipe_by = self->wipe_by ? self->wipe_by : now + WIPE_WAIT;
+    if (((self->listings || readers_tidy (self->tables.ns, now)) &&
+         now < self->wipe_by) ||
+        !storage_commit (self) || self->broken || namespace_dirty (self->tables.ns))
+        return;
+    storage_stop_reader (self);
+    storage_lock_swap (self);
+    storage_close_readers (self);
+    watch (self, NULL);
+    if (namespace_begin_wipe (self->tables.ns, &err) < 0)
+        namespace_abandon (&self->tables.ns);
+    pthread_mutex_unlock (&self->swap);
+    if (!self->tables.ns) {
+        storage_give_up (self, &err);
+        return;
+    }
+    watch (self, self->tables.ns);
+    self->wiping = cleared;
+    self->wipe_by = 0;
+    self->reader = namespace_reader_new (self->tables.ns, &err);
+    storage_start_reader (self);
+    storage_commit (self);
 }
 
 void storage_do_install (storage_t *self, mail_install_t *mail)

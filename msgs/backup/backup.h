@@ -107,6 +107,8 @@ typedef struct backup_cursor {
  * code. */
 int backup_verify (int fd, backup_cursor_t *cursor, uint64_t end, uint64_t max,
                    dfs_error_t *err);
+/* Returns the head of the backup in the file PATH, or zeros if that is unreadable. */
+backup_head_t backup_head (const char *path);
 /* Sets IDS to those of the master key and the recovery key that open the backup FD, or
  * to zeros if it is not encrypted. */
 int backup_key_ids (int fd, uint64_t ids[2], dfs_error_t *err);

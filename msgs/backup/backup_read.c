@@ -228,6 +228,22 @@ int backup_verify (int fd, backup_cursor_t *cursor, uint64_t end, uint64_t max,
     return rc < 0 ? rc : cursor->at != end;
 }
 
+backup_head_t backup_head (const char *path)
+{
+    const int fd = io_open (path, O_RDONLY, 0, NULL);
+    uint8_t head[BLOCK_HEAD], data[BACKUP_HEAD];
+    backup_head_t out = {0};
+    block_t block;
+
+    if (fd < 0)
+        return out;
+    if (read_block (fd, 0, sizeof head + sizeof data, head, head, &block, data, NULL) &&
+        block.kind == BLOCK_HEADER && block.len == sizeof data)
+        out = (backup_head_t){.index = get_le64 (data + 16), get_le64 (data + 24)};
+    io_close (fd);
+    return out;
+}
+
 int backup_key_ids (int fd, uint64_t ids[2], dfs_error_t *err)
 {
     uint8_t *data = memory_zalloc (BLOCK_MAX);

@@ -100,6 +100,7 @@ typedef struct cluster {
     uint64_t carry_delay_ns;
     uint64_t upload_timeout_ns;
     uint64_t reclaim_grace_ns;
+    uint64_t erase_delay_ns;
     uint64_t heartbeat_ns;
     uint64_t heartbeat_timeout_ns;
     uint64_t repair_hold_ns;

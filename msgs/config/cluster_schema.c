@@ -137,6 +137,9 @@ static const schema_key_t policy_keys[] = {
              "shorter time is an error.\n"
              "If a disk is nearly full, the worker frees quarantined replicas early, "
              "oldest first."},
+    {"erase-delay", SCHEMA_DURATION, FIELD (erase_delay_ns), "12h", .min = SEC,
+     .help = "How long the brokers collect erasures before they clear the erased data "
+             "from their files and from the metadata backups on workers."},
     {"durability", SCHEMA_BOOL, FIELD (memory_durability), "disk",
      .choices = "disk|memory",
      .help = "With 'disk', brokers and workers sync each write to disk before they "

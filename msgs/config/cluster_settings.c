@@ -24,7 +24,7 @@ static const settings_rule_t rules[] = {
     {"policy/@(replicas|min-replicas|chunk-size|history|compress|inline-budget) *", "",
      "", true},
     {"policy/daily-snapshots *", "", "", true},
-    {"policy/@(inline-max|carry-budget|carry-delay) *", "", "b", false},
+    {"policy/@(inline-max|carry-budget|carry-delay|erase-delay) *", "", "b", false},
     {"@(policy|heartbeat)/*", "", "bw", false},
     {"repair/*", "", "b", false},
     {"@(scrub|cache)/*", "w", "", false},

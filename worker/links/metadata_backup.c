@@ -55,8 +55,9 @@ struct metadata_backup {
     bool unreadable;       /* PATH exists, but cannot be resumed */
     uint64_t replaced;     /* the last known index of PATH, or 0 */
     uint64_t retry;        /* the last delay after a failure; 0 after a success */
-    uint64_t initial_size; /* file size when the backup was completed or resumed */
+    uint64_t initial_size; /* about the size of the state */
     uint64_t synced_size;
+    uint64_t cleared; /* no disk has a backup with an older state */
 };
 
 /* --- the file --- */
@@ -106,7 +107,7 @@ static int open_file (metadata_backup_t *self, dfs_error_t *err)
         self->unreadable = !self->complete && self->fd != DFS_ENOENT;
         if (self->complete) {
             io_unlink (self->part, NULL);
-            self->initial_size = backup_written (self->backup);
+            self->initial_size = backup_head (self->path).size;
             return DFS_OK;
         }
         rc = begin_file (self, err);
@@ -243,6 +244,29 @@ static uint64_t reopen (metadata_backup_t *self, const dfs_error_t *err)
     return FAILED;
 }
 
+/* Deletes the backups from before the entry CLEARED, which hold erased data. A backup
+ * from before a restore of the cluster stays. Returns true if the open file is gone. */
+static bool delete_erased (metadata_backup_t *self, uint64_t cleared)
+{
+    static const char *const names[] = {"names", "names.part", "names.previous"};
+    bool gone = false;
+
+    self->cleared = cleared;
+    for (size_t i = 0; i < 3 * self->n; i++) {
+        char *path = memory_printf ("%s/%s", self->dirs[i / 3], names[i % 3]);
+        const uint64_t index = backup_head (path).index;
+
+        if (index && backup_supersedes (cleared - 1, index) &&
+            io_unlink (path, NULL) == DFS_OK) {
+            log_info ("names_erased", "path=\"%s\"", path);
+            io_sync_dir (self->dirs[i / 3], NULL);
+            gone |= strcmp (path, self->complete ? self->path : self->part) == 0;
+        }
+        free (path);
+    }
+    return gone;
+}
+
 /* Returns the delay until the next request, or FAILED. */
 static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *reply,
                               dfs_error_t *err)
@@ -253,6 +277,8 @@ static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *r
         rc = open_file (self, err);
     if (rc < 0 || !reply)
         return rc < 0 ? FAILED : 0;
+    if (reply->cleared > self->cleared && delete_erased (self, reply->cleared))
+        return begin_file (self, err) < 0 ? FAILED : 0;
     /* Other workers have the task. An old backup is better than none, so it stays. */
     if (reply->has_code && reply->code == DFS_EEXIST)
         return check_files (self, err) < 0 ? reopen (self, err) : POLL_NS;
@@ -268,9 +294,12 @@ static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *r
     if (self->complete && reply->last < backup_index (self->backup))
         return begin_file (self, err) < 0 || set_aside (self, err) < 0 ? FAILED : 0;
     rc = backup_append_reply (self->backup, reply, err);
+    const uint64_t limit = 2 * self->initial_size + RESTART_GROWTH;
+    const bool large = self->complete && backup_written (self->backup) > limit;
     /* The next request confirms a complete state to the leader, and a rotation of the
      * master key relies on that. */
-    if (rc > 0 && (self->complete || backup_index (self->backup) <= self->replaced))
+    if (rc > 0 &&
+        (self->complete ? !large : backup_index (self->backup) <= self->replaced))
         return 0;
     if (rc == DFS_EPRUNED) /* the file and the cluster differ in their encryption */
         return begin_file (self, err) < 0 ? FAILED : 0;
@@ -279,7 +308,7 @@ static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *r
         rc = commit_file (self, err);
     if (rc < 0 || check_files (self, err) < 0)
         return reopen (self, err);
-    if (backup_written (self->backup) > 2 * self->initial_size + RESTART_GROWTH)
+    if (large)
         return begin_file (self, err) < 0 ? FAILED : 0;
     return first ? 0 : POLL_NS; /* the next request confirms the copy to the leader */
 }

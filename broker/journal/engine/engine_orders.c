@@ -73,7 +73,7 @@ static void save_point (const raft_point_t *at, void *arg)
 
 static void trim (uint64_t index, void *arg)
 {
-    writer_trim (((journal_t *)arg)->writer, index);
+    writer_trim (((journal_t *)arg)->writer, index, 0);
 }
 
 static void send (uint64_t to, const void *bytes, size_t len, void *arg)

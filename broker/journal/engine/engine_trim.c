@@ -8,6 +8,7 @@
 
 #define TRIM_EVERY_MS 500
 #define ABSENT_MS     5000 /* without a message, after which a broker counts as absent */
+#define MARGIN_BYTES  (64 << 20)
 #define ENTRIES_MAX   (UINT32_MAX / 2) /* the Raft library counts entries in 32 bits */
 
 /* Returns the index after which the broker SERVER needs the log, or UINT64_MAX. */
@@ -48,10 +49,16 @@ static uint64_t brokers_need (journal_t *self, uint64_t now)
 
 /* Returns the first entry to keep for a reader at POSITION. The margin covers a
  * position that falls back, because its last entries were not committed or not synced.
- */
-static uint64_t with_margin (const journal_t *self, uint64_t position)
+ * It does not reach into the segments that were sealed after an erasure. A leader needs
+ * the term of the entry at POSITION, which only a point at APPLIED can replace. */
+static uint64_t with_margin (const journal_t *self, uint64_t position, uint64_t applied)
 {
-    return MAX (position, self->trailing) - self->trailing + 1;
+    const uint64_t by_count = MAX (position, self->trailing) - self->trailing + 1;
+    const uint64_t by_size = wal_within (self->wal, position, MARGIN_BYTES);
+    const uint64_t unsealed = wal_sealed (self->wal) + 1;
+    const uint64_t needed = MIN (position, applied + 1) + (position == applied);
+
+    return MAX (by_count, MIN (MAX (by_size, unsealed), needed));
 }
 
 static uint64_t first_to_keep (journal_t *self, uint64_t applied, uint64_t now)
@@ -64,12 +71,13 @@ static uint64_t first_to_keep (journal_t *self, uint64_t applied, uint64_t now)
     pthread_mutex_unlock (&self->lock);
 
     const uint64_t brokers = brokers_need (self, now);
-    const uint64_t wanted = with_margin (self, MIN (brokers, backups));
-    const uint64_t affordable = wal_within (self->wal, space);
+    const uint64_t wanted = with_margin (self, MIN (brokers, backups), applied);
+    const uint64_t affordable = wal_within (self->wal, UINT64_MAX, space);
     const uint64_t allowed =
-        wal_within (self->wal, writer_stuck (self->writer) ? 0 : limit);
+        wal_within (self->wal, UINT64_MAX, writer_stuck (self->writer) ? 0 : limit);
     const uint64_t readable = wal_readable (self->wal);
-    uint64_t first = MIN (MAX (wanted, affordable), with_margin (self, applied));
+    uint64_t first =
+        MIN (MAX (wanted, affordable), with_margin (self, applied, applied));
 
     first = MAX (first, MAX (allowed, readable));
     first = MAX (first, MAX (applied, ENTRIES_MAX) - ENTRIES_MAX);
@@ -87,6 +95,8 @@ void engine_trim (journal_t *self, bool due, uint64_t now)
     const uint64_t point = raft_driver_point (self->driver);
     const uint64_t first = first_to_keep (self, applied, now);
 
+    if (self->cleared > wal_sealed (self->wal))
+        writer_trim (self->writer, 0, self->cleared);
     raft_driver_trim (self->driver, first - 1);
     if (applied >= point + self->trailing || first > point + 1)
         raft_driver_snapshot (self->driver, applied);

@@ -160,7 +160,7 @@ struct journal {
     lane_t *lane;
     pthread_t thread;
     mailbox_t *wakeups; /* any item ends the engine's poll */
-    atomic_uint_fast64_t applied;
+    atomic_uint_fast64_t applied, cleared;
     atomic_bool trims; /* the owner has had the chance to pin the log */
     atomic_uint owner_checks; /* 1 + the checks since journal_beat; 0: never called */
 

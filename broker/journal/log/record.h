@@ -24,7 +24,7 @@ enum record_type {
     RECORD_CHANGE = 3,   /* entry: a new configuration of voters */
     RECORD_TRUNCATE = 4, /* entries from INDEX on are void */
     RECORD_RESET = 5,    /* the log is empty; INDEX, TERM is what a snapshot holds */
-    RECORD_MARK = 6,     /* says only what was durable; written at a clean stop */
+    RECORD_MARK = 6,     /* says only what was durable; at a clean stop or seal */
     RECORD_OPENED = 7,   /* first of a new epoch, durable before the others of it */
     RECORD_SEALED = 8,   /* the log goes on in the next segment */
 };

@@ -123,13 +123,14 @@ static int write_here (wal_t *self, enum record_type type, uint64_t index,
     return write_group (self, RECORD_HEADER, err);
 }
 
-/* Makes the last segment one with room for a record of SIZE bytes. */
+/* Makes the last segment one with room for SIZE bytes, or a new one for SIZE_MAX. */
 static int make_room (wal_t *self, size_t size, dfs_error_t *err)
 {
     uint64_t left = wal_current (self)->header.size - self->end;
     if (left >= size)
         return DFS_OK;
-    if (size > segment_next_size (0, self->segment_size) - SEGMENT_HEADER)
+    if (size != SIZE_MAX &&
+        size > segment_next_size (0, self->segment_size) - SEGMENT_HEADER)
         return fail (err, DFS_ETOOBIG,
                      "a log entry of %zu bytes does not fit in a journal segment",
                      size);
@@ -272,6 +273,22 @@ int wal_reset (wal_t *self, uint64_t index, uint64_t term, dfs_error_t *err)
     pthread_mutex_unlock (&self->lock);
     drop_segments (self);
     return wal_note_end (self, wal_current (self), err);
+}
+
+/* The mark tells recovery where the log ends once the older segments are gone. */
+int wal_seal (wal_t *self, uint64_t index, dfs_error_t *err)
+{
+    const uint64_t last = places_last (&self->places);
+
+    if (index <= self->sealed || index > last)
+        return DFS_OK;
+    if (begin (self, SIZE_MAX, err) ||
+        write_here (self, RECORD_MARK, last, wal_term (self, last), err) ||
+        wal_sync (self, err) || wal_note_end (self, wal_current (self), err))
+        return err->code;
+    self->sealed = last;
+    drop_segments (self);
+    return DFS_OK;
 }
 
 void wal_trim (wal_t *self, uint64_t index)

@@ -68,6 +68,11 @@ int wal_reset (wal_t *self, uint64_t index, uint64_t term, dfs_error_t *err);
 /* Forgets the entries up to INDEX (at most wal_last) and removes segments that only
  * hold such. */
 void wal_trim (wal_t *self, uint64_t index);
+/* Begins a new segment, so that a trim can remove the entry INDEX from the disk. It
+ * does nothing before that entry exists, or once wal_sealed has reached it. */
+int wal_seal (wal_t *self, uint64_t index, dfs_error_t *err);
+/* Returns the last index before the latest seal, or else before the first segment. */
+uint64_t wal_sealed (wal_t *self);
 /* Archives the segments before the one with the entry INDEX, which the saved point
  * covers. Their entries stay readable, but cost no memory and no time at a start. */
 void wal_archive (wal_t *self, uint64_t index);
@@ -86,8 +91,8 @@ bool wal_look (wal_t *self, uint64_t index, uint64_t *term, enum record_type *ty
 /* Bytes of disk in use. */
 uint64_t wal_bytes (wal_t *self);
 /* Index of the first entry that stays when the log is to take at most MAX bytes of
- * disk, but for its last segment. */
-uint64_t wal_within (wal_t *self, uint64_t max);
+ * disk, but for its last segment. Segments after the entry INDEX do not count. */
+uint64_t wal_within (wal_t *self, uint64_t index, uint64_t max);
 /* Makes durable what a log without syncs has written so far; any thread. A failure is
  * final. */
 int wal_sync (wal_t *self, dfs_error_t *err);

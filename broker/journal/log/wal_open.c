@@ -17,7 +17,10 @@ static int recovered (uint64_t seq, uint64_t offset, const record_t *record, voi
     places_t *places = &self->places;
     if (!self->started) {
         bool entry = record_is_entry (record->type) || record->type == RECORD_TRUNCATE;
-        places_reset (places, record->index - (entry && record->index), 0);
+        places_reset (places, record->index - (entry && record->index),
+                      entry ? 0 : record->term);
+        self->sealed =
+            (archive_empty (&self->archive) ? places->first : self->archive.first) - 1;
     }
     uint64_t next = places->first + places->n;
     const log_place_t *before = places_get (places, next - 1);

@@ -41,6 +41,7 @@ struct wal {
     size_t group_cap;
     uint64_t segment_size;
     dfs_error_t failed; /* code 0 while all is well */
+    _Atomic uint64_t sealed; /* see wal_sealed */
     spare_t *spare;
     witness_t *witness; /* may be NULL */
     struct {

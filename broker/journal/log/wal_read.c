@@ -90,10 +90,19 @@ log_end_t wal_end (wal_t *self)
     return end;
 }
 
-uint64_t wal_within (wal_t *self, uint64_t max)
+uint64_t wal_sealed (wal_t *self)
+{
+    return self->sealed;
+}
+
+uint64_t wal_within (wal_t *self, uint64_t index, uint64_t max)
 {
     pthread_mutex_lock (&self->lock);
+    const log_place_t *place = places_get (&self->places, index);
     size_t k = self->n_segments - 1;
+    if (place || archive_has (&self->archive, index))
+        k = (place ? place->seq : archive_segment (&self->archive, index)) -
+            self->segments[0]->header.seq;
     for (uint64_t sum = self->segments[k]->header.size; k > 0; k--) {
         sum += self->segments[k - 1]->header.size;
         if (sum > max)

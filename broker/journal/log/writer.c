@@ -33,7 +33,7 @@ struct writer {
     pthread_cond_t wake;
     batch_t batches[2];
     batch_t *filling;
-    uint64_t trim;
+    uint64_t trim, seal;
     bool point_due;
     point_t point;
     bool witness_due;
@@ -194,7 +194,8 @@ static int write_batch (writer_t *self, batch_t *b, dfs_error_t *err)
 /* The lock is held. */
 static bool ordered (const writer_t *self)
 {
-    return self->filling->n_ends || self->trim || self->point_due || self->witness_due;
+    return self->filling->n_ends || self->trim || self->seal || self->point_due ||
+           self->witness_due;
 }
 
 static void *run (void *arg)
@@ -212,6 +213,8 @@ static void *run (void *arg)
         batch_t *batch = self->filling;
         self->filling = &self->batches[batch == &self->batches[0]];
         errand_t errand = take_errand (self);
+        const uint64_t seal = self->seal;
+        self->seal = 0;
         self->busy = true;
         bool failed = self->error.code != 0;
         pthread_mutex_unlock (&self->lock);
@@ -219,6 +222,8 @@ static void *run (void *arg)
         int rc = failed ? DFS_EIO : write_batch (self, batch, &err);
         if (rc == DFS_OK)
             do_errand (self, &errand);
+        if (rc == DFS_OK && seal)
+            rc = wal_seal (self->config.wal, seal, &err);
         batch_clear (batch);
         bool dropped = rc != DFS_OK && error_passes (rc);
         if (rc != DFS_OK && !failed && !dropped)
@@ -281,11 +286,12 @@ void writer_witness (writer_t *self, const raft_point_t *members, entry_id_t flo
     pthread_mutex_unlock (&self->lock);
 }
 
-void writer_trim (writer_t *self, uint64_t index)
+void writer_trim (writer_t *self, uint64_t index, uint64_t seal)
 {
     pthread_mutex_lock (&self->lock);
     if (index > self->trim)
         self->trim = index;
+    self->seal = seal ? seal : self->seal;
     pthread_cond_signal (&self->wake);
     pthread_mutex_unlock (&self->lock);
 }

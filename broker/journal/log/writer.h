@@ -33,8 +33,8 @@ void writer_append (writer_t *self, const wal_entry_t *entries, size_t n);
 void writer_point (writer_t *self, const point_t *point);
 /* Saves FLOOR in the witness, and MEMBERS too unless it is NULL. */
 void writer_witness (writer_t *self, const raft_point_t *members, entry_id_t floor);
-/* Entries up to INDEX are not needed any more. */
-void writer_trim (writer_t *self, uint64_t index);
+/* Entries up to INDEX are not needed any more. A nonzero SEAL orders wal_seal. */
+void writer_trim (writer_t *self, uint64_t index, uint64_t seal);
 /* Nothing is ordered and not done: the owner may use the log itself. */
 bool writer_idle (writer_t *self);
 /* True while orders wait for room on the disk. */

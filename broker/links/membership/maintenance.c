@@ -441,10 +441,13 @@ void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
         step.max_records = STEP_RECORDS;
         pending_propose_internal (links, &step.base, NULL, false);
     }
-    if (timekeeper_needs_entry (&links->time)) {
-        const Dfs__OpSessionExpire nothing = DFS__OP_SESSION_EXPIRE__INIT;
+    const bool clear = mail->erased && mail->now - mail->erased >=
+                                           links->config.cluster->erase_delay_ns;
+    if (clear || timekeeper_needs_entry (&links->time)) {
+        Dfs__OpSessionExpire empty = DFS__OP_SESSION_EXPIRE__INIT;
 
-        pending_propose_internal (links, &nothing.base, NULL, false);
+        empty.has_clear_traces = empty.clear_traces = clear;
+        pending_propose_internal (links, &empty.base, NULL, false);
     }
     /* Expiry and pruning are irreversible, so they must not rely on a wrong clock. */
     if (links_expiry_suspended (links))

@@ -91,7 +91,7 @@ static uint64_t worker_needs (const links_t *self, uint32_t worker, uint64_t fir
         return self->leads || self->level >= FEATURE_FOLLOWER_BACKUPS ? 0 : UINT64_MAX;
     const bool obsolete =
         *position + 1 < first ||
-        (*position < self->bounds.keys.changed && !map_get (self->workers, worker));
+        (*position < self->bounds.keys.renew && !map_get (self->workers, worker));
     return *position > 0 && obsolete ? UINT64_MAX : *position;
 }
 
@@ -109,7 +109,7 @@ void backend_backup_pin (links_t *self)
         const uint64_t needs = worker_needs (self, chosen[k]->id, first);
         oldest = MIN (oldest, needs);
     }
-    journal_pin (self->journal, oldest);
+    journal_pin (self->journal, oldest, self->bounds.keys.cleared);
 }
 
 /* --- requests --- */
@@ -133,6 +133,8 @@ static int refuse (links_t *self, job_t *job, int code)
     reply->cluster_id.len = sizeof self->config.cluster->id;
     message_set (reply, code, code);
     reply->index = job->env->backup->after;
+    if (code == DFS_EEXIST && self->backup_confirmed_index >= self->bounds.keys.cleared)
+        message_tell (reply, cleared, self->bounds.keys.cleared);
     job->answer.status = NULL;
     return reply_with (self, job, &reply->base);
 }

@@ -23,4 +23,5 @@ const uint32_t format_level_counters[C_COUNT] = {
     [C_RESTORE_JOB] = 3,   [C_RESTORE_ROOT] = 3,   [C_RESTORE_INDEX] = 3,
     [C_FIRST_TRACKED] = 4, [C_VERSION_NUMBER] = 4, [C_UNCONFIRMED] = 5,
     [C_ON_TRIAL] = 5,      [C_TRIAL_END] = 5,      [C_LEAP_FROM] = 5,
-    [C_CARRIED] = 5,       [C_CARRIED_BYTES] = 5};
+    [C_CARRIED] = 5,       [C_CARRIED_BYTES] = 5,  [C_CLEARED] = 6,
+    [C_ERASED] = 6};

@@ -116,14 +116,19 @@ bool reader_suspect (const namespace_reader_t *self, const copykey_t *key, size_
     return true;
 }
 
-void readers_tidy (namespace_t *ns, uint64_t now)
+bool readers_tidy (namespace_t *ns, uint64_t now)
 {
+    bool any = false;
+
     pthread_mutex_lock (&ns->lock);
     for (namespace_reader_t *r = ns->readers; r; r = r->next)
         for (int i = 0; i < KEPT; i++)
             if (r->kept[i].txn && r->kept[i].used + KEEP_NS < now)
                 kv_abort (&r->kept[i].txn);
+            else
+                any |= r->kept[i].txn != NULL;
     pthread_mutex_unlock (&ns->lock);
+    return any;
 }
 
 static kv_txn_t *take_kept (namespace_reader_t *self, uint64_t index)

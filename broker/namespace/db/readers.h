@@ -7,8 +7,8 @@
 #include "broker/namespace/db/state.h"
 
 /* Ends snapshots that nobody has used for a while: they keep LMDB from reusing pages.
- * Called by the owner of NS. */
-void readers_tidy (namespace_t *ns, uint64_t now);
+ * Called by the owner of NS. Returns true if any snapshot remains. */
+bool readers_tidy (namespace_t *ns, uint64_t now);
 
 typedef struct snapshot {
     view_t view;

@@ -118,6 +118,8 @@ enum counter {
     C_LEAP_FROM,      /* the log time before the last forward leap */
     C_CARRIED,
     C_CARRIED_BYTES,
+    C_CLEARED, /* log index of the last entry with clear_traces */
+    C_ERASED,  /* log time of the first erasure since then, or 0 */
     C_COUNT,
 };
 

@@ -224,6 +224,10 @@ static int free_locks (op_t *op, uint64_t id, dfs_error_t *err)
 int op_session_expire (op_t *op, const Dfs__OpSessionExpire *expire, dfs_error_t *err)
 {
     int rc = 0;
+    if (expire->clear_traces) {
+        op->ns->counters[C_CLEARED] = op->index;
+        op->ns->counters[C_ERASED] = 0;
+    }
     for (size_t i = 0; rc == 0 && i < expire->n_sessions; i++)
         rc = expire->locks ? free_locks (op, expire->sessions[i], err)
                            : expire_one (op, expire->sessions[i], err);

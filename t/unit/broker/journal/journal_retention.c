@@ -83,10 +83,10 @@ static void the_limit_grows_with_the_state_and_a_released_log_shrinks (void **st
     start (1, 128 * KIB);
     journal_t *journal = trio.nodes[0].journal;
     journal_measure (journal, 4 * MIB);
-    journal_pin (journal, 500);
+    journal_pin (journal, 500, 0);
     commit (0, 3000);
     TRIO_UNTIL (trio_stats (0).first_index == 500 - TRAILING + 1);
-    journal_pin (journal, UINT64_MAX); /* no new entry follows */
+    journal_pin (journal, UINT64_MAX, 0); /* no new entry follows */
     TRIO_UNTIL (trio_stats (0).first_index > 2900);
     trio_destroy ();
 }
@@ -106,7 +106,7 @@ static void the_log_leaves_half_of_its_space_free (void **state)
     (void)state;
     start (1, 0);
     journal_t *journal = trio.nodes[0].journal;
-    journal_pin (journal, 0);
+    journal_pin (journal, 0, 0);
     commit (0, 3000);
     free_bytes = 0;
     journal_measure (journal, 0);
@@ -139,6 +139,41 @@ static void an_absent_follower_needs_no_copy (void **state)
     trio_start (leader);
     trio_same (3000);
     await_trimming (3000);
+    trio_destroy ();
+}
+
+static void clear_logs (size_t except, uint64_t index)
+{
+    trio_commit (1); /* reports the applied index to every journal */
+    for (size_t i = 0; i < trio.n; i++)
+        if (i != except)
+            journal_pin (trio.nodes[i].journal, UINT64_MAX, index);
+}
+
+static void a_cleared_log_keeps_only_what_a_follower_needs (void **state)
+{
+    (void)state;
+    start (3, 0);
+    commit (trio_leader (), 200);
+    trio_same (200);
+    await_trimming (100);
+    const size_t away = (trio_leader () + 1) % 3;
+    trio_stop (away);
+    trio_commit (5);
+    clear_logs (away, trio_stats (trio_leader ()).committed);
+    commit ((away + 1) % 3, 100);
+    trio_start (away);
+    trio_same (300);
+    const uint64_t index = trio.nodes[away].state.index;
+    clear_logs (3, index);
+    for (size_t i = 0; i < 3; i++)
+        TRIO_UNTIL (trio_stats (i).first_index > index);
+    assert_int_equal (trio.nodes[away].taken, 0);
+    for (size_t i = 0; i < 3; i++)
+        trio_stop (i);
+    trio_start_all ();
+    trio_commit (3);
+    trio_same (303);
     trio_destroy ();
 }
 
@@ -247,6 +282,7 @@ int main (void)
         cmocka_unit_test (the_limit_grows_with_the_state_and_a_released_log_shrinks),
         cmocka_unit_test (the_log_leaves_half_of_its_space_free),
         cmocka_unit_test (an_absent_follower_needs_no_copy),
+        cmocka_unit_test (a_cleared_log_keeps_only_what_a_follower_needs),
         cmocka_unit_test (the_leader_keeps_what_a_slow_disk_has_not_confirmed),
         cmocka_unit_test (a_new_broker_needs_one_copy_however_slow),
         cmocka_unit_test (damage_in_the_retained_log_costs_a_copy),

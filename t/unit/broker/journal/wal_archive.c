@@ -77,7 +77,9 @@ static void random_operations_keep_the_log (void **state)
     for (int step = 0; step < 600 && wal_last (wal) < ENTRIES - 1000; step++) {
         const uint64_t last = wal_last (wal), choice = rng_below (&rng, 100);
 
-        if (choice < 45)
+        if (choice < 5)
+            assert_int_equal (wal_seal (wal, last, NULL), DFS_OK);
+        else if (choice < 45)
             add (wal, rng_below (&rng, 400), term += rng_below (&rng, 2));
         else if (choice < 60 && last > point) {
             const uint64_t at = point + 1 + rng_below (&rng, last - point);
@@ -126,10 +128,30 @@ static void a_start_reads_only_the_headers_of_archived_segments (void **state)
     assert_in_range (wal->places.n, 1, 300);
     assert_int_equal (wal_first (wal), 1);
     expect_from (wal, 1);
-    const uint64_t first = wal_within (wal, 30 * SEGMENT);
+    const uint64_t first = wal_within (wal, UINT64_MAX, 30 * SEGMENT);
     wal_trim (wal, first - 1);
     assert_int_equal (wal_bytes (wal), 30 * SEGMENT);
     expect_from (wal, first);
+    wal_close (&wal);
+}
+
+static void a_sealed_log_can_lose_all_its_entries (void **state)
+{
+    wal_t *wal = long_log (*state);
+    const uint64_t last = wal_last (wal), middle = last / 2;
+
+    assert_in_range (wal_within (wal, middle, 3 * SEGMENT), middle - 500, middle - 250);
+    assert_int_equal (wal_seal (wal, last + 1, NULL), DFS_OK);
+    assert_int_equal (wal_sealed (wal), 0);
+    assert_int_equal (wal_seal (wal, middle, NULL), DFS_OK);
+    wal_trim (wal, wal_sealed (wal));
+    wal_close (&wal);
+    wal = open_wal (*state);
+    assert_int_equal (wal_first (wal), last + 1);
+    assert_int_equal (wal_term (wal, last), 20);
+    assert_int_equal (wal_sealed (wal), last);
+    add (wal, 10, 21);
+    expect_from (wal, last + 1);
     wal_close (&wal);
 }
 
@@ -194,6 +216,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         TEST (random_operations_keep_the_log),
         TEST (a_start_reads_only_the_headers_of_archived_segments),
+        TEST (a_sealed_log_can_lose_all_its_entries),
         TEST (a_damaged_index_is_ignored),
         TEST (a_damaged_segment_is_given_up),
         TEST (only_a_full_pass_reads_the_disk),
