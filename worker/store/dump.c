@@ -30,10 +30,7 @@ static void dump_record (FILE *out, const record_t *rec, uint64_t at,
                  rec->stripe.length);
     fprintf (out, " chunk=%s", copykey_text (&rec->key, text));
     if (rec->type == RECORD_CHUNK && record_check_payload (rec, payload) < 0)
-        fputs (payload[0] || memcmp (payload, payload + 1, rec->stored_len - 1)
-                   ? " BAD-CRC"
-                   : " zeroed",
-               out);
+        fputs (record_is_zeroed (rec, payload) ? " zeroed" : " BAD-CRC", out);
     fputc ('\n', out);
 }
 

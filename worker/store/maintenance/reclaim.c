@@ -12,7 +12,18 @@
 
 #define PAGE 64
 
-/* False when a reader has it open, or it is on its way back. Locked. */
+/* Compaction can move a replica whose drop is in flight. If that replica were freed
+ * while its record is in the last batch, recovery would discard the batch as torn. */
+static bool is_in_last_batch (disk_t *disk, const entry_t *entry)
+{
+    const uint32_t number = entry->seal_volume ? entry->seal_volume : entry->volume;
+    const volume_t *vol = volume_find (disk, number);
+
+    return vol && number == disk->durable.volume &&
+           (entry->seal_volume ? entry->seal_offset : entry->offset) >= vol->last_batch;
+}
+
+/* Returns false if the replica cannot be freed yet. The caller holds the lock. */
 static bool free_copy (disk_t *disk, const copykey_t *key, const entry_t *entry)
 {
     volume_t *vol = volume_find (disk, entry->volume);
@@ -20,6 +31,10 @@ static bool free_copy (disk_t *disk, const copykey_t *key, const entry_t *entry)
         return false;
     if (vol && disk_place_open (vol, entry->offset))
         return false;
+    if (is_in_last_batch (disk, entry)) {
+        commit_push (disk);
+        return false;
+    }
     if (!entry->seal_volume)
         disk_let_go (disk, key, entry);
     else if (vol && volume_use (disk, entry->volume, NULL)) {

@@ -265,6 +265,14 @@ int record_check_payload (const record_t *rec, const void *data)
     return DFS_OK;
 }
 
+bool record_is_zeroed (const record_t *rec, const uint8_t *data)
+{
+    const size_t len = record_payload (rec);
+
+    return len && !data[0] && memcmp (data, data + 1, len - 1) == 0 &&
+           record_check_payload (rec, data) < 0;
+}
+
 const char *record_type_name (int type)
 {
     static const char *const names[] = {"?",       "chunk",   "seal", "gone",

@@ -162,6 +162,8 @@ size_t record_payload (const record_t *rec);
 uint32_t record_crc (const record_t *rec, size_t i);
 /* DFS_OK, or DFS_EDAMAGED when DATA (record_payload bytes) is not what the CRCs say. */
 int record_check_payload (const record_t *rec, const void *data);
+/* Returns true if REC is a chunk whose DATA was overwritten when it was freed. */
+bool record_is_zeroed (const record_t *rec, const uint8_t *data);
 const char *record_type_name (int type);
 
 #endif

@@ -121,7 +121,9 @@ static int fold_batch (walk_t *walk, const batch_head_t *head, dfs_error_t *err)
                      : DFS_OK;
         if (rc < 0 && rc != DFS_EDAMAGED)
             return rc;
-        if (rc < 0) /* freed: its number counts, the copy is no more */
+        /* A freed replica is gone, but its change number still counts. */
+        if (rc < 0 || (disk->rebuilding &&
+                       record_is_zeroed (&rec, walk->batch.data + at + rec.head_len)))
             rec.type = RECORD_GONE;
         bool fresh =
             disk_fold (disk, &rec, crc0, head->volume, head->offset + at, &change);

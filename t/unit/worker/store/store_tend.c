@@ -2,6 +2,7 @@
 /* Reclaim, compaction, scrub, and the offline tools. */
 #include <stdarg.h>
 #include <stddef.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdint.h>
 #include <fcntl.h>
@@ -518,12 +519,109 @@ static void freed_small_chunks_leave_a_volume_that_stays (void **state)
     storetest_end (&t);
 }
 
+static void roll (storetest_t *t)
+{
+    disk_t *disk = t->store->disks[0];
+
+    pthread_mutex_lock (&disk->lock);
+    assert_int_equal (volume_roll (disk, NULL), 0);
+    pthread_mutex_unlock (&disk->lock);
+}
+
+/* Volume 2 has the drop of chunk 1, and volume 3 has its second replica. After their
+ * removal, only the zeros show that the first replica is gone. */
+static void a_rebuild_takes_no_zeroed_chunk_for_a_replica (void **state)
+{
+    (void)state;
+    storetest_t t;
+    dfs_error_t err;
+    storetest_init (&t, 1);
+    t.config.compact_rate = 1;
+    storetest_open (&t);
+    for (uint64_t i = 0; i < 8; i++)
+        assert_int_equal (storetest_put_wait (&t, i, 32000, 1), 0);
+    roll (&t);
+    storetest_drop (&t, 1, 32000);
+    storetest_wait_changes (&t, GONE, 1);
+    roll (&t);
+    assert_int_equal (storetest_put_wait (&t, 1, 32000, 2), 0);
+    assert_int_equal (store_compact (t.store, 50, &err), 0);
+    storetest_drop (&t, 1, 32000);
+    storetest_wait_changes (&t, GONE, 2);
+    roll (&t);
+    assert_int_equal (store_reclaim (t.store, UINT64_MAX, &err), 0);
+    assert_int_equal (store_compact (t.store, 50, &err), 0);
+    assert_true (volume_exists (&t, 1));
+    assert_false (volume_exists (&t, 2) || volume_exists (&t, 3));
+    reopen (&t, true);
+    for (uint64_t i = 0; i < 8; i++)
+        assert_int_equal (storetest_check (&t, i, 32000), i == 1 ? DFS_ENOENT : 0);
+    storetest_end (&t);
+}
+
+static _Atomic (disk_t *) stalled_disk;
+static atomic_int stalled_fd;
+static sem_t stall_began;
+
+/* Holds back the sync of one batch until the next one has a record. */
+static int stall_batch (enum io_op op, int fd, const char *path, const char *path2,
+                        uint64_t offset, uint64_t len, const struct iovec *iov,
+                        int iovcnt, void *arg)
+{
+    (void)path, (void)path2, (void)offset, (void)len, (void)iov, (void)iovcnt;
+    (void)arg;
+    disk_t *disk = op == IO_FDATASYNC && fd == stalled_fd
+                       ? atomic_exchange (&stalled_disk, NULL)
+                       : NULL;
+
+    if (disk)
+        sem_post (&stall_began);
+    for (bool waits = disk; waits; usleep (1000)) {
+        pthread_mutex_lock (&disk->lock);
+        waits = disk->fill.n == 0;
+        pthread_mutex_unlock (&disk->lock);
+    }
+    return 0;
+}
+
+/* Compaction moves chunk 0 while its drop is in flight, so the last batch has a
+ * quarantined chunk. Zeros there would make that batch look torn. */
+static void freeing_spares_the_last_batch (void **state)
+{
+    (void)state;
+    static const io_hook_t hook = {.before = stall_batch};
+    storetest_t t;
+    dfs_error_t err;
+    storetest_init (&t, 1);
+    t.config.compact_rate = 1;
+    sem_init (&stall_began, 0, 0);
+    io_set_hook (&hook);
+    storetest_open (&t);
+    for (uint64_t i = 0; i < 2; i++)
+        assert_int_equal (storetest_put_wait (&t, i, 32000, 1), 0);
+    roll (&t);
+    assert_int_equal (storetest_put_wait (&t, 2, 32000, 1), 0);
+    stalled_fd = t.store->disks[0]->active->fd;
+    stalled_disk = t.store->disks[0];
+    storetest_drop (&t, 0, 32000);
+    sem_wait (&stall_began);
+    assert_int_equal (disk_compact (t.store->disks[0], UINT64_MAX, 100, 2, &err), 1);
+    assert_false (volume_exists (&t, 1));
+    assert_int_equal (store_reclaim (t.store, UINT64_MAX, &err), 0);
+    reopen (&t, true);
+    assert_int_equal (storetest_check (&t, 1, 32000), 0);
+    storetest_end (&t);
+    io_set_hook (NULL);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (quarantine_is_reversible_then_space_returns),
         cmocka_unit_test (space_comes_back_once),
         cmocka_unit_test (freed_small_chunks_leave_a_volume_that_stays),
+        cmocka_unit_test (a_rebuild_takes_no_zeroed_chunk_for_a_replica),
+        cmocka_unit_test (freeing_spares_the_last_batch),
         cmocka_unit_test (open_chunks_outlive_drop_and_reclaim),
         cmocka_unit_test (sparse_volumes_are_compacted),
         cmocka_unit_test (an_empty_store_shrinks_to_one_volume),
