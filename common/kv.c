@@ -314,7 +314,7 @@ static int adopt_copy (kv_t *self)
         for (size_t i = 0; rc == 0 && i < len; i += self->page_size)
             kv_sums_set (
                 self->sums, (at + i) / self->page_size,
-                kv_sum (block + i, (at + i) / self->page_size, self->page_size));
+                kv_sum (block + i, (at + i) / self->page_size, self->page_size, true));
         page_cache_read (self->fd, at, at + len);
     }
     free (block);

@@ -116,13 +116,15 @@ static inline size_t db_load_number (const uint8_t *at)
 }
 
 /* Returns the number of unused bytes in PAGE, which begin at *AT. A value of the free
- * list is a count and that many page numbers. Other values can look the same. */
+ * list is a count and that many page numbers. The value of a table can look the same,
+ * so IN_TABLE rules that out. */
 static inline size_t db_slack (const db_page_t *page, size_t number, size_t size,
-                               size_t *at)
+                               bool in_table, size_t *at)
 {
     const size_t count = db_load_number ((const uint8_t *)(page + 1));
     const bool is_tree = db_is_tree_page (page, number, size);
-    const bool is_list = page->number == number && page->flags == DB_PAGE_OVERFLOW &&
+    const bool is_list = !in_table && page->number == number &&
+                         page->flags == DB_PAGE_OVERFLOW &&
                          count < (size - sizeof *page) / sizeof count;
 
     *at = is_tree   ? page->lower

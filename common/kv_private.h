@@ -24,7 +24,7 @@ typedef struct kv_wipe {
     size_t txn;          /* the last commit before the pass */
     size_t next, n, end; /* BLOCK has N pages from NEXT on */
     size_t value_end;    /* the page after the last large value */
-    dfs_error_t failure; /* of the read of BLOCK */
+    bool unread;         /* the read of BLOCK has failed */
     _Alignas(db_page_t) uint8_t block[512 << 10];
     uint8_t roles[]; /* of each page; a commit sets those of its pages to 0 */
 } kv_wipe_t;
@@ -72,6 +72,7 @@ struct kv_txn {
     bool write;
     bool unchecked; /* the checksums describe another state */
     bool fragile;   /* a fault at this time wrecks the environment */
+    bool in_table;  /* the current walk has left the free list behind */
     uint64_t tick, round, first_round_of_tick, free_list_round;
     size_t written;          /* at least the number of dirty pages */
     size_t budget;           /* pages that remain for the current walk */

@@ -46,11 +46,11 @@ struct kv_sums {
 
 /* This must not be CRC32C. The records of a worker end with their own CRC32C, so all
  * versions of such a record would give their page the same checksum. */
-uint32_t kv_sum (const void *page, size_t number, size_t size)
+uint32_t kv_sum (const void *page, size_t number, size_t size, bool in_table)
 {
     const uint8_t *bytes = page;
     size_t at;
-    const size_t len = db_slack (page, number, size, &at);
+    const size_t len = db_slack (page, number, size, in_table, &at);
     const uint32_t crc = crc32_gzip_refl (crc32_gzip_refl (0, bytes, at),
                                           bytes + at + len, size - at - len);
 

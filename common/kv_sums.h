@@ -19,7 +19,7 @@ typedef struct kv_stamp {
 } kv_stamp_t;
 
 /* Covers page NUMBER except for its db_slack. The result is never KV_SUM_UNKNOWN. */
-uint32_t kv_sum (const void *page, size_t number, size_t size);
+uint32_t kv_sum (const void *page, size_t number, size_t size, bool in_table);
 
 /* Loads the file PATH for a database of at most MAX_PAGES. STAMP is all zeros if the
  * file has no valid header. Returns NULL if there is no address space. */

@@ -71,13 +71,15 @@ bool kv_page_matches (const kv_txn_t *txn, size_t number, const void *data)
     const uint32_t sum = kv_sums_get (txn->kv->sums, number);
 
     return txn->unchecked || sum == KV_SUM_UNKNOWN ||
-           sum == kv_sum (data, number, txn->kv->page_size);
+           sum == kv_sum (data, number, txn->kv->page_size, true) ||
+           sum == kv_sum (data, number, txn->kv->page_size, false);
 }
 
 static void store_sum (kv_txn_t *txn, size_t number)
 {
-    kv_sums_set (txn->kv->sums, number,
-                 kv_sum (page_at (txn, number), number, txn->kv->page_size));
+    kv_sums_set (
+        txn->kv->sums, number,
+        kv_sum (page_at (txn, number), number, txn->kv->page_size, txn->in_table));
 }
 
 static void verify (kv_txn_t *txn, size_t number)
@@ -252,6 +254,13 @@ static void walk (kv_txn_t *txn, size_t number, size_t depth, visit_f *visit,
     }
 }
 
+static void walk_tables (kv_txn_t *txn, visit_f *visit)
+{
+    txn->in_table = true;
+    walk (txn, txn->meta.trees[DB_TREE_MAIN].root, 0, visit, NULL);
+    txn->in_table = false;
+}
+
 static bool use_within_budget (kv_txn_t *txn, size_t number)
 {
     if (txn->budget == 0)
@@ -330,7 +339,7 @@ int kv_mark_free (kv_txn_t *txn, void *unused)
 int kv_verify_all (kv_txn_t *txn, void *unused)
 {
     kv_mark_free (txn, unused);
-    walk (txn, txn->meta.trees[DB_TREE_MAIN].root, 0, verify_and_mark, NULL);
+    walk_tables (txn, verify_and_mark);
     return 0;
 }
 
@@ -384,6 +393,6 @@ void kv_follow (kv_txn_t *txn, const db_meta_t *before)
         mark_replaced (txn);
     for (int tree = DB_TREE_FREE; tree <= DB_TREE_MAIN; tree++)
         walk (txn, before->trees[tree].root, 0, visit_old, NULL);
-    for (int tree = DB_TREE_FREE; tree <= DB_TREE_MAIN; tree++)
-        walk (txn, txn->meta.trees[tree].root, 0, visit_new, NULL);
+    walk (txn, txn->meta.trees[DB_TREE_FREE].root, 0, visit_new, NULL);
+    walk_tables (txn, visit_new);
 }

@@ -198,9 +198,10 @@ static void wipe (selfcheck_t *self, const view_t *view)
     self->delay = rc < 0 ? SAVE_INTERVAL : STEP_PAUSE;
     if (rc < 0 && error_passes (rc))
         log_warn ("wipe_postponed", "err=\"%s\"", err.text);
-    else if (rc < 0)
+    else if (rc < 0) {
+        storage_failed (self->storage); /* reports damage as such */
         storage_give_up (self->storage, &err);
-    else if (rc == 0) {
+    } else if (rc == 0) {
         log_info ("namespace_wiped", "index=%" PRIu64, self->storage->wiping);
         self->saved.wiped = self->storage->wiping;
         self->storage->wiping = 0;

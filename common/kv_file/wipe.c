@@ -44,9 +44,25 @@ void kv_wipe_read (kv_t *kv)
     kv_wipe_t *self = kv->wipe;
 
     self->n = MIN (sizeof self->block / kv->page_size, self->end - self->next);
-    if (io_pread (kv->fd, self->block, self->n * kv->page_size,
-                  self->next * kv->page_size, &self->failure) == DFS_OK)
-        self->failure.code = DFS_OK;
+    self->unread = io_pread (kv->fd, self->block, self->n * kv->page_size,
+                             self->next * kv->page_size, NULL) < 0;
+}
+
+/* A bad sector is harmless in a free page, which then gets its zeros unseen. */
+static int read_page (kv_t *kv, size_t number, void *page, dfs_error_t *err)
+{
+    const enum role role = kv->wipe->roles[number];
+    const int rc =
+        role == FREE || role == REWRITTEN
+            ? DFS_OK
+            : io_pread (kv->fd, page, kv->page_size, number * kv->page_size, err);
+
+    if (role == FREE)
+        memset (page, 0xff, kv->page_size);
+    if (rc != DFS_EIO)
+        return rc;
+    kv_condemn (kv, "a page is unreadable");
+    return kv_damage (kv, err);
 }
 
 /* The later pages of a large value have no header, and can look like any page. */
@@ -63,7 +79,7 @@ static int wipe_page (kv_t *kv, size_t number, const db_page_t *page, dfs_error_
     if (role == REWRITTEN || (role == IN_TABLE && number < self->value_end))
         return DFS_OK;
     if (role != FREE)
-        len = db_slack (page, number, kv->page_size, &at);
+        len = db_slack (page, number, kv->page_size, role == IN_TABLE, &at);
     return memcmp ((const uint8_t *)page + at, zeros, len) == 0
                ? DFS_OK
                : io_pwrite (kv->fd, zeros, len, number * kv->page_size + at, err);
@@ -82,15 +98,16 @@ int kv_wipe_step (kv_t *kv, const kv_txn_t *txn, dfs_error_t *err)
 {
     kv_wipe_t *self = kv->wipe;
 
-    if (self->failure.code)
-        return fail_from (err, self->failure.code, &self->failure);
     if (kv->stamp.meta.txn == self->txn || (txn && txn->written >= KV_SPILL_PAGES) ||
         mdb_reader_list (kv->env, refuse_older_reader, &self->txn) < 0)
         return 1;
-    for (size_t i = 0; i < self->n; i++)
-        if (wipe_page (kv, self->next + i, (void *)(self->block + i * kv->page_size),
-                       err) < 0)
+    for (size_t i = 0; i < self->n; i++) {
+        void *page = self->block + i * kv->page_size;
+
+        if ((self->unread && read_page (kv, self->next + i, page, err) < 0) ||
+            wipe_page (kv, self->next + i, page, err) < 0)
             return err->code;
+    }
     io_writeback (kv->fd, self->next * kv->page_size, sizeof self->block);
     self->next += self->n;
     return self->next < self->end ? 1 : io_fdatasync (kv->fd, err);

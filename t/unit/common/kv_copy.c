@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tests the sequential copy of an LMDB environment against LMDB's own compacting copy,
  * and the pass that wipes deleted records. */
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,7 +18,7 @@
 #include "common/io.h"
 #include "common/kv_file/copy.h"
 #include "common/kv_file/wipe.h"
-#include "common/kv_page.h"
+#include "common/kv_private.h"
 #include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
@@ -398,6 +399,77 @@ static void wipe_spares_values_that_look_like_pages (void **state)
     free (data);
 }
 
+/* A value that begins with zeros looks like an empty record of the free list. */
+static void checksum_covers_a_value_that_looks_like_a_list (void **state)
+{
+    const uint8_t data[3000] = {[2000] = 1};
+    const void *found;
+    size_t n;
+    kv_txn_t *txn = kv_begin (kv, true, NULL);
+
+    (void)state;
+    assert_int_equal (kv_put (kv, txn, TABLE_A, "k", 1, data, sizeof data, NULL), 0);
+    assert_int_equal (kv_commit (kv, &txn, NULL), DFS_OK);
+    txn = kv_begin (kv, false, NULL);
+    assert_int_equal (kv_get (kv, txn, TABLE_A, "k", 1, &found, &n, NULL), 1);
+    const size_t at = (size_t)((const uint8_t *)found - kv->map) + 2000;
+    assert_int_equal (io_pwrite (kv_fd (kv), "x", 1, at, NULL), DFS_OK);
+    assert_int_equal (kv_check (txn, NULL), DFS_EDAMAGED);
+    kv_abort (&txn);
+}
+
+static uint64_t bad_sector;
+
+static int refuse_bad_sector (enum io_op op, int fd, const char *path,
+                              const char *path2, uint64_t offset, uint64_t len,
+                              const struct iovec *iov, int iovcnt, void *arg)
+{
+    (void)path, (void)path2, (void)iov, (void)iovcnt, (void)arg;
+    return op == IO_PREAD && fd == kv_fd (kv) && bad_sector - offset < len ? EIO : 0;
+}
+
+/* Returns the result of a pass that cannot read the page of the key "k". */
+static int wipe_with_bad_sector (bool in_use)
+{
+    static const io_hook_t hook = {.before = refuse_bad_sector};
+    const void *found;
+    dfs_error_t err;
+    size_t n;
+    int rc;
+    kv_txn_t *txn = kv_begin (kv, true, NULL);
+
+    memcpy (value + 2000, secret, sizeof secret);
+    assert_int_equal (kv_put (kv, txn, TABLE_A, "k", 1, value, 3000, NULL), 0);
+    assert_int_equal (kv_commit (kv, &txn, NULL), DFS_OK);
+    txn = kv_begin (kv, true, NULL);
+    assert_int_equal (kv_get (kv, txn, TABLE_A, "k", 1, &found, &n, NULL), 1);
+    bad_sector = (uint64_t)((const uint8_t *)found - kv->map);
+    assert_true (in_use || kv_del (kv, txn, TABLE_A, "k", 1, NULL) == 1);
+    assert_int_equal (kv_commit (kv, &txn, NULL), DFS_OK);
+    reopen ();
+    assert_int_equal (kv_wipe_begin (kv, &err), DFS_OK);
+    txn = kv_begin (kv, true, NULL);
+    assert_int_equal (kv_put (kv, txn, TABLE_EMPTY, "k", 1, "v", 1, NULL), 0);
+    assert_int_equal (kv_commit (kv, &txn, NULL), DFS_OK);
+    io_set_hook (&hook);
+    do
+        kv_wipe_read (kv);
+    while ((rc = kv_wipe_step (kv, NULL, &err)) > 0);
+    io_set_hook (NULL);
+    return rc;
+}
+
+/* Only damage makes a broker fetch the database again. Any other failure would recur at
+ * each start. */
+static void wipe_tells_bad_free_pages_from_damage (void **state)
+{
+    (void)state;
+    assert_int_equal (wipe_with_bad_sector (false), DFS_OK);
+    assert_false (has_secret ());
+    assert_int_equal (wipe_with_bad_sector (true), DFS_EDAMAGED);
+    assert_int_equal (kv_damage (kv, NULL), DFS_EDAMAGED);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown (name, setup, teardown)
 
 int main (void)
@@ -411,6 +483,8 @@ int main (void)
         TEST (damaged_page_fails_the_copy),
         TEST (wipe_leaves_no_deleted_record),
         TEST (wipe_spares_values_that_look_like_pages),
+        TEST (wipe_tells_bad_free_pages_from_damage),
+        TEST (checksum_covers_a_value_that_looks_like_a_list),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -379,8 +379,8 @@ static void records_with_their_own_crc_change_the_checksum (void **state)
     (void)state;
     for (int i = 0; i < 2; i++)
         put_le32 (pages[i] + 8, digest_crc32c (0, pages[i], 8));
-    assert_int_not_equal (kv_sum (pages[0], 2, DB_PAGE_MIN),
-                          kv_sum (pages[1], 2, DB_PAGE_MIN));
+    assert_int_not_equal (kv_sum (pages[0], 2, DB_PAGE_MIN, true),
+                          kv_sum (pages[1], 2, DB_PAGE_MIN, true));
 }
 
 static void an_outdated_lock_file_does_not_block_the_writer (void **state)
