@@ -10,7 +10,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define WIPE_WAIT (6 * 3600 * SEC) /* for a moment without a paged listing */
+#define WIPE_WAIT (6 * 3600 * SEC) /* for the database to be idle */
 
 void storage_fail (storage_t *self, enum storage_fault fault, const dfs_error_t *err)
 {
@@ -155,6 +155,16 @@ int storage_reopen (storage_t *self, dfs_error_t *err)
     return rc;
 }
 
+/* Returns true if closing the database would make a listing or a copy fail. */
+static bool has_readers (storage_t *self, uint64_t now)
+{
+    if (self->listings || readers_tidy (self->tables.ns, now) ||
+        pthread_mutex_trylock (&self->swap) != 0)
+        return true;
+    pthread_mutex_unlock (&self->swap);
+    return false;
+}
+
 void storage_wipe_if_due (storage_t *self)
 {
     const uint64_t cleared = self->broken ? 0 : namespace_cleared (self->tables.ns);
@@ -164,9 +174,8 @@ void storage_wipe_if_due (storage_t *self)
         return;
     const uint64_t now = clock_mono ();
     self->wipe_by = self->wipe_by ? self->wipe_by : now + WIPE_WAIT;
-    if (((self->listings || readers_tidy (self->tables.ns, now)) &&
-         now < self->wipe_by) ||
-        !storage_commit (self) || self->broken || namespace_dirty (self->tables.ns))
+    if ((has_readers (self, now) && now < self->wipe_by) || !storage_commit (self) ||
+        self->broken || namespace_dirty (self->tables.ns))
         return;
     storage_stop_reader (self);
     storage_lock_swap (self);

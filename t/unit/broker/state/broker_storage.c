@@ -75,7 +75,8 @@ static void push_op (bench_t *bench, uint64_t index, uint64_t cookie, Dfs__Op *o
     entry.version = 1;
     entry.time_ns = 1000 + index;
     entry.has_user = true;
-    entry.user = op->op_case != DFS__OP__OP_SEED; /* that is the broker's own */
+    entry.user = op->op_case != DFS__OP__OP_SEED && /* these are the broker's own */
+                 op->op_case != DFS__OP__OP_SESSION_EXPIRE;
     entry.op = op;
     assert_true (dfs__entry__get_packed_size (&entry) <= sizeof bytes);
     journal_entry_t row = {.index = index,
@@ -86,7 +87,7 @@ static void push_op (bench_t *bench, uint64_t index, uint64_t cookie, Dfs__Op *o
     storage_push (bench->storage, &mail_entries_new (&row, 1)->head);
 }
 
-static void push_seed (bench_t *bench)
+static void push_seed_at (bench_t *bench, uint32_t level)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpSeed seed = DFS__OP_SEED__INIT;
@@ -106,7 +107,8 @@ static void push_seed (bench_t *bench)
     seed.cluster_id.data = id;
     seed.cluster_id.len = sizeof id;
     seed.name = name;
-    seed.feature_level = seed.incarnation = 1;
+    seed.feature_level = level;
+    seed.incarnation = 1;
     seed.policies = &policies;
     seed.n_policies = 1;
     seed.users = &users;
@@ -114,6 +116,11 @@ static void push_seed (bench_t *bench)
     op.op_case = DFS__OP__OP_SEED;
     op.seed = &seed;
     push_op (bench, 1, 0, &op);
+}
+
+static void push_seed (bench_t *bench)
+{
+    push_seed_at (bench, 1);
 }
 
 static void push_mkdir (bench_t *bench, uint64_t index, const char *path)
@@ -669,6 +676,44 @@ static void a_backup_at_the_end (void **state)
     sem_destroy (&at_gate);
 }
 
+/* A wipe that began during the copy would cancel it, or else wait here for its end. */
+static void a_wipe_waits_for_a_copy (void **state)
+{
+    const io_hook_t hook = {.before = slow_copy};
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Backup ask = DFS__BACKUP__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpSessionExpire clear = DFS__OP_SESSION_EXPIRE__INIT;
+    bench_t bench;
+
+    (void)state;
+    atomic_store (&closing, false);
+    sem_init (&at_gate, 0, 0);
+    storage_dir (&bench);
+    push_seed_at (&bench, 6);
+    wait_durable (&bench, 1);
+    io_set_hook (&hook);
+    env.body_case = DFS__ENVELOPE__BODY_BACKUP;
+    env.backup = &ask;
+    job_t *job = job_new ();
+    job->env = &env;
+    dfs__envelope__init (&job->answer);
+    storage_push (bench.storage, &job->head);
+    while (sem_wait (&at_gate) < 0)
+        ;
+    clear.has_clear_traces = clear.clear_traces = true;
+    op.op_case = DFS__OP__OP_SESSION_EXPIRE;
+    op.session_expire = &clear;
+    push_op (&bench, 2, 0, &op);
+    wait_durable (&bench, 2);
+    push_mkdir (&bench, 3, "/a");
+    wait_durable (&bench, 3);
+    atomic_store (&closing, true);
+    storage_gone (&bench);
+    io_set_hook (NULL);
+    sem_destroy (&at_gate);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -680,6 +725,7 @@ int main (void)
         cmocka_unit_test (the_end_waits_for_no_room),
         cmocka_unit_test (a_directory_is_marked_later),
         cmocka_unit_test (a_backup_at_the_end),
+        cmocka_unit_test (a_wipe_waits_for_a_copy),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
