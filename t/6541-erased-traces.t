@@ -46,6 +46,9 @@ only_volumes_have () {
 all_backups_have () {
     for worker in 1 2 3; do files_contain "$1" c/data/w$worker/names || return 1; done
 }
+is_watched () {
+    s3_curl -T empty "$s3/open/probe" && grep -q probe events
+}
 # allocated_at_most MIB PATH…: holes do not count.
 allocated_at_most () {
     most=$1 && shift && du -sm "$@" >used && cat used && awk -v most="$most" '$1 > most { exit 1 }' used
@@ -106,6 +109,19 @@ test_expect_success 'a broker that has missed an erasure catches up from the log
     marked absent 3000 && dfs-client put content /absent && wait_until 30 files_contain secret-of-absent c/data/b3/namespace &&
     dfs-cluster stop c b3 && dfs-client rm --purge /absent && wait_until 60 files_lack secret-of- c/data/b[12]/namespace &&
     dfs-cluster start c b3 && wait_until 60 only_volumes_have secret-of- && files_lack " installed " c/logs/b3.log
+'
+
+# The worker holds back the log until it returns. The second erasure can meet the wipe of the first.
+test_expect_success 'erasures outlast a leader and an absent worker, and spare a watch and an upload in progress' '
+    s3_key again && dfs-client mkdir /open && cp public/put-200 part && s3_begin /open/late && s3_part 1 -T part &&
+    marked first 3000 && dfs-client put content /first && marked second 3000 && dfs-client put content /second &&
+    wait_until 60 files_contain secret-of-second c/data/w1/names && dfs-cluster stop c w1 &&
+    old=$(who_leads) && dfs-client rm --purge /first && kill -KILL $(cluster_pid c $old) && dfs-cluster restart c $old &&
+    wait_until 60 files_lack secret-of-first c/data/b?/namespace &&
+    { s3_curl -N "$s3/open?events=s3%3AObjectCreated%3A%2A" >events & } && watcher=$! && wait_until 60 is_watched &&
+    dfs-client rm --purge /second && wait_until 60 files_lack secret-of- c/data/b?/namespace &&
+    s3_complete && has_content /open/late part && wait_until 60 grep -q late events && end_job $watcher &&
+    dfs-cluster start c w1 && wait_until 60 only_volumes_have secret-of- && wait_until 60 all_backups_have public-web-200
 '
 
 test_expect_success FUSE,python3 'after many small overwrites, the size of all files stays within its limit' '
