@@ -68,7 +68,9 @@ def case_unknown_words_change_nothing(s3, bucket):
     for method, query in [
         ("PUT", "future"), ("DELETE", "future"), ("PUT", "uploadId=1"), ("PUT", "versionId=null"), ("DELETE", "partNumber=1"),
         ("DELETE", "retention=1"), ("PUT", "If-None-Match=%2A"), ("PUT", "x-amz-future=1"), ("GET", "lambdaArn=a"), ("HEAD", "acl"),
-        ("GET", "x-amz-server-side-encryption-customer-algorithm=AES256"),
+        ("GET", "x-amz-server-side-encryption-customer-algorithm=AES256"), ("PUT", "Content-Range=bytes%201-3%2F4"),
+        ("DELETE", "VersionId=1"), ("DELETE", "uploadid=1"), ("PUT", "PartNumber=1&UploadId=1"), ("PUT", "Tagging=a%3Db"),
+        ("GET", "versionid=1"),
     ]:
         assert signed(s3, method, f"{bucket}/k?{query}", signer=S3SigV4QueryAuth)[0] == 501, (method, query)
     assert signed(s3, "DELETE", f"{bucket}?future=1", signer=S3SigV4QueryAuth)[0] == 501

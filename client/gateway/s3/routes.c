@@ -2,6 +2,7 @@
 /* The route table, and the checks of a request's parameters and headers against it. */
 #include "client/gateway/s3/routes.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "client/gateway/s3/buckets/operations.h"
@@ -29,10 +30,10 @@
     "x-amz-expected-bucket-owner x-amz-source-expected-bucket-owner "                  \
     "x-amz-storage-class x-amz-acl"
 
-/* These select an operation on an object, or a version or a part of it. */
+/* In any spelling, these select an operation on an object, a version or a part. */
 #define SELECTORS                                                                      \
-    "acl annotation attributes encryption lambdaArn legal-hold partNumber "            \
-    "renameObject retention tagging torrent uploadId versionId"
+    " acl annotation attributes encryption lambdaArn legal-hold partNumber "           \
+    "renameObject retention tagging torrent uploadId versionId "
 #define LISTING                                                                        \
     "prefix delimiter encoding-type max- marker key-marker version-id-marker "         \
     "upload-id-marker continuation-token start-after fetch-owner bucket-region"
@@ -207,11 +208,13 @@ static bool knows_parameter (const s3_t *s3, const field_t *field)
 {
     const route_t *route = s3->route;
     const char *name = field->name;
+    char word[32];
 
     if (is_listed (route->query, name) || is_listed (route->parameters, name) ||
         is_listed (ANY_PARAMETER, name) || begins (name, "x-"))
         return true;
-    if (s3->key && (is_listed (SELECTORS, name) || begins (name, "if-")))
+    snprintf (word, sizeof word, " %.29s ", name);
+    if (s3->key && (strcasestr (SELECTORS, word) || begins (name, "if-")))
         return false;
     return s3->key && !head_field (s3->head, "authorization")
                ? s3_is_read (s3) || *field->value
