@@ -44,6 +44,12 @@ test_expect_success 'put, mv, rm -r and restore produce events, except in a priv
     queued "1 /data/b/d/f 3 mia" "16 /data/b/d/f 0 mia" "1 /data/b/e/f 3 mia" "16 /data/b/e/f 0 mia" "1 /data/b/e/f 3 mia"
 '
 
+test_expect_success 'only a manager can mark a change as a copy, and never a rename' '
+    as_mia events copy /data/b/x /data/b/y && queued "16 /data/b/x 0 mia" "1 /data/b/y 1 mia" &&
+    dfs-client mkdir /written && events rule /written app && as_mia events copy /written/x /written/y &&
+    queued "1 /written/x 1 mia" "16 /written/x 0 mia" "1 /written/y 1 mia" "16 /written/y 0 mia"
+'
+
 test_expect_success FUSE 'a file of a mount has one event, when it is closed' '
     mkdir mnt && mount_at mnt user=mia &&
     { printf ab >&8 && sync mnt/data/b/m && printf cd >&8 && sync mnt/data/b/m && queued; } 8>mnt/data/b/m &&

@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "broker/namespace/access/access.h"
-#include "broker/namespace/access/walk.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/admin/catalog_ops.h"
@@ -114,12 +113,8 @@ static int authorize (op_t *op, const Dfs__Entry *entry, const Dfs__Op *what,
     op->caller_uid = entry->author_only ? 0 : entry->caller_uid;
     op->caller_gids = entry->caller_gids;
     op->n_caller_gids = entry->n_caller_gids;
-    rc = rc < 0 ? rc : access_check_op (op, what, entry->old_gateway, err);
-    op->copies = rc == 0 && entry->copies && !(op->checked && op->checked->next) &&
-                 access_decide (op->view, op->scratch, SUBJECT_OF (op),
-                                op->checked ? &op->checked->place : INSIDE (ROOT_INODE),
-                                ACCESS_MANAGE_IN, NULL, err) > 0;
-    return rc;
+    op->copies = entry->copies;
+    return rc < 0 ? rc : access_check_op (op, what, entry->old_gateway, err);
 }
 
 /* Undoes the writes of a refused operation. Earlier releases stop at such an entry, so

@@ -18,6 +18,7 @@
 #include "client/lib/writers.h"
 #include "common/arena.h"
 #include "msgs/auth/keys.h"
+#include "msgs/caller.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/lifecycle.h"
 #include "msgs/xattr_set.h"
@@ -91,9 +92,8 @@ int list_with_xattrs (dfs_t *dfs, const char *path, const dfs_list_options_t *op
 
 /* Returns true if the format level in force is at least LEVEL. */
 bool client_has_level (dfs_t *dfs, uint32_t level);
-/* Marks the changes of this thread as copies, whose source has reported their events.
- */
-void client_set_copies (void);
+/* Works like dfs_set_caller, but can also mark the changes of this thread as copies. */
+void client_set_caller (local_user_t user);
 /* Works like dfs_events_acknowledge, but a REFUSED event counts as dropped. */
 int client_events_finish (dfs_t *dfs, const char *target, uint64_t sequence,
                           bool refused, dfs_error_t *err);

@@ -5,6 +5,7 @@
  *     events rule BUCKET TARGET        replaces the rules; an empty TARGET removes them
  *     events take TARGET N             waits for N events, and acknowledges all
  *     events watch BUCKET N            prints "ready", and waits for N events
+ *     events copy FROM TO              creates, renames and deletes a file, as copies
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,6 +13,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_events.h"
+#include "client/lib/internal.h"
 
 static int receive (dfs_t *dfs, bool watch, const char *name, long wanted,
                     dfs_error_t *err)
@@ -45,6 +47,18 @@ static int receive (dfs_t *dfs, bool watch, const char *name, long wanted,
     return err->code;
 }
 
+static int copy (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err)
+{
+    dfs_put_item_t item = {.dest = from, .mode = 0644};
+    const dfs_put_options_t options = {.flags = DFS_PUT_CREATE};
+
+    client_set_caller ((local_user_t){.copies = true});
+    if (dfs_put_memory (dfs, &item, "a", 1, &options, err) < 0 ||
+        dfs_rename (dfs, from, to, false, err) < 0)
+        return err->code;
+    return dfs_unlink (dfs, to, false, err);
+}
+
 int main (int argc, char **argv)
 {
     dfs_error_t err = {0};
@@ -60,6 +74,7 @@ int main (int argc, char **argv)
         !dfs ? err.code
         : strcmp (argv[1], "register") == 0
             ? dfs_events_register (dfs, argv[2], (uint32_t)number, &err)
+        : strcmp (argv[1], "copy") == 0 ? copy (dfs, argv[2], argv[3], &err)
         : strcmp (argv[1], "rule") == 0
             ? dfs_bucket_set (dfs, argv[2], &bucket, DFS_BUCKET_NOTIFICATIONS, &err)
             : receive (dfs, strcmp (argv[1], "watch") == 0, argv[2], number, &err);

@@ -105,7 +105,8 @@ int access_check (view_t *view, arena_t *arena, subject_t subject, const where_t
                   unsigned flags, enum access_action action, place_t *out,
                   dfs_error_t *err);
 /* Returns 0 if the author of OP may perform WHAT. Sets op->proves, op->not_owner and
- * op->checked. OLD_GATEWAY is that field of the log entry. */
+ * op->checked, and clears op->copies unless the author manages the only path.
+ * OLD_GATEWAY is that field of the log entry. */
 int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_t *err);
 /* Returns true if SUBJECT may perform ACTION on every object, and needs no checks. */
 bool access_everywhere (view_t *view, arena_t *arena, subject_t subject,

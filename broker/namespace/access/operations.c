@@ -372,6 +372,10 @@ int access_check_op (op_t *op, const Dfs__Op *what, bool old_gateway, dfs_error_
 
     op->proves = false;
     op->checked = NULL;
+    op->copies =
+        op->copies && need.other == ACCESS_NOTHING &&
+        access_check (op->view, op->scratch, SUBJECT_OF (op), &need.where, need.flags,
+                      ACCESS_MANAGE_IN, NULL, &(dfs_error_t){0}) == 0;
     if (op->view->token && (rc = token_check_op (op, what, err)) < 0)
         return rc;
     if (need.use == ACCESS_DELIVER)

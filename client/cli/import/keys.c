@@ -124,7 +124,7 @@ void import_key_task (void *task, void *arg)
     import_key_t *key = task;
     import_t *import = arg;
 
-    client_set_copies ();
+    client_set_caller ((local_user_t){.copies = true});
     if (!import->stopped)
         key->run (key);
     import_key_destroy (&key);

@@ -34,9 +34,9 @@ void dfs_set_author (uint32_t uid)
     caller = (local_user_t){.uid = uid, .author_only = uid != 0};
 }
 
-void client_set_copies (void)
+void client_set_caller (local_user_t user)
 {
-    caller.copies = true;
+    caller = user;
 }
 
 void dfs_set_caller_groups (const uint32_t *gids, size_t n)

@@ -46,6 +46,7 @@ static void *store_thread (void *arg)
         .version = &self->version};
 
     client_requester = &self->requester;
+    client_set_caller (self->caller);
     put_commit_files (self->dfs, &request, 1, &self->options, NULL);
     stream_pipe_close_reader (self->stream);
     return NULL;
@@ -55,6 +56,7 @@ static int start_thread (dfs_upload_t *self, dfs_error_t *err)
 {
     self->stream = stream_pipe_new (self->buffer, self->buffered);
     self->buffer = NULL;
+    self->caller = client_caller ();
     if (thread_start (&self->thread, 0, store_thread, self) != 0) {
         stream_pipe_destroy (&self->stream);
         self->item.code = fail (&self->item.error, DFS_ESYS, "cannot start a thread");

@@ -28,6 +28,7 @@ struct dfs_upload {
     stream_pipe_t *stream; /* feeds THREAD; NULL if there is no thread */
     pthread_t thread;
     requester_t requester; /* of the commit, for that thread */
+    local_user_t caller;   /* for that thread */
     Dfs__OpSetattr set; /* extended attributes */
     uint64_t key_id;    /* of the committed file */
     bool compose;       /* the content is in COMPOSED */
