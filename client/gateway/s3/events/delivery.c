@@ -14,8 +14,9 @@
 #include "common/log.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
+#include "msgs/features.h"
 
-enum { TIMEOUT_MS = 4000, LEASE_MS = 5000, POLL_MS = 1000, ATTEMPTS = 6 };
+enum { TIMEOUT_MS = 4000, LEASE_MS = 5000, POLL_MS = 1000, ATTEMPTS = 6, PROOFS = 3 };
 #define BATCH_DELAY (20 * MS) /* lets events accumulate between two reads */
 #define RETRY_MIN   (100 * MS)
 #define RETRY_MAX   (10 * SEC)
@@ -27,8 +28,12 @@ typedef struct sender {
     dfs_t *dfs;
     bool registered;
     uint64_t accepted; /* the last accepted event; 0 once it is acknowledged */
-    uint64_t failed, failures; /* the event that last failed, and how often */
-    uint64_t tried, ahead; /* the number of later events posted, and the accepted one */
+    struct suspect {
+        uint64_t sequence, proofs, attempts; /* attempts since the last proof */
+        bool crashes;
+        dfs_error_t err;
+    } suspect;
+    uint64_t later; /* the event that tests the receiver */
     uint64_t renew_at, retry_delay;
     dfs_error_t interruption, logged;
 } sender_t;
@@ -92,35 +97,39 @@ static int post (sender_t *self, const dfs_object_event_t *event, dfs_error_t *e
 }
 
 /* Posts the first of the N ITEMS, and returns 0 if it was accepted or dropped. Only a
- * later event can show whether the receiver has failed, or refuses this one event. */
+ * later event can prove that the receiver works. After a crash, the parity of the count
+ * lets that event go first, because it has no period that restarts could match. */
 static int deliver (sender_t *self, dfs_object_event_t **items, size_t n,
                     dfs_error_t *err)
 {
     const uint64_t sequence = items[0]->sequence;
-    const int rc = post (self, items[0], err);
+    struct suspect *first = &self->suspect;
     char text[600];
 
-    if (sequence != self->failed || rc != DFS_EUNAVAIL)
-        self->failures = self->tried = 0;
-    self->failures += rc == DFS_EUNAVAIL;
-    self->failed = sequence;
-    if (rc == DFS_EINVAL || (self->failures >= ATTEMPTS && sequence <= self->ahead)) {
-        log_quote (text, sizeof text, err->text);
-        if (client_events_finish (self->dfs, self->name, sequence, true, err) < 0)
-            return wrap (err, "cannot drop %.400s", text);
-        log_warn ("event_dropped", "name=%s err=%s", self->name, text);
+    if (sequence != first->sequence)
+        *first = (struct suspect){.sequence = sequence};
+    const bool tests = ++first->attempts >= ATTEMPTS && n > 1 &&
+                       client_has_level (self->dfs, FEATURE_EXACT_EVENTS);
+    if (!(tests && first->crashes && __builtin_parityll (first->attempts)) &&
+        post (self, items[0], &first->err) == 0)
         return 0;
+    first->crashes |= first->err.code == DFS_EUNAVAIL;
+    if (self->later <= sequence || self->later >= sequence + n)
+        self->later = sequence + 1;
+    if (tests && post (self, items[self->later - sequence], err) == 0) {
+        first->proofs++;
+        self->retry_delay = first->attempts = 0;
+    } else if (tests) {
+        first->proofs = first->crashes ? first->proofs : 0;
+        self->later++;
     }
-    if (rc == 0)
-        self->ahead = 0;
-    else if (self->failures >= ATTEMPTS && n > 1) {
-        const dfs_object_event_t *later = items[1 + self->tried++ % (n - 1)];
-        if (post (self, later, &(dfs_error_t){0}) == 0) {
-            self->ahead = later->sequence;
-            self->failures = self->retry_delay = 0;
-        }
-    }
-    return rc;
+    if (first->err.code != DFS_EINVAL && first->proofs < PROOFS)
+        return fail_from (err, first->err.code, &first->err);
+    log_quote (text, sizeof text, first->err.text);
+    if (client_events_finish (self->dfs, self->name, sequence, true, err) < 0)
+        return wrap (err, "cannot drop %.400s", text);
+    log_warn ("event_dropped", "name=%s err=%s", self->name, text);
+    return 0;
 }
 
 static int deliver_batch (sender_t *self, dfs_error_t *err)

@@ -112,13 +112,15 @@ int webhook_post (webhook_t *self, const char *body, dfs_error_t *err)
     } while (code == CURLE_OK && (status == 307 || status == 308) && ++hops < HOPS &&
              url && strncmp (url, home, origin) == 0 && url[origin] == '/');
     free (token.data);
+    const bool unanswered = code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR ||
+                            code == CURLE_OPERATION_TIMEDOUT;
     if (code != CURLE_OK)
-        return fail (err, code == CURLE_COULDNT_CONNECT ? DFS_EAGAIN : DFS_EUNAVAIL,
+        return fail (err, unanswered ? DFS_EUNAVAIL : DFS_EAGAIN,
                      "cannot post to the receiver: %s", libcurl.easy_strerror (code));
     const int rc = status / 100 == 2                ? 0
                    : status == 413 || status == 422 ? DFS_EINVAL
-                   : status == 429 || status == 503 ? DFS_EAGAIN
-                                                    : DFS_EUNAVAIL;
+                   : status == 502                  ? DFS_EUNAVAIL
+                                                    : DFS_EAGAIN;
     return rc < 0 ? fail (err, rc, "the receiver replied with status %ld", status) : 0;
 }
 
