@@ -124,6 +124,24 @@ test_expect_success 'a takeover replaces the permissions that were given on the 
     may_read anna@away /local/dir | grep -v write
 '
 
+test_expect_success 'so it does on a demoted mirror, whose own permissions stay' '
+    away dfs-client admin user add carl --here && away store old /again/dir/f && away store old /again/own/f && away store old /again/back/f &&
+    away dfs-client share /again/own everyone carl && away dfs-client share /again/dir anna && away dfs-client share /again/back anna &&
+    mirror /again && dfs-client mirror promote --lost /again && fail_back /again && round away /again &&
+    dfs-client mv /again/own /again/own2 && dfs-client unshare /again/back anna@away && round away /again &&
+    away dfs-client share /again/dir everyone carl && away dfs-client share /again/dir anna --write && away dfs-client share /again/back anna &&
+    away dfs-client mirror promote --lost --dry-run /again 2>err && grep "dir.* end" err && ! grep own2 err && away may_read carl /again/dir &&
+    away dfs-client mirror promote --lost /again && ! away may_read carl /again/dir && ! away may_read anna /again/back &&
+    away may_read anna /again/dir | grep -v write && away dfs-client share /again/own2 >out && grep everyone out && grep carl out
+'
+
+test_expect_success 'a permission that the demotion has withdrawn does not count as its own' '
+    away store old /third/f && away dfs-client share /third anna && mirror /third && dfs-client mirror promote --lost /third &&
+    fail_back /third && round away /third && away dfs-client mirror promote --lost /third &&
+    dfs-client mirror create away:/third /third && round home /third && away dfs-client unshare /third anna && round home /third &&
+    dfs-client share /third anna@away && dfs-client mirror promote --lost /third && ! may_read anna@away /third
+'
+
 test_expect_success 'it deletes nothing if the history has expired' '
     for name in same mine theirs gone; do away store old /long/$name || return 1; done && mirror /long &&
     dfs-client mirror promote --lost /long &&

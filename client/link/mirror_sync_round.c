@@ -216,9 +216,9 @@ static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg
         return 0;
     if (link_settings_note (self->settings, ((link_buckets_t *)arg)->from, from->path,
                             from, err) < 0 ||
-        (self->holders && self->record.demoted && to->shares &&
-         link_settings_limit (self->settings, self->local, &self->record, from->path,
-                              self->holders, err) < 0))
+        (self->record.demoted && to->shares &&
+         link_settings_limit (self->settings, self->local, &self->record, to,
+                              self->holders, 0, err) < 0))
         return wrap (err,
                      "cannot read the permissions of the source directory '%.300s'",
                      *from->path ? from->path : ".");
@@ -314,7 +314,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
     const uint64_t began = clock_mono ();
 
     if (!dirs) {
-        link_settings_begin (self->settings);
+        link_settings_begin (self->settings, !self->record.local_version);
         link_bucket_set_clear (&self->buckets);
     }
     self->requested = self->fetched = 0;

@@ -21,7 +21,7 @@
 /* The keys are the paths in hexadecimal, because a JSON key must be UTF-8. */
 struct link_settings {
     char *path;
-    json_t *directories;
+    json_t *directories, *kept;
     json_t *visited; /* the keys that the running full comparison has visited */
     bool changed;
 };
@@ -74,7 +74,8 @@ link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *
 
     self->path = memory_strdup (path);
     self->visited = json_object ();
-    if (link_record_load (dfs, path, LINK_DIRECTORIES, &self->directories, err) < 0)
+    if (link_record_load (dfs, path, LINK_DIRECTORIES, &self->directories, err) < 0 ||
+        link_record_load (dfs, path, LINK_KEPT, &self->kept, err) < 0)
         link_settings_destroy (&self);
     return self;
 }
@@ -86,6 +87,7 @@ void link_settings_destroy (link_settings_t **self_p)
     if (!self)
         return;
     json_decref (self->directories);
+    json_decref (self->kept);
     json_decref (self->visited);
     free (self->path);
     free (self);
@@ -128,25 +130,31 @@ int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
 {
     if (!self->changed)
         return 0;
-    const int rc =
-        link_record_save (dfs, self->path, LINK_DIRECTORIES, self->directories, err);
+    int rc = link_record_save (dfs, self->path, LINK_KEPT,
+                               json_object_size (self->kept) ? self->kept : NULL, err);
+    if (rc == 0)
+        rc = link_record_save (dfs, self->path, LINK_DIRECTORIES, self->directories,
+                               err);
     self->changed = rc < 0;
     return rc;
 }
 
 int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    int rc = link_record_save (dfs, path, LINK_PRINCIPALS, NULL, err);
+    const char *kinds[] = {LINK_PRINCIPALS, LINK_ADOPTED, LINK_KEPT, LINK_DIRECTORIES};
+    int rc = 0;
 
-    if (rc == 0)
-        rc = link_record_save (dfs, path, LINK_ADOPTED, NULL, err);
-    return rc < 0 ? rc : link_record_save (dfs, path, LINK_DIRECTORIES, NULL, err);
+    for (size_t i = 0; rc == 0 && i < sizeof kinds / sizeof *kinds; i++)
+        rc = link_record_save (dfs, path, kinds[i], NULL, err);
+    return rc;
 }
 
 /* --- comparisons --- */
 
-void link_settings_begin (link_settings_t *self)
+void link_settings_begin (link_settings_t *self, bool first)
 {
+    if (first && json_object_size (self->kept) > 0)
+        self->changed = json_object_clear (self->kept) == 0;
     json_object_clear (self->visited);
 }
 
@@ -293,56 +301,72 @@ int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int righ
 }
 
 /* Lowers the access to DIR to that in the entry THEIRS. HOLDERS maps the local IDs, or
- * the names if BY_NAME is true, to their IDs. If STRICT, other users lose all access.
- */
+ * the names with LINK_BY_NAME, to their IDs. Without it, THEIRS has the local IDs. */
 static int limit (const json_t *theirs, const tree_root_t *dir, const json_t *holders,
-                  bool by_name, bool strict, dfs_error_t *err)
+                  int flags, dfs_error_t *err)
 {
     json_t *ours = json_object (), *had, *other;
-    int rc = fetch_shares (dir, "", ours, err);
+    int rc = fetch_shares (dir, "", ours, err), more = 0;
     const json_t *policy = json_object_get (ours, "public");
     const char *who, *name;
 
     json_object_foreach (json_object_get (ours, "shares"), who, had)
     {
-        const json_int_t id = credentials_number (json_object_get (ours, "ids"), who);
+        const json_t *id = json_object_get (json_object_get (ours, "ids"), who);
         const json_t *same =
-            by_name ? json_object_get (json_object_get (holders, "names"), who)
-                    : credentials_find (holders, id);
-        json_int_t right = 0;
+            flags & LINK_BY_NAME
+                ? json_object_get (json_object_get (holders, "names"), who)
+                : credentials_find (holders, json_integer_value (id));
+        json_int_t right =
+            id ? 0 : credentials_number (json_object_get (theirs, "shares"), who);
 
         json_object_foreach (json_object_get (theirs, "ids"), name, other)
         {
-            if (json_equal (same, other))
+            if (json_equal (holders ? same : id, other))
                 right = credentials_number (json_object_get (theirs, "shares"), name);
         }
-        if (rc == 0 && (same ? json_is_integer (same) : !holders || (strict && id)) &&
-            right < json_integer_value (had))
+        if (rc == 0 &&
+            (same ? json_is_integer (same) : !holders || (flags & LINK_STRICT && id)) &&
+            right < json_integer_value (had) && ++more && !(flags & LINK_DRY_RUN))
             rc = link_settings_lower (dir->dfs, dir->path, who, (int)right, err);
     }
-    if (rc == 0 && policy && !json_equal (policy, json_object_get (theirs, "public")))
+    if (rc == 0 && policy && !json_equal (policy, json_object_get (theirs, "public")) &&
+        ++more && !(flags & LINK_DRY_RUN))
         rc = link_settings_lower (dir->dfs, dir->path, LINK_PUBLIC, 0, err);
     json_decref (ours);
-    return rc;
+    return rc < 0 ? rc : more;
 }
 
-int link_settings_limit (const link_settings_t *self, dfs_t *dfs,
-                         const mirror_record_t *tree, const char *path,
-                         const json_t *holders, dfs_error_t *err)
+int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_t *tree,
+                         const tree_entry_t *dir, json_t *holders, int flags,
+                         dfs_error_t *err)
 {
-    char *key = key_of (path), *local = tree_join (tree->path, path);
-    const json_t *theirs = self ? json_object_get (self->directories, key) : NULL;
+    char *key = key_of (dir->path), *path = tree_join (tree->path, dir->path), id[24];
+    const tree_root_t local = {dfs, path};
+    const json_t *theirs = json_object_get (self->directories, key);
     const bool unknown = json_is_true (json_object_get (theirs, "omitted")) ||
                          (json_object_get (theirs, "ids") && !number (theirs, "hash"));
-    /* The first round also ends the permissions that the takeover has never seen. */
-    const bool first = !tree->local_version && json_object_size (holders) > 0;
-    const int rc = unknown ? 0
-                           : limit (theirs, &(tree_root_t){dfs, local}, holders,
-                                    tree->rebuilt, first, err);
+    const bool first = !tree->local_version;
+    int rc = 0, more = 0;
 
-    free (local);
+    if (holders && holders != json_object_get (self->kept, LINK_HOLDERS))
+        self->changed = json_object_set (self->kept, LINK_HOLDERS, holders) == 0;
+    holders = json_object_get (self->kept, LINK_HOLDERS);
+    snprintf (id, sizeof id, "%llx", (unsigned long long)dir->inode);
+    if (flags & LINK_RESET)
+        rc = limit (json_object_get (self->kept, id), &local, NULL, flags, err);
+    else if (first) {
+        self->changed = json_object_set_new (self->kept, id, json_object ()) == 0;
+        rc = fetch_shares (&local, "", json_object_get (self->kept, id), err);
+    }
+    /* The first round also ends the permissions that the takeover has never seen. */
+    flags |= (first && json_object_size (holders) ? LINK_STRICT : 0) |
+             (tree->rebuilt ? LINK_BY_NAME : 0);
+    if (rc >= 0 && holders && !unknown)
+        more = limit (theirs, &local, holders, flags, err);
+    free (path);
     free (key);
-    return rc;
+    return more ? more : rc;
 }
 
 int link_settings_merge (const link_settings_t *base, const char *path,
@@ -356,7 +380,7 @@ int link_settings_merge (const link_settings_t *base, const char *path,
     const bool changed = number (now, "hash") && !json_equal (was, now);
 
     if (rc == 0 && changed && holders)
-        rc = limit (now, theirs, holders, false, false, err);
+        rc = limit (now, theirs, holders, 0, err);
     json_decref (now);
     free (key);
     return rc < 0 ? rc : changed;

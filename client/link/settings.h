@@ -17,6 +17,7 @@
 #define LINK_DIRECTORIES ""
 #define LINK_PRINCIPALS  ".principals"
 #define LINK_ADOPTED     ".adopted" /* the settings that the last takeover has added */
+#define LINK_KEPT        ".kept"    /* by inode, the access that a demotion has left */
 /* These members of LINK_ADOPTED cannot be names of users. */
 #define LINK_PUBLIC  ":public"
 #define LINK_QUOTA   ":quota"
@@ -35,8 +36,8 @@ void link_settings_destroy (link_settings_t **self_p);
 int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err);
 int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err);
 
-/* Begins a comparison of the whole tree. */
-void link_settings_begin (link_settings_t *self);
+/* Begins a comparison of the whole tree, which may belong to the FIRST round. */
+void link_settings_begin (link_settings_t *self, bool first);
 /* Records the settings of the directory PATH of FROM, which a comparison has visited.
  * Fetches its permissions if they have changed. */
 int link_settings_note (link_settings_t *self, const tree_root_t *from,
@@ -45,12 +46,15 @@ int link_settings_note (link_settings_t *self, const tree_root_t *from,
  * completely, and all directories that were not visited are dropped too. */
 void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full);
 
-/* Lowers the access to the directory PATH of the former primary TREE to that in the
- * record. HOLDERS is the member LINK_HOLDERS of the new primary's LINK_ADOPTED. If SELF
- * and HOLDERS are NULL, all access ends. */
-int link_settings_limit (const link_settings_t *self, dfs_t *dfs,
-                         const mirror_record_t *tree, const char *path,
-                         const json_t *holders, dfs_error_t *err);
+/* LINK_RESET also ends all access that was given on the mirror. LINK_STRICT ends the
+ * access of the users whom HOLDERS lacks. */
+enum { LINK_RESET = 1, LINK_DRY_RUN = 2, LINK_STRICT = 4, LINK_BY_NAME = 8 };
+/* Lowers the access to DIR in the mirror TREE to that in the record. The result is
+ * positive if DIR had more. HOLDERS is the member LINK_HOLDERS of the new primary's
+ * LINK_ADOPTED, or NULL for that of an earlier call. */
+int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_t *tree,
+                         const tree_entry_t *dir, json_t *holders, int flags,
+                         dfs_error_t *err);
 /* Returns 1 if the access to the directory MINE differs from that to PATH in BASE. Then
  * lowers the access to THEIRS to mine, unless HOLDERS, which maps their IDs to mine, is
  * NULL. */

@@ -12,6 +12,7 @@ typedef struct adoption {
     const mirror_record_t *tree;
     bool applies; /* false: only name what a takeover would omit */
     bool imports; /* this cluster has the format level for groups and keys */
+    struct link_settings *settings;
     char *own_name;
     char *administrator;   /* the current name of the user who takes over */
     json_t *theirs, *ours; /* results of credentials_list */

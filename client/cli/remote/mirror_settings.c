@@ -116,11 +116,14 @@ static int drop_access (const tree_entry_t *entry, void *arg)
 
     if (!entry->shares)
         return 0;
-    adoption_warn (self, self->tree->path,
-                   "the permissions that this cluster gave on '%s' end",
-                   *entry->path ? entry->path : ".");
-    return self->applies && link_settings_limit (NULL, self->dfs, self->tree,
-                                                 entry->path, NULL, &self->failure) < 0;
+    const int rc = link_settings_limit (
+        self->settings, self->dfs, self->tree, entry, NULL,
+        LINK_RESET | (self->applies ? 0 : LINK_DRY_RUN), &self->failure);
+    if (rc > 0)
+        adoption_warn (self, self->tree->path,
+                       "the permissions that this cluster gave on '%s' end",
+                       *entry->path ? entry->path : ".");
+    return rc < 0;
 }
 
 int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies,
@@ -128,10 +131,10 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
 {
     adoption_t self = {dfs, tree, applies, .own_name = clusters_own_name (),
                        .adopted = json_object ()};
-    link_settings_t *settings = link_settings_load (dfs, tree->path, err);
-    int rc = settings ? link_record_load (dfs, tree->path, LINK_PRINCIPALS,
-                                          &self.theirs, err)
-                      : err->code;
+    self.settings = link_settings_load (dfs, tree->path, err);
+    int rc = self.settings ? link_record_load (dfs, tree->path, LINK_PRINCIPALS,
+                                               &self.theirs, err)
+                           : err->code;
     /* A takeover ends by removing that record, so that a repetition undoes no
      * revocation. A demoted directory keeps its access until its first round. */
     const bool pending = (!tree->demoted || tree->local_version) &&
@@ -139,7 +142,7 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
 
     if (rc == 0 && pending && applies)
         rc = link_principals_withdraw (dfs, tree, err);
-    if (rc == 0 && pending && !tree->demoted && /* dfs-link limits a demoted one */
+    if (rc == 0 && pending &&
         (rc = tree_each (&(tree_root_t){dfs, tree->path}, "", drop_access, &self,
                          err)) > 0)
         rc = fail_from (err, self.failure.code, &self.failure);
@@ -150,7 +153,7 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
         (rc = link_principals_list (dfs, "/", &self.ours, err)) >= 0) {
         self.imports = rc == 0;
         adoption_provide_owners (&self);
-        link_settings_each (settings, adopt, &self);
+        link_settings_each (self.settings, adopt, &self);
         adoption_import_keys (&self);
         *err = self.failure;
         rc = err->code;
@@ -167,7 +170,7 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
     if (rc == 0 && pending)
         tool_say ("a takeover copies no storage policies, passwords, UIDs, rate "
                   "limits, download links or settings of directories above the tree\n");
-    link_settings_destroy (&settings);
+    link_settings_destroy (&self.settings);
     json_decref (self.theirs);
     json_decref (self.adopted);
     json_decref (self.ours);
