@@ -142,6 +142,38 @@ test_expect_success 'a permission that the demotion has withdrawn does not count
     dfs-client share /third anna@away && dfs-client mirror promote --lost /third && ! may_read anna@away /third
 '
 
+test_expect_success 'an entry that the old primary has renamed or rewritten stays as closed as the new primary has made it' '
+    for path in dir/f dir/open file both mode parent/sub/f; do away store old /shut/$path || return 1; done && mirror /shut &&
+    dfs-client mirror promote --lost /shut && dfs-client share /shut ben && dfs-client share --private /shut/parent &&
+    dfs-client chmod 750 /shut/dir && dfs-client chmod 600 /shut/dir/f /shut/file /shut/both && dfs-client chmod 755 /shut/mode &&
+    away dfs-client mv /shut/dir /shut/dir2 && away dfs-client mv /shut/file /shut/file2 && away dfs-client mv /shut/parent/sub /shut/sub &&
+    away store new /shut/both && away dfs-client chmod 664 /shut/both && away dfs-client chmod 600 /shut/mode && fail_back /shut &&
+    dfs-client sync -a :/shut/ shut/ && stat -c %a shut/dir2 shut/dir2/f shut/dir2/open shut/file2 shut/both shut/mode | xargs >modes &&
+    cat modes && grep -x "750 600 644 600 620 700" modes && may_read ben /shut/dir2 && ! may_read ben /shut/sub/f
+'
+
+test_expect_success ACL 'so it does after a change of its ACL' '
+    mkdir -p moves/dir && echo old >moves/file && setfacl -m u:1:rx,u:2:rx,o::- moves/dir moves/file && away dfs-client sync -a moves/ :/moves/ &&
+    mirror /moves && dfs-client mirror promote --lost /moves && setfacl -x u:2 moves/dir moves/file && dfs-client sync -a moves/ :/moves/ &&
+    away dfs-client mv /moves/dir /moves/dir2 && away dfs-client mv /moves/file /moves/file2 && fail_back /moves && grep "copy of /moves/dir .*0700" out &&
+    dfs-client sync -a :/moves/ moved/ && getfacl -n moved/dir2 moved/file2 >out && cat out && ! grep "^user:2:r-x$" out
+'
+
+test_expect_success ACL 'a merge without a base intersects the ACLs too' '
+    mkdir -p bare/dir bare/plain && echo old >bare/file && setfacl -m u:1:rx,u:2:rx,u:3:rx,o::- bare/dir bare/file && cp -a bare bare2 &&
+    setfacl -x u:1 bare/dir bare/file && away dfs-client sync -a bare/ :/bare/ && setfacl -x u:2 bare2/dir bare2/file && touch bare2/file &&
+    chmod 750 bare2/plain && setfacl -m u:1:rx bare2/plain && away dfs-client chmod 750 /bare/plain &&
+    dfs-client sync -a bare2/ :/bare/ && fail_back /bare --merge && dfs-client sync -a :/bare/ united/ &&
+    getfacl -n united/dir united/file united/plain >out && cat out && ! grep "^user:[12]:r" out && test $(grep -c "^user:3:r-x$" out) = 2
+'
+
+test_expect_success ACL 'a user whom the ACL of one side denies does not count among the others' '
+    mkdir -p deny/dir && echo old | tee deny/file deny/new && chmod -R o+rX deny && away dfs-client sync -a deny/ :/deny/ && mirror /deny &&
+    dfs-client mirror promote --lost /deny && cp -a deny deny2 && setfacl -m u:2:r deny2/* && dfs-client sync -a deny2/ :/deny/ &&
+    echo secret >deny/new && setfacl -m u:1:- deny/* && away dfs-client sync -a deny/ :/deny/ && fail_back /deny && dfs-client sync -a :/deny/ denied/ &&
+    for name in dir file new; do getfacl -n denied/$name | tee out && grep -e "^user:1:---" -e "^other::---" out || return 1; done
+'
+
 test_expect_success 'it deletes nothing if the history has expired' '
     for name in same mine theirs gone; do away store old /long/$name || return 1; done && mirror /long &&
     dfs-client mirror promote --lost /long &&

@@ -479,6 +479,7 @@ typedef struct remote_copy_item {
     uint64_t if_version; /* required version of DEST, else DFS_ECONFLICT; 0: any */
     bool no_replace;     /* fail with DFS_EEXIST if DEST exists */
     bool inherit_acls;   /* the ACLs of the destination apply, as to a clone */
+    uint32_t denied;     /* the bits of the mode that the copy must not have */
     /* If not NULL, this version of the key SOURCE is imported. With DEST_OBJECT and
      * MAYBE_SAME, only its attributes are copied to that version. The result is then
      * DFS_ECONFLICT if the content differs, or with COMPARE_ONLY if anything does. */
@@ -522,7 +523,7 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
 
 typedef struct remote_xattrs_options {
     /* If not NULL, BASE_PATH in BASE has the attributes that both sides once shared, as
-     * in remote_copy_options_t. */
+     * in remote_copy_options_t. BASE_PATH without BASE merges two unrelated sets. */
     dfs_t *base;
     const char *base_path;
     bool follow;       /* SOURCE may be a symlink to the entry */

@@ -206,11 +206,13 @@ static unsigned missing_protection (const tree_entry_t *my, const tree_entry_t *
 static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
 {
     tree_step_t their = {0}, step = {my->phase, .from = my->from, .to.path = dest};
+    tree_step_t closed = {0};
     const bool exists =
         lookup (self, THEIR_ENTRIES, dest, &their) && their.to.type == my->from.type;
 
-    if (exists)
-        step.to = their.to;
+    if (self->trees->closed && spool_get (self->trees->closed, my->from.path, &closed))
+        step.from.mode &= ~closed.set;
+    step.to = exists ? their.to : step.to;
     self->trees->conflicts += strcmp (my->from.path, dest) != 0;
     if (step.phase == TREE_DIRECTORY) {
         step.set = my->from.own_key || (!*dest && my->from.key_id) ? KEEP_KEY : 0;
@@ -319,13 +321,12 @@ static unsigned claimed (const tree_step_t *step)
 }
 
 /* Attributes do not justify a conflict copy, nor the return of a deleted entry. The
- * time of a directory only reflects the changes inside it. If both sides have changed
- * its mode, it admits only the users whom both modes admit. */
+ * time of a directory only reflects the changes inside it. */
 static void merge_attributes (merge_t *self, const tree_step_t *my,
                               const tree_step_t *their)
 {
-    const bool directory = my->from.type == DFS_DIRECTORY;
-    unsigned set = my->set & ~claimed (their) & ~(directory ? KEEP_TIME : 0u);
+    unsigned set =
+        my->set & ~claimed (their) & ~(my->from.type == DFS_DIRECTORY ? KEEP_TIME : 0u);
     tree_entry_t from = my->from;
     tree_step_t now = {0};
 
@@ -333,9 +334,8 @@ static void merge_attributes (merge_t *self, const tree_step_t *my,
         return;
     if (my->phase == TREE_FILE && from.xattrs_hash != my->to.xattrs_hash)
         set |= KEEP_XATTRS;
-    if (!self->trees->base.dfs)
-        set = 0;
-    if ((directory || !self->trees->base.dfs) && my->set & their->set & KEEP_MODE) {
+    set &= self->trees->base.dfs ? KEEP_ALL : KEEP_XATTRS;
+    if (my->set & their->set & KEEP_MODE) {
         from.mode = now.to.mode & (from.mode | ~0077u);
         set |= from.mode != now.to.mode ? KEEP_MODE : 0;
     }

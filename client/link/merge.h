@@ -17,6 +17,8 @@ typedef struct link_merge {
     size_t conflicts; /* the result: the entries that get another path */
     /* My deletions if they exceed the limit, so that none is merged. Otherwise 0. */
     uint64_t withheld;
+    const spool_t
+        *closed;      /* by my paths, the mode bits that no copy gets; may be NULL */
     uint64_t version; /* of the base, where a later file replaces an erased one */
 } link_merge_t;
 
@@ -24,7 +26,7 @@ typedef struct link_merge {
  * created or modified is lost. If both sides have changed a file differently, their
  * version keeps the name, and my version is stored next to it under a name that
  * mentions my cluster. Attributes are merged one by one; if both sides have changed the
- * same attribute, their value wins. */
+ * same attribute, a mode or an ACL is intersected, and otherwise their value wins. */
 int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err);
 
 /* Returns the name of a conflict copy. "a/report.odt" becomes "a/report (from b,

@@ -5,6 +5,7 @@
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/remote/clusters_users.h"
 #include "client/lib/dfs_past.h"
+#include "client/link/check.h"
 #include "client/link/settings.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
@@ -181,16 +182,15 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
 
 /* --- a failback --- */
 
-/* A table of paths maps "/INODE" to a directory's path at the takeover. Their table
- * also maps that path to the current entry. */
+/* A table of paths maps "/INODE" to an entry at the takeover. Their table also maps the
+ * path of that entry to both its current and its former state. */
 #define KEY_OF(entry) (snprintf (key, sizeof key, "/%" PRIx64, (entry)->inode), key)
 
 static int note_former (const tree_entry_t *entry, void *paths)
 {
     char key[18];
 
-    if (entry->type == DFS_DIRECTORY)
-        spool_put (paths, KEY_OF (entry), &(tree_step_t){.to.path = entry->path});
+    spool_put (paths, KEY_OF (entry), &(tree_step_t){.to = *entry});
     return 0;
 }
 
@@ -199,8 +199,9 @@ static int note_current (const tree_entry_t *entry, void *paths)
     tree_step_t former = {0};
     char key[18];
 
-    if (entry->type == DFS_DIRECTORY && spool_get (paths, KEY_OF (entry), &former))
-        spool_put (paths, former.to.path, &(tree_step_t){.from = *entry});
+    if (spool_get (paths, KEY_OF (entry), &former))
+        spool_put (paths, former.to.path,
+                   &(tree_step_t){.from = *entry, .to = former.to});
     tree_step_clear (&former);
     return 0;
 }
@@ -225,6 +226,18 @@ static int protect (const tree_root_t *dir, const tree_entry_t *own,
     return rc == 0 && other->enforces_modes > own->enforces_modes
                ? dfs_enforce_modes (dir->dfs, dir->path, true, err)
                : rc;
+}
+
+/* Adds to THEIR entry of B the protections that B inherits, but A does not. */
+static int inherit (const tree_root_t *a, const tree_entry_t *my, const tree_root_t *b,
+                    tree_entry_t *their, dfs_error_t *err)
+{
+    const int there = link_has_private_parent (b->dfs, b->path, err),
+              here = there > 0 ? link_has_private_parent (a->dfs, a->path, err) : there;
+
+    their->is_private |= there > here;
+    their->enforces_modes |= their->modes_apply > my->modes_apply;
+    return here < 0 ? here : 0;
 }
 
 int mirror_settings_carry (const settings_merge_t *self, const tree_step_t *step,
@@ -260,17 +273,28 @@ int mirror_settings_carry (const settings_merge_t *self, const tree_step_t *step
     return rc == DFS_ENOENT ? 0 : rc;
 }
 
-static int merge_directory (const tree_entry_t *my, void *arg)
+/* Returns the mode bits that a copy must lack after THEIR changes. The ACL and the
+ * group of a RENAMED entry are not merged, so only its owner is sure to have access. */
+static unsigned closed_bits (const tree_step_t *their, bool renamed)
+{
+    const tree_entry_t *now = &their->from, *was = &their->to;
+    const bool unknown = now->xattrs_hash != was->xattrs_hash || now->gid != was->gid;
+
+    return renamed && unknown ? 0077 : was->mode & ~now->mode & 0077;
+}
+
+static int merge_entry (const tree_entry_t *my, void *arg)
 {
     settings_merge_t *self = arg;
     tree_step_t former = {0}, their = {0};
     char key[18];
-
-    if (my->type != DFS_DIRECTORY)
-        return 0;
     const char *was =
         spool_get (&self->my_paths, KEY_OF (my), &former) ? former.to.path : my->path;
-    const bool found = spool_get (&self->their_paths, was, &their);
+    const bool found = spool_get (&self->their_paths, was, &their) &&
+                       their.from.type == my->type,
+               renamed = found && strcmp (was, my->path) != 0,
+               directory = my->type == DFS_DIRECTORY;
+    const unsigned closed = found ? my->mode & closed_bits (&their, renamed) : 0;
     char *mine = tree_join (self->mine.path, my->path),
          *theirs = tree_join (self->theirs.path, found ? their.from.path : was),
          *shown = tool_shown (theirs);
@@ -278,10 +302,17 @@ static int merge_directory (const tree_entry_t *my, void *arg)
     const bool applies = !self->dry_run && json_object_size (self->holders) > 0;
     int rc = self->err.code; /* of a table */
 
-    if (rc == 0 && found && !self->dry_run &&
-        (rc = protect (&a, my, &their.from, &self->err)) == 0)
-        rc = protect (&b, &their.from, my, &self->err);
-    if (rc == 0)
+    if (closed)
+        spool_put (&self->closed, my->path, &(tree_step_t){.set = closed});
+    if (closed && renamed)
+        tool_say ("the renamed copy of %s gets the mode %04o, because its attributes "
+                  "have changed\n",
+                  shown, my->mode & ~closed & 07777);
+    if (rc == 0 && directory && found && !self->dry_run &&
+        (rc = protect (&b, &their.from, my, &self->err)) == 0 &&
+        (!renamed || (rc = inherit (&a, my, &b, &their.from, &self->err)) == 0))
+        rc = protect (&a, my, &their.from, &self->err);
+    if (rc == 0 && directory)
         rc = link_settings_merge (self->base, was, &a, &b,
                                   applies ? self->holders : NULL, &self->err);
     self->err.code = rc < 0 ? rc : 0;
@@ -319,14 +350,15 @@ int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primar
     if (rc == 0 &&
         !(self->base = link_settings_load (self->theirs.dfs, self->theirs.path, err)))
         rc = err->code;
-    self->my_paths.failure = self->their_paths.failure = &self->err;
+    self->my_paths.failure = self->their_paths.failure = self->closed.failure =
+        &self->err;
     if (rc == 0 && primary->id &&
         (rc = find_former (&self->mine, primary->version, &self->my_paths, err)) == 0 &&
         (rc = find_former (&self->theirs, primary->local_version, &self->their_paths,
                            err)) == 0 &&
         (rc = tree_each (&self->theirs, "", note_current, &self->their_paths, err)) ==
             0 &&
-        (rc = tree_each (&self->mine, "", merge_directory, self, err)) > 0)
+        (rc = tree_each (&self->mine, "", merge_entry, self, err)) > 0)
         rc = fail_from (err, self->err.code, &self->err);
     if (rc == DFS_EPERM)
         tool_say ("only an administrator of the new primary can merge permissions; "

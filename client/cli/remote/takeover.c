@@ -365,6 +365,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
         .recover = recover_step, .progress = progress_update, .arg = &buckets});
     dfs_moment_t now = {0};
 
+    merge.closed = &settings.closed;
     merge.version = remote_record->version;
     dfs_read_at (then, merge.version);
     int rc = mirror_settings_merge (&settings, remote_record, err);
@@ -406,6 +407,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     tree_job_destroy (&job);
     free (name);
     link_bucket_set_clear (&set);
+    spool_clear (&settings.closed);
     spool_clear (&settings.my_paths);
     spool_clear (&settings.their_paths);
     dfs_close (&then);

@@ -190,8 +190,7 @@ static void reconcile_object (transfer_t *file, const version_t *dest)
 }
 
 /* Replaces the extended attributes of FILE with the changes that DEST needs, because a
- * replaced file keeps the attributes that its commit does not mention. BASE may be
- * NULL. */
+ * replaced file keeps those that its commit does not mention. BASE may be NULL. */
 static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
 {
     xattr_set_t own = file->source.xattrs;
@@ -374,6 +373,7 @@ static void adapt_attributes (dfs_t *to, transfer_t *files, size_t n)
         version_t *source = &files[i].source;
         if (item->code < 0 || item->same)
             continue;
+        remote_mode_deny (source, item->denied);
         if (has_acls && !files[i].diffed && !item->inherit_acls)
             xattr_set_ensure (&source->xattrs, XATTR_ACL_ACCESS, NULL, 0);
         item->code = remote_xattrs_adapt (to, &support, &source->xattrs, &item->error);

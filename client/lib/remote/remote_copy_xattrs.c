@@ -62,6 +62,17 @@ static uint32_t limit_acl (const Dfs__Xattr *acl, const Dfs__Xattr *limit)
     return posix_acl_intersect (file, acl->value.data, outer) | 07700;
 }
 
+void remote_mode_deny (version_t *source, uint32_t bits)
+{
+    const Dfs__Xattr *xattr = xattr_set_find (&source->xattrs, XATTR_ACL_ACCESS);
+    posix_acl_t acl;
+
+    source->mode &= ~bits;
+    if (bits && xattr &&
+        posix_acl_is_valid (acl = (posix_acl_t){xattr->value.data, xattr->value.len}))
+        posix_acl_set_mode (xattr->value.data, acl.len, posix_acl_mode (acl) & ~bits);
+}
+
 int remote_acl_inherit (dfs_t *to, const char *dest, version_t *source,
                         dfs_error_t *err)
 {
@@ -170,6 +181,10 @@ int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *
         if (rc == DFS_ENOENT || rc == DFS_ENOTDIR)
             rc = 0;
     }
+    if (options->base_path && !base) { /* both sides may have changed the ACLs */
+        xattr_set_ensure (&of_base.xattrs, XATTR_ACL_ACCESS, "", 0);
+        xattr_set_ensure (&of_base.xattrs, XATTR_ACL_DEFAULT, "", 0);
+    }
     if (of_source.file_key != of_dest.file_key) { /* they are under different keys */
         xattr_set_drop_content_attrs (&of_source.xattrs);
         xattr_set_drop_content_attrs (&of_dest.xattrs);
@@ -177,7 +192,7 @@ int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *
     select_xattrs (&of_source.xattrs, &of_dest.xattrs, of_dest.directory, options);
     if (rc == 0)
         rc = apply_difference (to, dest, &of_source, &of_dest,
-                               base ? &of_base.xattrs : NULL, err);
+                               options->base_path ? &of_base.xattrs : NULL, err);
     xattr_set_clear (&of_source.xattrs);
     xattr_set_clear (&of_dest.xattrs);
     xattr_set_clear (&of_base.xattrs);

@@ -74,6 +74,8 @@ bool version_splits_chunks (const version_t *self);
 int remote_xattrs_adapt (dfs_t *to, archive_support_t *support, xattr_set_t *changes,
                          dfs_error_t *err);
 
+/* Removes BITS from the mode of SOURCE, and from its ACL, which overrides the mode. */
+void remote_mode_deny (version_t *source, uint32_t bits);
 /* Limits the mode and the ACL of SOURCE by the ACL that a file at DEST in TO gets. */
 int remote_acl_inherit (dfs_t *to, const char *dest, version_t *source,
                         dfs_error_t *err);

@@ -47,7 +47,7 @@ static int copy_xattrs (const tree_job_t *self, tree_item_t *item)
     return rc;
 }
 
-/* Limits *MODE to the permissions that a default ACL has left. */
+/* Limits *MODE to the permissions that an inherited or a merged ACL has left. */
 static int keep_inherited_mode (const tree_job_t *self, tree_item_t *item,
                                 uint32_t *mode)
 {
@@ -55,7 +55,8 @@ static int keep_inherited_mode (const tree_job_t *self, tree_item_t *item,
     const int rc =
         tree_stat (&self->options.to, item->step.to.path, 0, &now, &item->error);
 
-    *mode &= now.mode | ~0077u;
+    if (job_inherits (self, &item->step.from) || now.mode != item->step.to.mode)
+        *mode &= now.mode | ~0077u;
     tree_entry_clear (&now);
     return rc;
 }
@@ -72,7 +73,9 @@ static int set_attributes (const tree_job_t *self, tree_item_t *item)
                   step->set & KEEP_XATTRS;
     int rc = self->between && xattrs ? copy_xattrs (self, item) : 0;
 
-    if (rc == 0 && job_inherits (self, &step->from) && set.mode != UINT32_MAX)
+    if (rc == 0 && set.mode != UINT32_MAX &&
+        (job_inherits (self, &step->from) ||
+         (self->options.base && step->to.type != DFS_NONE && step->phase != TREE_NODE)))
         rc = keep_inherited_mode (self, item, &set.mode);
     if (step->phase == TREE_DIRECTORY) /* the user must be able to fill it */
         set.mode |= S_IRWXU;
@@ -227,6 +230,7 @@ static void transfer (tree_job_t *self, tree_item_t **items, size_t n, dfs_error
             .dest = items[i]->dest,
             .maybe_same = step->unsure,
             .inherit_acls = job_inherits (self, &step->from),
+            .denied = options->guarded ? ~step->from.mode & 0077 : 0,
             .exists = exists || !options->compare,
             .if_version = options->guarded && exists ? step->to.version : 0,
             .no_replace = options->no_replace || (options->guarded && !exists)};
