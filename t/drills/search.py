@@ -338,7 +338,12 @@ class Search:
         shutil.rmtree(old.dir)
         self.promote("--lost")
         old.create()
-        self.do(old, "admin", "settings", "import", settings)
+        lines: list[str] = []
+        try:
+            self.do(old, "admin", "settings", "import", settings)
+        except Refused as refusal:
+            lines = refusal.args[2].decode().splitlines()
+            require(lines and all("not imported: the key" in line and "directory does not exist" in line for line in lines), "the import fails", lines)
         self.do(new, "remote", "remove", old.name)
         for path, names in readers.items():
             require(new.readers(path) == names, "the permissions do not return", path, names, new.readers(path))
@@ -346,6 +351,8 @@ class Search:
         old.connect("--users")
         self.rejoin()
         self.settle()
+        if lines:  # switch() checks that those keys have returned
+            self.do(old, "admin", "settings", "import", settings)
         self.switch()
         self.do(new, "remote", "add", "--users", old.name)
         require(old.files() == files, "the rebuilt cluster lacks content")
