@@ -107,6 +107,7 @@ enum {
     FEATURE_UNSEEN_REQUESTS = 6, /* an expired session knows which requests are new */
     FEATURE_ERASE_PARTS = 6,     /* an erasure covers the parts of multipart uploads */
     FEATURE_VERSION_MODES = 6,   /* no deletion lifts a mode that protects a version */
+    FEATURE_STATEMENTS = 6,      /* a key stores the statements of its policy */
 };
 
 #endif

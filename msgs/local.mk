@@ -63,7 +63,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/auth/invitation.c msgs/auth/invitation.h \
 	msgs/auth/keys.c msgs/auth/keys.h msgs/auth/names.h \
 	msgs/auth/credentials.c msgs/auth/credentials.h \
-	msgs/auth/key_grant.c msgs/auth/key_grant.h \
+	msgs/auth/key_grant.c msgs/auth/key_grant.h msgs/auth/key_policy.c \
 	msgs/auth/session_token.c msgs/auth/session_token.h \
 	msgs/auth/text_token.c msgs/auth/text_token.h \
 	msgs/auth/user_name.c msgs/auth/user_name.h \

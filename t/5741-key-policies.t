@@ -21,6 +21,11 @@ is () {
 set_policy () {
     policy "$@" | dfs-client --user s3-user key set app --policy /dev/stdin
 }
+# set_deny ACTIONS RESOURCES: allows all other requests for the bucket new.
+set_deny () {
+    policy "$@" | sed 's|"Effect":"Allow"|"Effect":"Allow","Action":"s3:*","Resource":"arn:aws:s3:::new/*"},{"Effect":"Deny"|' |
+        dfs-client --user s3-user key set app --policy /dev/stdin
+}
 # refused TEXT: expects that the policy on standard input is refused with TEXT.
 refused () {
     test_must_fail dfs-client --user s3-user key add bad --policy /dev/stdin 2>err && cat err && grep -qF "$1" err
@@ -57,15 +62,14 @@ test_expect_success 'a secret with a space at its end is refused' '
     echo "secret-1 " | test_must_fail dfs-client key renew --id abc first 2>err && grep "ends with a space" err
 '
 
-test_expect_success 'each element that dfs cannot express is refused by name' '
-    policy GetObject "b/*" >p && sed s/Allow/Deny/ p | refused Deny && sed s/Action/NotAction/ p | refused NotAction &&
-    sed s/Resource/NotResource/ p | refused NotResource && sed "s/s3:GetObject/admin:*/" p | refused "admin:*" &&
-    policy GetObject "b/*.jpg" | refused "*.jpg" && policy GetObject "*/a/*" | refused "one bucket" &&
+test_expect_success 'each element that dfs cannot evaluate is refused by name' '
+    policy GetObject "b/*" >p && sed s/Allow/Deny/ p | refused "no Allow" && sed s/Action/NotAction/ p | refused NotAction &&
+    sed s/Resource/NotResource/ p | refused NotResource && sed "s/s3:GetObject/admin:*/" p | refused "no Allow for S3" &&
+    sed s/Allow/allow/ p | refused Effect && policy "GetObject DeleteObjects" "b/*" | refused s3:DeleteObjects &&
     policy GetObject "b/\${aws:username}/*" | refused aws:username && policy GetObject b | refused "does not apply" &&
     policy "*" b "\"Condition\":{\"IpAddress\":{}}" | refused IpAddress && policy "*" b "\"Principal\":\"*\"" | refused Principal &&
-    policy "*" b "\"Condition\":{\"StringEquals\":{\"s3:prefix\":\"a*\"}}" | refused StringLike &&
-    policy "*" "$(seq -s " " 101)" | refused "at most 100" &&
-    policy "*" b "\"Condition\":{\"StringLike\":{\"s3:prefix\":[$(yes \"a\" | head -n 101 | paste -sd,)]}}" | refused "at most 100" &&
+    policy "*" b "\"Condition\":{\"StringEquals\":{\"s3:max-keys\":\"1\"}}" | refused s3:max-keys &&
+    policy "*" b "\"Condition\":{\"StringLike\":{\"s3:prefix\":[$(yes \"a\" | head -n 1001 | paste -sd,)]}}" | refused "more than 1000" &&
     iconv -t UTF-16 p | refused UTF-8 &&
     test_expect_code 2 dfs-client key add bad --policy p --read &&
     test_must_fail dfs-client key set first --policy p 2>err && grep "created with a policy" err
@@ -73,7 +77,7 @@ test_expect_success 'each element that dfs cannot express is refused by name' '
 
 test_expect_success 'a key creates and deletes its own bucket, and no other' '
     { printf "\357\273\277" && policy "*" "new new/*" | sed "s/$/\r/"; } >p && s3_key app --user s3-user --policy p &&
-    dfs-client key list | grep "^app .* policy  *\*:new/\*" && is 404 GET new && is 200 PUT new && is 409 PUT new &&
+    dfs-client key list | grep "^app .* policy  *Allow: Action=\* Resource=new,new/\* " && is 404 GET new && is 200 PUT new && is 409 PUT new &&
     is 403 PUT newer && is 403 DELETE pub && is 204 DELETE new && is 200 PUT new
 '
 
@@ -83,13 +87,37 @@ test_expect_success 'a key creates and deletes its own folder' '
     set_policy PutObject "new/c/*" && is 200 PUT new/c/ && is 200 PUT new/c/ && is 200 PUT new/c/x
 '
 
-test_expect_success 'versions, tags, ACLs and settings need their own actions' '
+test_expect_success 'tags, ACLs and settings need their own actions, but versions do not' '
     set_policy "GetObject PutObject ListBucket" "new new/*" && is 200 PUT new/k && is 200 GET new/k && is 403 DELETE new/k &&
-    is 403 GET "new/k?versionId=null" && is 403 GET "new?versions=" && is 403 DELETE "new/k?tagging=" &&
+    is 200 GET "new/k?versionId=null" && is 200 GET "new?versions=" && is 403 DELETE "new/k?tagging=" &&
     is 403 PUT new/k -H "x-amz-acl: public-read" && is 403 DELETE "new?cors=" &&
-    set_policy DeleteObject "new/*" && is 403 DELETE "new/k?versionId=null" && is 403 GET new/k && is 204 DELETE new/k &&
-    set_policy "*" "new/*" && is 200 GET new && is 403 DELETE "new?policy=" &&
-    dfs-client admin audit | grep "key set app --policy.*DeleteObject:new/"
+    set_policy DeleteObject "new/*" && is 403 GET new/k && is 204 DELETE "new/k?versionId=null" &&
+    set_policy "*" "new/a/*" && is 403 DELETE "new?policy=&prefix=a/" && set_policy "*" "new/*" && is 204 DELETE "new?policy=" &&
+    dfs-client admin audit | grep "key set app --policy.*Action=DeleteObject Resource=new/"
+'
+
+test_expect_success 'a Deny holds for each way to an object, and share --who shows an upper bound' '
+    is 200 PUT new/s/k && is 200 PUT new/open &&
+    s3_curl -X PUT "$s3/new?versioning=" -d "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>" &&
+    set_deny "*Object" "new/s/*" && is 200 GET new/open && is 403 GET "new/s/k?versionId=null" &&
+    for method in GET PUT DELETE; do is 403 $method new/s/k || return 1; done &&
+    is 403 PUT new/copy -H "x-amz-copy-source: new/s/k" && is 403 PUT new/s/k -H "x-amz-copy-source: new/open" &&
+    is 404 GET new//s/k && is 404 GET new/./s/k --path-as-is && is 404 GET new/open/../s/k --path-as-is && is 403 GET new/%73/k &&
+    s3_curl "$s3/new?list-type=2&metadata=true&prefix=s%2F" >out && grep "<Key>s/k" out && ! grep UserMetadata out &&
+    set_deny "DeleteObjectVersion ListBucketVersions" "new/*" && is 403 DELETE "new/open?versionId=null" && is 204 DELETE new/open &&
+    is 403 GET "new?versions=" && is 200 GET new && dfs-client share --who /new/s/k | grep app
+'
+
+test_expect_success 'a key with a policy works only through S3' '
+    test_must_fail dfs-client --user app cat /new/s/k &&
+    test_must_fail dfs-client key add --policy p --invite machine &&
+    test_must_fail dfs-client key add --policy p --mount server
+'
+
+test_expect_success 'a policy can have hundreds of resources, and a costly match is denied' '
+    set_policy GetObject "$(seq -f "new/%g/*" -s " " 300) new/s/*" && is 200 GET new/s/k && is 403 GET new/open &&
+    long=$(printf %0900d 0) && set_deny GetObject "$(seq -f "new/*$(printf %0400d 0)%g" -s " " 9)" &&
+    is 403 GET "new/$long" && is 404 GET new/000
 '
 
 test_expect_success 'neither a symbolic link nor a listing reveals another object' '
@@ -117,13 +145,16 @@ test_expect_success 'a key for a prefix works with the versioning and the object
 test_expect_success 'an import needs an administrator, imported buckets and a complete export' '
     write_export GetObject "odd/*" && iam 3 && grep "import the buckets first" out && imports 0 "$mock/odd" &&
     iam 5 --user s3-user && grep administrator out && rm export/groups.json && iam 3 && grep groups.json out &&
-    put_json users "{\"secret-1" && iam 2 && grep users.json out
+    put_json users "{\"secret-1" && iam 2 && grep users.json out &&
+    write_export GetObject "odd/*" && for name in users groups; do printf "%5000000s" "" >>export/$name.json; done &&
+    ! dfs-client import --iam export 2>err && grep "groups.json is larger than" err
 '
 
 test_expect_success 'a dry run predicts the import, which skips inactive accounts' '
-    write_export GetObject "odd/*" && iam 0 -n && grep -v "^dry run" out >predicted && ! dfs-client admin user list | grep minio &&
-    iam 0 && cmp out predicted && test "$(grep -cE "^skipped (off|late|child)" out)" = 3 &&
-    dfs-client key list | grep "timed.*2[12][09][09]-" && iam 0 --json && test "$(json complete out)" = true
+    write_export GetObject "odd/*" && iam 1 -n && grep "^limited ann.*--adopt" out && grep -v "^dry run" out >predicted && ! dfs-client admin user list | grep minio &&
+    iam 1 && cmp out predicted && test "$(grep -cE "^skipped (off|late|child)" out)" = 3 &&
+    dfs-client key list | grep "timed.*2[12][09][09]-" && iam 1 --json && test "$(json complete out)" = false &&
+    iam 0 --json -n --adopt && test "$(json complete out)" = true
 '
 
 test_expect_success 'the keys reach only imported buckets, and a disabled group gives nothing' '
@@ -134,19 +165,19 @@ test_expect_success 'the keys reach only imported buckets, and a disabled group 
 '
 
 test_expect_success 'a later import follows a new secret, and withdraws a key whose policy it refuses' '
-    sed -i s/secret-1/secret-2/ export/users.json && sed -i 2s/Allow/Deny/ export/policies.json && iam 1 &&
-    grep "ben: policy own.*Deny" out && grep "^removed timed" out && is 403 PUT odd/new &&
+    sed -i s/secret-1/secret-2/ export/users.json && sed -i 3s/Resource/NotResource/ export/policies.json && iam 1 &&
+    grep "ben: policy own.*NotResource" out && grep "^removed timed" out && is 403 PUT odd/new &&
     use ann secret-2 && wait_until 60 is 200 GET odd/new
 '
 
 test_expect_success 'only --delete removes the keys that the export lacks' '
-    write_export GetObject "odd/*" && iam 0 && put_json svcaccts {} && iam 0 && grep "^kept timed" out &&
-    iam 0 --delete && test "$(grep ^removed out)" = "removed timed"
+    write_export GetObject "odd/*" && iam 1 && put_json svcaccts {} && iam 1 && grep "^kept timed" out &&
+    iam 1 --delete && test "$(grep ^removed out)" = "removed timed"
 '
 
 test_expect_success 'an import does not bring back a removed user' '
     dfs-client admin user remove minio.ann && iam 1 && grep "minio.ann.*removed" out && ! dfs-client admin user list | grep "^minio.ann " &&
-    dfs-client admin user add minio.ann >/dev/null && dfs-client admin user uninvite minio.ann && iam 0 && grep "^created ann" out
+    dfs-client admin user add minio.ann >/dev/null && dfs-client admin user uninvite minio.ann && iam 1 && grep "^created ann" out
 '
 
 test_expect_success 'an import takes over no user and no key' '
@@ -163,9 +194,14 @@ test_expect_success 'a service account is imported although its user has an unus
 test_expect_success 'a policy for all buckets does not reach those of another server' '
     write_export GetObject "odd/*" && other=http://localhost:${mock##*:} && imports 0 "$other/foreign" &&
     iam 4 && grep "several URLs.*--from" out &&
-    iam 3 --from http://127.0.0.1:1 && iam 2 --from "$mock/odd" && iam 0 --from "$mock/" &&
+    iam 3 --from http://127.0.0.1:1 && iam 2 --from "$mock/odd" && iam 1 --from "$mock/" &&
     use ann && wait_until 60 is 200 GET odd/new && is 403 GET foreign/k &&
     iam 1 --from "$other" && wait_until 60 is 200 GET foreign/k && is 403 GET odd/new
+'
+
+test_expect_success 'with --adopt, a policy for all buckets creates buckets and reaches later ones' '
+    is 403 PUT created && iam 0 --adopt && wait_until 60 is 200 PUT created && is 200 PUT created/k &&
+    dfs-client mkdir /later && is 200 PUT later/k && use ben && is 403 GET later/k
 '
 
 test_expect_success 'the cluster stops, and its metadata is consistent' '

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
-test_description="Imported keys get MinIO's own decisions, for usual and for random policies"
+test_description="Imported keys and temporary credentials get MinIO's own decisions, for usual and for random policies"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
@@ -14,9 +14,12 @@ minio_is_ready () {
 cases () {
     "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/iam_cases.py" "$@"
 }
+# The import names some differences, so its status is 1.
 import_accounts () {
     rm -f old-iam-info.zip && mc admin cluster iam export old && python3 -m zipfile -e old-iam-info.zip export &&
-        dfs-client import --iam export --root-user "$AWS_ACCESS_KEY_ID" >out && cat out
+        test_expect_code 1 dfs-client import --iam export --root-user "$AWS_ACCESS_KEY_ID" --json "$@" >import.json &&
+        python3 -c 'import json
+for row in json.load(open("import.json"))["keys"]: print(row["action"], row["id"], row.get("reason", ""))' >out && cat out
 }
 
 test_expect_success MINIO,BOTO3 'MinIO has buckets, users, a group and service accounts' '
@@ -33,6 +36,11 @@ test_expect_success MINIO,BOTO3 'MinIO has buckets, users, a group and service a
 test_expect_success MINIO,BOTO3 'the accounts are imported once' '
     dfs-client --user s3-user import "$old" && import_accounts && grep "^created usual" out &&
     import_accounts && ! grep -E "^(created|updated)" out
+'
+
+test_expect_success MINIO,BOTO3 'no key is lost when the server has 102 buckets' '
+    cases grow "$old" && dfs-client --user s3-user import "$old" && import_accounts &&
+    grep "^updated ann@example.org" out && ! grep "^removed" out
 '
 
 test_expect_success MINIO,BOTO3 'both servers decide alike' 'cases compare "$old" "$s3"'

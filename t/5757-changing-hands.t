@@ -157,6 +157,14 @@ test_expect_success 'a colleague cannot give an unreadable file a name that the 
     anna mv /office/plain/logo2 /office/web/pub-pay && s3_curl "$s3/office/web/pub-pay" && anna key remove ruled
 '
 
+test_expect_success 'nor a name that a Deny does not cover' '
+    save anna 600 /office/web/all/pay.secret &&
+    echo "{\"Statement\": [{\"Effect\": \"Allow\", \"Action\": \"s3:GetObject\", \"Resource\": \"arn:aws:s3:::office/web/all/*\"},
+        {\"Effect\": \"Deny\", \"Action\": \"s3:*\", \"Resource\": \"arn:aws:s3:::*.secret\"}]}" >policy &&
+    s3_key denied --user anna --policy policy && unreadable ben mv /office/web/all/pay.secret /office/web/all/pay &&
+    ben mv /office/web/all/pay.secret /office/web/pay && anna key remove denied
+'
+
 test_expect_success 'a linked file can have mode 600, but a successor from a colleague must admit others' '
     save anna 600 /office/offer && new_link anna file /office/offer && unsigned 200 "$web/$url" &&
     save anna 600 /office/new && unreadable ben mv /office/new /office/offer && anna mv /office/new /office/offer && unsigned 200 "$web/$url" &&

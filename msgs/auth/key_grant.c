@@ -161,9 +161,11 @@ int key_grant_check (const Dfs__OpKeyEdit *edit, dfs_error_t *err)
             (grant->s3 && (!(edit->access || edit->update) || edit->mount)))
             return fail (err, DFS_EINVAL,
                          "a policy needs an S3 access key without other grants");
-        if (grant->s3 && strlen (grant->s3) > RULE_MAX)
-            return fail (err, DFS_ETOOBIG, "grant %zu has more than %d bytes", i + 1,
-                         RULE_MAX);
+        const size_t max =
+            i == 0 && key_policy_is_text (grant->s3) ? KEY_POLICY_MAX : RULE_MAX;
+        if (grant->s3 && strlen (grant->s3) > max)
+            return fail (err, DFS_ETOOBIG, "grant %zu has more than %zu bytes", i + 1,
+                         max);
         if (!may || (may >= KEY_MANAGE && may != KEY_ALL) ||
             (may & KEY_LIST && !(may & KEY_GET) && !grant->s3))
             return fail (err, DFS_EINVAL,

@@ -9,6 +9,9 @@
 #include "common/error.h"
 #include "msgs/entry.pb-c.h"
 
+#define KEY_POLICY_LEVEL                                                               \
+    "this policy needs format level 6: run 'dfs-client admin upgrade'"
+
 enum key_action {
     KEY_GET = 1,
     KEY_LIST = 2,
@@ -18,7 +21,7 @@ enum key_action {
     KEY_MANAGE = 32,
     KEY_ALL = 63,
 };
-enum { KEY_GRANTS_MAX = 100, KEY_ACTIONS_TEXT = 48 };
+enum { KEY_GRANTS_MAX = 100, KEY_ACTIONS_TEXT = 48, KEY_POLICY_MAX = 256000 };
 
 /* Returns the actions of the permission RIGHT. */
 uint32_t key_actions_of (int right);
@@ -40,6 +43,10 @@ bool key_grant_names (const Dfs__User *key, uint64_t dir);
 bool key_grant_has_policy (const Dfs__User *key);
 /* Returns true if RULE, a KeyGrant.s3, covers REQUEST, which is "ACTION:BUCKET/KEY". */
 bool key_grant_covers (const char *rule, const char *request);
+/* Returns true if RULE, which may be NULL, has the statements of a policy. */
+bool key_policy_is_text (const char *rule);
+/* Returns true if two such policies allow REQUEST. NULL allows all. */
+bool key_policy_allows (const char *first, const char *second, const char *request);
 /* Validates the grants of a request. */
 int key_grant_check (const Dfs__OpKeyEdit *edit, dfs_error_t *err);
 

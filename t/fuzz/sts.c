@@ -20,7 +20,8 @@ static const char good_form[] =
     "Action=AssumeRole&Version=2011-06-15&DurationSeconds=900&Policy="
     "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"Allow\",\"Action\":"
     "\"s3:*\",\"Resource\":[\"arn:aws:s3:::photos/users/anna%2Fin+box/*\","
-    "\"arn:aws:s3:::thumbs/users/anna/summer/small.jpg\"]}]}";
+    "\"arn:aws:s3:::thumbs/users/anna/summer/*.jpg\"]},"
+    "{\"Effect\":\"Deny\",\"Action\":\"s3:*\",\"Resource\":\"*\"}]}";
 static uint64_t accepted[KINDS];
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);

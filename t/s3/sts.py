@@ -5,6 +5,7 @@ The parent key comes from the environment, and manages the buckets one and two. 
 the credentials, and the other one receives them.
 """
 from http.client import HTTPConnection
+import itertools
 import json
 import os
 import subprocess
@@ -128,8 +129,8 @@ def multipart():
 
 
 def presigned():
-    key = assume(allow("GetObject PutObject", "one/links/*"))
-    for version in "s3v4", "s3":
+    keys = assume(allow("GetObject PutObject", "one/links/*")), assume(allow("*", "*"), allow("*Object", "one/f?le", Effect="Deny"))
+    for key, version in itertools.product(keys, ("s3v4", "s3")):
         s3 = connect(key, version=version)
         for name, good in (f"links/{version}", True), ("file", False):
             where = {"Bucket": "one", "Key": name}
@@ -185,7 +186,7 @@ def wrong_requests():
     for seconds in 899, 365 * 86400 + 1, -1, 2 ** 64 + 900, "900s":
         refused("DurationSeconds", assume, DurationSeconds=seconds)
     refused("PolicyArns", assume, PolicyArns=[{"arn": "arn:aws:iam::aws:policy/ReadOnlyAccess"}])
-    refused("Deny", assume, allow("*", "*"), allow("*", "two/*", Effect="Deny"))
+    refused("NotResource", assume, allow("*", "*", NotResource="*"))
     refused("IpAddress", assume, allow("*", "*", Condition={"IpAddress": {"aws:SourceIp": "127.0.0.1"}}))
     for text in "{", "{}", " ", policy():
         refused("MalformedPolicyDocument", assume, Policy=text)

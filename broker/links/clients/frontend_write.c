@@ -66,6 +66,11 @@ static int encrypt_secret (const admission_t *self, const char *id,
     return DFS_OK;
 }
 
+/* Are these the grants of a policy that the level in force cannot store? */
+#define TOO_NEW(key)                                                                   \
+    ((key) && (key)->n_grants > 0 && key_policy_is_text ((key)->grants[0]->s3) &&      \
+     self->links->level < FEATURE_STATEMENTS)
+
 /* A gateway must not obtain credentials through the web session of an administrator. */
 static int admit_credentials (const admission_t *self, Dfs__OpCredentials *request,
                               dfs_error_t *err)
@@ -74,6 +79,8 @@ static int admit_credentials (const admission_t *self, Dfs__OpCredentials *reque
 
     if (self->session->acts_for)
         return fail (err, DFS_EPERM, "a gateway cannot export or import credentials");
+    if (TOO_NEW (given))
+        return fail (err, DFS_EVERSION, KEY_POLICY_LEVEL);
     if (credentials_check_import (request, err) < 0)
         return err->code;
     return given && given->has_secret
@@ -110,6 +117,8 @@ static int admit_key_edit (const admission_t *self, Dfs__OpKeyEdit *edit,
                                !edit->update && self->links->config.cluster->secure
                            ? origin_of (self)
                            : NULL;
+    if (TOO_NEW (edit))
+        return fail (err, DFS_EVERSION, KEY_POLICY_LEVEL);
     if (edit->n_grants > 0 && key_grant_check (edit, err) < 0)
         return err->code;
     if (edit->has_key && check_secure (self, err) < 0)

@@ -194,14 +194,27 @@ bool access_allows_links (const namespace_t *ns, uint32_t owner)
                        principal_includes (&ns->catalog, limits->who, owner));
 }
 
+/* Level 5 stores only rules, each of which allows some requests. */
+static bool rules_allow (Dfs__KeyGrant *const *grants, size_t n, const char *request,
+                         const char **statements)
+{
+    bool allowed = n == 0 || !grants[0]->s3;
+
+    *statements = !allowed && key_policy_is_text (grants[0]->s3) ? grants[0]->s3 : NULL;
+    for (size_t i = 0; !allowed && i < n; i++)
+        allowed = *statements || key_grant_covers (grants[i]->s3, request);
+    return allowed;
+}
+
 bool credential_allows_s3 (const decision_t *d)
 {
-    if (!d->key || !key_grant_has_policy (d->key))
-        return true;
-    for (size_t i = 0; i < d->key->n_grants; i++)
-        if (key_grant_covers (d->key->grants[i]->s3, d->at->name))
-            return true;
-    return false;
+    const Dfs__SessionToken *token = token_narrows (d) ? d->view->token : NULL;
+    const char *request = d->at->name, *own, *session = NULL;
+
+    return !d->key || (rules_allow (d->key->grants, d->key->n_grants, request, &own) &&
+                       (!token || rules_allow (token->grants, token->n_grants, request,
+                                               &session)) &&
+                       key_policy_allows (own, session, request));
 }
 
 int credential_limit (const decision_t *d, uint64_t dir)

@@ -341,7 +341,7 @@ int access_decide (view_t *view, arena_t *arena, subject_t subject,
     }
     if (rc > 0 && needs_permission)
         rc = decision_is_permitted (&d);
-    if (rc > 0 && (needs_permission || d.action == ACCESS_S3) && token_narrows (&d))
+    if (rc > 0 && needs_permission && token_narrows (&d))
         rc = token_permits (&d);
     if (rc > 0 && needs_permission && has_caller (&d))
         rc = is_caller_permitted (&d);

@@ -269,6 +269,13 @@ static int any_key_gains (op_t *op, uint32_t mover, const place_t *from,
         for (size_t k = 0; rc == 0 && key_grant_at (key, k, &grant); k++)
             if ((grant.prefix || grant.s3) && grant.actions & KEY_GET)
                 rc = grant_names (op, &grant, from, to, err);
+        /* After a Deny or an inner wildcard, any new name can be the first to match. */
+        const char *bound = key->n_grants > 1 ? key->grants[1]->s3 : NULL;
+        for (int k = place_is_directory (from); !rc && k >= 0 && bound && *bound == '~';
+             k--)
+            rc = access_decide (op->view, op->scratch, SUBJECT (key->id),
+                                INSIDE (k ? from->inode : to->parent),
+                                ACCESS_READ_IN | ACCESS_NO_MODES, NULL, err);
         if (rc == 0 && key->has_linked_ns && !place_is_directory (from))
             rc = link_names (op, key, from, to, err);
         arena_rewind (op->scratch, mark);

@@ -38,8 +38,7 @@ int token_permits (decision_t *d)
 {
     Dfs__User key;
     decision_t narrow = token_decision (d, &key);
-    int rc = d->action == ACCESS_S3 ? credential_allows_s3 (&narrow)
-                                    : decision_is_permitted (&narrow);
+    int rc = decision_is_permitted (&narrow);
 
     /* The recent files of the parent may come from the holder of another token. */
     if (rc > 0 && narrow.verdict.grant.cause == CAUSE_RECENT &&

@@ -13,6 +13,7 @@
 #include "client/cli/access/users.h"
 #include "client/cli/verbs.h"
 #include "client/gateway/s3/protocol/iam_policy.h"
+#include "client/lib/internal.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -22,6 +23,7 @@
 #include "common/memory.h"
 #include "common/units.h"
 #include "msgs/auth/key_grant.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 #include "msgs/public_grant.h"
 
@@ -83,6 +85,8 @@ static void add_rows (table_t *table, const access_key_t *key)
     for (size_t i = 0; i < json_array_size (key->grants); i++) {
         json_unpack (json_array_get (key->grants, i), "{s:s, s:s, s:s, s?s}",
                      "permission", &may, "dir", &dir, "prefix", &prefix, "s3", &s3);
+        if (s3 && (*s3 == '=' || *s3 == '~')) /* the statements say more */
+            continue;
         char *path = memory_printf ("%s%s%s", dir, *prefix ? "//" : "", prefix),
              *shown = tool_shown (s3 ? s3 : path);
         table_row (table, name, *key->id ? key->id : "-", s3 ? "policy" : may, shown,
@@ -331,8 +335,9 @@ static size_t read_grants (const key_args_t *args, dfs_key_grant_t *grants)
 
 /* Sets *OUT to the policy of ARGS, which lasts until the exit. Returns an exit status.
  */
-static int read_policy (const key_args_t *args, const iam_policy_t **out)
+static int read_policy (tool_call_t *call, const iam_policy_t **out)
 {
+    const key_args_t *args = TOOL_ARGS (call, key_args_t);
     static iam_policy_t policy;
     dfs_error_t err = {0};
 
@@ -349,15 +354,17 @@ static int read_policy (const key_args_t *args, const iam_policy_t **out)
     if (file)
         fclose (file);
     policy.root = path_remote (args->root ? args->root : "/");
+    policy.rules =
+        rc == 0 && !client_has_level (tool_cluster (call), FEATURE_STATEMENTS);
     if (rc == 0)
         rc = iam_policy_add (&policy, text, len, &err);
     for (size_t i = 0; rc == 0 && i < policy.n_grants; i++)
-        if (strchr (policy.rules[i].bucket, '*') &&
-            policy.grants[i].actions != KEY_LIST)
+        if (strchr (policy.buckets[i], '*') && policy.grants[i].actions != KEY_LIST)
             tool_error (args->policy,
                         "warning: '%s' includes all such directories in %s that the "
                         "key's owner can access",
-                        policy.rules[i].bucket, policy.root);
+                        policy.buckets[i], policy.root);
+    rc = rc < 0 ? rc : iam_policy_finish (&policy, &err);
     return rc < 0 ? tool_fail (args->policy, &err) : 0;
 }
 
@@ -372,7 +379,7 @@ int verb_key_add (tool_call_t *call)
 
     if (args->policy && (args->n_grants || args->actions))
         tool_usage ("--policy cannot be used with other directories or permissions");
-    const int status = read_policy (args, &policy);
+    const int status = read_policy (call, &policy);
     if (status)
         return status;
     options.access |= args->policy != NULL;
@@ -407,7 +414,7 @@ int verb_key_set (tool_call_t *call)
 
     if (args->policy && (args->options.owner || args->options.expires_ns != UINT64_MAX))
         tool_usage ("--policy cannot be used with --owner or --expires");
-    const int status = read_policy (args, &policy);
+    const int status = read_policy (call, &policy);
     if (status)
         return status;
     const int rc =

@@ -63,7 +63,8 @@ const tool_option_t import_options[] = {
      TOOL_FLAG (import_args_t, delete_extra)},
     {0, "adopt", NULL,
      "import into a directory that has other files or settings; the source's lifecycle "
-     "rules and policy may then delete or publish those files",
+     "rules and policy may then delete or publish those files; with --iam, count all "
+     "present and later directories as buckets",
      TOOL_FLAG (import_args_t, adopt)},
     {0, "allow-plaintext", NULL,
      "copy encrypted objects into a directory that is not encrypted",

@@ -4,6 +4,7 @@
 #include "client/cli/import/iam.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,7 +44,7 @@ static void report (importer_t *self, const char *action, const char *id,
     const bool failed = strcmp (action, "failed") == 0;
     char *name = tool_shown (id), *why = tool_shown (reason ? reason : "");
 
-    self->incomplete |= failed;
+    self->incomplete |= failed || strcmp (action, "limited") == 0;
     json_array_append_new (self->rows, json_pack ("{s:s, s:o, s:o*}", "action", action,
                                                   "id", out_text (id), "reason",
                                                   reason ? out_text (reason) : NULL));
@@ -152,24 +153,43 @@ static int remove_key (importer_t *self, const access_key_t *key, dfs_error_t *e
     return rc;
 }
 
-/* Returns 1 if OWNER has lacked a permission that POLICY needs, else 0 or an error. */
+/* Returns 1 if OWNER has lacked a permission for the ACTIONS, else 0 or an error. */
+static int share (importer_t *self, const char *owner, const char *bucket,
+                  uint32_t actions, dfs_error_t *err)
+{
+    const enum dfs_right needed = key_actions_bound (actions);
+    char *path = bucket ? path_join (self->args->root, bucket)
+                        : memory_strdup (self->args->root);
+    dfs_rights_t has;
+    int rc = dfs_rights (self->dfs, path, owner, &has, NULL, NULL, err);
+
+    if (rc == 0 && has.right < needed)
+        rc = self->args->dry_run || dfs_share (self->dfs, path, owner, needed, err) == 0
+                 ? 1
+                 : err->code;
+    free (path);
+    return rc;
+}
+
+/* Works likewise for POLICY. With --adopt, the root stands for the later buckets. */
 static int share_buckets (importer_t *self, const char *owner,
                           const iam_policy_t *policy, dfs_error_t *err)
 {
+    const char *name;
+    json_t *value;
     int rc = 0, changed = 0;
 
-    for (size_t i = 0; rc == 0 && i < policy->n_grants; i++) {
-        const enum dfs_right needed = key_actions_bound (policy->grants[i].actions);
-        char *path = path_join (self->args->root, policy->rules[i].bucket);
-        dfs_rights_t has;
+    for (size_t i = 1; rc >= 0 && i < policy->n_grants; i++) {
+        const uint32_t actions = policy->grants[i].actions;
+        const char *pattern = policy->buckets[i - 1];
 
-        rc = dfs_rights (self->dfs, path, owner, &has, NULL, NULL, err);
-        if (rc == 0 && has.right < needed) {
-            changed = 1;
-            rc = self->args->dry_run ? 0
-                                     : dfs_share (self->dfs, path, owner, needed, err);
+        if (self->args->adopt && !json_object_get (self->buckets, pattern))
+            changed |= rc = share (self, owner, NULL, actions, err);
+        json_object_foreach (self->buckets, name, value)
+        {
+            if (rc >= 0 && fnmatch (pattern, name, 0) == 0)
+                changed |= rc = share (self, owner, name, actions, err);
         }
-        free (path);
     }
     return rc < 0 ? rc : changed;
 }
@@ -201,17 +221,6 @@ static int create_key (importer_t *self, const iam_account_t *account,
                                        account->secret, err);
 }
 
-/* Each export has the resources in another order. A has no duplicates. */
-static bool have_same_items (const json_t *a, const json_t *b)
-{
-    const size_t n = json_array_size (a);
-    size_t equal = 0;
-
-    for (size_t i = 0; i < n * n; i++)
-        equal += json_equal (json_array_get (a, i / n), json_array_get (b, i % n)) != 0;
-    return equal == n && json_array_size (b) == n;
-}
-
 /* Returns 1 if OLD has differed from ACCOUNT, else 0 or an error. A replaced secret
  * must not get the new grants, and an expired key must not revive with its old ones. */
 static int update_key (importer_t *self, const iam_account_t *account,
@@ -228,7 +237,7 @@ static int update_key (importer_t *self, const iam_account_t *account,
     char *name = path_join (old->owner, names_short (old->name));
     const bool applies = !self->args->dry_run,
                new_secret = strcmp (found.secret, account->secret) != 0,
-               new_grants = !have_same_items (grants, old->grants),
+               new_grants = !json_equal (grants, old->grants),
                new_expiry = old->expires_ns != account->expires_ns;
 
     rc = applies && new_secret
@@ -249,40 +258,40 @@ static int update_key (importer_t *self, const iam_account_t *account,
 
 /* --- accounts --- */
 
-/* Other directories may have the name of a bucket, but the policy never meant them. */
-static int limit_to_buckets (importer_t *self, iam_account_t *account, dfs_error_t *err)
+/* Other directories may have the name of a bucket, but the policy never meant them.
+ * Returns false if the key would reach no bucket. */
+static bool limit_to_buckets (importer_t *self, iam_account_t *account)
 {
-    iam_policy_t all = account->policy;
-    json_t *seen = json_object (), *value;
+    iam_policy_t *policy = &account->policy;
+    json_t *others = json_object (), *value;
     const char *name;
-    int rc = 0;
+    bool reaches = false;
 
-    account->policy.n_grants = 0;
-    json_object_foreach (self->buckets, name, value) if (rc == 0) rc =
-        iam_policy_add_common (&account->policy, &all,
-                               &(iam_rule_t){UINT64_MAX, UINT64_MAX,
-                                             (char *)(uintptr_t)name, (char[]){"*"}},
-                               err);
-    for (size_t i = 0; rc == 0 && i < all.n_grants; i++) {
-        name = all.rules[i].bucket;
-        if (json_object_get (self->buckets, name) || json_object_get (seen, name))
-            continue;
-        json_object_set_new (seen, name, json_true ());
-        char *why =
+    for (size_t i = 0; i < policy->n_grants; i++) {
+        if (!json_object_get (self->buckets, policy->buckets[i]))
+            json_object_set_new_nocheck (others, policy->buckets[i], json_true ());
+        json_object_foreach (self->buckets, name, value) reaches |=
+            fnmatch (policy->buckets[i], name, 0) == 0;
+    }
+    json_object_foreach (others, name, value)
+    {
+        char *why = memory_printf (
             strchr (name, '*')
-                ? memory_printf ("'%s' covers only the present %s, and the key cannot "
-                                 "create others",
-                                 name,
-                                 self->args->adopt ? "directories" : "imported buckets")
-                : memory_printf (
-                      "the key gets no access to '%s', which is not an imported bucket",
-                      name);
+                ? "'%s' covers only the imported buckets, and the key cannot create "
+                  "others (see --adopt)"
+                : "the key gets no access to '%s', which is not an imported bucket",
+            name);
         report (self, strchr (name, '*') ? "limited" : "failed", account->id, why);
         free (why);
     }
-    json_decref (seen);
-    iam_policy_clear (&all);
-    return rc;
+    if (json_object_size (others) > 0) {
+        policy->inexact = true;
+        fputs (" Deny: Resource!=/", policy->out); /* that of ListAllMyBuckets */
+        json_object_foreach (self->buckets, name, value)
+            fprintf (policy->out, ",%s/*", name);
+    }
+    json_decref (others);
+    return reaches;
 }
 
 static int store_account (importer_t *self, const iam_account_t *account,
@@ -322,9 +331,9 @@ static int import_account (importer_t *self, json_t *export, const char *id,
         fail (err, DFS_EINVAL, "dfs omits these actions:%s", account.unsupported);
         report (self, "failed", id, err->text);
     }
-    if (rc == 0)
-        rc = limit_to_buckets (self, &account, err);
-    if (rc == 0 && account.policy.n_grants > 0)
+    if (rc == 0 && !account.inactive &&
+        (self->args->adopt || limit_to_buckets (self, &account)) &&
+        (rc = iam_policy_finish (&account.policy, err)) == 0)
         rc = store_account (self, &account, old, err);
     else { /* the key of an earlier import may now allow more than MinIO does */
         report (self, rc < 0 ? "failed" : "skipped", id,
@@ -351,10 +360,10 @@ static int import_all (importer_t *self, json_t *export, dfs_error_t *err)
 
     if (rc == 0 && !self->admin)
         rc = fail (err, DFS_EPERM, "only an administrator can import users");
-    if (rc == 0 && !client_has_level (self->dfs, FEATURE_KEY_GRANTS))
+    if (rc == 0 && !client_has_level (self->dfs, FEATURE_STATEMENTS))
         rc = fail (err, DFS_EVERSION,
                    "policies need format level %d: run 'dfs-client admin upgrade'",
-                   FEATURE_KEY_GRANTS);
+                   FEATURE_STATEMENTS);
     if (rc < 0 || (rc = find_buckets (self, err)) < 0 ||
         (rc = access_keys_list (self->dfs, &self->keys, err)) < 0)
         return rc;

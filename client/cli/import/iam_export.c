@@ -19,7 +19,7 @@
 #define ALLOW_ALL                                                                      \
     "{\"Statement\":{\"Effect\":\"Allow\",\"Action\":\"*\",\"Resource\":\"*\"}}"
 
-enum { FILE_MAX = 64 * 1024 * 1024 };
+enum { EXPORT_MAX = 8 * 1024 * 1024 }; /* parsed JSON can be 80 times as large */
 
 int iam_export_load (const char *dir, json_t *export, dfs_error_t *err)
 {
@@ -27,6 +27,7 @@ int iam_export_load (const char *dir, json_t *export, dfs_error_t *err)
         "users",         "svcaccts",       "policies",        "groups",
         "user_mappings", "group_mappings", "stsuser_mappings"};
     char *assets = memory_printf ("%s/iam-assets", dir);
+    size_t left = EXPORT_MAX;
     int rc = 0;
 
     dir = access (assets, F_OK) == 0 ? assets : dir;
@@ -36,7 +37,7 @@ int iam_export_load (const char *dir, json_t *export, dfs_error_t *err)
         void *text;
         size_t len;
 
-        if (io_slurp (path, FILE_MAX, &text, &len, err) < 0)
+        if (io_slurp (path, left, &text, &len, err) < 0)
             rc = wrap (
                 err,
                 "cannot read the unzipped output of 'mc admin cluster iam export'");
@@ -49,6 +50,7 @@ int iam_export_load (const char *dir, json_t *export, dfs_error_t *err)
                 rc = REFUSE ("%s:%d: not a JSON object in UTF-8", path,
                              file ? 1 : error.line);
             json_object_set_new (export, names[i], file);
+            left -= len;
             free (text);
         }
         free (path);
@@ -67,15 +69,6 @@ static bool is_enabled (const json_t *entry)
     const json_t *status = json_object_get (entry, "status");
 
     return policy_is_text (status, "enabled") || policy_is_text (status, "on");
-}
-
-static void note_unsupported (const char *action, void *arg)
-{
-    iam_account_t *account = arg;
-    const size_t len = strlen (account->unsupported);
-
-    snprintf (account->unsupported + len, sizeof account->unsupported - len, " %s",
-              action);
 }
 
 static int add_document (iam_policy_t *policy, const json_t *document, dfs_error_t *err)
@@ -123,20 +116,6 @@ static int add_user (json_t *export, const char *user, iam_policy_t *policy,
     return rc;
 }
 
-/* Replaces POLICY by its intersection with DOCUMENT. */
-static int narrow (iam_policy_t *policy, const json_t *document, dfs_error_t *err)
-{
-    iam_policy_t parent = *policy, own = *policy;
-
-    policy->n_grants = own.n_grants = 0;
-    int rc = add_document (&own, document, err);
-    for (size_t i = 0; rc == 0 && i < own.n_grants; i++)
-        rc = iam_policy_add_common (policy, &parent, &own.rules[i], err);
-    iam_policy_clear (&parent);
-    iam_policy_clear (&own);
-    return rc < 0 ? wrap (err, "its own policy") : 0;
-}
-
 /* MinIO also takes a blank document for the lack of a policy. */
 static bool inherits (const json_t *service)
 {
@@ -166,14 +145,11 @@ int iam_export_account (json_t *export, const import_args_t *args, const char *i
                  *entry = service ? service : user;
     const json_t *own = json_object_get (service, "sessionPolicy");
 
-    *out = (iam_account_t){.id = id,
-                           .secret = credentials_text (entry, "secretKey"),
-                           .user = name,
-                           .policy = {.root = args->root,
-                                      .user = name,
-                                      .minio = true,
-                                      .unsupported = note_unsupported,
-                                      .arg = out}};
+    *out = (iam_account_t){
+        .id = id,
+        .secret = credentials_text (entry, "secretKey"),
+        .user = name,
+        .policy = {.root = args->root, .user = name, .omitted = out->unsupported}};
     if (!*credentials_text (entry, "status") ||
         !read_expiry (json_object_get (service, "expiration"), &out->expires_ns))
         return REFUSE ("its status or its expiration is malformed");
@@ -191,12 +167,16 @@ int iam_export_account (json_t *export, const import_args_t *args, const char *i
     if (json_array_size (json_object_get (service, "groups")) > 0)
         return REFUSE ("it has groups from an identity provider");
     int rc = access_secret_check (id, out->secret, strlen (out->secret), err);
-    if (rc == 0)
+    const bool narrowed = service && !inherits (service);
+    if (rc == 0 && (user || !narrowed))
         rc = user ? add_user (export, name, &out->policy, err)
                   : iam_policy_add (&out->policy, ALLOW_ALL, strlen (ALLOW_ALL), err);
-    if (rc == 0 && service && !inherits (service)) {
+    if (rc == 0 && narrowed && (!user || out->policy.n_grants > 0)) {
         *out->unsupported = 0;
-        rc = narrow (&out->policy, own, err);
+        if ((out->policy.inexact = out->policy.narrows = user != NULL))
+            fputs (" &", out->policy.out);
+        if (add_document (&out->policy, own, err) < 0)
+            rc = wrap (err, "its own policy");
     }
     if (rc == 0 && out->policy.n_grants == 0)
         out->inactive = "its policies allow no S3 request";

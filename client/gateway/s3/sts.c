@@ -8,9 +8,11 @@
 #include "client/gateway/s3/auth.h"
 #include "client/gateway/s3/protocol/assume_role.h"
 #include "client/gateway/s3/protocol/xml.h"
+#include "client/lib/internal.h"
 #include "common/memory.h"
 #include "common/units.h"
 #include "msgs/auth/session_token.h"
+#include "msgs/features.h"
 
 #define STS_NAMESPACE "https://sts.amazonaws.com/doc/2011-06-15/"
 
@@ -93,6 +95,10 @@ static const failure_t *assume_role (s3_t *s3, const char *body)
         return &FAILURE_OLD_FORMAT;
     if (!request_take_slot (s3->request, s3->access.owner))
         return &FAILURE_SLOW_DOWN;
+    dfs_t *dfs = backend_dfs (s3->gateway->backend, &err);
+    if (!dfs)
+        return failure_from_error (&err, &FAILURE_INTERNAL);
+    role.rules = !client_has_level (dfs, FEATURE_STATEMENTS);
     char *form = memory_printf ("%s&%s", s3->head->query, body);
     const char *code = assume_role_read (&role, form, &err);
     const failure_t *failure =

@@ -189,11 +189,8 @@ Dfs__OpKeyEdit *new_link (world_t *w, const char *path, enum link_kind kind)
 /* Gives the grants of BODY the rules that check_policies expects. */
 static Dfs__OpKeyEdit *with_policy (world_t *w, Dfs__OpKeyEdit *body)
 {
-    static const char *const rules[] = {"Get:b/a", "Put,Get:b/a*", "*:b*/*",
-                                        "GetAll:bb/"};
-
     for (size_t i = 0; i < body->n_grants; i++)
-        body->grants[i]->s3 = world_text (w, "%s", PICK (w, rules));
+        body->grants[i]->s3 = world_text (w, "%s", PICK (w, policy_texts));
     return body;
 }
 

@@ -105,10 +105,9 @@ static void check_way (world_t *w, Dfs__SessionToken *token, const char *path)
 
 static void check_policy (world_t *w, rng_t *rng, Dfs__SessionToken *token)
 {
-    static char rules[][16] = {"Get:b/a", "Put,Get:b/a*", "*:b*/*", "GetAll:bb/"};
-
     token->n_grants = 1;
-    token->grants[0]->s3 = rules[rng_below (rng, sizeof rules / sizeof *rules)];
+    token->grants[0]->s3 =
+        world_text (w, "%s", policy_texts[rng_below (rng, POLICY_TEXTS)]);
     use (w, token);
     check_policies (w, BIT (token->key));
 }

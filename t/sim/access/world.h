@@ -107,6 +107,8 @@ void principles_check (world_t *w, const state_t *before, const step_t *step);
 void probe (world_t *w, const state_t *before);
 /* Checks one S3 request for each of the KEYS (policies.c). */
 void check_policies (world_t *w, set_t keys);
+enum { POLICY_TEXTS = 9 };
+extern const char *const policy_texts[POLICY_TEXTS];
 /* searches.c: Compares searches and lists of deleted entries with listings. */
 void searches_probe (world_t *w);
 /* directory.c: Makes some people external, and checks all identities and states after

@@ -82,12 +82,13 @@ static char *encode (const assume_role_t *self, const dfs_key_grant_t *from, siz
 
 static const char *make_token (assume_role_t *self, const char *text, dfs_error_t *err)
 {
-    iam_policy_t policy = {.root = self->root};
+    iam_policy_t policy = {.root = self->root, .rules = self->rules};
 
     if (!text || !*text)
         self->token =
             encode (self, &(dfs_key_grant_t){.dir = "/", .actions = KEY_ALL}, 1);
-    else if (iam_policy_add (&policy, text, strlen (text), err) == 0)
+    else if (iam_policy_add (&policy, text, strlen (text), err) == 0 &&
+             iam_policy_finish (&policy, err) == 0)
         self->token = encode (self, policy.grants, policy.n_grants);
     iam_policy_clear (&policy);
     if (!self->token)

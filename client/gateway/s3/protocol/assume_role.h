@@ -3,6 +3,7 @@
 #ifndef CLIENT_GATEWAY_S3_PROTOCOL_ASSUME_ROLE_H
 #define CLIENT_GATEWAY_S3_PROTOCOL_ASSUME_ROLE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/error.h"
@@ -12,6 +13,7 @@ typedef struct assume_role {
     uint32_t key;     /* its number */
     const char *root; /* the directory of the buckets */
     uint64_t now;     /* seconds since 1970 */
+    bool rules;       /* as in iam_policy_t */
     /* The results. The caller frees TOKEN, also after an error. */
     uint64_t expires;
     char *token;

@@ -115,6 +115,9 @@ static int add_statement (void *arg, json_t *statement)
     uint32_t actions = 0;
     int rc = 0;
 
+    if (policy_is_text (json_object_get (statement, "Effect"), "Deny"))
+        return REFUSE ("Effect must be Allow, because Deny is not supported; to "
+                       "exclude a directory, use 'dfs-client share --private'");
     if (!is_everyone (json_object_get (statement, "Principal")))
         rc = REFUSE (
             "Principal must be *; to give a user access, use 'dfs-client share'");

@@ -1,105 +1,60 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A rule has the actions on one pattern. The key of a pattern stands for the prefix in
- * a listing, and is a star for the other actions on a bucket. */
+/* doc/protocol/users.md specifies the statements and the rules of the other grants. */
 #include "client/gateway/s3/protocol/iam_policy.h"
 
-#include <stdio.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/policy_reader.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
 #include "msgs/path.h"
+#include "msgs/public_grant.h"
 
 #define USERNAME    "${aws:username}"
-#define REFUSE(...) fail (err, DFS_EINVAL, __VA_ARGS__)
+#define REFUSE(...) fail (self->err, DFS_EINVAL, __VA_ARGS__)
 
-enum kind { OBJECT = 1, LISTING = 2, LOOKUP = 4, SETTING = 8, SERVICE = 16 };
-enum { WRITE = KEY_ALL & ~KEY_MANAGE };
+enum kind { OBJECT = 1, LISTING = 2, BUCKET = 4, SERVICE = 8 };
+enum { WRITE = KEY_ALL & ~KEY_MANAGE, VALUES_MAX = 1000, NAMES_MAX = 1536 };
 
-/* Grants store these names, and request/permit.c assigns them to the operations. */
+/* request/permit.c assigns these actions to the operations. */
 static const struct {
-    const char *name;
     enum kind kind;
-    uint32_t needs;       /* of enum key_action, in addition to KEY_LIST */
-    const char *in_minio; /* MinIO also allows this action */
+    uint32_t needs; /* of enum key_action, in addition to KEY_LIST */
+    const char *names;
 } known[] = {
-    {"s3:GetObject", OBJECT, KEY_GET, "s3:GetObjectVersion"},
-    {"s3:GetObjectVersion", OBJECT, KEY_GET, "s3:GetObject"},
-    {"s3:PutObject", OBJECT, KEY_CREATE | KEY_CHANGE, NULL},
-    {"s3:DeleteObject", OBJECT, KEY_GET | KEY_DELETE, "s3:DeleteObjectVersion"},
-    {"s3:DeleteObjectVersion", OBJECT, WRITE, NULL},
-    {"s3:AbortMultipartUpload", OBJECT, KEY_CREATE, NULL},
-    {"s3:ListMultipartUploadParts", OBJECT, KEY_CREATE, NULL},
-    {"s3:GetObjectAttributes", OBJECT, KEY_GET, NULL},
-    {"s3:GetObjectVersionAttributes", OBJECT, KEY_GET, NULL},
-    {"s3:GetObjectTagging", OBJECT, KEY_GET, "s3:GetObjectVersionTagging"},
-    {"s3:PutObjectTagging", OBJECT, WRITE, "s3:PutObjectVersionTagging"},
-    {"s3:DeleteObjectTagging", OBJECT, WRITE, "s3:DeleteObjectVersionTagging"},
-    {"s3:GetObjectVersionTagging", OBJECT, KEY_GET, NULL},
-    {"s3:PutObjectVersionTagging", OBJECT, WRITE, NULL},
-    {"s3:DeleteObjectVersionTagging", OBJECT, WRITE, NULL},
-    {"s3:GetObjectRetention", OBJECT, KEY_GET, NULL},
-    {"s3:PutObjectRetention", OBJECT, WRITE, NULL},
-    {"s3:GetObjectLegalHold", OBJECT, KEY_GET, NULL},
-    {"s3:PutObjectLegalHold", OBJECT, KEY_ALL, NULL},
-    {"s3:BypassGovernanceRetention", OBJECT, KEY_ALL, NULL},
-    {"s3:ListBucket", LISTING, KEY_GET, "s3:ListBucketVersions"},
-    {"s3:ListBucketVersions", LISTING, KEY_GET, NULL},
-    {"s3:ListBucketMultipartUploads", LOOKUP, KEY_GET, NULL},
-    {"s3:HeadBucket", LOOKUP, 0, NULL},
-    {"s3:GetBucketLocation", LOOKUP, 0, NULL},
-    {"s3:ListAllMyBuckets", SERVICE, 0, NULL},
-    {"s3:CreateBucket", SETTING, WRITE, NULL},
-    {"s3:DeleteBucket", SETTING, KEY_ALL, NULL},
-    {"s3:GetBucketPolicy", SETTING, KEY_ALL, NULL},
-    {"s3:GetBucketPolicyStatus", SETTING, KEY_GET, NULL},
-    {"s3:PutBucketPolicy", SETTING, KEY_ALL, NULL},
-    {"s3:DeleteBucketPolicy", SETTING, KEY_ALL, NULL},
-    {"s3:GetBucketCors", SETTING, KEY_GET, NULL},
-    {"s3:PutBucketCors", SETTING, KEY_ALL, NULL},
-    {"s3:DeleteBucketCors", SETTING, KEY_ALL, NULL},
-    {"s3:GetBucketTagging", SETTING, KEY_GET, NULL},
-    {"s3:PutBucketTagging", SETTING, KEY_ALL, NULL},
-    {"s3:GetBucketVersioning", SETTING, KEY_GET, NULL},
-    {"s3:PutBucketVersioning", SETTING, KEY_ALL, NULL},
-    {"s3:GetBucketObjectLockConfiguration", SETTING, KEY_GET, NULL},
-    {"s3:PutBucketObjectLockConfiguration", SETTING, KEY_ALL, NULL},
-    {"s3:GetLifecycleConfiguration", SETTING, KEY_GET, NULL},
-    {"s3:PutLifecycleConfiguration", SETTING, KEY_ALL, NULL},
-    {"s3:GetEncryptionConfiguration", SETTING, KEY_GET, NULL},
-    {"s3:PutEncryptionConfiguration", SETTING, KEY_ALL, NULL},
-    {"s3:GetReplicationConfiguration", SETTING, 0, NULL},
-    {"s3:GetBucketNotification", SETTING, KEY_ALL, NULL},
-    {"s3:PutBucketNotification", SETTING, KEY_ALL, NULL},
-    {"s3:ListenBucketNotification", SETTING, KEY_GET, NULL},
+    {OBJECT, KEY_GET,
+     "GetObject,GetObjectVersion,GetObjectAttributes,GetObjectVersionAttributes,"
+     "GetObjectTagging,GetObjectVersionTagging,GetObjectRetention,GetObjectLegalHold"},
+    {OBJECT, KEY_CREATE | KEY_CHANGE, "PutObject"},
+    {OBJECT, KEY_GET | KEY_DELETE, "DeleteObject"},
+    {OBJECT, KEY_CREATE, "AbortMultipartUpload,ListMultipartUploadParts"},
+    {OBJECT, WRITE,
+     "DeleteObjectVersion,PutObjectTagging,DeleteObjectTagging,PutObjectVersionTagging,"
+     "DeleteObjectVersionTagging,PutObjectRetention"},
+    {OBJECT, KEY_ALL, "PutObjectLegalHold,BypassGovernanceRetention"},
+    {LISTING, KEY_GET, "ListBucket,ListBucketVersions,ListBucketMultipartUploads"},
+    {BUCKET, 0, "HeadBucket,GetBucketLocation,GetReplicationConfiguration"},
+    {BUCKET, KEY_GET,
+     "GetBucketPolicyStatus,GetBucketCors,GetBucketTagging,GetBucketVersioning,"
+     "GetBucketObjectLockConfiguration,GetLifecycleConfiguration,"
+     "GetEncryptionConfiguration,ListenBucketNotification"},
+    {BUCKET, WRITE, "CreateBucket"},
+    {BUCKET, KEY_ALL,
+     "DeleteBucket,GetBucketPolicy,PutBucketPolicy,DeleteBucketPolicy,PutBucketCors,"
+     "DeleteBucketCors,PutBucketTagging,PutBucketVersioning,PutLifecycleConfiguration,"
+     "PutBucketObjectLockConfiguration,PutEncryptionConfiguration,"
+     "GetBucketNotification,PutBucketNotification"},
+    {SERVICE, 0, "ListAllMyBuckets"},
 };
-enum { KNOWN = sizeof known / sizeof *known };
-_Static_assert(KNOWN < 64, "a rule has one bit for each action");
-
-static uint64_t of_kinds (unsigned kinds)
-{
-    uint64_t actions = 0;
-
-    for (size_t i = 0; i < KNOWN; i++)
-        actions |= known[i].kind & kinds ? 1ULL << i : 0;
-    return actions;
-}
-
-static uint64_t named (const char *pattern, bool minio)
-{
-    uint64_t actions = 0;
-
-    for (size_t i = 0; i < KNOWN; i++)
-        if (policy_names_action (pattern, known[i].name))
-            actions |=
-                1ULL << i |
-                (minio && known[i].in_minio ? named (known[i].in_minio, false) : 0);
-    return actions;
-}
-
-/* --- rules --- */
+/* Sets NAME to each action in turn, and ROW to its row. */
+#define EACH(row, name)                                                                \
+    for (size_t row = 0; row < sizeof known / sizeof *known; row++)                    \
+        for (char *rest = strdupa (known[row].names), *name;                           \
+             (name = strsep (&rest, ","));)
 
 /* Returns the deepest directory that contains all keys of the pattern, or NULL for the
  * root. */
@@ -116,232 +71,259 @@ static char *find_prefix (const char *root, const char *bucket, const char *key)
     return prefix;
 }
 
-static int add_rule (iam_policy_t *self, uint64_t actions, uint64_t stated,
-                     const char *bucket, const char *key, dfs_error_t *err)
+/* Adds the actions of KINDS to the grant for KEY in BUCKET. Each may end in a star. */
+static void add_grant (iam_policy_t *self, unsigned kinds, const char *bucket,
+                       const char *key)
 {
-    char names[KNOWN * 40] = "", *end = names;
-    size_t at = 0;
+    char names[NAMES_MAX] = "", *end = names;
+    uint32_t needs = KEY_LIST;
+    size_t at = 0, n = 0, bit = 0;
 
-    if (!actions)
-        return 0;
-    while (at < self->n_grants && (strcmp (self->rules[at].bucket, bucket) != 0 ||
-                                   strcmp (self->rules[at].key, key) != 0))
-        at++;
-    if (at == KEY_GRANTS_MAX)
-        return REFUSE ("a key has at most %d resources and prefixes", KEY_GRANTS_MAX);
-    iam_rule_t *rule = &self->rules[at];
-    dfs_key_grant_t *grant = &self->grants[at];
-    if (at == self->n_grants) {
-        *rule =
-            (iam_rule_t){.bucket = memory_strdup (bucket), .key = memory_strdup (key)};
-        *grant = (dfs_key_grant_t){.dir = "/", .actions = KEY_LIST};
-        self->n_grants++;
-    }
-    rule->actions |= actions;
-    rule->stated |= stated & actions;
-    for (size_t i = 0; i < KNOWN; i++)
-        if (rule->actions >> i & 1) {
-            end = stpcpy (stpcpy (end, *names ? "," : ""),
-                          known[i].name + strlen ("s3:"));
-            grant->actions |= known[i].needs;
+    EACH (row, name)
+        if (self->actions >> bit++ & 1 && known[row].kind & kinds) {
+            end = stpcpy (stpcpy (end, n++ ? "," : ""), name);
+            needs |= known[row].needs;
         }
+    if (n == 0)
+        return;
+    if (self->n_grants >= KEY_GRANTS_MAX - 2) /* one grant takes all the rest */
+        bucket = key = "*", self->inexact = true;
+    const char *head = n + !(kinds & SERVICE) == bit ? "*" : names;
+    char *rule = memory_printf ("%s:%s/%s", self->rules && !self->inexact ? head : "=",
+                                bucket, key);
+    while (at < self->n_grants && strcmp (self->grants[at].s3, rule) != 0)
+        at++;
+    self->n_grants += at == self->n_grants;
+    needs |= self->grants[at].actions;
+    snprintf (self->buckets[at], sizeof *self->buckets, "%.64s", bucket);
+    free ((char *)(uintptr_t)self->grants[at].prefix);
+    free ((char *)(uintptr_t)self->grants[at].s3);
     /* Only a manager of the bucket can release a lock. */
-    free ((char *)(uintptr_t)grant->prefix);
-    grant->prefix =
-        find_prefix (self->root, bucket, grant->actions & KEY_MANAGE ? "" : key);
-    const bool all = !(of_kinds (~(unsigned)SERVICE) & ~rule->actions);
-    free ((char *)(uintptr_t)grant->s3);
-    grant->s3 = memory_printf ("%s:%s/%s", all ? "*" : names, bucket, key);
+    char *prefix = find_prefix (self->root, bucket, needs & KEY_MANAGE ? "" : key);
+    self->grants[at] = (dfs_key_grant_t){"/", prefix, needs, rule};
+}
+
+/* Copies VALUE to OUT, but ends it with a star at its first wildcard. That is exact if
+ * only stars followed, or a star and the END of a bucket. */
+static char *widen (iam_policy_t *self, const json_t *value, const char *end, char *out)
+{
+    const char *text = json_string_value (value);
+    const size_t len = MIN (strcspn (text, "*?"), OBJECT_KEY_MAX - 1);
+    const char *rest = text + len + strspn (text + len, "*");
+
+    self->inexact |= *rest && (strcmp (rest, end) != 0 || memchr (text, '/', len));
+    strcpy (mempcpy (out, text, len), text[len] ? "*" : "");
+    return out;
+}
+
+/* A request for a bucket has the resource "BUCKET/", and only a listing has a prefix.
+ */
+static void add_grants (iam_policy_t *self, const json_t *resource, json_t *prefixes)
+{
+    char text[2][OBJECT_KEY_MAX + 1], *key = widen (self, resource, "/*", text[0]);
+    const char *bucket = strsep (&key, "/");
+    const bool all = !key || !*key || strcmp (key, "*") == 0;
+    const unsigned kinds = ((key && *key) || strchr (bucket, '*') ? OBJECT : 0) |
+                           (all ? LISTING | BUCKET : 0) |
+                           (*bucket == '*' ? SERVICE : 0);
+
+    if (json_array_size (prefixes) == 0)
+        add_grant (self, kinds, bucket, all ? "*" : key);
+    for (size_t i = 0; all && policy_item (prefixes, i); i++)
+        add_grant (self, LISTING, bucket,
+                   widen (self, policy_item (prefixes, i), "", text[1]));
+}
+
+/* MinIO's export has the values in a random order. */
+static void insert_sorted (json_t *values, const char *text)
+{
+    size_t at = json_array_size (values);
+
+    while (at > 0 &&
+           strcmp (json_string_value (policy_item (values, at - 1)), text) > 0)
+        at--;
+    json_array_insert_new (values, at, json_string_nocheck (text));
+}
+
+/* A pattern that matches only in another case is replaced by the names that it means.
+ */
+static int read_action (iam_policy_t *self, const char *pattern, json_t *values)
+{
+    const bool s3 = strncasecmp (pattern, "s3:", 3) == 0;
+    const char *own = s3 ? pattern + 3 : pattern;
+    const size_t len = self->omitted ? strlen (self->omitted) : 0;
+    bool found = false, exact = false;
+
+    EACH (row, name)
+        exact |= policy_names_action (own, name) && fnmatch (own, name, 0) == 0;
+    EACH (row, name)
+        if (!(exact && found) && policy_names_action (own, name))
+            insert_sorted (values, exact ? own : name), found = true;
+    if (strcmp (own, "GetObjectVersion") == 0) /* as in MinIO */
+        insert_sorted (values, "GetObject");
+    if (!found && self->omitted && !self->deny)
+        snprintf (self->omitted + len, 256 - len, " %s", pattern);
+    return found || self->omitted ||
+                   (!s3 && fnmatch ("+([a-z0-9-]):*", own, FNM_EXTMATCH) == 0)
+               ? 0
+               : REFUSE ("Action '%.100s' is not supported", pattern);
+}
+
+/* Like MinIO, this takes "${$}" and other texts without a colon literally. */
+static int read_pattern (iam_policy_t *self, const char *text, json_t *values)
+{
+    char *given = memory_strdup (text), *at;
+
+    while (self->user && !strpbrk (self->user, "$*?/") &&
+           (at = strstr (given, USERNAME))) {
+        *at = 0;
+        at = key_path_concat (given, self->user, at + strlen (USERNAME));
+        free (given);
+        given = at;
+    }
+    const bool variable = (at = strstr (given, "${")) && strchr (at, ':');
+    key_escape_decode (given);
+    insert_sorted (values, given);
+    free (given);
+    return variable ? REFUSE ("the variable in '%.100s' is not supported", text) : 0;
+}
+
+/* Reads LIST into VALUES, and writes them as a clause with the operator TEST. */
+static int add_clause (iam_policy_t *self, const char *name, const char *test,
+                       json_t *list, json_t *values)
+{
+    const char *special = strstr (test, "Equals") ? "%,*?" : "%,";
+    int rc = policy_check_strings (name, list, self->err);
+
+    for (size_t i = 0; rc == 0 && policy_item (list, i); i++) {
+        const char *text = json_string_value (policy_item (list, i));
+
+        if (json_array_size (values) >= VALUES_MAX)
+            rc = REFUSE ("%s has more than %d values", name, VALUES_MAX);
+        else if (*name != 'R' || strcmp (text, "*") == 0)
+            rc = (*name == 'A' ? read_action : read_pattern) (self, text, values);
+        else if (fnmatch (POLICY_ARN "[!/]*", text, 0) == 0)
+            rc = read_pattern (self, text + strlen (POLICY_ARN), values);
+        else
+            rc =
+                REFUSE ("Resource '%.100s' must begin with " POLICY_ARN "BUCKET", text);
+    }
+    fprintf (self->out, " %s%s=", name, strstr (test, "Not") ? "!" : "");
+    for (size_t i = 0; policy_item (values, i); i++) {
+        fputs (i ? "," : "", self->out);
+        for (const char *p = json_string_value (policy_item (values, i)); *p; p++) {
+            const bool plain = *p > ' ' && *p < 127 && !strchr (special, *p);
+
+            fprintf (self->out, plain ? "%c" : "%%%02X", *p & 0xff);
+            self->inexact |= !plain && strchr ("*?", *p);
+        }
+    }
+    return rc;
+}
+
+/* Fills PREFIXES with the values of the first condition that requires a prefix. */
+static int add_conditions (iam_policy_t *self, const char *test, json_t *keys,
+                           json_t *prefixes)
+{
+    const char *key;
+    json_t *list;
+
+    if (fnmatch ("String?(Not)@(Equals|Like)", test, FNM_EXTMATCH) != 0 ||
+        !json_is_object (keys))
+        return REFUSE ("'%.100s' is not supported in Condition", test);
+    json_object_foreach (keys, key, list)
+    {
+        const bool prefix = strcmp (key, "s3:prefix") == 0;
+        const bool first =
+            prefix && !strstr (test, "Not") && !policy_item (prefixes, 0);
+        json_auto_t *others = json_array ();
+
+        if (!prefix && strcmp (key, "s3:delimiter") != 0)
+            return REFUSE ("'%.100s' is not supported in Condition", key);
+        self->inexact |= !first;
+        if (add_clause (self, key + 3, test, list, first ? prefixes : others) < 0)
+            return DFS_EINVAL;
+    }
     return 0;
 }
 
-/* Returns the pattern that the other one includes, or NULL if they share no name. */
-static const char *narrower (const char *a, const char *b)
+static int add_statement (void *arg, json_t *statement)
 {
-    const size_t n = strcspn (a, "*"), m = strcspn (b, "*");
+    iam_policy_t *self = arg;
+    json_auto_t *actions = json_array (), *resources = json_array (),
+                *prefixes = json_array ();
+    json_t *conditions = json_object_get (statement, "Condition"), *keys;
+    const long start = ftell (self->out);
+    const char *test;
+    char request[64];
+    size_t bit = self->actions = 0;
 
-    return strncmp (a, b, n + !a[n]) == 0   ? b
-           : strncmp (a, b, m + !b[m]) == 0 ? a
-                                            : NULL;
-}
-
-/* MinIO asks both policies for the action of a request, and then both for ListBucket.
- * It denies a request if one policy has only the former, and the other only the latter.
- */
-static uint64_t common_actions (const iam_rule_t *a, const iam_rule_t *b)
-{
-    const uint64_t common = a->actions & b->actions;
-    const uint64_t implied =
-        named ("s3:ListBucketVersions", false) | named ("s3:HeadBucket", false);
-
-    return common & named ("s3:ListBucket", false)
-               ? common
-               : common & (~implied | (a->stated & b->stated));
-}
-
-int iam_policy_add_common (iam_policy_t *self, const iam_policy_t *from,
-                           const iam_rule_t *limit, dfs_error_t *err)
-{
-    int rc = 0;
-
-    for (size_t i = 0; rc == 0 && i < from->n_grants; i++) {
-        const char *bucket = narrower (from->rules[i].bucket, limit->bucket);
-        const char *key = narrower (from->rules[i].key, limit->key);
-
-        if (bucket && key)
-            rc = add_rule (self, common_actions (&from->rules[i], limit),
-                           from->rules[i].stated & limit->stated, bucket, key, err);
+    if (json_object_get (statement, "Principal"))
+        return REFUSE ("Principal belongs in a bucket policy");
+    if (conditions && !json_is_object (conditions))
+        return REFUSE ("Condition must be a JSON object");
+    self->deny = policy_is_text (json_object_get (statement, "Effect"), "Deny");
+    fprintf (self->out, "%s%s:", start ? " " : "", self->deny ? "Deny" : "Allow");
+    int rc =
+        add_clause (self, "Action", "", json_object_get (statement, "Action"), actions);
+    if (rc < 0 || !policy_item (actions, 0)) /* it is about another service */
+        return rc < 0 ? rc : fseek (self->out, start, SEEK_SET);
+    fflush (self->out);
+    self->text[self->len] = 0;
+    EACH (row, name) {
+        sprintf (request, "%s:b/", name);
+        self->actions |=
+            (uint64_t)key_policy_allows (self->text + start + !!start, NULL, request)
+            << bit++;
     }
+    rc = add_clause (self, "Resource", "", json_object_get (statement, "Resource"),
+                     resources);
+    json_object_foreach (conditions, test, keys) rc =
+        rc < 0 ? rc : add_conditions (self, test, keys, prefixes);
+    const bool many =
+        json_array_size (resources) * json_array_size (prefixes) > VALUES_MAX;
+    self->inexact |= self->deny || many;
+    for (size_t i = 0; rc == 0 && !self->narrows && policy_item (resources, i); i++)
+        add_grants (self, policy_item (resources, i), many ? NULL : prefixes);
     return rc;
+}
+
+int iam_policy_add (iam_policy_t *self, const char *text, size_t len, dfs_error_t *err)
+{
+    if (!self->out && !(self->out = open_memstream (&self->text, &self->len)))
+        return fail_errno (err, "cannot read the policy");
+    return policy_read (text, len, add_statement, self, self->err = err);
+}
+
+int iam_policy_finish (iam_policy_t *self, dfs_error_t *err)
+{
+    dfs_key_grant_t *first = self->grants;
+
+    if (self->n_grants == 0)
+        return fail (err, DFS_EINVAL,
+                     "the policy allows nothing: it has no Allow for S3, or its Action "
+                     "does not apply to any Resource");
+    if (self->rules)
+        return self->inexact ? fail (err, DFS_EVERSION, KEY_POLICY_LEVEL) : 0;
+    if (fflush (self->out) != 0 || ferror (self->out) || self->len > KEY_POLICY_MAX)
+        return fail (err, DFS_ETOOBIG, "the policy needs more than %d bytes",
+                     KEY_POLICY_MAX);
+    for (size_t i = 0; self->inexact && i < self->n_grants; i++)
+        *(char *)(uintptr_t)self->grants[i].s3 = '~';
+    memmove (first + 1, first, self->n_grants++ * sizeof *first);
+    *first =
+        (dfs_key_grant_t){"/", first->prefix ? memory_strdup (first->prefix) : NULL,
+                          KEY_LIST, memory_strndup (self->text, self->len)};
+    return 0;
 }
 
 void iam_policy_clear (iam_policy_t *self)
 {
     for (size_t i = 0; i < self->n_grants; i++) {
-        free (self->rules[i].bucket);
-        free (self->rules[i].key);
         free ((char *)(uintptr_t)self->grants[i].prefix);
         free ((char *)(uintptr_t)self->grants[i].s3);
     }
-    self->n_grants = 0;
-}
-
-/* --- statements --- */
-
-typedef struct compiler {
-    iam_policy_t *out;
-    dfs_error_t *err;
-    /* These describe the current statement. */
-    uint64_t actions, stated, applied;
-    json_t *prefixes;
-    bool wildcards;
-} compiler_t;
-
-/* Returns the LEN bytes of TEXT in the form of a rule, or NULL. The caller frees it. */
-static char *read_pattern (const compiler_t *self, const char *element,
-                           const char *text, size_t len, bool wildcards)
-{
-    const char *user = self->out->user;
-    char *given = memory_strndup (text, len), *at, *pattern = NULL;
-    bool prefix;
-
-    while (user && !strpbrk (user, "$*?/") && (at = strstr (given, USERNAME))) {
-        *at = 0;
-        at = key_path_concat (given, user, at + strlen (USERNAME));
-        free (given);
-        given = at;
-    }
-    char *key = policy_read_key (element, given, wildcards, &prefix, self->err);
-    if (key && strchr (key, '*'))
-        fail (self->err, DFS_EINVAL, "StringEquals has a * in '%.100s': use StringLike",
-              given);
-    else if (key)
-        pattern = key_path_concat (key, prefix ? "*" : "", "");
-    free (key);
-    free (given);
-    return pattern;
-}
-
-/* KEY is NULL if the resource is a bucket. MinIO takes all objects of a bucket for the
- * bucket too, which other policies do only for listings and lookups. */
-static int add_pattern (compiler_t *self, const char *bucket, const char *key)
-{
-    const bool several = strchr (bucket, '*'), all = !key || strcmp (key, "*") == 0;
-    const unsigned kinds = (key || several ? OBJECT : 0) |
-                           (all ? LISTING | LOOKUP : 0) |
-                           (all && (!key || self->out->minio) ? SETTING : 0) |
-                           (all && *bucket == '*' ? SERVICE : 0);
-    /* Only listings have a prefix, so the condition is false for other requests. */
-    const uint64_t actions =
-        self->actions & of_kinds (self->prefixes ? kinds & LISTING : kinds);
-    int rc = 0;
-
-    self->applied |= actions;
-    if (strlen (bucket) > NAME_MAX_LEN || (several && !all))
-        return fail (
-            self->err, DFS_EINVAL,
-            "Resource '%.100s' must name one bucket, or all objects of several",
-            bucket);
-    if (!self->prefixes)
-        return add_rule (self->out, actions, self->stated, bucket, key ? key : "*",
-                         self->err);
-    /* Repeated prefixes add no rule, but each resource would read them again. */
-    if (json_array_size (self->prefixes) > KEY_GRANTS_MAX)
-        return fail (self->err, DFS_EINVAL, "s3:prefix has at most %d values",
-                     KEY_GRANTS_MAX);
-    for (size_t i = 0; rc == 0 && policy_item (self->prefixes, i); i++) {
-        const char *text = json_string_value (policy_item (self->prefixes, i));
-        char *prefix =
-            read_pattern (self, "s3:prefix", text, strlen (text), self->wildcards);
-
-        rc = prefix ? add_rule (self->out, actions, self->stated, bucket, prefix,
-                                self->err)
-                    : DFS_EINVAL;
-        free (prefix);
-    }
-    return rc;
-}
-
-static int add_resource (compiler_t *self, const char *arn, dfs_error_t *err)
-{
-    if (strncmp (arn, POLICY_ARN, strlen (POLICY_ARN)) == 0)
-        arn += strlen (POLICY_ARN);
-    else if (strcmp (arn, "*") != 0)
-        return REFUSE ("Resource '%.100s' must begin with " POLICY_ARN, arn);
-    const char *slash = strchr (arn, '/');
-    char *bucket = read_pattern (self, "Resource", arn, strcspn (arn, "/"), true);
-    char *key =
-        slash ? read_pattern (self, "Resource", slash + 1, strlen (slash + 1), true)
-              : NULL;
-    const int rc = !bucket || (slash && !key) ? DFS_EINVAL
-                   : *bucket                  ? add_pattern (self, bucket, key)
-                             : REFUSE ("Resource '%.100s' names no bucket", arn);
-
-    free (bucket);
-    free (key);
-    return rc;
-}
-
-static int add_statement (void *arg, json_t *statement)
-{
-    compiler_t *self = arg;
-    iam_policy_t *out = self->out;
-    dfs_error_t *err = self->err;
-    json_t *list = json_object_get (statement, "Action");
-
-    if (json_object_get (statement, "Principal"))
-        return REFUSE ("Principal belongs in a bucket policy");
-    self->actions = self->stated = self->applied = 0;
-    for (size_t i = 0; policy_item (list, i); i++) {
-        const char *pattern = json_string_value (policy_item (list, i));
-        const uint64_t found = named (pattern, out->minio);
-
-        if (!found && !out->minio)
-            return REFUSE ("Action '%.100s' is not supported", pattern);
-        if (!found)
-            out->unsupported (pattern, out->arg);
-        self->actions |= found;
-        self->stated |= named (pattern, false);
-    }
-    if (!self->actions)
-        return 0;
-    if (self->actions & named ("s3:ListBucket", false))
-        self->actions |= named ("s3:HeadBucket", false);
-    int rc = policy_read_condition (statement, &self->prefixes, err);
-    self->wildcards = rc > 0;
-    list = json_object_get (statement, "Resource");
-    if (rc >= 0)
-        rc = policy_check_strings ("Resource", list, err);
-    for (size_t i = 0; rc == 0 && policy_item (list, i); i++)
-        rc = add_resource (self, json_string_value (policy_item (list, i)), err);
-    return rc < 0 || self->applied || out->minio
-               ? rc
-               : REFUSE ("Action does not apply to any Resource%s",
-                         self->prefixes ? " under this Condition" : "");
-}
-
-int iam_policy_add (iam_policy_t *self, const char *text, size_t len, dfs_error_t *err)
-{
-    return policy_read (text, len, add_statement,
-                        &(compiler_t){.out = self, .err = err}, err);
+    if (self->out)
+        fclose (self->out);
+    free (self->text);
 }

@@ -118,9 +118,9 @@ static int check_statement (json_t *statement, dfs_error_t *err)
 
     if (check_members ("a statement", statement, members, err) < 0)
         return DFS_EINVAL;
-    if (!policy_is_text (json_object_get (statement, "Effect"), "Allow"))
-        return REFUSE ("Effect must be Allow, because Deny is not supported; to "
-                       "exclude a directory, use 'dfs-client share --private'");
+    const json_t *effect = json_object_get (statement, "Effect");
+    if (!policy_is_text (effect, "Allow") && !policy_is_text (effect, "Deny"))
+        return REFUSE ("Effect must be Allow or Deny");
     return policy_check_strings ("Action", json_object_get (statement, "Action"), err);
 }
 

@@ -13,7 +13,7 @@
 
 /* Returns the length of the byte order mark at the start of TEXT, or 0. */
 size_t policy_bom (const char *text, size_t len);
-/* Calls EACH for every statement. Its Effect is Allow, and its Action has strings. */
+/* Calls EACH for every statement. Its Effect is valid, and its Action has strings. */
 int policy_read (const char *text, size_t len,
                  int (*each) (void *arg, json_t *statement), void *arg,
                  dfs_error_t *err);

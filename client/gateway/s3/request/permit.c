@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* An operation that the table lacks needs the action of its own name. If IAM has no
- * such action, only a grant of all actions allows the operation. */
+ * such action, only a wildcard allows the operation. */
 #include "client/gateway/s3/request/permit.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+#include "common/memory.h"
 
 static const struct {
     const char *operation, *action;
@@ -55,9 +58,20 @@ const failure_t *permit_action (const s3_t *s3, const char *action, const char *
         return NULL;
     dfs_error_t err = {0};
     dfs_t *dfs = backend_dfs (s3->gateway->backend, &err);
-    return dfs && dfs_s3_may (dfs, action, bucket, key ? key : "", &err) == 0
-               ? NULL
-               : failure_from_error (&err, &FAILURE_ACCESS_DENIED);
+    /* MinIO checks each bucket in ListBuckets like a listing of its top level. */
+    const bool listing = s3->bucket ? strncmp (action, "ListBucket", 10) == 0
+                                    : !strstr (action, "AllMy");
+    const char *delimiter = s3->bucket ? s3_query (s3, "delimiter") : "/";
+    char *full =
+        !listing || (delimiter && strchr (delimiter, ':'))
+            ? NULL
+            : memory_printf ("%s,%s%s%s", action, key || !s3->bucket ? "prefix," : "",
+                             delimiter ? "delimiter=" : "", delimiter ? delimiter : "");
+    const int rc =
+        dfs ? dfs_s3_may (dfs, full ? full : action, bucket, key ? key : "", &err) : -1;
+
+    free (full);
+    return rc == 0 ? NULL : failure_from_error (&err, &FAILURE_ACCESS_DENIED);
 }
 
 const failure_t *permit_operation (const s3_t *s3, const char *operation,
