@@ -151,10 +151,10 @@ test_expect_success 'an import needs an administrator, imported buckets and a co
 '
 
 test_expect_success 'a dry run predicts the import, which skips inactive accounts' '
-    write_export GetObject "odd/*" && iam 1 -n && grep "^limited ann.*--adopt" out && grep -v "^dry run" out >predicted && ! dfs-client admin user list | grep minio &&
-    iam 1 && cmp out predicted && test "$(grep -cE "^skipped (off|late|child)" out)" = 3 &&
-    dfs-client key list | grep "timed.*2[12][09][09]-" && iam 1 --json && test "$(json complete out)" = false &&
-    iam 0 --json -n --adopt && test "$(json complete out)" = true
+    write_export GetObject "odd/*" && iam 0 -n && grep "^limited ann.*--adopt" out && grep -v "^dry run" out >predicted && ! dfs-client admin user list | grep minio &&
+    iam 0 && cmp out predicted && test "$(grep -cE "^skipped (off|late|child)" out)" = 3 &&
+    dfs-client key list | grep "timed.*2[12][09][09]-" && iam 0 --json && test "$(json complete out)" = true &&
+    grep limited out && iam 0 -n --adopt && ! grep limited out
 '
 
 test_expect_success 'the keys reach only imported buckets, and a disabled group gives nothing' '
@@ -171,13 +171,13 @@ test_expect_success 'a later import follows a new secret, and withdraws a key wh
 '
 
 test_expect_success 'only --delete removes the keys that the export lacks' '
-    write_export GetObject "odd/*" && iam 1 && put_json svcaccts {} && iam 1 && grep "^kept timed" out &&
-    iam 1 --delete && test "$(grep ^removed out)" = "removed timed"
+    write_export GetObject "odd/*" && iam 0 && put_json svcaccts {} && iam 0 && grep "^kept timed" out &&
+    iam 0 --delete && test "$(grep ^removed out)" = "removed timed"
 '
 
 test_expect_success 'an import does not bring back a removed user' '
     dfs-client admin user remove minio.ann && iam 1 && grep "minio.ann.*removed" out && ! dfs-client admin user list | grep "^minio.ann " &&
-    dfs-client admin user add minio.ann >/dev/null && dfs-client admin user uninvite minio.ann && iam 1 && grep "^created ann" out
+    dfs-client admin user add minio.ann >/dev/null && dfs-client admin user uninvite minio.ann && iam 0 && grep "^created ann" out
 '
 
 test_expect_success 'an import takes over no user and no key' '
@@ -194,7 +194,7 @@ test_expect_success 'a service account is imported although its user has an unus
 test_expect_success 'a policy for all buckets does not reach those of another server' '
     write_export GetObject "odd/*" && other=http://localhost:${mock##*:} && imports 0 "$other/foreign" &&
     iam 4 && grep "several URLs.*--from" out &&
-    iam 3 --from http://127.0.0.1:1 && iam 2 --from "$mock/odd" && iam 1 --from "$mock/" &&
+    iam 3 --from http://127.0.0.1:1 && iam 2 --from "$mock/odd" && iam 0 --from "$mock/" &&
     use ann && wait_until 60 is 200 GET odd/new && is 403 GET foreign/k &&
     iam 1 --from "$other" && wait_until 60 is 200 GET foreign/k && is 403 GET odd/new
 '

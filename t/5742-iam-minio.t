@@ -14,12 +14,13 @@ minio_is_ready () {
 cases () {
     "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/iam_cases.py" "$@"
 }
-# The import names some differences, so its status is 1.
+# A random policy can have a refused element. The status must be 1 exactly if an account has failed.
 import_accounts () {
     rm -f old-iam-info.zip && mc admin cluster iam export old && python3 -m zipfile -e old-iam-info.zip export &&
-        test_expect_code 1 dfs-client import --iam export --root-user "$AWS_ACCESS_KEY_ID" --json "$@" >import.json &&
+        { dfs-client import --iam export --root-user "$AWS_ACCESS_KEY_ID" --json "$@" >import.json; import_status=$?; } &&
         python3 -c 'import json
-for row in json.load(open("import.json"))["keys"]: print(row["action"], row["id"], row.get("reason", ""))' >out && cat out
+for row in json.load(open("import.json"))["keys"]: print(row["action"], row["id"], row.get("reason", ""))' >out && cat out &&
+        test "$import_status" = "$(grep -c -m 1 ^failed out)"
 }
 
 test_expect_success MINIO,BOTO3 'MinIO has buckets, users, a group and service accounts' '

@@ -44,7 +44,7 @@ static void report (importer_t *self, const char *action, const char *id,
     const bool failed = strcmp (action, "failed") == 0;
     char *name = tool_shown (id), *why = tool_shown (reason ? reason : "");
 
-    self->incomplete |= failed || strcmp (action, "limited") == 0;
+    self->incomplete |= failed;
     json_array_append_new (self->rows, json_pack ("{s:s, s:o, s:o*}", "action", action,
                                                   "id", out_text (id), "reason",
                                                   reason ? out_text (reason) : NULL));
