@@ -108,7 +108,7 @@ int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
     }
     assert (allowed[1] < 0 || allowed[0] == allowed[1]);
     const int rc = iam_export_account (export, &(import_args_t){.root = "/"}, "app",
-                                       &account, &err);
+                                       false, &account, &err);
     accepted[2] += check (rc, &account.policy, &err) > 0;
     assert (!key_grant_covers (text, text) || strchr (text, '/'));
     assert (!key_policy_allows (text, text, text) || strchr (text, '/'));

@@ -34,7 +34,7 @@ typedef struct importer {
     json_t *rows;    /* for --json */
     uint64_t server; /* the FIELD_SERVER of those buckets */
     access_keys_t keys;
-    bool admin, incomplete;
+    bool admin, incomplete, rules;
 } importer_t;
 
 /* REASON may be NULL. */
@@ -179,9 +179,9 @@ static int share_buckets (importer_t *self, const char *owner,
     json_t *value;
     int rc = 0, changed = 0;
 
-    for (size_t i = 1; rc >= 0 && i < policy->n_grants; i++) {
+    for (size_t i = !policy->rules; rc >= 0 && i < policy->n_grants; i++) {
         const uint32_t actions = policy->grants[i].actions;
-        const char *pattern = policy->buckets[i - 1];
+        const char *pattern = policy->buckets[i - !policy->rules];
 
         if (self->args->adopt && !json_object_get (self->buckets, pattern))
             changed |= rc = share (self, owner, NULL, actions, err);
@@ -278,20 +278,24 @@ static bool limit_to_buckets (importer_t *self, iam_account_t *account)
         char *why = memory_printf (
             strchr (name, '*')
                 ? "'%s' covers only the imported buckets, and the key cannot create "
-                  "others (see --adopt)"
+                  "others (see --adopt, from format level 6)"
                 : "the key gets no access to '%s', which is not an imported bucket",
             name);
         report (self, strchr (name, '*') ? "limited" : "failed", account->id, why);
         free (why);
     }
-    if (json_object_size (others) > 0) {
+    if (policy->rules && !policy->inexact &&
+        !iam_policy_confine (policy, self->buckets))
+        report (self, "failed", account->id,
+                "the key gets no access to the last buckets: " KEY_POLICY_LEVEL);
+    if (!policy->rules && json_object_size (others) > 0) {
         policy->inexact = true;
         fputs (" Deny: Resource!=/", policy->out); /* that of ListAllMyBuckets */
         json_object_foreach (self->buckets, name, value)
             fprintf (policy->out, ",%s/*", name);
     }
     json_decref (others);
-    return reaches;
+    return reaches && policy->n_grants > 0;
 }
 
 static int store_account (importer_t *self, const iam_account_t *account,
@@ -323,7 +327,7 @@ static int import_account (importer_t *self, json_t *export, const char *id,
 {
     const access_key_t *old = NULL;
     iam_account_t account;
-    int rc = iam_export_account (export, self->args, id, &account, err);
+    int rc = iam_export_account (export, self->args, id, self->rules, &account, err);
 
     for (size_t i = 0; i < self->keys.n; i++)
         old = strcmp (self->keys.all[i].id, id) == 0 ? &self->keys.all[i] : old;
@@ -332,7 +336,7 @@ static int import_account (importer_t *self, json_t *export, const char *id,
         report (self, "failed", id, err->text);
     }
     if (rc == 0 && !account.inactive &&
-        (self->args->adopt || limit_to_buckets (self, &account)) &&
+        ((self->args->adopt && !self->rules) || limit_to_buckets (self, &account)) &&
         (rc = iam_policy_finish (&account.policy, err)) == 0)
         rc = store_account (self, &account, old, err);
     else { /* the key of an earlier import may now allow more than MinIO does */
@@ -360,16 +364,17 @@ static int import_all (importer_t *self, json_t *export, dfs_error_t *err)
 
     if (rc == 0 && !self->admin)
         rc = fail (err, DFS_EPERM, "only an administrator can import users");
-    if (rc == 0 && !client_has_level (self->dfs, FEATURE_STATEMENTS))
+    if (rc == 0 && !client_has_level (self->dfs, FEATURE_KEY_GRANTS))
         rc = fail (err, DFS_EVERSION,
                    "policies need format level %d: run 'dfs-client admin upgrade'",
-                   FEATURE_STATEMENTS);
+                   FEATURE_KEY_GRANTS);
     if (rc < 0 || (rc = find_buckets (self, err)) < 0 ||
         (rc = access_keys_list (self->dfs, &self->keys, err)) < 0)
         return rc;
     json_t *ids = json_copy (json_object_get (export, "users")), *value;
     const char *id;
 
+    self->rules = !client_has_level (self->dfs, FEATURE_STATEMENTS);
     json_object_update (ids, json_object_get (export, "svcaccts"));
     json_object_foreach (ids, id, value) if (rc == 0) rc =
         import_account (self, export, id, err);

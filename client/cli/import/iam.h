@@ -22,7 +22,7 @@ typedef struct iam_account {
 int iam_export_load (const char *dir, json_t *export, dfs_error_t *err);
 /* Reads the account ID. The caller clears out->policy, also after an error. */
 int iam_export_account (json_t *export, const import_args_t *args, const char *id,
-                        iam_account_t *out, dfs_error_t *err);
+                        bool rules, iam_account_t *out, dfs_error_t *err);
 /* Imports the export in DIR, and returns the exit status. */
 int iam_import (const import_args_t *args, const char *dir);
 

@@ -137,7 +137,7 @@ static bool read_expiry (const json_t *value, uint64_t *ns)
 }
 
 int iam_export_account (json_t *export, const import_args_t *args, const char *id,
-                        iam_account_t *out, dfs_error_t *err)
+                        bool rules, iam_account_t *out, dfs_error_t *err)
 {
     const json_t *service = find (export, "svcaccts", id);
     const char *name = service ? credentials_text (service, "parent") : id;
@@ -150,6 +150,7 @@ int iam_export_account (json_t *export, const import_args_t *args, const char *i
         .secret = credentials_text (entry, "secretKey"),
         .user = name,
         .policy = {.root = args->root, .user = name, .omitted = out->unsupported}};
+    out->policy.rules = rules;
     if (!*credentials_text (entry, "status") ||
         !read_expiry (json_object_get (service, "expiration"), &out->expires_ns))
         return REFUSE ("its status or its expiration is malformed");
@@ -173,7 +174,8 @@ int iam_export_account (json_t *export, const import_args_t *args, const char *i
                   : iam_policy_add (&out->policy, ALLOW_ALL, strlen (ALLOW_ALL), err);
     if (rc == 0 && narrowed && (!user || out->policy.n_grants > 0)) {
         *out->unsupported = 0;
-        if ((out->policy.inexact = out->policy.narrows = user != NULL))
+        out->policy.inexact |= out->policy.narrows = user && !rules;
+        if (user)
             fputs (" &", out->policy.out);
         if (add_document (&out->policy, own, err) < 0)
             rc = wrap (err, "its own policy");

@@ -86,13 +86,17 @@ static void add_grant (iam_policy_t *self, unsigned kinds, const char *bucket,
         }
     if (n == 0)
         return;
-    if (self->n_grants >= KEY_GRANTS_MAX - 2) /* one grant takes all the rest */
+    if (self->n_grants >= KEY_GRANTS_MAX - 2 && !self->rules) /* it takes the rest */
         bucket = key = "*", self->inexact = true;
-    const char *head = n + !(kinds & SERVICE) == bit ? "*" : names;
-    char *rule = memory_printf ("%s:%s/%s", self->rules && !self->inexact ? head : "=",
-                                bucket, key);
+    const char *head = n + !strstr (names, "AllMy") == bit ? "*" : names;
+    char *rule = memory_printf ("%s:%s/%s", self->rules ? head : "=", bucket, key);
     while (at < self->n_grants && strcmp (self->grants[at].s3, rule) != 0)
         at++;
+    if (at == KEY_GRANTS_MAX) {
+        self->inexact = true;
+        free (rule);
+        return;
+    }
     self->n_grants += at == self->n_grants;
     needs |= self->grants[at].actions;
     snprintf (self->buckets[at], sizeof *self->buckets, "%.64s", bucket);
@@ -247,6 +251,23 @@ static int add_conditions (iam_policy_t *self, const char *test, json_t *keys,
     return 0;
 }
 
+/* Selects the actions that the statements from START allow on KEY in BUCKET. */
+static void select_actions (iam_policy_t *self, long start, const char *bucket,
+                            const char *key)
+{
+    char request[OBJECT_KEY_MAX + 128];
+    size_t bit = self->actions = 0;
+
+    fflush (self->out);
+    self->text[self->len] = 0;
+    EACH (row, name) {
+        snprintf (request, sizeof request, "%s%s:%s/%s", name,
+                  known[row].kind == LISTING ? ",prefix," : "", bucket, key);
+        self->actions |= (uint64_t)key_policy_allows (self->text + start, NULL, request)
+                         << bit++;
+    }
+}
+
 static int add_statement (void *arg, json_t *statement)
 {
     iam_policy_t *self = arg;
@@ -255,8 +276,6 @@ static int add_statement (void *arg, json_t *statement)
     json_t *conditions = json_object_get (statement, "Condition"), *keys;
     const long start = ftell (self->out);
     const char *test;
-    char request[64];
-    size_t bit = self->actions = 0;
 
     if (json_object_get (statement, "Principal"))
         return REFUSE ("Principal belongs in a bucket policy");
@@ -268,14 +287,7 @@ static int add_statement (void *arg, json_t *statement)
         add_clause (self, "Action", "", json_object_get (statement, "Action"), actions);
     if (rc < 0 || !policy_item (actions, 0)) /* it is about another service */
         return rc < 0 ? rc : fseek (self->out, start, SEEK_SET);
-    fflush (self->out);
-    self->text[self->len] = 0;
-    EACH (row, name) {
-        sprintf (request, "%s:b/", name);
-        self->actions |=
-            (uint64_t)key_policy_allows (self->text + start + !!start, NULL, request)
-            << bit++;
-    }
+    select_actions (self, start + !!start, "b", "");
     rc = add_clause (self, "Resource", "", json_object_get (statement, "Resource"),
                      resources);
     json_object_foreach (conditions, test, keys) rc =
@@ -293,6 +305,34 @@ int iam_policy_add (iam_policy_t *self, const char *text, size_t len, dfs_error_
     if (!self->out && !(self->out = open_memstream (&self->text, &self->len)))
         return fail_errno (err, "cannot read the policy");
     return policy_read (text, len, add_statement, self, self->err = err);
+}
+
+/* Only a wildcard matches the star of a rule, so one request stands for all its keys.
+ */
+bool iam_policy_confine (iam_policy_t *self, json_t *buckets)
+{
+    iam_policy_t all = *self;
+    const char *name;
+    json_t *value;
+
+    memset (self->grants, 0, sizeof self->grants);
+    self->n_grants = 0;
+    json_object_foreach (buckets, name, value)
+    {
+        for (size_t i = 0; i < all.n_grants; i++) {
+            const char *key = strchr (all.grants[i].s3, '/') + 1;
+
+            if (self->inexact || fnmatch (all.buckets[i], name, 0) != 0)
+                continue;
+            select_actions (self, 0, name, key);
+            add_grant (self, *key == '*' ? ~0U : LISTING | (*key ? OBJECT : 0), name,
+                       key);
+        }
+    }
+    const bool fits = !self->inexact;
+    self->inexact = false, all.out = NULL, all.text = NULL;
+    iam_policy_clear (&all);
+    return fits;
 }
 
 int iam_policy_finish (iam_policy_t *self, dfs_error_t *err)

@@ -5,6 +5,7 @@
 #ifndef CLIENT_GATEWAY_S3_PROTOCOL_IAM_POLICY_H
 #define CLIENT_GATEWAY_S3_PROTOCOL_IAM_POLICY_H
 
+#include <jansson.h>
 #include <stdio.h>
 
 #include "client/lib/dfs_people.h"
@@ -29,6 +30,8 @@ typedef struct iam_policy {
 
 /* Adds the policy in the LEN bytes of TEXT. An error names the refused element. */
 int iam_policy_add (iam_policy_t *self, const char *text, size_t len, dfs_error_t *err);
+/* Rewrites exact rules for the keys of BUCKETS. Returns false if some did not fit. */
+bool iam_policy_confine (iam_policy_t *self, json_t *buckets);
 /* Completes the grants. Fails if the statements can allow no request. */
 int iam_policy_finish (iam_policy_t *self, dfs_error_t *err);
 /* Frees the grants. Call it after an error too. */
