@@ -204,6 +204,14 @@ test_expect_success 'with --adopt, a policy for all buckets creates buckets and 
     dfs-client mkdir /later && is 200 PUT later/k && use ben && is 403 GET later/k
 '
 
+test_expect_success 'an action can have a wildcard in the name of its service' '
+    deny="{\"Effect\":\"Deny\",\"Action\":\"*:DeleteObject\",\"Resource\":\"*\"}" &&
+    write_export "*" "odd/*" && sed -i "\$s/}]}}/},$deny]}}/" export/policies.json && iam 0 --adopt &&
+    use ben && wait_until 60 is 200 PUT odd/new && is 403 DELETE odd/new &&
+    sed -i "s/s3:\*/s3*/" export/policies.json && iam 0 --adopt && is 200 PUT odd/new && is 403 DELETE odd/new &&
+    policy GetObject "b/*" | sed s/s3:GetObject/GetObject/ | refused GetObject
+'
+
 test_expect_success 'the cluster stops, and its metadata is consistent' '
     cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '

@@ -149,21 +149,22 @@ static void insert_sorted (json_t *values, const char *text)
     json_array_insert_new (values, at, json_string_nocheck (text));
 }
 
-/* A pattern that matches only in another case is replaced by the names that it means.
- */
+/* A pattern in another case, or with a wildcard in "s3:", is replaced by its names. */
 static int read_action (iam_policy_t *self, const char *pattern, json_t *values)
 {
     const bool s3 = strncasecmp (pattern, "s3:", 3) == 0;
     const char *own = s3 ? pattern + 3 : pattern;
     const size_t len = self->omitted ? strlen (self->omitted) : 0;
-    bool found = false, exact = false;
+    bool found = false, exact = strcmp (pattern, "*") == 0;
+    char full[64];
 
     EACH (row, name)
-        exact |= policy_names_action (own, name) && fnmatch (own, name, 0) == 0;
+        exact |= s3 && policy_names_action (own, name) && fnmatch (own, name, 0) == 0;
     EACH (row, name)
-        if (!(exact && found) && policy_names_action (own, name))
+        if (!(exact && found) && sprintf (full, "s3:%s", name) &&
+            policy_names_action (pattern, full))
             insert_sorted (values, exact ? own : name), found = true;
-    if (strcmp (own, "GetObjectVersion") == 0) /* as in MinIO */
+    if (s3 && strcmp (own, "GetObjectVersion") == 0) /* as in MinIO */
         insert_sorted (values, "GetObject");
     if (!found && self->omitted && !self->deny)
         snprintf (self->omitted + len, 256 - len, " %s", pattern);
