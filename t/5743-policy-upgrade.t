@@ -88,6 +88,10 @@ test_expect_success OLD 'at level 6, the stored key gains nothing, and takes a D
     gets "one/k?versionId=null=200" one/secret=403 "one?delimiter=%2F=200" "one?delimiter=-=403"
 '
 
+test_expect_success OLD 'at level 6, an import gives the same access to the buckets of level 5, and takes a Deny' '
+    iam && imported_keys_work && as ann gets z098=200 && write_export deny && iam && as ben gets one/k=200 one/secret=403
+'
+
 test_expect_success OLD 'the Deny also holds on a gateway of release 5, which sends no delimiter' '
     restart "release 5" g1 && gets one/k=200 one/secret=403 "one?delimiter=-=403" && cluster_down c
 '

@@ -308,8 +308,7 @@ int iam_policy_add (iam_policy_t *self, const char *text, size_t len, dfs_error_
     return policy_read (text, len, add_statement, self, self->err = err);
 }
 
-/* Only a wildcard matches the star of a rule, so one request stands for all its keys.
- */
+/* Only a wildcard matches the star of a rule, so one request decides all its keys. */
 bool iam_policy_confine (iam_policy_t *self, json_t *buckets)
 {
     iam_policy_t all = *self;
