@@ -342,8 +342,11 @@ static int check_hosts (nodes_t *nodes, const deploy_plan_t *plan, host_files_t 
                                 .host = all[k].host,
                                 .force = plan->force,
                                 .dry_run = plan->dry_run};
-        if (host_files_check (files++, &all[k], &err) < 0)
-            refused = tool_fail (all[k].host, &err);
+        if (host_files_check (files++, &all[k], &err) == DFS_OK)
+            continue;
+        /* For a mere check, a host without a valid reply is like an unreachable one. */
+        tool_worst (plan->only_files && err.code == DFS_EPROTO ? status : &refused,
+                    tool_fail (all[k].host, &err));
     }
     end_step (nodes, &all, n);
     if (!refused && !plan->only_files)
