@@ -205,6 +205,11 @@ int listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err)
     return 1;
 }
 
+int listing_omission (const listing_t *self)
+{
+    return self->omission.code;
+}
+
 void listing_close (listing_t **self_p)
 {
     listing_t *self = *self_p;

@@ -47,6 +47,8 @@ listing_t *listing_open (dfs_t *dfs);
 listing_t *listing_open_path (dfs_t *dfs, const char *path,
                               const dfs_list_options_t *options, const char *xattr,
                               const char *after);
+/* Returns the code of the error about overlong paths, or 0 if none was omitted. */
+int listing_omission (const listing_t *self);
 void listing_close (listing_t **self_p);
 
 /* Requests the next page, unless that has been done. */

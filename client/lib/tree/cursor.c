@@ -262,7 +262,7 @@ static bool read_listing (tree_cursor_t *self, level_t *level, tree_entry_t *ent
     dfs_error_t err = {0};
     const int rc = listing_read_entry (level->listing, entry, &err);
 
-    if (rc < 0 && rc == level->listing->omission.code)
+    if (rc < 0 && rc == listing_omission (level->listing))
         level->omission = err;
     else if (rc < 0 &&
              wrap (&err, self->job->options.compare ? "cannot list %.200s" : "%.200s",

@@ -124,6 +124,7 @@ listing_t *listing_open_path (dfs_t *dfs, const char *path,
                               const dfs_list_options_t *options, const char *xattr,
                               const char *after);
 int listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err);
+int listing_omission (const listing_t *self);
 void listing_close (listing_t **self_p);
 
 listing_t *listing_open_path (dfs_t *dfs, const char *path,
@@ -165,6 +166,12 @@ int listing_read_entry (listing_t *self, tree_entry_t *entry, dfs_error_t *err)
     *entry = entry_of (&(node_t){.type = DFS_FILE});
     entry->path = self->path;
     return len == 0 && self->next - dfs->n < dfs->many;
+}
+
+int listing_omission (const listing_t *self)
+{
+    (void)self;
+    return 0;
 }
 
 void listing_close (listing_t **self_p)
