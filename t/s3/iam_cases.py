@@ -38,7 +38,7 @@ RESOURCES = """one one/* one/ one/home/* one/home* one/home/x one/home/folder on
     on? t?o/* one? *e */home/* one/*/x one/*/table/* *x one/home/? */h*k* one/${aws:username}/* one/a${$}b one/a$b two/a,b%20* new*""".split()
 PREFIXES = ["", "*", "home", "home/", "home/*", "h*", "*/x", "home/?", "*/table", "${aws:username}/*"]
 KEYS = ["/one/home/x", "/one/homework", "/two/home/x", "/one/db/table/x", "/one/a$b", "/one/a${$}b", "/two/a,b%20 c", "/one/home/é"]
-# doc/guide/iam.md lists the elements that dfs refuses.
+# doc/reference/iam.md lists the elements that dfs refuses.
 REFUSED = [{"Condition": {test: {key: value}}} for test, key, value in [
     ("Bool", "aws:SecureTransport", "false"), ("IpAddress", "aws:SourceIp", "127.0.0.0/8"), ("Null", "aws:Referer", True),
     ("DateLessThan", "aws:CurrentTime", UNTIL), ("StringLike", "aws:UserAgent", "*"), ("NumericLessThan", "aws:EpochTime", 1),
@@ -238,7 +238,7 @@ def policies_of(who):
 
 
 def is_listed(who, request, ours):
-    """Does doc/guide/iam.md say that dfs can deny this request, although MinIO allows it?"""
+    """Does doc/reference/iam.md say that dfs can deny this request, although MinIO allows it?"""
     def denies(*actions):
         return any(fnmatchcase("s3:" + action, pattern) for statement in policies_of(who) if statement["Effect"] == "Deny"
                    for pattern in statement.get("Action", []) for action in actions)
