@@ -377,6 +377,21 @@ test_expect_success GIT 'each link in the documentation has a target, and the in
     git ls-files "*.md" | python3 t/manual/links.py
 '
 
+test_expect_success 'the introduction and the guides stay within their word limits' '
+    python3 t/lint/words.py
+'
+
+test_expect_success 'that check finds a long page, and too many pages' '
+    (
+        cd "$SHARNESS_TRASH_DIRECTORY" && mkdir -p doc/intro doc/start doc/guide doc/admin &&
+        for part in doc/*; do seq 1700 >$part/a.md; done && python3 "$srcdir/t/lint/words.py" &&
+        echo more >>doc/guide/a.md && test_expect_code 1 python3 "$srcdir/t/lint/words.py" >actual &&
+        grep "^doc/guide/a.md: has 1701 words" actual && ! grep together actual &&
+        for i in $(seq 20); do seq 1500 >doc/admin/$i.md; done &&
+        test_expect_code 1 python3 "$srcdir/t/lint/words.py" >actual && grep "have 36801 words together" actual
+    )
+'
+
 test_expect_success mandoc 'man pages are clean' '
     for f in doc/man/*.[1-8]; do
         mandoc -T lint -W warning "$f" || echo "$f"
