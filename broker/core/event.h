@@ -88,6 +88,7 @@ typedef struct event_heartbeat {
     uint64_t chunks;
     uint32_t disk_permille;
     uint64_t stream_queued;
+    uint64_t bytes_in;    /* of all the frames that this process has received */
     uint64_t interval_ns; /* 0: the configured one */
     uint64_t away_ns;     /* it stops in order and is back so soon; 0: no */
     uint64_t relayed[COUNTERS_IN (RELAYED)]; /* only for the status */

@@ -8,6 +8,7 @@ core_sources = \
 	broker/core/conditions.c broker/core/conditions.h \
 	broker/core/cluster/absence.c broker/core/cluster/space.c \
 	broker/core/cluster/changes.c broker/core/cluster/changes.h broker/core/cluster/credit.c \
+	broker/core/cluster/inflow.c broker/core/cluster/inflow.h \
 	broker/core/cluster/credit.h broker/core/cluster/directory.c broker/core/cluster/domains.c \
 	broker/core/cluster/domains.h broker/core/cluster/hello.c broker/core/cluster/liveness.c \
 	broker/core/cluster/members.c broker/core/cluster/members.h \
@@ -111,6 +112,9 @@ t_unit_broker_core_core_damage_SOURCES = t/unit/broker/core/core_damage.c $(core
 t_unit_broker_core_core_damage_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_window_SOURCES = t/unit/broker/core/core_window.c $(core_help)
 t_unit_broker_core_core_window_LDADD = $(core_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/sim/core/links_sim
+t_sim_core_links_sim_SOURCES = t/sim/core/links_sim.c $(core_help)
+t_sim_core_links_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_paths_SOURCES = t/unit/broker/core/core_paths.c $(core_help)
 t_unit_broker_core_core_paths_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_listing_SOURCES = t/unit/broker/core/core_listing.c $(core_help)

@@ -13,7 +13,7 @@
 #include "worker/flow/target.h"
 
 #define PATIENCE_NS   (3 * SEC)  /* not connected */
-#define SLOW_NS       (15 * SEC) /* connected, but takes nothing */
+#define RESOLVING_NS  (15 * SEC) /* the name is still being looked up */
 #define NO_CREDIT_NS  (5 * SEC)  /* credits got lost with a broker: go on without */
 #define KEEP_SMALL_NS (2 * SEC)  /* a small chunk may still be in a socket */
 #define IDLE_NS       (60 * SEC)
@@ -444,10 +444,11 @@ bool target_watch (target_t *self, uint64_t now)
     forget_old (self, now);
     uint64_t patience =
         self->config->patience_ns ? self->config->patience_ns : PATIENCE_NS;
-    if (self->connected || self->resolving)
-        patience = SLOW_NS;
-    if (self->waiting.head && !writable (self, now) && now > self->progress &&
-        now - self->progress > patience) {
+    if (self->resolving)
+        patience = RESOLVING_NS;
+    /* The kernel closes a connection that has stopped. A slow one needs no timer. */
+    if (self->waiting.head && !self->connected && !writable (self, now) &&
+        now > self->progress && now - self->progress > patience) {
         directory_set_failed (self->config->directory, self->id);
         log_warn ("forward_unreachable", "peer=%s id=%u chunks=%zu", self->member.name,
                   self->id, self->waiting.n);

@@ -4,6 +4,7 @@
 #include "broker/core/chunks/recode.h"
 
 #include "broker/core/chunks/gather_load.h"
+#include "broker/core/cluster/inflow.h"
 
 #define RANK_RANDOM  1024
 #define RANK_REMOTE  RANK_RANDOM
@@ -15,7 +16,7 @@ static grant_t make_grant (const core_t *core, const chunk_transfer_t *transfer,
     grant_t grant = {.key = transfer->key,
                      .length = transfer->length,
                      .birth = core->log_index,
-                     .expiry_ns = core->log_time + 2 * transfer->timeout,
+                     .expiry_ns = core->log_time + transfer->timeout + INFLOW_WAIT_MAX,
                      .incarnation = core->incarnation,
                      .term = core->term,
                      .order = transfer->order,

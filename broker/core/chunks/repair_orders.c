@@ -122,6 +122,7 @@ repair_order_t *repair_add_order (core_t *core, repair_job_t *job, worker_t *sou
     target->copying_to++;
     target->copying_bytes += credit;
     credit_acquire (target, credit);
+    order->inflow = inflow_begin (core, target);
     map_put (core->copying, order->id, order);
     core_timer (core, core->now + order->timeout, TIMER_ORDER, order->id);
     return order;
@@ -265,6 +266,10 @@ void repair_order_timer (core_t *core, uint64_t id)
 {
     repair_order_t *order = map_get (core->copying, id);
 
-    if (order)
+    if (!order)
+        return;
+    if (inflow_advances (core, &order->inflow, members_find (core, order->target)))
+        core_timer (core, core->now + order->timeout, TIMER_ORDER, id);
+    else
         fail_order (core, order, true, true);
 }

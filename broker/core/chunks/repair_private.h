@@ -9,6 +9,7 @@
 
 #include "broker/core/chunks/recode.h"
 #include "broker/core/chunks/repair.h"
+#include "broker/core/cluster/inflow.h"
 #include "broker/core/cluster/placement.h"
 
 #define FAILURES_MAX 8 /* a job that fails so often waits in QUEUE_STUCK */
@@ -102,6 +103,7 @@ typedef struct repair_order {
     uint32_t source;
     uint32_t target;
     uint64_t credit;
+    inflow_t inflow; /* of the target */
     list_t in_job;
 } repair_order_t;
 

@@ -13,7 +13,6 @@
 #define GRANT_WAIT         (5 * SEC) /* the base timeout of a grant */
 #define GRANT_RATE         MIB       /* the slowest expected sender, in bytes/s */
 #define TIMEOUT_FACTOR_MAX 64
-#define EXPIRY_SLACK       (30 * SEC)
 
 const core_part_t grants_part = {.drop = free};
 
@@ -22,7 +21,8 @@ const core_part_t grants_part = {.drop = free};
 /* Counts ACTIVE toward the inflow of the target whose turn it is. */
 static void update_receiver (core_t *core, active_grant_t *active)
 {
-    worker_t *worker = members_find (core, active->receiver);
+    const uint32_t previous = active->receiver;
+    worker_t *worker = members_find (core, previous);
     uint32_t i = 0;
 
     if (worker)
@@ -30,8 +30,11 @@ static void update_receiver (core_t *core, active_grant_t *active)
     while (i < active->n && active->slots[i].state != SLOT_WAITING)
         i++;
     active->receiver = i < active->n ? active->slots[i].worker : 0;
-    if ((worker = members_find (core, active->receiver)))
-        worker->inflow += active->credit;
+    if (!(worker = members_find (core, active->receiver)))
+        return;
+    worker->inflow += active->credit;
+    if (active->receiver != previous)
+        active->inflow = inflow_begin (core, worker);
 }
 
 void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
@@ -57,7 +60,7 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     grant->key = pin->chunk->key;
     grant->length = pin->length;
     grant->birth = core->log_index;
-    grant->expiry_ns = core->log_time + active->timeout + EXPIRY_SLACK;
+    grant->expiry_ns = core->log_time + active->timeout + INFLOW_WAIT_MAX;
     grant->incarnation = core->incarnation;
     grant->term = core->term;
     grant->n_targets = active->n;
@@ -101,6 +104,8 @@ static void settle (core_t *core, grant_slot_t *slot, enum slot_state state)
         credit_release (worker, slot->grant->credit);
     if (worker && state == SLOT_STORED)
         worker->refusals = 0;
+    if (state == SLOT_STORED)
+        grants_extend (core, slot->grant);
     update_receiver (core, slot->grant);
     core_ring (core, TIMER_PLACE);
 }
@@ -297,7 +302,7 @@ void grants_timer (core_t *core, uint64_t id)
                                   : sessions_find (core, active->pin->upload->session);
 
     if (session)
-        grants_allow_usual_time (active, session);
+        grants_allow_time (core, active, session);
     if (core->now >= active->deadline) {
         if (session) {
             grants_blame (core, active, session);
@@ -324,8 +329,7 @@ void grants_progress (core_t *core, const event_t *event)
     if (!pin || !pin->grant || progress->consumed <= pin->grant->consumed)
         return;
     pin->grant->consumed = progress->consumed;
-    pin->grant->deadline = core->now + pin->grant->timeout;
-    pin->upload->touched = core->now;
+    grants_extend (core, pin->grant);
 }
 
 /* --- refusals --- */

@@ -9,7 +9,7 @@
 #define LATE_MIN    (500 * MS)
 #define LATE_FACTOR 3 /* times the usual latency, and half of that on a slow path */
 #define CHECK_EVERY (100 * MS)
-#define USUAL_MAX   (30 * SEC) /* workers accept a grant for longer than this */
+#define USUAL_MAX   (30 * SEC)
 
 static uint64_t age (const core_t *core, const active_grant_t *active)
 {
@@ -18,9 +18,10 @@ static uint64_t age (const core_t *core, const active_grant_t *active)
 
 uint64_t grants_next_check (const core_t *core, const active_grant_t *active)
 {
-    if (!members_on_several_hosts (core))
-        return active->deadline;
-    const uint64_t next = core->now + MAX (CHECK_EVERY, age (core, active) / 8);
+    const uint64_t pause = members_on_several_hosts (core)
+                               ? MAX (CHECK_EVERY, age (core, active) / 8)
+                               : INFLOW_PERIOD;
+    const uint64_t next = core->now + MIN (pause, INFLOW_PERIOD);
 
     return MIN (MAX (next, active->issued_at + LATE_MIN), active->deadline);
 }
@@ -44,13 +45,26 @@ static uint64_t usual_latency (active_grant_t *active, const core_session_t *ses
                 LATE_MIN / LATE_FACTOR);
 }
 
-void grants_allow_usual_time (active_grant_t *active, const core_session_t *session)
+void grants_extend (const core_t *core, active_grant_t *active)
+{
+    active->deadline = MAX (active->deadline, core->now + active->timeout);
+    active->pin->upload->touched = core->now;
+}
+
+void grants_allow_time (core_t *core, active_grant_t *active,
+                        const core_session_t *session)
 {
     const uint64_t usual = usual_latency (active, session);
     const uint64_t allowed = session->n_samples > 0 ? LATE_FACTOR * usual : usual;
 
     active->deadline =
         MAX (active->deadline, active->issued_at + MIN (allowed, USUAL_MAX));
+    if (!inflow_advances (core, &active->inflow, members_find (core, active->receiver)))
+        return;
+    grants_extend (core, active);
+    /* An empty reply restarts the timers of the client. */
+    actions_add (core->out, ACTION_PLACED)->u.placed =
+        (action_placed_t){.session = session->id, .upload = active->pin->upload->id};
 }
 
 void grants_learn (core_t *core, active_grant_t *active, core_session_t *session)
@@ -151,9 +165,16 @@ bool grants_should_move (core_t *core, active_grant_t *active,
 
     if (!hop.to || age (core, active) < LATE_MIN * active->timeout_factor)
         return false;
-    const uint64_t limit = LATE_FACTOR * usual_latency (active, session);
+    const uint64_t usual = usual_latency (active, session), limit = LATE_FACTOR * usual;
+    const worker_t *receiver = members_find (core, active->receiver);
+    const double rate = session->n_samples > 0 ? (double)active->session_load /
+                                                     active->n * SEC / (double)usual
+                                               : 0;
 
     if (age (core, active) < (paths_penalty (core, &hop) ? limit / 2 : limit))
+        return false;
+    /* A worker that receives faster than the session usually sends is only busy. */
+    if (receiver && inflow_is_fast (core, &active->inflow, receiver, rate))
         return false;
     paths_late (core, &hop);
     return has_better_route (core, active, session, paths_penalty (core, &hop));

@@ -4,6 +4,7 @@
 #ifndef BROKER_CORE_UPLOADS_GRANTS_PRIVATE_H
 #define BROKER_CORE_UPLOADS_GRANTS_PRIVATE_H
 
+#include "broker/core/cluster/inflow.h"
 #include "broker/core/uploads/uploads.h"
 
 enum slot_state { SLOT_WAITING, SLOT_STORED, SLOT_LOST };
@@ -29,14 +30,19 @@ typedef struct active_grant {
     uint32_t timeout_factor; /* the session's factor when the grant was issued */
     uint64_t consumed;
     uint32_t receiver; /* the first target that still waits, or 0 */
+    inflow_t inflow;   /* of that target, since its turn began */
     uint32_t n;
     grant_slot_t slots[];
 } active_grant_t;
 
 /* Returns when grants_timer must look at ACTIVE again. */
 uint64_t grants_next_check (const core_t *core, const active_grant_t *active);
-/* Postpones the deadline of ACTIVE if the chunks of SESSION usually need more time. */
-void grants_allow_usual_time (active_grant_t *active, const core_session_t *session);
+/* Restarts the timeout of ACTIVE, which has made progress. */
+void grants_extend (const core_t *core, active_grant_t *active);
+/* Postpones the deadline of ACTIVE if its target is busy with other chunks, or if the
+ * chunks of SESSION usually need more time. */
+void grants_allow_time (core_t *core, active_grant_t *active,
+                        const core_session_t *session);
 /* Records the speed of ACTIVE, whose chunk has just become durable. */
 void grants_learn (core_t *core, active_grant_t *active, core_session_t *session);
 /* Records the hop of ACTIVE that has taken the longest as a slow path. */

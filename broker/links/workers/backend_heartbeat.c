@@ -63,6 +63,7 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     out->chunks = in->chunks;
     out->disk_permille = in->disk_permille;
     out->stream_queued = in->stream_queued;
+    out->bytes_in = in->bytes_in;
     out->interval_ns = in->interval_ns;
     out->away_ns = in->away_ns;
     out->received_ns = clock_wall ();

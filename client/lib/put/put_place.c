@@ -196,7 +196,7 @@ void put_placed (put_t *put, const Dfs__Placed *placed)
 
     if (!is_ours (put, placed->upload))
         return;
-    if (placed->n_items == 0) { /* the chunks wait for other users */
+    if (placed->n_items == 0) { /* The chunks wait for their turn. */
         op_progress (&put->op);
         put->op.busy_at = put->op.progress_at;
     }
@@ -326,12 +326,11 @@ void put_timeouts (put_t *put, uint64_t now)
 {
     static const enum chunk_state states[] = {CHUNK_PLACING, CHUNK_SENT};
 
-    if (!conn_up (put->dfs->conn))
+    /* A broker that reports waiting chunks is not silent. */
+    if (!conn_up (put->dfs->conn) || now < put->op.busy_at + SILENCE)
         return;
     for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
         put_chunk_t *chunk;
-        if (states[i] == CHUNK_PLACING && now < put->op.busy_at + SILENCE)
-            continue; /* the broker is not silent: it delays the request */
         while ((chunk = TAILQ_FIRST (&put->queues[states[i]])) && chunk->due <= now)
             put_chunk_again (chunk, 0, false, DFS_ETIMEOUT,
                              "timed out waiting for a reply about a chunk");

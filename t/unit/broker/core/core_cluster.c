@@ -282,6 +282,7 @@ static event_t beat_event (const cluster_core_t *self, uint32_t id)
     event.u.heartbeat.incarnation = id + 1000;
     event.u.heartbeat.capacity = 100 * GIB;
     event.u.heartbeat.used = self->used[id];
+    event.u.heartbeat.bytes_in = self->bytes_in[id];
     event.u.heartbeat.disk_permille = self->disk_permille;
     return event;
 }

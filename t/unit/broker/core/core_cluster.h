@@ -32,6 +32,7 @@ typedef struct cluster_core {
     bool held;
     uint64_t bytes[65]; /* by worker */
     uint64_t used[65];  /* what their heartbeats report */
+    uint64_t bytes_in[65];
     uint32_t disk_permille; /* likewise, for all workers */
     core_chunk_t **numbered; /* the same chunks, in the order of their creation */
     sim_groups_t *groups;
