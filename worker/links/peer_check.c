@@ -22,6 +22,8 @@
 #define ROUND_PEERS   16
 #define BATCH_MAX     (ROUND_PEERS + PATH_FAULTS_MAX)
 #define FAILURES_MIN  2  /* before a fault is reported */
+#define SLOW_RUN      4  /* after so many slow bursts in a row, the own link is slow, */
+#define SLOW_EVERY    8  /* and only one of this many bursts has the full size */
 #define DISTANT_EVERY 64 /* one of this many bursts to another site has the full size  \
                           */
 
@@ -56,6 +58,7 @@ struct peer_check {
     probed_peer_t *peers;
     size_t n_peers;
     size_t next_connect, next_burst;
+    uint32_t slow_run; /* the number of slow bursts since the last fast one */
     bool hurry;   /* the next round starts soon */
     bool compare; /* the last burst was slow or lost, so try a path that was fast */
 };
@@ -211,15 +214,17 @@ static void publish_speed (peer_check_t *self, const probed_peer_t *peer,
 
 static void send_burst (peer_check_t *self, probed_peer_t *peer, bool measure)
 {
-    const net_probe_t probe = {
-        .address = peer->address,
-        .port = burst_port (peer),
-        .kind = is_broker (peer) ? SOCK_WORKER : SOCK_UPLINK,
-        .identity = self->identity,
-        .key = peer->node.key,
-        .measure = measure &&
-                   (peer->rtt_us < NET_LOCAL_US || ++peer->bursts % DISTANT_EVERY == 0),
-        .cancel = &self->stopping};
+    const net_probe_t probe = {.address = peer->address,
+                               .port = burst_port (peer),
+                               .kind = is_broker (peer) ? SOCK_WORKER : SOCK_UPLINK,
+                               .identity = self->identity,
+                               .key = peer->node.key,
+                               .measure = measure &&
+                                          (peer->rtt_us < NET_LOCAL_US
+                                               ? self->slow_run < SLOW_RUN ||
+                                                     ++self->slow_run % SLOW_EVERY == 0
+                                               : ++peer->bursts % DISTANT_EVERY == 0),
+                               .cancel = &self->stopping};
     net_path_t path;
     enum net_result result = net_probe (&probe, &path);
 
@@ -248,6 +253,7 @@ static void send_burst (peer_check_t *self, probed_peer_t *peer, bool measure)
         self->compare |= slow;
         peer->fast = !slow;
         peer->slow = slow;
+        self->slow_run = slow ? self->slow_run + 1 : 0;
     }
     if (measure)
         publish_speed (self, peer, &path);
