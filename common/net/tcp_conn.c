@@ -22,6 +22,14 @@ bool tcp_conn_bytes_read (int fd, uint64_t *bytes)
     return true;
 }
 
+uint64_t tcp_conn_bytes_acked (int fd)
+{
+    struct tcp_info info = {0};
+
+    getsockopt (fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info});
+    return info.tcpi_bytes_acked;
+}
+
 uint64_t tcp_conn_idle (int fd, uint64_t closed)
 {
     struct tcp_info info = {0}; /* the state 1 is TCP_ESTABLISHED */

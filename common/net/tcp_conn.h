@@ -11,6 +11,8 @@
 /* Stores in *BYTES the number of bytes that have been read from FD so far. Returns
  * false if FD is not a TCP connection or the kernel does not count its bytes. */
 bool tcp_conn_bytes_read (int fd, uint64_t *bytes);
+/* Returns the number of bytes that the peer of FD has acknowledged, or 0. */
+uint64_t tcp_conn_bytes_acked (int fd);
 /* Returns the ns since FD last received data, plus CLOSED if the peer has closed it. */
 uint64_t tcp_conn_idle (int fd, uint64_t closed);
 /* Returns the local port of FD, or 0 if it has none. */

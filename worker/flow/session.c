@@ -7,12 +7,14 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/net/tcp_conn.h"
 #include "common/units.h"
 #include "msgs/control.pb-c.h"
 #include "worker/flow/session_private.h"
 #include "worker/flow/stream_port.h"
 
 #define STALL_NS    (10 * SEC)  /* takes nothing for so long: closed */
+#define STALL_BYTES (64 * KIB)  /* fewer count as nothing */
 #define IDLE_NS     (120 * SEC) /* nothing asked for so long: closed */
 #define ANNOUNCE_NS (1 * SEC)
 
@@ -38,6 +40,7 @@ session_t *session_open (const session_config_t *config, uint64_t id,
     self->config = config;
     self->id = id;
     self->progress = now;
+    self->fd = -1;
     self->share = share_new (config->window);
     self->message_limit = message_limit_new ("stream");
     snprintf (self->domain, sizeof self->domain, "stream-%016" PRIx64, id);
@@ -210,6 +213,24 @@ bool session_writable (session_t *self)
     return events & ZMQ_POLLOUT;
 }
 
+/* On a slow or crowded link, one frame can take longer than STALL_NS. The kernel's
+ * counter also shows the parts of a frame. */
+static bool has_stopped (session_t *self, uint64_t quiet, uint64_t now)
+{
+    if (quiet < STALL_NS / 2)
+        return false;
+    const uint64_t acked = tcp_conn_bytes_acked (self->fd);
+
+    if (self->sampled_for != self->progress) {
+        self->sampled_for = self->progress;
+        self->acked = acked;
+    }
+    if (acked < self->acked + STALL_BYTES)
+        return quiet > STALL_NS;
+    self->progress = now;
+    return false;
+}
+
 int session_watch (session_t *self, uint64_t now)
 {
     sock_event_t event;
@@ -220,6 +241,8 @@ int session_watch (session_t *self, uint64_t now)
         message_limit_event (self->message_limit, &event, now);
         if (event.event == ZMQ_EVENT_DISCONNECTED)
             self->refusals = 0;
+        if (event.event == ZMQ_EVENT_ACCEPTED && (self->fd < 0 || !self->connected))
+            self->fd = event.value;
     }
     message_limit_check (self->message_limit, self->socket, now);
     uint64_t returned = share_returned (self->share);
@@ -235,7 +258,7 @@ int session_watch (session_t *self, uint64_t now)
         return DFS_EUNAVAIL;
     uint64_t quiet = now > self->progress ? now - self->progress : 0;
     if (session_active (self))
-        return quiet > STALL_NS ? DFS_ETIMEOUT : 0;
+        return has_stopped (self, quiet, now) ? DFS_ETIMEOUT : 0;
     return quiet > IDLE_NS ? DFS_ECANCELED : 0;
 }
 

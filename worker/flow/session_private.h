@@ -34,6 +34,9 @@ struct session {
     uint64_t announced; /* when the port was last announced, or 0 */
     uint64_t progress;  /* time of the last delivery, or of an order while idle */
     uint64_t returned;  /* share_returned at the last check */
+    int fd;             /* of the client's connection, which libzmq owns, or -1 */
+    uint64_t acked;     /* the bytes that it had acknowledged, soon after PROGRESS */
+    uint64_t sampled_for; /* the value of PROGRESS that ACKED belongs to */
 
     stream_piece_t *queue; /* ring of SESSION_PIECES, allocated on first use */
     size_t head;

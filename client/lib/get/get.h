@@ -233,6 +233,7 @@ struct get_engine {
     uint64_t last_piece;    /* the ID of the last attempt */
     uint64_t frames_queued; /* bytes of frames that wait for a job */
     uint64_t pieces_flight; /* bytes of pieces in flight */
+    uint64_t window_growth; /* see get_adjust_window */
     size_t pieces_beside;   /* pieces in flight that are yet to be hashed in a batch */
     job_t *jobs, **jobs_tail; /* submitted at the end of the turn */
     job_batch_t checks;       /* jobs that wait to be hashed together */
@@ -275,6 +276,8 @@ void get_new_handle (get_file_t *file);
 void get_cut (get_t *get);
 /* Bytes of pieces that one get may have in flight. */
 uint64_t get_window (const dfs_t *dfs);
+/* Lets the bytes in flight grow toward get_window while pieces arrive promptly. */
+void get_adjust_window (const get_piece_t *piece, uint64_t took);
 void get_piece_free (get_piece_t *piece);
 void get_piece_move (get_piece_t *piece, enum piece_state state);
 

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/get/get.h"
 #include "common/clock.h"
@@ -11,6 +12,9 @@
 #define FLIGHT_MIN   (32 * MIB) /* bytes of pieces that a get may have in flight … */
 #define FLIGHT_LANE  (8 * MIB)  /* … or for each lane: one is hashed, one comes */
 #define FLIGHT_ALL   (64 * MIB) /* of all gets of a handle, unless it is told */
+#define FLIGHT_SLOW                                                                    \
+    (16 * MIB) /* on a slow link, where more streams only lose packets */
+#define PIECE_PROMPT (1 * SEC) /* a piece that takes longer has waited in a queue */
 #define PIECES_MAX   512
 #define FILES_OPEN   64  /* temporary files of several pieces */
 #define EXTENTS_LEFT 256 /* ask for the next page when fewer are left */
@@ -102,6 +106,17 @@ uint64_t get_window (const dfs_t *dfs)
     return bytes > FLIGHT_MIN ? bytes : FLIGHT_MIN;
 }
 
+void get_adjust_window (const get_piece_t *piece, uint64_t took)
+{
+    const dfs_t *dfs = piece->get->dfs;
+    uint64_t *growth = &dfs->gets->window_growth;
+
+    if (took > PIECE_PROMPT)
+        *growth -= MIN (*growth, piece->flight);
+    else
+        *growth = MIN (*growth + 4 * piece->flight, get_window (dfs) - FLIGHT_SLOW);
+}
+
 /* A slow reader makes room for one piece at a time, and each would be hashed alone. So
  * a stream that was full waits until there is room for a piece in every lane. */
 static bool lanes_fit (const get_t *get)
@@ -127,7 +142,7 @@ static bool room (const get_t *get, const get_file_t *file, uint64_t length)
         return false;
     if (others + get->flight + length > all && others > 0)
         return false;
-    if (get->flight + length <= all && get->flight + length <= get_window (get->dfs))
+    if (get->flight + length <= MIN (all, FLIGHT_SLOW + get->dfs->gets->window_growth))
         return true;
     return get->n_pieces < 2 && file->target.kind != TARGET_STREAM;
 }

@@ -24,9 +24,10 @@ void get_frames_free (get_frame_t **list)
     }
 }
 
-static void sample (get_t *get, uint64_t took)
+static void sample (const get_piece_t *piece, uint64_t took)
 {
-    get->samples[get->n_samples++ % GET_SAMPLES] = took;
+    piece->get->samples[piece->get->n_samples++ % GET_SAMPLES] = took;
+    get_adjust_window (piece, took);
 }
 
 /* PIECE is whole: what came of it is the file's, between what came of others. */
@@ -143,7 +144,7 @@ static void check_done (job_t *job)
         return;
     }
     if (piece->state != PIECE_LOCAL) {
-        sample (get, clock_mono () - piece->asked_at);
+        sample (piece, clock_mono () - piece->asked_at);
         get->came++;
         get_second_done (piece);
         get_piece_move (piece, PIECE_LOCAL);

@@ -179,6 +179,21 @@ static void ask_twice (get_t *get, uint64_t now, uint64_t limit)
 
 /* --- late --- */
 
+/* On a slow or crowded link, a piece can be silent for long although its stream flows.
+ * It waits for the rest of a frame, or behind other pieces. Only a piece that is silent
+ * for long, and for longer than QUEUED, has probably been lost. */
+static bool is_queued (get_piece_t *piece, uint64_t now, uint64_t late, uint64_t queued)
+{
+    get_t *get = piece->get;
+
+    if (piece->heard_at == 0 ||
+        now - piece->heard_at >= MAX (queued, get->dfs->timeout_ns) ||
+        !streams_flows (get->dfs->streams, piece->worker, late))
+        return false;
+    op_progress (&get->op);
+    return true;
+}
+
 /* A worker downloads a few pieces at a time from its bucket, and sends nothing of a
  * piece before it has verified all of it. A new request would start that again. */
 static bool is_late (const get_piece_t *piece, uint64_t now, uint64_t late)
@@ -203,11 +218,12 @@ void get_late (get_t *get, uint64_t now)
     get->checked_at = now;
     limits (get, now, &late, &twice);
     const uint64_t queued = queueing_time (get, now);
-    late = MAX (late, limit_if_stalled (get, now, queued));
+    const uint64_t silent = MAX (late, limit_if_stalled (get, now, queued));
     ask_twice (get, now, MAX (twice, limit_if_stalled (get, now, queued)));
     for (piece = TAILQ_FIRST (&get->pieces[PIECE_COMING]); piece; piece = next) {
         next = TAILQ_NEXT (piece, link);
-        if (piece->running || piece->inbox || !is_late (piece, now, late))
+        if (piece->running || piece->inbox || !is_late (piece, now, silent) ||
+            is_queued (piece, now, late, queued))
             continue;
         get_cancel (piece->attempt);
         if (piece->worker != 0)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/clock.h"
 #include "common/net/resolve.h"
@@ -15,6 +16,7 @@
 #define STREAMS    256
 #define TROUBLE_NS (30 * SEC) /* how long a failed connection explains an error */
 #define RATE_NS    (200 * MS) /* the shortest period of a measurement */
+#define RATES      5          /* TCP pauses for a whole period now and then */
 #define ACTIVE_MIN (16 * KIB) /* fewer bytes may be a handshake or heartbeats */
 
 /* Frames that come by CURVE, and sealed ones: nobody can pass off one as the other. */
@@ -46,7 +48,8 @@ struct streams {
     char trouble[320];
     uint32_t trouble_worker;
     uint64_t trouble_until;
-    uint64_t rate, measured_at; /* see streams_rate */
+    uint64_t rates[RATES], measured_at; /* a ring; see streams_rate */
+    size_t n_rates;
 };
 
 streams_t *streams_new (void *ctx, const sock_identity_t *id)
@@ -340,13 +343,11 @@ uint32_t streams_ended (streams_t *self)
 }
 
 /* The kernel's counters also show the frames that have arrived in part. */
-uint64_t streams_rate (streams_t *self, uint64_t now)
+static void measure_rate (streams_t *self, uint64_t now)
 {
     uint64_t sum = 0, received;
     size_t active = 0;
 
-    if (now < self->measured_at + RATE_NS)
-        return self->rate;
     for (stream_t *stream = self->streams; stream < self->streams + STREAMS; stream++) {
         if (stream->worker == 0 || !tcp_conn_bytes_read (stream->fd, &received) ||
             received < stream->received + ACTIVE_MIN)
@@ -355,9 +356,33 @@ uint64_t streams_rate (streams_t *self, uint64_t now)
         stream->received = received;
         active++;
     }
-    self->rate = active > 1 ? sum * (SEC / MS) / ((now - self->measured_at) / MS) : 0;
+    self->rates[self->n_rates++ % RATES] =
+        active > 1 ? sum * (SEC / MS) / ((now - self->measured_at) / MS) : 0;
     self->measured_at = now;
-    return self->rate;
+}
+
+uint64_t streams_rate (streams_t *self, uint64_t now)
+{
+    uint64_t highest = 0;
+
+    if (now >= self->measured_at + RATES * RATE_NS) { /* Idle time says nothing. */
+        measure_rate (self, now);
+        memset (self->rates, 0, sizeof self->rates);
+    }
+    if (now >= self->measured_at + RATE_NS)
+        measure_rate (self, now);
+    for (size_t i = 0; i < RATES; i++)
+        highest = MAX (highest, self->rates[i]);
+    return highest;
+}
+
+bool streams_flows (const streams_t *self, uint32_t worker, uint64_t period)
+{
+    for (const stream_t *stream = self->streams; stream < self->streams + STREAMS;
+         stream++)
+        if (worker != 0 && stream->worker == worker)
+            return tcp_conn_idle (stream->fd, period) < period;
+    return false;
 }
 
 int streams_poll_frames (const streams_t *self, zmq_pollitem_t *items)

@@ -32,9 +32,12 @@ uint32_t streams_ended (streams_t *self);
 /* Returns "; " and the cause if a stream could not be connected recently, or else "".
  * The text is meant for the end of an error. */
 const char *streams_trouble (const streams_t *self);
-/* Returns the bytes per second that have arrived lately, or 0 unless several workers
- * have sent them. The rate of a single worker may be the limit of that worker. */
+/* Returns the highest rate of the last second in bytes per second, or 0 unless several
+ * workers have sent data. The rate of a single worker may be the limit of that worker.
+ */
 uint64_t streams_rate (streams_t *self, uint64_t now);
+/* Returns whether any byte has arrived from WORKER during the last PERIOD. */
+bool streams_flows (const streams_t *self, uint32_t worker, uint64_t period);
 /* Append at most 2 poll items each, for streams_recv and for streams_ended. */
 int streams_poll_frames (const streams_t *self, zmq_pollitem_t *items);
 int streams_poll_monitors (const streams_t *self, zmq_pollitem_t *items);
