@@ -82,6 +82,7 @@ t_unit_worker_store_store_space_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_trouble_SOURCES = t/unit/worker/store/store_trouble.c $(store_test_common)
 t_unit_worker_store_store_trouble_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_read_SOURCES = t/unit/worker/store/store_read.c $(store_test_common)
+t_unit_worker_store_store_read_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=posix_fadvise
 t_unit_worker_store_store_read_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_usage_SOURCES = t/unit/worker/store/store_usage.c $(store_test_common)
 t_unit_worker_store_store_usage_LDADD = $(store_libs) $(CMOCKA_LIBS)

@@ -287,6 +287,7 @@ int disk_read_chunk (store_chunk_t *chunk, uint64_t offset, void *buf, size_t le
     dfs_error_t mine = {0};
     uint64_t at = data_at (&chunk->entry) + offset;
     const read_fds_t fds = {.cached = chunk->volume->fd, .direct = chunk->direct};
+    disk_read_ahead (chunk->disk, fds.cached, at, total);
     ssize_t n =
         disk_read (chunk->disk, &fds, buf, len, at, total - offset - len, &mine);
     if (n < 0)

@@ -13,6 +13,32 @@
 #define RUN            4 /* consecutive reads in one mode, so that read-ahead can work */
 #define LEARNING_READS 32 /* initial reads, whose runs alternate between the modes */
 #define PROBE_EVERY    32 /* later, one run in this many uses the other mode */
+#define REGION         MIB /* a hard disk reads this much in about the time of a seek */
+#define NEAR           2   /* in regions */
+
+/* Files that were written together lie together, and are often read together. Reads
+ * that are scattered over a disk are hardly ever near each other, and pay nothing. */
+void disk_read_ahead (disk_t *self, int fd, uint64_t offset, uint64_t len)
+{
+    const size_t n = sizeof self->regions / sizeof *self->regions;
+    const uint64_t region = ((uint64_t)fd + 1) << 32 | offset / REGION;
+    bool near = false, known = false;
+
+    if (len >= LARGE || self->disk_class != DISK_HDD)
+        return;
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t recent = atomic_load (&self->regions[i]);
+
+        near |= recent + NEAR >= region && recent <= region + NEAR;
+        known |= recent == region;
+    }
+    if (!known)
+        atomic_store (&self->regions[atomic_fetch_add (&self->n_regions, 1) % n],
+                      region);
+    if (near)
+        posix_fadvise (fd, (off_t)(offset / REGION * REGION), REGION,
+                       POSIX_FADV_WILLNEED);
+}
 
 static bool choose_direct (disk_t *self)
 {

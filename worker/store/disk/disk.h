@@ -209,6 +209,8 @@ typedef struct disk {
 
     /* direct_read.c: no lock */
     atomic_uint_least64_t read_ns[READ_WAYS]; /* that a MiB takes; 0: not known */
+    atomic_uint_least64_t regions[8]; /* a ring of those with recent small reads */
+    atomic_uint n_regions;
     atomic_uint reads;
 
     /* scrub: one caller */
@@ -492,6 +494,9 @@ typedef struct read_fds {
  * locked. */
 ssize_t disk_read (disk_t *self, const read_fds_t *fds, void *buf, size_t len,
                    uint64_t offset, uint64_t rest, dfs_error_t *err);
+/* Announces the read of a chunk of LEN bytes at OFFSET of the volume FD. A hard disk
+ * then reads the neighbors of a small chunk too, if recent reads were nearby. */
+void disk_read_ahead (disk_t *self, int fd, uint64_t offset, uint64_t len);
 
 /* --- reader.c --- */
 

@@ -157,10 +157,47 @@ static void cache_has_what_comes_again_soon (void **state)
     cache_destroy (&cache);
 }
 
+static unsigned read_aheads;
+
+int __wrap_posix_fadvise (int fd, off_t offset, off_t len, int advice);
+int __wrap_posix_fadvise (int fd, off_t offset, off_t len, int advice)
+{
+    (void)fd, (void)offset, (void)len;
+    read_aheads += advice == POSIX_FADV_WILLNEED;
+    return 0;
+}
+
+/* Reads 16 small chunks, STEP apart, and returns how often the disk read ahead. */
+static unsigned read_small (fixture_t *self, uint64_t first, uint64_t step)
+{
+    read_aheads = 0;
+    for (uint64_t i = 0; i < 16; i++)
+        assert_int_equal (storetest_check (&self->test, first + i * step, 200000),
+                          DFS_OK);
+    return read_aheads;
+}
+
+static void hard_disk_reads_ahead_only_among_neighbors (void **state)
+{
+    fixture_t *self = *state;
+    disk_t *disk = self->test.store->disks[0];
+
+    for (uint64_t seed = 1; seed <= 16 * 20; seed++)
+        storetest_put (&self->test, seed, 200000, 1);
+    storetest_wait_all (&self->test);
+    disk->disk_class = DISK_HDD;
+    assert_int_equal (read_small (self, 1, 20), 0);
+    assert_int_equal (read_small (self, 2, 1), 15);
+    disk->disk_class = DISK_SSD;
+    assert_int_equal (read_small (self, 30, 1), 0);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown (quicker_way_is_taken, begin, end),
+        cmocka_unit_test_setup_teardown (hard_disk_reads_ahead_only_among_neighbors,
+                                         begin, end),
         cmocka_unit_test (cache_has_what_comes_again_soon),
     };
 
