@@ -29,6 +29,7 @@ CORE_SHELL_TESTS = \
 
 # These members of EXTENDED_TESTS take longest. They start first, so that the others run meanwhile.
 LONGEST_TESTS = t/6112-guards.t t/6011-public-address.t \
+	t/6017-slow-client.t \
 	t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/8035-idle-disks.t \
 	t/6032-manual-admin.t t/6210-follow.t t/6240-line.t t/6280-three-sites.t t/6250-mid-round.t \
 	t/6300-mirror-versions.t t/6550-room.t t/6570-settings.t t/3500-codes.t t/3501-code-faults.t \
