@@ -19,11 +19,11 @@ test_expect_success LINE 'a download continues although each frame takes long' '
     ! grep stream_stalled h1/logs/w1.log
 '
 
-# The last of the four chunks waits for 47 seconds. The timeout of a grant is at most 30 at first.
+# Each chunk takes 18 seconds, and the timeout of a grant is 9.
 test_expect_success LINE 'an upload sends each chunk once although it waits for long' '
-    port_speed 2 3mbit && head -c 16777216 /dev/urandom >new && client put new /new &&
+    port_speed 2 2mbit && head -c 8388608 /dev/urandom >new && client put new /new &&
     sent=$(host_run 2 cat /proc/net/dev | awk "/eth0/ { print \$10 }") && echo "sent $sent" &&
-    test "$sent" -lt 20000000 && port_speed 2 1gbit && client cat /new | cmp - new
+    test "$sent" -lt 12500000 && port_speed 2 1gbit && client cat /new | cmp - new
 '
 
 test_expect_success LINE 'the nodes stop cleanly' '
