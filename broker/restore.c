@@ -237,7 +237,8 @@ int restore_set_aside (const char *dir, dfs_error_t *err)
 
 /* Starts a new incarnation of the cluster, with a new journal. Workers refuse orders
  * from an older incarnation than one that they have seen. The number is the wall time
- * in seconds, so it rises even when the same backup is restored twice. */
+ * in seconds, and the restore waits for the end of that second. It therefore rises even
+ * when the same backup is restored twice. */
 static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *index,
                   dfs_error_t *err)
 {
@@ -256,6 +257,8 @@ static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *
         rc = namespace_renew (load->ns, *index, incarnation, err);
     if (rc == DFS_OK)
         rc = journal_renew (part, mark->node, id ? id : 1, *index, err);
+    while (rc == DFS_OK && clock_wall () / SEC == incarnation)
+        usleep (10000);
     return rc;
 }
 

@@ -30,12 +30,8 @@ fail_back () { # PATH [OPTION]
 may_read () { # USER PATH
     dfs-client share --who "$2" >holders && grep "^$1 " holders
 }
-is_past () { # SECOND
-    test "$(date +%s)" -gt "$1"
-}
-# Replaces the metadata of the old primary with the backup. The second of a restore becomes its incarnation.
+# Replaces the metadata of the old primary with the backup.
 restore_away () {
-    wait_until 60 is_past "$(date +%s)" &&
     dfs-cluster kill away b1 KILL && rm -rf away/data/b1 && dfs-cluster label --new away b1 &&
     dfs-broker --config away/cluster.cfg --node b1 --restore backup && dfs-cluster start away b1 && wait_until 60 away has /
 }

@@ -74,6 +74,16 @@ test_expect_success OTHER_USER 'what root marks and restores is open to the brok
     setpriv --reuid 65534 --regid 65534 --clear-groups dfs-broker --config theirs/cluster.cfg --node b1 --fsck
 '
 
+test_expect_success 'restores in quick succession get different incarnations' '
+    for i in 1 2 3; do
+        rm -rf c/data/b1 && dfs-cluster label --new c b1 && dfs-broker --config c/cluster.cfg --node b1 --restore names &&
+            mv c/data/b1 restored$i || return 1
+    done &&
+    for i in 1 2 3; do
+        mv restored$i c/data/b1 && dfs-broker --config c/cluster.cfg --node b1 --replay >>states && rm -r c/data/b1 || return 1
+    done && cat states && test "$(grep -o "incarnation=[0-9]*" states | sort -u | wc -l)" = 3
+'
+
 test_expect_success 'another cluster does not take it' '
     dfs-cluster init o --base-port 0 --workers 1 &&
     test_expect_code 5 dfs-broker --config o/cluster.cfg --node b1 --restore names 2>err && grep "another cluster" err &&

@@ -54,9 +54,7 @@ class Site:
         subprocess.run(["dfs-cluster", "-q", "stop", self.dir], check=False)
 
     def restore(self, backup: str) -> None:
-        """Replaces the metadata. The second of a restore becomes its incarnation."""
-        second = int(time.time())
-        wait_until("the next second", lambda: int(time.time()) > second)
+        """Replaces the metadata."""
         for words in (["dfs-cluster", "kill", self.dir, "b1", "KILL"], ["rm", "-r", self.dir + "/data/b1"], ["dfs-cluster", "label", "--new", self.dir, "b1"],
                       ["dfs-broker", "--config", self.config, "--node", "b1", "--restore", backup], ["dfs-cluster", "start", self.dir, "b1"]):
             subprocess.run(words, check=True)
