@@ -131,6 +131,12 @@ test_expect_success 'so it does on a demoted mirror, whose own permissions stay'
     away may_read anna /again/dir | grep -v write && away dfs-client share /again/own2 >out && grep everyone out && grep carl out
 '
 
+test_expect_success 'a permission that is given before the first round of a demoted mirror is not its own' '
+    away store old /early/own/f && away store old /early/dir/f && away dfs-client share /early/own everyone && mirror /early &&
+    dfs-client mirror promote --lost /early && fail_back /early && away dfs-client share /early/dir everyone && round away /early &&
+    away dfs-client mirror promote --lost /early && ! away may_read carl /early/dir && away may_read carl /early/own
+'
+
 test_expect_success 'a permission that the demotion has withdrawn does not count as its own' '
     away store old /third/f && away dfs-client share /third anna && mirror /third && dfs-client mirror promote --lost /third &&
     fail_back /third && round away /third && away dfs-client mirror promote --lost /third &&

@@ -216,7 +216,7 @@ static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg
         return 0;
     if (link_settings_note (self->settings, ((link_buckets_t *)arg)->from, from->path,
                             from, err) < 0 ||
-        (self->record.demoted && to->shares &&
+        (self->record.demoted && (to->shares || !*to->path) &&
          link_settings_limit (self->settings, self->local, &self->record, to,
                               self->holders, 0, err) < 0))
         return wrap (err,
@@ -314,7 +314,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
     const uint64_t began = clock_mono ();
 
     if (!dirs) {
-        link_settings_begin (self->settings, !self->record.local_version);
+        link_settings_begin (self->settings, self->record.demoted);
         link_bucket_set_clear (&self->buckets);
     }
     self->requested = self->fetched = 0;

@@ -151,9 +151,9 @@ int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 
 /* --- comparisons --- */
 
-void link_settings_begin (link_settings_t *self, bool first)
+void link_settings_begin (link_settings_t *self, bool demoted)
 {
-    if (first && json_object_size (self->kept) > 0)
+    if (!demoted && json_object_size (self->kept) > 0)
         self->changed = json_object_clear (self->kept) == 0;
     json_object_clear (self->visited);
 }
@@ -337,6 +337,36 @@ static int limit (const json_t *theirs, const tree_root_t *dir, const json_t *ho
     return rc < 0 ? rc : more;
 }
 
+typedef struct keeper {
+    const tree_root_t *tree;
+    json_t *kept;
+    dfs_error_t *err;
+} keeper_t;
+
+static int keep_access (const tree_entry_t *entry, void *arg)
+{
+    const keeper_t *self = arg;
+    char id[24];
+
+    if (!entry->shares)
+        return 0;
+    snprintf (id, sizeof id, "%llx", (unsigned long long)entry->inode);
+    json_object_set_new (self->kept, id, json_object ());
+    return fetch_shares (self->tree, entry->path, json_object_get (self->kept, id),
+                         self->err);
+}
+
+int link_settings_keep (const tree_root_t *tree, dfs_error_t *err)
+{
+    keeper_t self = {tree, json_object (), err};
+    int rc = tree_each (tree, "", keep_access, &self, err);
+
+    if (rc == 0 || rc == DFS_ENOENT)
+        rc = link_record_save (tree->dfs, tree->path, LINK_KEPT, self.kept, err);
+    json_decref (self.kept);
+    return rc;
+}
+
 int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_t *tree,
                          const tree_entry_t *dir, json_t *holders, int flags,
                          dfs_error_t *err)
@@ -346,7 +376,6 @@ int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_
     const json_t *theirs = json_object_get (self->directories, key);
     const bool unknown = json_is_true (json_object_get (theirs, "omitted")) ||
                          (json_object_get (theirs, "ids") && !number (theirs, "hash"));
-    const bool first = !tree->local_version;
     int rc = 0, more = 0;
 
     if (holders && holders != json_object_get (self->kept, LINK_HOLDERS))
@@ -355,12 +384,8 @@ int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_
     snprintf (id, sizeof id, "%llx", (unsigned long long)dir->inode);
     if (flags & LINK_RESET)
         rc = limit (json_object_get (self->kept, id), &local, NULL, flags, err);
-    else if (first) {
-        self->changed = json_object_set_new (self->kept, id, json_object ()) == 0;
-        rc = fetch_shares (&local, "", json_object_get (self->kept, id), err);
-    }
     /* The first round also ends the permissions that the takeover has never seen. */
-    flags |= (first && json_object_size (holders) ? LINK_STRICT : 0) |
+    flags |= (!tree->local_version && json_object_size (holders) ? LINK_STRICT : 0) |
              (tree->rebuilt ? LINK_BY_NAME : 0);
     if (rc >= 0 && holders && !unknown)
         more = limit (theirs, &local, holders, flags, err);

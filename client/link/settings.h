@@ -36,8 +36,8 @@ void link_settings_destroy (link_settings_t **self_p);
 int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err);
 int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err);
 
-/* Begins a comparison of the whole tree, which may belong to the FIRST round. */
-void link_settings_begin (link_settings_t *self, bool first);
+/* Begins a comparison of the whole tree, which may be a DEMOTED primary. */
+void link_settings_begin (link_settings_t *self, bool demoted);
 /* Records the settings of the directory PATH of FROM, which a comparison has visited.
  * Fetches its permissions if they have changed. */
 int link_settings_note (link_settings_t *self, const tree_root_t *from,
@@ -46,6 +46,8 @@ int link_settings_note (link_settings_t *self, const tree_root_t *from,
  * completely, and all directories that were not visited are dropped too. */
 void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full);
 
+/* Writes LINK_KEPT for TREE, before that primary becomes a mirror. */
+int link_settings_keep (const tree_root_t *tree, dfs_error_t *err);
 /* LINK_RESET also ends all access that was given on the mirror. LINK_STRICT ends the
  * access of the users whom HOLDERS lacks. */
 enum { LINK_RESET = 1, LINK_DRY_RUN = 2, LINK_STRICT = 4, LINK_BY_NAME = 8 };

@@ -137,13 +137,14 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
                                                &self.theirs, err)
                            : err->code;
     /* A takeover ends by removing that record, so that a repetition undoes no
-     * revocation. A demoted directory keeps its access until its first round. */
-    const bool pending = (!tree->demoted || tree->local_version) &&
-                         (!tree->is_primary || json_object_size (self.theirs) > 0);
+     * revocation. A demoted directory keeps its own access until its first round. */
+    const bool early = tree->demoted && !tree->local_version,
+               pending =
+                   !early && (!tree->is_primary || json_object_size (self.theirs) > 0);
 
     if (rc == 0 && pending && applies)
         rc = link_principals_withdraw (dfs, tree, err);
-    if (rc == 0 && pending &&
+    if (rc == 0 && (pending || early) &&
         (rc = tree_each (&(tree_root_t){dfs, tree->path}, "", drop_access, &self,
                          err)) > 0)
         rc = fail_from (err, self.failure.code, &self.failure);

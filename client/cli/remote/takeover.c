@@ -202,6 +202,8 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
     primary = memory_printf ("%s:%s", name, tree->path);
     int rc = await_link (dfs, tree->path, name, err);
     progress_begin ("take", tool_common.quiet);
+    if (rc == 0) /* it walks the tree, so users can still write meanwhile */
+        rc = link_settings_keep (&(tree_root_t){remote, tree->source}, err);
     if (rc == 0)
         rc = remote_path_set_primary (remote, tree->source, primary, err);
     if (rc == DFS_EPERM)
