@@ -137,6 +137,12 @@ test_expect_success 'a permission that is given before the first round of a demo
     away dfs-client mirror promote --lost /early && ! away may_read carl /early/dir && away may_read carl /early/own
 '
 
+test_expect_success 'so it is if the takeover precedes that round' '
+    away store old /quick/own/f && away store old /quick/dir/f && away dfs-client share /quick/own carl && mirror /quick &&
+    link_up && dfs-client mirror promote /quick 2>err && kill $link && wait $link && grep "not mirroring it yet" err &&
+    away dfs-client share /quick/dir carl && away dfs-client mirror promote --lost /quick && ! away may_read carl /quick/dir && away may_read carl /quick/own
+'
+
 test_expect_success 'a permission that the demotion has withdrawn does not count as its own' '
     away store old /third/f && away dfs-client share /third anna && mirror /third && dfs-client mirror promote --lost /third &&
     fail_back /third && round away /third && away dfs-client mirror promote --lost /third &&
@@ -159,6 +165,32 @@ test_expect_success ACL 'so it does after a change of its ACL' '
     mirror /moves && dfs-client mirror promote --lost /moves && setfacl -x u:2 moves/dir moves/file && dfs-client sync -a moves/ :/moves/ &&
     away dfs-client mv /moves/dir /moves/dir2 && away dfs-client mv /moves/file /moves/file2 && fail_back /moves && grep "copy of /moves/dir .*0700" out &&
     dfs-client sync -a :/moves/ moved/ && getfacl -n moved/dir2 moved/file2 >out && cat out && ! grep "^user:2:r-x$" out
+'
+
+test_expect_success 'a file stays in a directory that the new primary protects, although the old primary has moved it out' '
+    for path in dir/same dir/edited dir/gone/deep dir/replaced dir/inner all/f mode/f open/f open/taken; do away store $path /left/$path || return 1; done &&
+    mirror /left && dfs-client mirror promote --lost /left && dfs-client share /left ben && dfs-client share --private /left/dir &&
+    dfs-client share --private /left/all && dfs-client chmod 700 /left/mode && dfs-client rm -r /left/dir/gone && dfs-client mv /left/open/taken /left/dir &&
+    away dfs-client mv /left/dir/same /left/dir/edited /left/dir/gone/deep /left/dir/replaced /left/all/f /left && away store new /left/edited &&
+    away dfs-client mkdir /left/dir/replaced /left/dir/sub && away dfs-client mv /left/dir/inner /left/dir/sub && away dfs-client rm -r /left/all &&
+    away dfs-client mv /left/mode/f /left/mode-f && away dfs-client mv /left/open/f /left/free && away store rewritten /left/open/taken &&
+    fail_back /left && grep "/left/dir/same stays" out && dfs-client get -q -r /left left && (cd left && grep -r . | sed "s/ (.*)/ ()/; s,/[0-9a-f]*-,/," | LC_ALL=C sort) >found &&
+    printf "%s\n" all/f:all/f dir/deep:dir/gone/deep "dir/edited ():new" dir/edited:dir/edited dir/replaced:dir/replaced dir/same:dir/same \
+        dir/sub/inner:dir/inner "dir/taken ():rewritten" dir/taken:open/taken free:open/f mode/f:mode/f | diff - found
+'
+
+test_expect_success 'the protection also holds if the history of the new primary has expired' '
+    for path in dir/f renamed/f; do away store old /blind/$path || return 1; done && mirror /blind && dfs-client mirror promote --lost /blind &&
+    dfs-client share /blind ben && dfs-client share --private /blind/dir && dfs-client share --private /blind/renamed && store new /blind/new &&
+    dfs-client admin history prune /blind && away dfs-client mv /blind/dir/f /blind && away dfs-client mv /blind/renamed /blind/other &&
+    fail_back /blind && lacks /blind/f && holds old /blind/dir/f && holds old /blind/other/f && ! may_read ben /blind/other/f
+'
+
+test_expect_success 'a directory stays protected if either side moves it, also between private directories' '
+    for path in one/sub/f two/f taken/f; do away store old /apart/$path || return 1; done && mirror /apart && dfs-client mirror promote --lost /apart &&
+    dfs-client share /apart ben && dfs-client share --private /apart/one && dfs-client share /apart/two ben && away dfs-client share --private /apart/two &&
+    dfs-client mv /apart/taken /apart/one && away store new /apart/taken/new && away dfs-client mv /apart/one/sub /apart/two &&
+    fail_back /apart && may_read ben /apart/two/f && ! may_read ben /apart/two/sub/f && holds new /apart/taken/new && ! may_read ben /apart/taken/new
 '
 
 test_expect_success ACL 'a merge without a base intersects the ACLs too' '

@@ -192,16 +192,6 @@ static char *directory_conflict_name (const merge_t *self, const tree_step_t *my
 
 /* --- the merged plan --- */
 
-/* Returns the protections of MY directory that THEIR directory lacks, apart from keys.
- * Settings have no history, so each directory gets those of both sides. */
-static unsigned missing_protection (const tree_entry_t *my, const tree_entry_t *their)
-{
-    const bool inherits = !*my->path && my->modes_apply && !their->modes_apply;
-
-    return (tree_properties_of (my) | (inherits ? KEEP_ENFORCED_MODES : 0)) &
-           ~tree_properties_of (their) & KEEP_PROTECTION & ~KEEP_KEYS;
-}
-
 /* Plans the copy of the entry of MY step to DEST. */
 static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
 {
@@ -210,13 +200,14 @@ static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
     const bool exists =
         lookup (self, THEIR_ENTRIES, dest, &their) && their.to.type == my->from.type;
 
-    if (self->trees->closed && spool_get (self->trees->closed, my->from.path, &closed))
-        step.from.mode &= ~closed.set;
+    spool_get (self->trees->closed, my->from.path, &closed);
+    step.from.mode &= ~closed.to.mode;
     step.to = exists ? their.to : step.to;
-    self->trees->conflicts += strcmp (my->from.path, dest) != 0;
+    self->trees->conflicts +=
+        strcmp (closed.to.path ? closed.to.path : my->from.path, dest) != 0;
     if (step.phase == TREE_DIRECTORY) {
         step.set = my->from.own_key || (!*dest && my->from.key_id) ? KEEP_KEY : 0;
-        step.set |= missing_protection (&step.from, &step.to);
+        step.set |= link_missing_protection (&step.from, &step.to) | closed.set;
         step.set |= exists ? 0 : KEEP_ATTRIBUTES;
     }
     if (step.phase != TREE_DIRECTORY || step.set)
@@ -224,6 +215,7 @@ static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
     if (step.phase == TREE_DIRECTORY && !exists)
         tree_add (self->out,
                   &(tree_step_t){TREE_FINISH, .from = step.from, .to = step.to});
+    tree_step_clear (&closed);
     tree_step_clear (&their);
 }
 
@@ -276,9 +268,13 @@ static int protect_directories (merge_t *self)
 {
     tree_step_t my = {0}, their = {0};
 
+    for (uint64_t at = 0; spool_read (self->trees->closed, &at, &my);)
+        if (my.to.path) /* a file that stays counts as their change */
+            note_their_change (&my, self, NULL);
     for (uint64_t at = 0; spool_read (&self->tables[MY_DIRECTORIES], &at, &my);)
         if (lookup (self, THEIR_ENTRIES, my.from.path, &their) &&
-            their.to.type == DFS_DIRECTORY && missing_protection (&my.from, &their.to))
+            their.to.type == DFS_DIRECTORY &&
+            link_missing_protection (&my.from, &their.to))
             free (place_directory (self, my.from.path));
     tree_step_clear (&their);
     return self->failure.code;
@@ -413,7 +409,7 @@ static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
 {
     merge_t *self = arg;
     const char *path = my->to.path;
-    tree_step_t their = {0};
+    tree_step_t their = {0}, kept = {0};
 
     if (tree_step_deletes (my) && self->keeps)
         return 0;
@@ -433,8 +429,11 @@ static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
             free (place_entry (self, path));
     } else if (my->phase >= TREE_ATTRIBUTES)
         merge_attributes (self, my, &their);
+    else if (spool_get (self->trees->closed, path, &kept) && kept.to.path)
+        merge_displaced (self, my, kept.to.path);
     else
         merge_content (self, my, &their);
+    tree_step_clear (&kept);
     tree_step_clear (&their);
     return 0;
 }

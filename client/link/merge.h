@@ -17,10 +17,22 @@ typedef struct link_merge {
     size_t conflicts; /* the result: the entries that get another path */
     /* My deletions if they exceed the limit, so that none is merged. Otherwise 0. */
     uint64_t withheld;
-    const spool_t
-        *closed;      /* by my paths, the mode bits that no copy gets; may be NULL */
+    /* By my paths: the protections SET that a copy needs, the bits TO.MODE that it must
+     * lack, and the path TO.PATH, if any, that keeps a file protected. */
+    const spool_t *closed;
     uint64_t version; /* of the base, where a later file replaces an erased one */
 } link_merge_t;
+
+/* Returns the protections of MY directory that THEIR entry lacks, apart from keys.
+ * Settings have no history, so each directory gets those of both sides. */
+static inline unsigned link_missing_protection (const tree_entry_t *my,
+                                                const tree_entry_t *their)
+{
+    const bool inherits = !*my->path && my->modes_apply && !their->modes_apply;
+
+    return (tree_properties_of (my) | (inherits ? KEEP_ENFORCED_MODES : 0)) &
+           ~tree_properties_of (their) & KEEP_PROTECTION & ~KEEP_KEYS;
+}
 
 /* Adds the changes for the new primary to the job OUT. No file that either side has
  * created or modified is lost. If both sides have changed a file differently, their

@@ -5,12 +5,12 @@
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/remote/clusters_users.h"
 #include "client/lib/dfs_past.h"
-#include "client/link/check.h"
-#include "client/link/settings.h"
+#include "client/link/merge.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
 #include "msgs/auth/keys.h"
+#include "msgs/path.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -184,7 +184,8 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
 /* --- a failback --- */
 
 /* A table of paths maps "/INODE" to an entry at the takeover. Their table also maps the
- * path of that entry to both its current and its former state. */
+ * path of that entry to both its current and its former state. DIRECTORIES has the same
+ * by their current path, and FIRST names my counterpart. */
 #define KEY_OF(entry) (snprintf (key, sizeof key, "/%" PRIx64, (entry)->inode), key)
 
 static int note_former (const tree_entry_t *entry, void *paths)
@@ -195,14 +196,20 @@ static int note_former (const tree_entry_t *entry, void *paths)
     return 0;
 }
 
-static int note_current (const tree_entry_t *entry, void *paths)
+/* Their history may have expired, so an unknown entry is UNSURE to have had its path.
+ */
+static int note_current (const tree_entry_t *entry, void *arg)
 {
-    tree_step_t former = {0};
+    settings_merge_t *self = arg;
+    tree_step_t former = {0}, step = {.from = *entry};
     char key[18];
 
-    if (spool_get (paths, KEY_OF (entry), &former))
-        spool_put (paths, former.to.path,
-                   &(tree_step_t){.from = *entry, .to = former.to});
+    step.unsure = !spool_get (&self->their_paths, KEY_OF (entry), &former);
+    step.to = step.unsure ? (tree_entry_t){.mode = 0777, .gid = entry->gid} : former.to;
+    if (!step.unsure || !spool_get (&self->their_paths, entry->path, NULL))
+        spool_put (&self->their_paths, step.unsure ? entry->path : step.to.path, &step);
+    if (entry->type == DFS_DIRECTORY)
+        spool_put (&self->directories, entry->path, &step);
     tree_step_clear (&former);
     return 0;
 }
@@ -229,18 +236,6 @@ static int protect (const tree_root_t *dir, const tree_entry_t *own,
                : rc;
 }
 
-/* Adds to THEIR entry of B the protections that B inherits, but A does not. */
-static int inherit (const tree_root_t *a, const tree_entry_t *my, const tree_root_t *b,
-                    tree_entry_t *their, dfs_error_t *err)
-{
-    const int there = link_has_private_parent (b->dfs, b->path, err),
-              here = there > 0 ? link_has_private_parent (a->dfs, a->path, err) : there;
-
-    their->is_private |= there > here;
-    their->enforces_modes |= their->modes_apply > my->modes_apply;
-    return here < 0 ? here : 0;
-}
-
 int mirror_settings_carry (const settings_merge_t *self, const tree_step_t *step,
                            dfs_error_t *err)
 {
@@ -253,7 +248,7 @@ int mirror_settings_carry (const settings_merge_t *self, const tree_step_t *step
     if (step->phase == TREE_DIRECTORY && step->to.type == DFS_NONE &&
         spool_get (&self->my_paths, KEY_OF (&step->from), &former) &&
         strcmp (former.to.path, step->from.path) != 0 &&
-        spool_get (&self->their_paths, former.to.path, &their)) {
+        spool_get (&self->their_paths, former.to.path, &their) && !their.unsure) {
         tree_job_t *job = tree_job_new (
             &(tree_options_t){self->theirs, self->theirs, .same_cluster = true});
         char *above = tree_parent (their.from.path);
@@ -284,36 +279,77 @@ static unsigned closed_bits (const tree_step_t *their, bool renamed)
     return renamed && unknown ? 0077 : was->mode & ~now->mode & 0077;
 }
 
+/* Adds to NOTE the protections of their directories above PATH that MY entry is not in.
+ * The first directory that contains both passes on those above it. */
+static void add_guards (const settings_merge_t *self, const char *path,
+                        const tree_entry_t *my, tree_step_t *note)
+{
+    char *parent = tree_parent (path);
+    tree_step_t dir = {0};
+
+    if (*parent && spool_get (&self->directories, parent, &dir) &&
+        !(dir.first && path_is_within (my->path, dir.first))) {
+        note->set |= link_missing_protection (&dir.from, my);
+        note->to.mode |= closed_bits (&dir, true) & 0055;
+        add_guards (self, parent, my, note);
+    }
+    tree_step_clear (&dir);
+    free (parent);
+}
+
 static int merge_entry (const tree_entry_t *my, void *arg)
 {
     settings_merge_t *self = arg;
-    tree_step_t former = {0}, their = {0};
+    tree_step_t former = {0}, their = {0}, note = {0};
     char key[18];
     const char *was =
         spool_get (&self->my_paths, KEY_OF (my), &former) ? former.to.path : my->path;
     const bool found = spool_get (&self->their_paths, was, &their) &&
                        their.from.type == my->type,
-               renamed = found && strcmp (was, my->path) != 0,
+               renamed = strcmp (was, my->path) != 0,
                directory = my->type == DFS_DIRECTORY;
-    const unsigned closed = found ? my->mode & closed_bits (&their, renamed) : 0;
-    char *mine = tree_join (self->mine.path, my->path),
-         *theirs = tree_join (self->theirs.path, found ? their.from.path : was),
-         *shown = tool_shown (theirs);
-    const tree_root_t a = {self->mine.dfs, mine}, b = {self->theirs.dfs, theirs};
-    const bool applies = !self->dry_run && json_object_size (self->holders) > 0;
-    int rc = self->err.code; /* of a table */
+    char *at = memory_strdup (was), *slash;
 
-    if (closed)
-        spool_put (&self->closed, my->path, &(tree_step_t){.set = closed});
-    if (closed && renamed)
+    /* A deleted entry belongs to the nearest remaining directory, under a free name. */
+    while (!found && their.from.type != DFS_DIRECTORY && (slash = strrchr (at, '/'))) {
+        *slash = 0;
+        spool_get (&self->their_paths, at, &their);
+    }
+    const char *place =
+        found || their.from.type == DFS_DIRECTORY ? their.from.path : "";
+    char *dest = found ? memory_strdup (place)
+                       : memory_printf ("%s/%" PRIx64 "-%.238s", place, my->inode,
+                                        basename (was)),
+         *mine = tree_join (self->mine.path, my->path),
+         *theirs = tree_join (self->theirs.path, dest), *shown = tool_shown (theirs);
+    const tree_root_t a = {self->mine.dfs, mine}, b = {self->theirs.dfs, theirs};
+    const tree_step_t change = {.from = their.from,
+                                .to = their.unsure && former.to.path ? former.to
+                                                                     : their.to,
+                                .first = my->path};
+    const unsigned closed = found ? my->mode & closed_bits (&change, renamed) : 0;
+    const bool applies = !self->dry_run && json_object_size (self->holders) > 0;
+
+    if (found || renamed)
+        add_guards (self, dest, my, &note);
+    if (found && directory)
+        spool_put (&self->directories, dest, &change);
+    if (!directory && (note.set || note.to.mode))
+        note = (tree_step_t){TREE_FILE, .to.path = dest};
+    if ((note.to.mode |= closed) || note.set || note.to.path)
+        spool_put (&self->closed, my->path, &note);
+    if (note.to.path && renamed && my->nlink < 2)
+        tool_say ("%s stays in its protected directory; repeat the move there\n",
+                  shown);
+    else if (closed && renamed)
         tool_say ("the renamed copy of %s gets the mode %04o, because its attributes "
                   "have changed\n",
                   shown, my->mode & ~closed & 07777);
+    int rc = self->err.code; /* of a table */
     if (rc == 0 && directory && found && !self->dry_run &&
-        (rc = protect (&b, &their.from, my, &self->err)) == 0 &&
-        (!renamed || (rc = inherit (&a, my, &b, &their.from, &self->err)) == 0))
+        (rc = protect (&b, &their.from, my, &self->err)) == 0)
         rc = protect (&a, my, &their.from, &self->err);
-    if (rc == 0 && directory)
+    if (rc == 0 && directory && found)
         rc = link_settings_merge (self->base, was, &a, &b,
                                   applies ? self->holders : NULL, &self->err);
     self->err.code = rc < 0 ? rc : 0;
@@ -326,6 +362,8 @@ static int merge_entry (const tree_entry_t *my, void *arg)
     free (shown);
     free (theirs);
     free (mine);
+    free (dest);
+    free (at);
     tree_step_clear (&former);
     tree_step_clear (&their);
     return rc < 0;
@@ -352,19 +390,19 @@ int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primar
         !(self->base = link_settings_load (self->theirs.dfs, self->theirs.path, err)))
         rc = err->code;
     self->my_paths.failure = self->their_paths.failure = self->closed.failure =
-        &self->err;
+        self->directories.failure = &self->err;
     if (rc == 0 && primary->id &&
         (rc = find_former (&self->mine, primary->version, &self->my_paths, err)) == 0 &&
         (rc = find_former (&self->theirs, primary->local_version, &self->their_paths,
                            err)) == 0 &&
-        (rc = tree_each (&self->theirs, "", note_current, &self->their_paths, err)) ==
-            0 &&
+        (rc = tree_each (&self->theirs, "", note_current, self, err)) == 0 &&
         (rc = tree_each (&self->mine, "", merge_entry, self, err)) > 0)
         rc = fail_from (err, self->err.code, &self->err);
     if (rc == DFS_EPERM)
         tool_say ("only an administrator of the new primary can merge permissions; "
                   "repeat each 'unshare' there\n");
     link_settings_destroy (&self->base);
+    spool_clear (&self->directories);
     json_decref (self->holders);
     json_decref (adopted);
     return rc == DFS_EPERM ? 0 : rc;

@@ -19,6 +19,7 @@ typedef struct settings_merge {
     link_settings_t *base; /* this and the next members start zeroed */
     json_t *holders;
     spool_t my_paths, their_paths, closed; /* the caller clears them */
+    spool_t directories;
     dfs_error_t err;
 } settings_merge_t;
 

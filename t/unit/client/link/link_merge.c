@@ -128,8 +128,12 @@ static size_t plan_return (dfs_t *base, const dfs_t *mine, const dfs_t *theirs,
                            tree_job_t **out)
 {
     const tree_options_t options = model_options (mine, theirs);
-    link_merge_t merge = {
-        {base, "/"}, options.from, options.to, "a", .buckets = &(link_buckets_t){0}};
+    link_merge_t merge = {{base, "/"},
+                          options.from,
+                          options.to,
+                          "a",
+                          .buckets = &(link_buckets_t){0},
+                          .closed = &(spool_t){.failure = &(dfs_error_t){0}}};
 
     *out = tree_job_new (&options);
     assert_int_equal (link_merge (&merge, *out, &(dfs_error_t){0}), 0);
