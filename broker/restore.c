@@ -237,8 +237,7 @@ int restore_set_aside (const char *dir, dfs_error_t *err)
 
 /* Starts a new incarnation of the cluster, with a new journal. Workers refuse orders
  * from an older incarnation than one that they have seen. The number is the wall time
- * in seconds, and the restore waits for the end of that second. It therefore rises even
- * when the same backup is restored twice. */
+ * in seconds. Waiting for the next second makes it differ between any two restores. */
 static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *index,
                   dfs_error_t *err)
 {

@@ -167,6 +167,13 @@ test_expect_success ACL 'so it does after a change of its ACL' '
     dfs-client sync -a :/moves/ moved/ && getfacl -n moved/dir2 moved/file2 >out && cat out && ! grep "^user:2:r-x$" out
 '
 
+test_expect_success 'an entry that the new primary has renamed is as closed as the old primary has made it' '
+    for path in dir/f dir/open file; do away store old /late/$path || return 1; done && mirror /late && dfs-client mirror promote --lost /late &&
+    dfs-client mv /late/dir /late/dir2 && dfs-client mv /late/file /late/file2 && away dfs-client chmod 750 /late/dir &&
+    away dfs-client chmod 600 /late/dir/f /late/file && fail_back /late && grep "/late/file2 gets the mode 0600" out &&
+    dfs-client sync -a :/late/ late/ && test "$(stat -c %a late/dir2 late/dir2/f late/dir2/open late/file2 | xargs)" = "750 600 644 600"
+'
+
 test_expect_success 'a file stays in a directory that the new primary protects, although the old primary has moved it out' '
     for path in dir/same dir/edited dir/gone/deep dir/replaced dir/inner all/f mode/f open/f open/taken; do away store $path /left/$path || return 1; done &&
     mirror /left && dfs-client mirror promote --lost /left && dfs-client share /left ben && dfs-client share --private /left/dir &&

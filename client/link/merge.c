@@ -207,7 +207,7 @@ static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
         strcmp (closed.to.path ? closed.to.path : my->from.path, dest) != 0;
     if (step.phase == TREE_DIRECTORY) {
         step.set = my->from.own_key || (!*dest && my->from.key_id) ? KEEP_KEY : 0;
-        step.set |= link_missing_protection (&step.from, &step.to) | closed.set;
+        step.set |= link_guards (&step.from, &step.to) | closed.set;
         step.set |= exists ? 0 : KEEP_ATTRIBUTES;
     }
     if (step.phase != TREE_DIRECTORY || step.set)
@@ -273,8 +273,7 @@ static int protect_directories (merge_t *self)
             note_their_change (&my, self, NULL);
     for (uint64_t at = 0; spool_read (&self->tables[MY_DIRECTORIES], &at, &my);)
         if (lookup (self, THEIR_ENTRIES, my.from.path, &their) &&
-            their.to.type == DFS_DIRECTORY &&
-            link_missing_protection (&my.from, &their.to))
+            their.to.type == DFS_DIRECTORY && link_guards (&my.from, &their.to))
             free (place_directory (self, my.from.path));
     tree_step_clear (&their);
     return self->failure.code;

@@ -25,8 +25,7 @@ typedef struct link_merge {
 
 /* Returns the protections of MY directory that THEIR entry lacks, apart from keys.
  * Settings have no history, so each directory gets those of both sides. */
-static inline unsigned link_missing_protection (const tree_entry_t *my,
-                                                const tree_entry_t *their)
+static inline unsigned link_guards (const tree_entry_t *my, const tree_entry_t *their)
 {
     const bool inherits = !*my->path && my->modes_apply && !their->modes_apply;
 

@@ -196,8 +196,7 @@ static int note_former (const tree_entry_t *entry, void *paths)
     return 0;
 }
 
-/* Their history may have expired, so an unknown entry is UNSURE to have had its path.
- */
+/* Their history may have expired, so an unknown entry takes its own path, as UNSURE. */
 static int note_current (const tree_entry_t *entry, void *arg)
 {
     settings_merge_t *self = arg;
@@ -269,11 +268,11 @@ int mirror_settings_carry (const settings_merge_t *self, const tree_step_t *step
     return rc == DFS_ENOENT ? 0 : rc;
 }
 
-/* Returns the mode bits that a copy must lack after THEIR changes. The ACL and the
+/* Returns the mode bits that one side has removed since the entry WAS. The ACL and the
  * group of a RENAMED entry are not merged, so only its owner is sure to have access. */
-static unsigned closed_bits (const tree_step_t *their, bool renamed)
+static unsigned closed_bits (const tree_entry_t *now, const tree_entry_t *was,
+                             bool renamed)
 {
-    const tree_entry_t *now = &their->from, *was = &their->to;
     const bool unknown = now->xattrs_hash != was->xattrs_hash || now->gid != was->gid;
 
     return renamed && unknown ? 0077 : was->mode & ~now->mode & 0077;
@@ -287,10 +286,11 @@ static void add_guards (const settings_merge_t *self, const char *path,
     char *parent = tree_parent (path);
     tree_step_t dir = {0};
 
-    if (*parent && spool_get (&self->directories, parent, &dir) &&
+    if (*parent && !(path_is_within (my->path, parent) && strcmp (my->path, parent)) &&
+        spool_get (&self->directories, parent, &dir) &&
         !(dir.first && path_is_within (my->path, dir.first))) {
-        note->set |= link_missing_protection (&dir.from, my);
-        note->to.mode |= closed_bits (&dir, true) & 0055;
+        note->set |= link_guards (&dir.from, my);
+        note->to.mode |= closed_bits (&dir.from, &dir.to, true) & 0055;
         add_guards (self, parent, my, note);
     }
     tree_step_clear (&dir);
@@ -315,37 +315,41 @@ static int merge_entry (const tree_entry_t *my, void *arg)
         *slash = 0;
         spool_get (&self->their_paths, at, &their);
     }
-    const char *place =
-        found || their.from.type == DFS_DIRECTORY ? their.from.path : "";
+    const char *place = their.from.path ? their.from.path : "";
     char *dest = found ? memory_strdup (place)
                        : memory_printf ("%s/%" PRIx64 "-%.238s", place, my->inode,
                                         basename (was)),
          *mine = tree_join (self->mine.path, my->path),
          *theirs = tree_join (self->theirs.path, dest), *shown = tool_shown (theirs);
     const tree_root_t a = {self->mine.dfs, mine}, b = {self->theirs.dfs, theirs};
-    const tree_step_t change = {.from = their.from,
-                                .to = their.unsure && former.to.path ? former.to
-                                                                     : their.to,
-                                .first = my->path};
-    const unsigned closed = found ? my->mode & closed_bits (&change, renamed) : 0;
+    const tree_entry_t *base = their.unsure && former.to.path ? &former.to : &their.to;
+    const unsigned closed =
+        found ? my->mode & closed_bits (&their.from, base, renamed) : 0;
+    const bool moved = found && former.to.path && !my->target && strcmp (was, dest);
+    const unsigned mode = their.from.mode & ~closed_bits (my, &former.to, true);
     const bool applies = !self->dry_run && json_object_size (self->holders) > 0;
 
     if (found || renamed)
         add_guards (self, dest, my, &note);
     if (found && directory)
-        spool_put (&self->directories, dest, &change);
+        spool_put (&self->directories, dest,
+                   &(tree_step_t){.from = their.from, .to = *base, .first = my->path});
     if (!directory && (note.set || note.to.mode))
         note = (tree_step_t){TREE_FILE, .to.path = dest};
     if ((note.to.mode |= closed) || note.set || note.to.path)
         spool_put (&self->closed, my->path, &note);
     if (note.to.path && renamed && my->nlink < 2)
-        tool_say ("%s stays in its protected directory; repeat the move there\n",
-                  shown);
+        tool_say ("%s stays in its protected directory; move it again\n", shown);
     else if (closed && renamed)
         tool_say ("the renamed copy of %s gets the mode %04o, because its attributes "
                   "have changed\n",
                   shown, my->mode & ~closed & 07777);
     int rc = self->err.code; /* of a table */
+    if (moved && mode != their.from.mode)
+        tool_say ("%s gets the mode %04o, because its attributes have changed here\n",
+                  shown, mode);
+    if (rc == 0 && moved && mode != their.from.mode && !self->dry_run)
+        rc = dfs_setattr (b.dfs, theirs, mode, UINT64_MAX, &self->err);
     if (rc == 0 && directory && found && !self->dry_run &&
         (rc = protect (&b, &their.from, my, &self->err)) == 0)
         rc = protect (&a, my, &their.from, &self->err);
@@ -402,7 +406,6 @@ int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primar
         tool_say ("only an administrator of the new primary can merge permissions; "
                   "repeat each 'unshare' there\n");
     link_settings_destroy (&self->base);
-    spool_clear (&self->directories);
     json_decref (self->holders);
     json_decref (adopted);
     return rc == DFS_EPERM ? 0 : rc;

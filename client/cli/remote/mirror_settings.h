@@ -18,8 +18,7 @@ typedef struct settings_merge {
     bool dry_run;
     link_settings_t *base; /* this and the next members start zeroed */
     json_t *holders;
-    spool_t my_paths, their_paths, closed; /* the caller clears them */
-    spool_t directories;
+    spool_t my_paths, their_paths, directories, closed; /* the caller clears them */
     dfs_error_t err;
 } settings_merge_t;
 

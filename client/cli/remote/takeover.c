@@ -26,19 +26,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 
-#define POLL_INTERVAL (200 * MS)
+#define POLL_US 200000
 /* the lock of a dead dfs-link has expired by then */
 #define UNLOCK_TIMEOUT  (45 * SEC)
 #define STALL_TIMEOUT   (60 * SEC) /* for a dfs-link that makes no progress */
 #define STARTUP_TIMEOUT (15 * SEC) /* a running dfs-link reports within this time */
 #define TRIES           10 /* attempts to merge while users write to the new primary */
-
-static void pause_ns (uint64_t ns)
-{
-    nanosleep (&(struct timespec){.tv_nsec = (long)ns}, NULL);
-}
 
 /* --- taking over --- */
 
@@ -68,7 +63,7 @@ static int await_unlock (dfs_t *dfs, const char *path, dfs_error_t *err)
         if (rc != DFS_EINUSE || clock_mono () > until)
             break;
         rc = 0;
-        pause_ns (POLL_INTERVAL);
+        usleep (POLL_US);
     }
     dfs_stat_clear (&st);
     return rc;
@@ -134,7 +129,7 @@ static int catch_up (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
         mirror_record_clear (&now);
         if (done)
             return 0;
-        pause_ns (POLL_INTERVAL);
+        usleep (POLL_US);
     }
     return rc;
 }
@@ -157,7 +152,7 @@ static bool is_locked (dfs_t *dfs, const char *path)
  * NAME. */
 static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error_t *err)
 {
-    for (uint64_t until = clock_mono () + STARTUP_TIMEOUT;; pause_ns (POLL_INTERVAL)) {
+    for (uint64_t until = clock_mono () + STARTUP_TIMEOUT;; usleep (POLL_US)) {
         mirror_record_t now;
         int rc = mirror_record_load (dfs, path, &now, err);
         const bool runs = rc == 0 && now.seen_ns && is_locked (dfs, path);
@@ -410,6 +405,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     free (name);
     link_bucket_set_clear (&set);
     spool_clear (&settings.closed);
+    spool_clear (&settings.directories);
     spool_clear (&settings.my_paths);
     spool_clear (&settings.their_paths);
     dfs_close (&then);
