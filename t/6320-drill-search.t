@@ -23,7 +23,7 @@ test_expect_success 'changes, drills, lost sites, expired history and erasures' 
 '
 
 test_expect_success OLD 'the faults of release 5 are found' '
-    rm -rf office-* annex-* && ! (unset DFS_LONG && release 5 search 1 3 4 5 6 7 9 10 13) &&
+    rm -rf office-* annex-* && ! (unset DFS_LONG && export DRILL_PLAIN=1 && release 5 search 1 3 4 5 6 7 9 10 13) &&
     grep "the mirror allows what the primary denies" 1.log && grep "the merge exposes content" 13.log && grep "a drill changes a cluster" 3.log &&
     grep "there is no way back" 4.log && grep "the merge loses content" 5.log && grep "the mirror stops" 6.log && grep "the mirror differs" 7.log &&
     grep "follows its primary back in time" 9.log && grep "the permissions do not return" 10.log

@@ -13,9 +13,10 @@ import time
 from typing import Callable, Optional
 
 from interfaces import Refused, mounted
-from sites import ADOPTED, BULK, TOP, Site, wait_until
+from sites import ADOPTED, BULK, OUTSIDERS, TOP, Site, wait_until
 
 LONG = bool(os.environ.get("DFS_LONG"))
+PLAIN = bool(os.environ.get("DRILL_PLAIN"))  # no modes, ACLs, moves or shares on the mirror
 
 
 class Violation(Exception):
@@ -32,6 +33,8 @@ class Search:
         self.draw, self.count = random.Random(seed), 0
         self.admitted: set[str] = set()  # the readers whom the latest changes may have added
         self.renamed = False  # those changes have renamed a directory
+        self.moved: set[bytes] = set()  # the content that they have moved to another parent
+        self.given = False  # the mirror has permissions that were given there
         self.primary, self.mirror = Site("office", seed, ["anna", "ben"]), Site("annex", seed, ["carl", "dora"])
         self.primary.other, self.mirror.other = self.mirror, self.primary
 
@@ -72,6 +75,43 @@ class Search:
         if path != TOP:
             self.renamed = True
             self.do(site, "mv", path, f"{os.path.dirname(path)}/{self.fresh('d')}")
+
+    def entry(self, site: Site) -> str:
+        return self.draw.choice([path for path in site.paths(self.draw.choice(["file", "directory"])) if BULK not in path and "/patched" not in path] or [TOP])
+
+    def move(self, site: Site) -> None:
+        path = self.entry(site)
+        parents = [parent for parent in [TOP, *site.paths("directory")] if not f"{parent}/".startswith(path + "/") and parent != os.path.dirname(path)]
+        if parents:
+            parent = self.draw.choice(parents)
+            self.renamed = True
+            self.moved |= {content for name, content in site.files().items() if f"{name}/".startswith(path + "/")}
+            self.admitted |= site.readers(parent)
+            self.do(site, "mv", path, f"{parent}/{self.fresh(os.path.basename(path)[0])}")
+
+    def chmod(self, site: Site, apart: bool) -> None:
+        """Changes a mode or an ACL. While the sites are apart, it admits no further user."""
+        if (path := self.entry(site)) == TOP:
+            return
+        entry = site.admin.stat(path)
+        full = 5 if entry.type == "directory" else 4
+        if self.draw.random() < 0.5:
+            mode = 0o600 | full << 6 | self.draw.choice([0, full << 3, full << 3 | full])
+            self.do(site, "chmod", f"{mode & entry.mode if apart else mode:o}", path)
+            return
+        names = {name for name in sorted(site.outsiders(path, entry.mode) if apart else OUTSIDERS) if self.draw.random() < 0.7}
+        user, other = self.draw.sample(["user 1", "user 2"], 2)
+        names -= set() if other in names else {"others"}  # the ACL names only one user
+        letters = {name: ("r-x" if full == 5 else "r--") * (name in names) for name in OUTSIDERS}
+        text = f"u::rw{'x' * (full == 5)},u:{user[-1]}:{letters[user]},g::{letters['the group']},g:9:,m::r{'x' * (full == 5)},o::{letters['others']}"
+        print(f"{site.name}: setfacl {text} {path}")
+        site.set_acl(path, text)
+
+    def share_mirror(self) -> None:
+        """The permission of everyone marks the paths on which the mirror may allow more than the primary."""
+        if not PLAIN and self.draw.random() < 0.5:
+            self.given = True
+            self.do(self.mirror, "share", self.directory(self.mirror), "everyone", self.holder(self.mirror))
 
     def protect(self, site: Site) -> None:
         path = self.directory(site)
@@ -140,6 +180,8 @@ class Search:
                 if change != self.change_key:  # the new owner may lack access
                     raise
                 print("refused:", refusal)
+        for _ in range(0 if PLAIN else 3):
+            self.move(site) if self.draw.random() < 0.5 else self.chmod(site, apart)
 
     def fill(self) -> str:
         """Returns a new directory whose deletion needs a confirmation."""
@@ -171,8 +213,11 @@ class Search:
         theirs, ours = self.primary.files(), self.mirror.files()
         require(theirs == ours, "the mirror differs", [path for path in {*theirs, *ours} if theirs.get(path) != ours.get(path)])
         for path in theirs:
-            surplus = BULK not in path and self.mirror.readers(path) - self.primary.readers(path)
+            exempt = BULK in path or (self.given and self.mirror.is_shared_with_everyone(path))
+            surplus = not exempt and self.mirror.readers(path) - self.primary.readers(path)
             require(not surplus, "the mirror allows what the primary denies", self.mirror.name, path, surplus)
+        wanted, found = self.primary.exposure(), self.mirror.exposure()
+        require(PLAIN or wanted == found, "the modes differ", [(path, wanted.get(path), names) for path, names in found.items() if wanted.get(path) != names])
 
     def interrupt(self, site: Site, *words: str) -> None:
         """A killed process may hold the mirror's lock for 30 s, so only the long form kills."""
@@ -190,7 +235,9 @@ class Search:
             self.do(self.mirror, "mirror", "promote", *options, TOP)
         except Refused as refusal:
             require(LONG and "is already the primary" in str(refusal), "the takeover fails", refusal)
-        self.primary, self.mirror = self.mirror, self.primary
+        self.primary, self.mirror, self.given = self.mirror, self.primary, False
+        kept = [path for path in self.primary.paths("directory") if self.primary.is_shared_with_everyone(path)]
+        require(not kept, "a permission that was given on the mirror survives a takeover", kept)
 
     def switch(self) -> None:
         before = self.primary
@@ -212,9 +259,10 @@ class Search:
         old, new = self.primary, self.mirror
         old.stop_link()
         new.stop_link()
-        base = set(new.files().values())
+        base, exposed_base = set(new.files().values()), new.exposed_content()
+        self.share_mirror()
         revoked = {content: old.readers(path) for path, content in old.files().items() if BULK not in path}
-        self.renamed = False
+        self.renamed, self.moved = False, set()
         self.protect(old)
         self.unshare(old)
         self.change(old, apart=True)
@@ -224,12 +272,21 @@ class Search:
             old.keys, new.keys = [], []
         self.promote("--lost")
         self.admitted = {*old.keys, *new.keys}
+        left, self.renamed, self.moved = self.moved, False, set()
         self.change(new, apart=True)
+        if forgotten := not PLAIN and self.draw.random() < 0.2:
+            self.do(new, "admin", "history", "prune", TOP)
+            anonymous |= self.renamed
+        if self.renamed and (expired or forgotten):  # the mirror cannot repeat the rename either
+            old.keys, new.keys = [], []
+        # The new primary's own place for a file stays, even if the old one has closed or left the former place.
+        placed = self.moved | (left if self.renamed else set())
         if expired:
             self.do(old, "admin", "history", "prune", TOP)
         mine, theirs = old.files(), set(new.files().values())
         secrets = {content for path, content in mine.items() if content not in base and old.is_protected(path)}
         secrets |= {content for path, content in new.files().items() if new.is_protected(path) and not (anonymous and content in base)}
+        sides = old.exposed_content(), new.exposed_content()
         if self.draw.random() < 0.5:
             new.start_link()
             wait_until("the fence", lambda: old.record().get("late"))
@@ -243,6 +300,15 @@ class Search:
         for path, content in merged.items():
             back = not anonymous and revoked.get(content) and revoked[content] & new.readers(path) - self.admitted
             require(not back, "the merge undoes a revocation", path, back)
+        for content, names in new.exposed_content().items():
+            for site, side in zip((old, new), sides):
+                denied = exposed_base.get(content, OUTSIDERS) - side.get(content, OUTSIDERS)
+                denied -= OUTSIDERS if site is old and content in placed else set()
+                require(not names & denied or (anonymous and content in base), "the merge opens a mode", content, site.name, names & denied)
+        if not PLAIN and self.draw.random() < 0.5:
+            self.share_mirror()  # before the first round
+            self.settle()
+            self.switch()
 
     # --- episodes, which begin and end with a current mirror ---
 
@@ -253,6 +319,9 @@ class Search:
 
     def idle_drill(self, renamed: str = "") -> None:
         """The directory RENAMED has another name for a part of the drill."""
+        for _ in range(2 * self.given):  # ends the permissions that were given on the mirror
+            self.switch()
+            self.settle()
         before = {site: site.state(renamed) for site in (self.primary, self.mirror)}
         self.switch()
         self.settle()
@@ -270,6 +339,7 @@ class Search:
     def drill(self) -> None:
         for _ in range(2):
             self.switch()
+            self.share_mirror()
             self.unshare(self.primary)
             self.settle()
             self.change(self.primary)
@@ -394,6 +464,8 @@ class Search:
         for _ in range(3):
             self.mkdir(office)
             self.share(office)
+        for _ in range(0 if PLAIN else 3):
+            self.chmod(office, False)
         self.add_key(office)
         self.set_policy(office, self.directory(office))
         annex.run("mirror", "create", f"office:{TOP}", TOP)

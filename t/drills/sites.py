@@ -1,20 +1,28 @@
 # SPDX-License-Identifier: MPL-2.0
 """One of the two clusters of search.py, with its dfs-link. Both sites keep the tree at /docs."""
+import ctypes
 import hashlib
 import json
 import os
+import struct
 import subprocess
 import time
 from typing import Any, Callable, Optional
 
 import dfs
-from interfaces import command
+from interfaces import command, encode_acl
 from state import read
 
 TOP = "/docs"
 BULK = "bulk-"  # the files that make a directory large
+ACL = b"system.posix_acl_access"
+OUTSIDERS = {"user 1", "user 2", "the group", "others"}  # as modes and ACLs tell them apart
 ADOPTED = "adopted group"
 RECORD = "/.dfs/trees/" + hashlib.sha256(TOP.encode()).hexdigest()[:32]
+
+
+class At(ctypes.Structure):
+    _fields_ = [("inode", ctypes.c_uint64), ("path", ctypes.c_char_p)]
 
 
 def wait_until(what: str, condition: Callable[[], Any]) -> None:
@@ -32,6 +40,7 @@ class Site:
         self.name, self.users, self.group, self.dir = name, users, name + "-staff", os.path.abspath(f"{name}-{seed}")
         self.config = self.dir + "/cluster.cfg"
         self.keys: list[str] = []
+        self.visitor = name + "-visitor"  # this user has only the permissions of "everyone"
         self.link: Optional[subprocess.Popen[bytes]] = None
 
     def create(self) -> None:
@@ -44,7 +53,7 @@ class Site:
     def start(self) -> None:
         self.create()
         self.run("admin", "policy", "create", "long", "--replicas", "1", "--history", "365d")
-        for user in self.users:
+        for user in *self.users, self.visitor:
             self.run("admin", "user", "add", user, "--here")
         self.run("admin", "group", "add", self.group, *self.users)
 
@@ -102,6 +111,45 @@ class Site:
         """The name of a bulk file stands for its content."""
         return {path: os.path.basename(path).encode() if BULK in path else read(self.admin, path) for path in self.paths("file")}
 
+    def is_shared_with_everyone(self, path: str) -> bool:
+        return any(holder["name"] == self.visitor for holder in self.admin.who(path)["access"])
+
+    def xattr(self, function: str, path: str, *arguments: Any) -> int:
+        return self.admin._connections.get().call(function, At(0, path.encode()), ACL, *arguments, path=path)
+
+    def set_acl(self, path: str, text: str) -> None:
+        value = encode_acl(text)
+        self.xattr("dfs_xattr_set", path, value, ctypes.c_size_t(len(value)), 0)
+
+    def outsiders(self, path: str, mode: int) -> set[str]:
+        """Returns those to whom the MODE and the ACL of PATH give read access."""
+        value, bits = ctypes.create_string_buffer(4096), {name: mode >> 3 if name == "the group" else mode for name in OUTSIDERS}
+        try:
+            size = self.xattr("dfs_xattr_get", path, value, ctypes.c_size_t(len(value)))
+        except OSError as error:
+            if "no extended attribute" not in str(error):
+                raise
+            size = 0
+        for tag, allowed, who in struct.iter_unpack("<HHI", value.raw[4:size]):
+            if tag in (2, 4):  # a named user, or the owning group
+                bits[f"user {who}" if tag == 2 else "the group"] = allowed & mode >> 3
+        return {name for name in OUTSIDERS if bits[name] & 4}
+
+    def exposure(self) -> dict[str, set[str]]:
+        """Returns the outsiders who can read each entry. The search gives a directory read and search permission together."""
+        found = {TOP: OUTSIDERS}
+        for entry in sorted(self.admin.scandir(TOP, recursive=True), key=lambda entry: entry.path):
+            if BULK not in entry.path:
+                found[entry.path] = found[os.path.dirname(entry.path)] & self.outsiders(entry.path, entry.mode)
+        return found
+
+    def exposed_content(self) -> dict[bytes, set[str]]:
+        found: dict[bytes, set[str]] = {}
+        exposure = self.exposure()
+        for path, content in self.files().items():
+            found[content] = found.get(content, set()) | exposure.get(path, OUTSIDERS)
+        return found
+
     def is_protected(self, path: str) -> bool:
         return any(self.admin.is_private(path[:end]) for end in range(1, len(path)) if path[end] == "/")
 
@@ -127,5 +175,6 @@ class Site:
         settings["groups"] = [group for group in settings["groups"] if "origin" not in group]
         facts = {f"{kind} {json.dumps(item, sort_keys=True)}" for kind in ("policies", "users", "groups", "directories") for item in settings.get(kind, [])}
         facts |= {f"{path} has {hashlib.sha256(content).hexdigest()[:8]}" for path, content in self.files().items()}
+        facts |= {f"{path} admits {sorted(names)}" for path, names in self.exposure().items()}
         return facts | adopted | {f"{name} reads {path}" for path in self.paths("directory") for name in self.readers(path)
                                   if name != "the public" or not renamed or not f"{path}/".startswith(renamed + "/")}
