@@ -7,7 +7,7 @@ test_description="Ten times the files take each copying command at most 11 times
 files=3000
 test -z "${DFS_LONG-}" || files=1000000
 files=${SCALE_FILES:-$files}
-commands=${SCALE_COMMANDS:-put get sync-up sync-down cp mv mv-bucket cp-remote mirror}
+commands=${SCALE_COMMANDS:-put get sync-up sync-down cp mv mv-bucket cp-remote mirror failback}
 sizes="$((files / 10)) $files"
 
 # local_tree N: creates the tree N. One directory has half of its N files, and the others have 50 each. A file with data takes
@@ -59,6 +59,11 @@ copy () (
         stored_tree "$2" && DFS_CONFIG=$PWD/annex/cluster.cfg && dfs-client mirror create "office:/$2" "/mirror-$2" &&
             echo | measure "$builddir/t/sweep/mirror_steps" "$DFS_CONFIG" "/mirror-$2" && holds "$2" "/mirror-$2"
         ;;
+    failback) # of the tree that "mirror" has left
+        dfs-client --config annex/cluster.cfg mirror promote --lost "/mirror-$2" && dfs-client mv "/$2/directory-00000" "/$2/renamed" &&
+            echo new | dfs-client put - "/$2/wide/new" && measure dfs-client mirror create "annex:/mirror-$2" "/$2" &&
+            DFS_CONFIG=$PWD/annex/cluster.cfg && holds $(($2 + 1)) "/mirror-$2"
+        ;;
     *) echo "$1: unknown command" && false ;;
     esac
 )
@@ -66,6 +71,7 @@ copy () (
 test_expect_success 'two clusters start' '
     cluster_up annex --workers 1 --replicas 1 && cluster_up office --workers 1 --replicas 1 --master-key &&
     dfs-client remote invite --admin annex >invitation && dfs-client --config annex/cluster.cfg remote add invitation &&
+    dfs-client --config annex/cluster.cfg remote invite --admin office >invitation && dfs-client remote add invitation &&
     dfs-client mkdir --encrypt managed /mv && dfs-client mkdir /mv-bucket && dfs-client bucket set --versioning enabled /mv-bucket
 '
 
