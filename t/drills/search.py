@@ -286,6 +286,7 @@ class Search:
         mine, theirs = old.files(), set(new.files().values())
         secrets = {content for path, content in mine.items() if content not in base and old.is_protected(path)}
         secrets |= {content for path, content in new.files().items() if new.is_protected(path) and not (anonymous and content in base)}
+        opened = {(path, content) for path, content in new.files().items() if content in secrets and not new.is_protected(path)}  # duplicates
         sides = old.exposed_content(), new.exposed_content()
         if self.draw.random() < 0.5:
             new.start_link()
@@ -295,7 +296,7 @@ class Search:
         kept = {content for content in theirs if expired or content in mine.values() or (mass and BULK.encode() in content)}
         lost = ({*mine.values(), *theirs} - base | kept) - {*merged.values()}
         require(not lost, "the merge loses content", len(lost), sorted(lost)[:5])
-        exposed = [path for path, content in merged.items() if content in secrets and not new.is_protected(path)]
+        exposed = [path for path, content in merged.items() if content in secrets and not new.is_protected(path) and (path, content) not in opened]
         require(not exposed, "the merge exposes content", exposed)
         for path, content in merged.items():
             back = not anonymous and revoked.get(content) and revoked[content] & new.readers(path) - self.admitted
