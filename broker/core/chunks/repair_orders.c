@@ -37,8 +37,10 @@ void repair_end_order (core_t *core, repair_order_t *order)
     if (source)
         source->copying_from--;
     if (target) {
-        if (order->stored)
+        if (order->stored) {
             repair_adjust_window (core, order, target);
+            inflow_end (core, &order->inflow, target, order->bytes);
+        }
         target->copying_to--;
         target->copying_bytes -= order->credit;
         target->copied += order->credit;

@@ -89,6 +89,7 @@ typedef struct worker {
     uint64_t inflow; /* the part of GRANTED that waits for no earlier target */
     uint32_t refusals; /* of valid grants, since it last stored a granted chunk */
     uint64_t refused_at;
+    uint64_t prompt_bytes; /* see inflow_end */
     /* The bytes of reads ordered from it since its last heartbeat. */
     uint64_t ordered;
     /* The credit of the repair orders to it that have ended since then. */

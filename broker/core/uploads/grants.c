@@ -102,8 +102,10 @@ static void settle (core_t *core, grant_slot_t *slot, enum slot_state state)
     slot->settled_at = core->now;
     if (worker)
         credit_release (worker, slot->grant->credit);
-    if (worker && state == SLOT_STORED)
+    if (worker && state == SLOT_STORED) {
         worker->refusals = 0;
+        inflow_end (core, &slot->grant->inflow, worker, slot->grant->pin->length);
+    }
     if (state == SLOT_STORED)
         grants_extend (core, slot->grant);
     update_receiver (core, slot->grant);

@@ -95,6 +95,71 @@ static void test_slow_session_does_not_time_out (void **state)
     cluster_free (&up.c);
 }
 
+/* Lets a second pass, in which session 1 stores the small chunk NUMBER on all workers
+ * at once. Returns the number of failures of uploads and repair orders. */
+static size_t store_promptly (cluster_core_t *c, uint64_t number)
+{
+    const action_t *action;
+    size_t failed = 0;
+
+    assert_int_equal (cluster_put (c, number, MIB / 2)->grant.n_targets, c->workers);
+    for (uint32_t worker = 1; worker <= c->workers; worker++) {
+        c->bytes_in[worker] += MIB / 2;
+        cluster_change (c, worker, CHANGE_STORED, number, MIB / 2);
+    }
+    cluster_pass (c, SEC, ALL);
+    for (size_t i = 0; (action = cluster_action (c, ACTION_DURABLE, i)); i++)
+        for (size_t k = 0; k < action->u.durable.n; k++)
+            failed += action->u.durable.items[k].code != DFS_OK;
+    return failed + cluster_status (c).repair_failed;
+}
+
+/* The client is stopped, for example, and others wait for the credit that it holds. */
+static void test_lost_grant_ends_although_other_chunks_arrive (void **state)
+{
+    cluster_core_t c;
+    uint64_t seconds = 1;
+
+    (void)state;
+    cluster_make (&c, &(core_config_t){.seed = 1}, 1, 1, 1, NULL);
+    cluster_put (&c, 1, LENGTH);
+    while (seconds < 1000 && store_promptly (&c, 1 + seconds) == 0)
+        seconds++;
+    assert_in_range (seconds, 9, 15);
+    cluster_free (&c);
+}
+
+static void test_lost_order_ends_although_other_chunks_arrive (void **state)
+{
+    cluster_core_t c;
+    uint64_t seconds = 1;
+
+    (void)state;
+    cluster_make (&c, &(core_config_t){.seed = 1}, 2, 2, 2, NULL);
+    cluster_know (&c, 1, LENGTH, 1, 2, 2);
+    cluster_look (&c);
+    while (seconds < 1000 && store_promptly (&c, 1 + seconds) == 0)
+        seconds++;
+    assert_in_range (seconds, 9, 15);
+    cluster_free (&c);
+}
+
+static void test_grant_on_a_busy_link_ends_when_it_expires (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, &(core_config_t){.seed = 1}, 1, 1, 1, NULL);
+    const uint64_t expiry = cluster_put (&c, 1, 4 * LENGTH)->grant.expiry_ns;
+
+    do {
+        c.bytes_in[1] += 100 * KIB;
+        cluster_pass (&c, SEC, ALL);
+    } while (cluster_count (&c, ACTION_DURABLE) == 0);
+    assert_in_range (cluster_log_time (&c), expiry - 60 * SEC, expiry + SEC);
+    cluster_free (&c);
+}
+
 static void test_busy_workers_get_even_shares (void **state)
 {
     (void)state;
@@ -137,6 +202,9 @@ int main (void)
         cmocka_unit_test (test_window_follows_the_speed),
         cmocka_unit_test (test_small_chunk_does_not_wait_for_large_ones),
         cmocka_unit_test (test_slow_session_does_not_time_out),
+        cmocka_unit_test (test_lost_grant_ends_although_other_chunks_arrive),
+        cmocka_unit_test (test_lost_order_ends_although_other_chunks_arrive),
+        cmocka_unit_test (test_grant_on_a_busy_link_ends_when_it_expires),
         cmocka_unit_test (test_busy_workers_get_even_shares),
         cmocka_unit_test (test_first_targets_are_spread),
     };
