@@ -30,15 +30,11 @@ static int open_one (const struct addrinfo *at)
 
 uint16_t listen_port (int fd)
 {
-    union {
-        struct sockaddr any;
-        struct sockaddr_in four;
-        struct sockaddr_in6 six;
-    } name = {0};
-    socklen_t len = sizeof name;
-    getsockname (fd, &name.any, &len);
-    return ntohs (name.any.sa_family == AF_INET6 ? name.six.sin6_port
-                                                 : name.four.sin_port);
+    struct sockaddr_in6 own = {0}; /* IPv4 has the port at the same offset */
+    socklen_t len = sizeof own;
+
+    return getsockname (fd, (struct sockaddr *)&own, &len) == 0 ? ntohs (own.sin6_port)
+                                                                : 0;
 }
 
 int listen_on (const char *host, uint16_t port, uint16_t *actual, dfs_error_t *err)

@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <stddef.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "common/net/tcp_conn.h"
@@ -30,21 +31,15 @@ uint64_t tcp_conn_bytes_acked (int fd)
     return info.tcpi_bytes_acked;
 }
 
-uint64_t tcp_conn_idle (int fd, uint64_t closed)
+uint64_t tcp_conn_idle (int fd, uint64_t extra)
 {
-    struct tcp_info info = {0}; /* the state 1 is TCP_ESTABLISHED */
+    struct tcp_info info = {0}; /* the states 1 and 8 are ESTABLISHED and CLOSE_WAIT */
 
     getsockopt (fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info});
-    return info.tcpi_last_data_recv * 1000000ULL + (info.tcpi_state == 1 ? 0 : closed);
-}
-
-uint16_t tcp_conn_local_port (int fd)
-{
-    struct sockaddr_in6 own = {0}; /* IPv4 has the port at the same offset */
-    socklen_t len = sizeof own;
-
-    return getsockname (fd, (struct sockaddr *)&own, &len) == 0 ? ntohs (own.sin6_port)
-                                                                : 0;
+    uint64_t ms = info.tcpi_last_data_recv + (info.tcpi_state == 1 ? 0 : 120000ULL);
+    if (info.tcpi_state == 8 && !info.tcpi_unacked && !info.tcpi_total_retrans)
+        ms = MIN (ms, MAX (info.tcpi_last_data_recv, info.tcpi_last_data_sent));
+    return ms * 1000000 + (info.tcpi_state == 1 ? 0 : extra);
 }
 
 void tcp_conn_defer_accept (int fd)

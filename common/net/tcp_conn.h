@@ -13,10 +13,9 @@
 bool tcp_conn_bytes_read (int fd, uint64_t *bytes);
 /* Returns the number of bytes that the peer of FD has acknowledged, or 0. */
 uint64_t tcp_conn_bytes_acked (int fd);
-/* Returns the ns since FD last received data, plus CLOSED if the peer has closed it. */
-uint64_t tcp_conn_idle (int fd, uint64_t closed);
-/* Returns the local port of FD, or 0 if it has none. */
-uint16_t tcp_conn_local_port (int fd);
+/* Returns the ns since FD last received data. If the peer has closed FD, that data may
+ * have been delayed, so the result is EXTRA plus the longest possible age. */
+uint64_t tcp_conn_idle (int fd, uint64_t extra);
 /* Lets the listening socket FD ignore a new connection until it sends data, or for
  * some seconds. */
 void tcp_conn_defer_accept (int fd);

@@ -10,6 +10,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/net/listen.h"
 #include "common/net/tcp_conn.h"
 #include "common/thread/mailbox.h"
 #include "common/units.h"
@@ -230,7 +231,7 @@ static bool is_sender (peers_t *self, const peers_message_t *message, bool secur
 static void disconnect_revoked (const peers_t *self, int fd, const uint8_t key[32])
 {
     if (!zap_lookup (self->config.peers.zap, sock_domain (SOCK_PEERS), key, NULL, 0) &&
-        tcp_conn_local_port (fd) == self->port)
+        listen_port (fd) == self->port)
         tcp_conn_shutdown (fd);
 }
 

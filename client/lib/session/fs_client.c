@@ -191,12 +191,13 @@ static uint64_t request_time (const call_t *call, const Dfs__Op *op)
     const requester_t *from = call ? call->requester : NULL;
     const bool replaces = op->op_case == DFS__OP__OP_COMMIT ||
                           op->op_case == DFS__OP__OP_CLONE ||
+                          (op->op_case == DFS__OP__OP_MKDIR && op->mkdir->object) ||
                           (op->op_case == DFS__OP__OP_UNLINK && op->unlink->object);
 
     if (!replaces || !from || !from->log_offset)
         return 0;
     return clock_boot () + from->log_offset + FENCE_MARGIN -
-           tcp_conn_idle (from->socket, 120 * SEC);
+           tcp_conn_idle (from->socket, FENCE_MARGIN - 100 * MS);
 }
 
 Dfs__Fence *fence_message (const change_t *change, const Dfs__Op *op, arena_t *arena)
