@@ -157,7 +157,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         rc = find_source (op, clone->at ? &view : op->view, clone, &from, &rec, err);
     if (rc == 0)
         rc = clone->object
-                 ? object_walk (op, WHERE_TO (clone), &to, err)
+                 ? object_walk (op, WHERE_TO (clone), true, &to, err)
                  : walk (op->view, op->scratch, WHERE_TO (clone), 0, &to, err);
     if (rc < 0)
         return rc;

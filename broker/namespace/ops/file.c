@@ -48,7 +48,7 @@ static int plan_target (op_t *op, plan_t *plan, dfs_error_t *err)
     const Dfs__OpCommit *c = plan->commit;
     if (!c->create && !c->replace && !c->append)
         return fail_reason (err, DFS_EINVAL, REASON_COMMIT_MODE);
-    int rc = c->object ? object_walk (op, WHERE (c), &plan->at, err)
+    int rc = c->object ? object_walk (op, WHERE (c), true, &plan->at, err)
                        : walk (op->view, op->scratch, WHERE (c),
                                c->make_parents ? WALK_PARENTS : 0, &plan->at, err);
     if (rc < 0)

@@ -215,7 +215,7 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
     place_t at;
     Dfs__RecInode *rec;
     int rc = unlink->object
-                 ? object_walk (op, WHERE (unlink), &at, err)
+                 ? object_walk (op, WHERE (unlink), false, &at, err)
                  : walk_existing (op->view, op->scratch, WHERE (unlink), 0, &at, err);
     if (rc == 0 && unlink->object && !at.inode && !unlink->has_expected_version)
         return version_mark_missing (op, &at, WHERE (unlink), err);

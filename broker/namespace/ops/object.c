@@ -11,6 +11,9 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/time_index.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_modes.h"
@@ -65,13 +68,36 @@ static int find_data_file (op_t *op, const where_t *key, place_t *out, dfs_error
                : rc;
 }
 
-int object_walk (op_t *op, const where_t *where, place_t *out, dfs_error_t *err)
+/* Keeps a late change from recreating the object KEY at the free place AT. A deletion
+ * leaves that name in the history, or that of an implicit directory above it. */
+static int check_deleted (op_t *op, where_t key, place_t at, dfs_error_t *err)
+{
+    uint8_t name[KEY_MAX];
+    uint64_t since = 0, end;
+    int rc = time_index_find (op->view, op->late->time_ns, op->index, &since, err);
+
+    for (const char *path = key.path; rc >= 0;) {
+        const size_t n = key_dentry (name, at.parent, at.name, at.name_len);
+        rc = past_end (op->view, T_PAST_DENTRY, name, n, since, &end, err);
+        if (rc != 0 || key.len == 0)
+            break;
+        rc = walk_key (op, &key, &at, err);
+        const char *slash = memrchr (path, '/', key.len);
+        key.len = slash ? (size_t)(slash - path) : 0;
+    }
+    return rc > 0 ? fail_reason (err, DFS_ESTALE, REASON_FILE_SAVED_AGAIN) : rc;
+}
+
+int object_walk (op_t *op, const where_t *where, bool creates, place_t *out,
+                 dfs_error_t *err)
 {
     where_t key;
     int rc = split_path (op, where, &key, err);
 
     if (rc == 0)
         rc = find_data_file (op, &key, out, err);
+    if (rc == 0 && creates && op->late && !out->inode)
+        rc = check_deleted (op, key, *out, err);
     return rc < 0 ? rc : walk_confirm (op->view, where, out, err);
 }
 
@@ -301,6 +327,8 @@ int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
         rc = check_inside (op, &key, ACCESS_ADD, false, err);
     if (rc == 0)
         rc = walk_key (op, &key, &at, err);
+    if (rc == 0 && op->late && at.rest_len > 0)
+        rc = check_deleted (op, key, at, err);
     version_change_t change = {.hint = WHERE (mkdir)};
     if (rc == 0)
         rc = version_prepare (op, &at, &change, err);

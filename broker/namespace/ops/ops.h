@@ -49,8 +49,9 @@ int touch_directory (op_t *op, uint64_t id, Dfs__RecInode *rec, int subdirs,
 int take_away (op_t *op, const place_t *at, dfs_error_t *err);
 
 /* Objects (msgs/path.h). What has the bytes of WHERE, or would have them: as walk with
- * WALK_PARENTS. */
-int object_walk (op_t *op, const where_t *where, place_t *out, dfs_error_t *err);
+ * WALK_PARENTS. A late change that CREATES the object must not undo its deletion. */
+int object_walk (op_t *op, const where_t *where, bool creates, place_t *out,
+                 dfs_error_t *err);
 /* Puts directory DIR in the place of FILE, which AT names, and FILE in it. */
 int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
                  dfs_error_t *err);
