@@ -297,6 +297,9 @@ int client_report_backup (dfs_t *dfs, const char *name, bool directory,
  * administrator and format level 5. */
 int client_watch_file_server (dfs_t *dfs, const char *name, bool watch,
                               dfs_error_t *err);
+/* Returns true if half of the running workers, and enough for a write, accept a
+ * connection. It probes a sample of them, which may take seconds. */
+bool client_reaches_workers (dfs_t *dfs);
 
 typedef struct test_chunk_times {
     uint64_t write_ns, read_ns; /* 0: the step has not succeeded */

@@ -82,7 +82,7 @@ static void load_list (name_cache_t *self, uint32_t wanted)
     self->loading = true;
     pthread_mutex_unlock (&self->lock);
     dfs_t *dfs =
-        is_new || status_cache_has_leader () ? dfs_open (&self->options, &err) : NULL;
+        is_new || status_cache_can_serve () ? dfs_open (&self->options, &err) : NULL;
     const bool complete = dfs && dfs_users (dfs, add_name, &list, &err) == 0;
     dfs_close (&dfs);
     pthread_mutex_lock (&self->lock);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_account.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -53,18 +54,19 @@ struct status_cache {
 
 /* These are static because the poller may outlive the cache. */
 _Atomic uint64_t status_cache_offset;
-static atomic_ullong leader_at; /* its last reply */
+static atomic_ullong leader_at; /* its last reply while the workers were reachable */
 
 /* Runs after each reply of the leader. */
 static void ask_time (dfs_t *dfs)
 {
     static uint64_t due;
     static bool differed;
-    const uint64_t began = clock_boot ();
     uint64_t time;
     dfs_error_t err;
 
-    leader_at = clock_mono ();
+    if (clock_mono () > leader_at + 3 * INTERVAL / 2 && client_reaches_workers (dfs))
+        leader_at = clock_mono ();
+    const uint64_t began = clock_boot ();
     if (began < due || dfs_cluster_time (dfs, &time, &err) < 0 ||
         clock_boot () - began >= TIME_NOISE)
         return;
@@ -86,7 +88,7 @@ uint64_t status_cache_now (void)
     return offset && llabs ((int64_t)(own - time)) >= TIME_NOISE ? time : own;
 }
 
-bool status_cache_has_leader (void)
+bool status_cache_can_serve (void)
 {
     return leader_at && clock_mono () < leader_at + MAX_AGE;
 }

@@ -36,8 +36,8 @@ bool status_cache_destroy (status_cache_t **self_p);
  * quickly. */
 typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void *arg);
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
-/* Returns true if the leader, not just any broker, has replied recently. */
-bool status_cache_has_leader (void);
+/* Returns true if the leader and enough workers have responded recently. */
+bool status_cache_can_serve (void);
 /* The time of the cluster minus the boot clock, or 0. */
 extern _Atomic uint64_t status_cache_offset;
 /* Returns the time of the cluster in ns since 1970, or that of this host until a broker

@@ -194,7 +194,7 @@ void dashboard_drain (const gateway_t *gateway, request_t *request)
 void dashboard_health (const gateway_t *gateway, request_t *request)
 {
     (void)gateway;
-    if (status_cache_has_leader ())
+    if (status_cache_can_serve ())
         reply_text (request, 200, "ok\n");
     else
         reply_text (request, 503, "the cluster is unavailable\n");

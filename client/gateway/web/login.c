@@ -379,7 +379,7 @@ void login_begin (const gateway_t *gateway, request_t *request)
 
 bool login_is_refused (const gateway_t *gateway)
 {
-    return status_cache_has_leader () && backend_is_refused (gateway->backend);
+    return status_cache_can_serve () && backend_is_refused (gateway->backend);
 }
 
 void login_end (const gateway_t *gateway, request_t *request)

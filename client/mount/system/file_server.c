@@ -80,12 +80,15 @@ int file_server_hold (const options_t *options, dfs_error_t *err)
         sleep (CHECK_SECONDS);
     }
     signal (SIGTERM, note_stop);
-    for (uint64_t since = clock_boot (); rc == 0 && !stopping;) {
+    for (uint64_t since = clock_boot (), reached = 0; rc == 0 && !stopping;) {
         const uint64_t start = clock_boot ();
 
+        reached = client_reaches_workers (dfs) ? start : reached;
         if ((rc = check_file (dfs, at, file, &attr, err)) == 0 &&
             clock_boot () - since >= LEASE_TIMEOUT)
             rc = fail (err, DFS_ESTALE, "the lock may have been lost");
+        if (rc == 0 && start - reached >= 10 * SEC)
+            rc = fail (err, DFS_EUNAVAIL, "this machine reaches too few workers");
         if (rc < 0)
             break;
         since = start;
