@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
-test_description="The probe of a gateway needs a leader, and the health counts the holders of the public address"
+test_description="The probe of a gateway needs a leader and workers, and the health counts the holders of the public address"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/hosts.sh"
@@ -17,8 +17,19 @@ put () { # HOST FILE [OPTION [OBJECT]]
 is_clear () { client status --check; }
 through () { echo "http://127.0.0.1:$(gateway_port c "$1" s3)/bucket/$2"; } # GATEWAY OBJECT
 gives_up () { s3_curl -m 1 -H Expect: "$@"; test $? = 28; }
-is_decided () { test "$(grep -c "s3_failed.*has saved the file" c/logs/g1.log)" -ge 3 || ! are_later; }
+refusals () { grep -c "s3_failed.*this change was delayed" "$1"; } # LOG
+is_decided () { test "$(refusals c/logs/g1.log)" -ge "$1" || ! "$2"; } # REFUSALS CHECK
 are_later () { for name in put copy delete; do dfs-client cat /bucket/$name | cmp - later || return; done; }
+deleted="gone copied pruned/a/gone renewed/gone folder/"
+are_gone () { for name in $deleted; do test "$(s3_status "$(through g2 $name)")" = 404 || return; done; }
+# Prints the PUT request of curl with the content "early". It can be sent again while its signature is valid.
+record () { "$@" 2>&1 | sed -n "s/^> //p" && cat early; }
+# Sends its input to ADDRESS:PORT, and closes that direction. It exits at once if the file SIGNAL is named, but
+# sends only when that file exists.
+sender='use IO::Socket::INET; my ($to, $signal) = @ARGV; my $s = IO::Socket::INET->new ($to) or die;
+    $| = 1; print "connected\n"; select undef, undef, undef, 0.05 until !$signal || -e $signal;
+    undef $/; print $s <STDIN>; shutdown $s, 1; print <$s> unless $signal'
+half_close () { perl -e "$sender" "127.0.0.1:$(gateway_port c g1 s3)" <request | grep "^HTTP/1.1 200"; }
 
 test_expect_success 'a broker without a quorum does not satisfy the probe' '
     cluster_up c --brokers 3 --workers 1 --replicas 1 --gateways 2 && wait_until 60 probe_is 200 &&
@@ -32,8 +43,29 @@ test_expect_success 'a gateway that was frozen does not undo what its clients ha
     gives_up -T early "$(through g1 put)" && gives_up -X DELETE "$(through g1 delete)" &&
     gives_up -X PUT -H "x-amz-copy-source: /bucket/source" "$(through g1 copy)" &&
     for name in put copy delete; do wait_until 60 s3_curl -T later "$(through g2 $name)" || return 1; done &&
-    kill -CONT $frozen && wait_until 60 is_decided && s3_curl -T early "$(through g1 source)" &&
-    dfs-cluster stop c g1 && are_later && cluster_down c
+    kill -CONT $frozen && wait_until 60 is_decided 3 are_later && s3_curl -T early "$(through g1 source)" &&
+    dfs-cluster stop c g1 && are_later
+'
+
+# Within the last second or two, a deletion counts as concurrent. The last requests let that time pass.
+test_expect_success 'nor does it recreate what they have deleted, but it stores the other objects' '
+    dfs-cluster start c && wait_until 60 s3_curl -T early "$(through g1 gone)" && before=$(refusals c/logs/g1.log) &&
+    frozen=$(cluster_pid c g1) && kill -STOP $frozen &&
+    for name in gone pruned/a/gone renewed/gone; do gives_up -T early "$(through g1 $name)" || return 1; done &&
+    gives_up -X PUT -H "Content-Length: 0" "$(through g1 folder/)" &&
+    gives_up -X PUT -H "x-amz-copy-source: /bucket/source" "$(through g1 copied)" &&
+    gives_up -T early "$(through g1 new)" && gives_up -T early "$(through g1 newer)" &&
+    for name in $deleted; do
+        s3_curl -X PUT -H "Content-Length: 0" "$(through g2 $name)" && s3_curl -X DELETE "$(through g2 $name)" || return 1
+    done &&
+    s3_curl -T later "$(through g2 renewed/other)" && kill -CONT $frozen &&
+    wait_until 60 is_decided $((before + 5)) are_gone && wait_until 60 dfs-client stat /bucket/new && are_gone
+'
+
+test_expect_success 'a client that half-closes its connection replaces and recreates an object' '
+    record s3_curl -v -H Expect: -T early "$(through g1 half)" >request && half_close && half_close &&
+    s3_curl -T later "$(through g2 half)" && half_close && dfs-client cat /bucket/half | cmp - early &&
+    s3_curl -X DELETE "$(through g2 half)" && half_close && cluster_down c
 '
 
 # The test moves the address in place of keepalived.
@@ -54,7 +86,26 @@ test_expect_success HOSTS 'a gateway that was cut off does not replace a later u
     host_hush 2 1 && { put 2 early -v 2>log 7>&- & } && cut_off=$! && wait_until 60 grep "completely uploaded\|completely sent" log &&
     wait_until 120 eval "! get 9081/health" && wait_until 60 put 1 later && host_hear 2 1 && ! wait $cut_off &&
     client cat /bucket/file | cmp - later && exec 7>&- && wait $long &&
-    wait_until 120 put 2 early && on 3 dfs-cluster stop "$S"
+    wait_until 120 put 2 early
+'
+
+test_expect_success HOSTS 'TCP delivers an abandoned upload after a later one, which stays' '
+    record put 2 early -v >request && before=$(refusals h2/logs/g2.log) &&
+    { on 3 perl -e "$sender" 10.88.0.2:9080 "$PWD/hushed" <request >sent & } && abandoned=$! && wait_until 60 test -s sent &&
+    host_hush 3 2 && touch hushed && wait $abandoned && ! on 3 curl -m 1 http://10.88.0.2:9080 && put 1 later && host_hear 3 2 &&
+    wait_until 120 eval "test \$(refusals h2/logs/g2.log) -gt $before || ! client cat /bucket/file | cmp - later" &&
+    client cat /bucket/file | cmp - later
+'
+
+test_expect_success HOSTS,NFTABLES 'a gateway that reaches the leader but not the worker fails its probe' '
+    wait_until 60 get 9081/health &&
+    host_run 2 nft "table ip fault { chain o { type filter hook output priority 0; tcp dport 9010 drop; }; }" &&
+    wait_until 120 eval "! get 9081/health" && on 3 curl -fsS http://10.88.0.1:9081/health &&
+    host_run 2 nft delete table ip fault && wait_until 120 get 9081/health
+'
+
+test_expect_success HOSTS 'it passes without any worker, like all other gateways' '
+    on 3 dfs-cluster stop "$S" w1 && ! wait_at_most 12 eval "! get 9081/health" && on 3 dfs-cluster stop "$S"
 '
 
 test_done

@@ -5,7 +5,7 @@ test_description="SMB and S3 clients keep their last save, and soon work again, 
 . "$srcdir/t/hosts/lib/file-server.sh"
 
 s3_address=10.77.0.200 smb_address=10.77.0.201 servers="store1 store2 store3" seed=$DFS_SEED
-faults=(power cable brokers deaf vrrp quorum smbd smbd_broken smbd_hung gateway gateway_frozen broker mount mount_frozen)
+faults=(power cable brokers workers deaf vrrp quorum smbd smbd_broken smbd_hung gateway gateway_frozen broker mount mount_frozen)
 roles=(s3 smb leader)
 
 # --- the clients, on the workstation ---
@@ -100,6 +100,7 @@ kill_unit () { root_on $victim "systemctl kill -s KILL '$1' || :"; }
 fault_power () { host_power_cut $victim && undo="host_boot $victim"; }
 fault_cable () { host_disconnect $victim && undo="host_connect $victim"; }
 fault_brokers () { drop "th dport 9000-9004" "th dport 9000-9004"; }
+fault_workers () { drop "tcp dport { 9010, 20000-20999 }" "tcp dport { 9010, 20000-20999 }"; }
 fault_deaf () { drop "ip protocol { tcp, udp, 112 }"; }
 fault_vrrp () { drop "ip protocol 112" "ip protocol 112" && wait_until 10 is_unhealthy; }
 freeze () { # COMMAND that prints processes

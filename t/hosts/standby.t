@@ -73,6 +73,13 @@ test_expect_success 'so has a server whose lock holder is frozen' '
     wait_until 30 has_address files && is_idle standby && serves files && stands_by standby
 '
 
+test_expect_success 'a server whose nfs-ganesha hangs hands over, and so does the other one' '
+    for host in files:standby standby:files; do
+        root_on ${host%:*} systemctl kill -s STOP nfs-ganesha && time wait_until 30 has_address ${host#*:} &&
+        is_idle ${host%:*} && serves ${host#*:} && stands_by ${host%:*} || return 1
+    done
+'
+
 test_expect_success 'a retired server starts no service' '
     root_on files "systemctl stop dfs-file-server && dfs-mount --uninstall /srv/nfs && systemctl is-enabled smbd &&
         dfs-mount --uninstall /srv/office && ! systemctl is-enabled smbd nfs-ganesha dfs-file-server" && is_idle files && serves standby
