@@ -49,9 +49,10 @@ test_expect_success 'the user can save again' '
 '
 
 # The real script controls imitations of the system's programs. smbd runs while the file "running" exists.
+# The hung check ignores signals, like a program whose request a hung mount has read.
 fake_system () {
     mkdir fake /run/dfs-file-server && echo "#!/bin/sh" | tee fake/arping >fake/rpcinfo &&
-        echo "test ! -e hung || exec tail -f /dev/null" | write_script fake/smbcontrol && write_script fake/ip <<-\END &&
+        echo "trap '' TERM; test ! -e hung || exec tail --follow=name hung" | write_script fake/smbcontrol && write_script fake/ip <<-\END &&
 	case $* in *route*) echo "192.0.2.0/24 dev fake0 scope link" ;; esac
 	END
         write_script fake/systemctl <<-\END && chmod +x fake/arping fake/rpcinfo
