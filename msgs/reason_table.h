@@ -1027,7 +1027,7 @@
     X (6100, FILE_LOCKS_LOST, (), "the locks on this file were lost", NOT_FROZEN) \
     X (6110, ROLE_LOST, (), "this file server has lost its role", NOT_FROZEN) \
     X (6111, FILE_SAVED_AGAIN, (), \
-       "another client has saved the file while this change was delayed", NOT_FROZEN)
+       "the file was saved or deleted while this change was delayed", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \
