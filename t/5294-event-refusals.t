@@ -4,7 +4,7 @@ test_description="A webhook omits only the events that its receiver always refus
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/releases.sh"
-refusing="refuses-429 refuses-503 crashes"
+refusing="refuses-429 refuses-503 crashes replies-and-crashes"
 
 # webhooks CLUSTER NAME…: creates a webhook and a bucket for each NAME. The gateway serves them in parallel.
 webhooks () {

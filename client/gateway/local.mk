@@ -177,6 +177,14 @@ t_unit_client_gateway_gateway_checksums_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/gateway/gateway_documents
 t_unit_client_gateway_gateway_documents_SOURCES = t/unit/client/gateway/gateway_documents.c
 t_unit_client_gateway_gateway_documents_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/gateway/gateway_delivery
+t_unit_client_gateway_gateway_delivery_SOURCES = t/unit/client/gateway/gateway_delivery.c
+t_unit_client_gateway_gateway_delivery_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
+t_unit_client_gateway_gateway_delivery_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=dfs_open,--wrap=client_has_level,--wrap=thread_sem_wait,--wrap=clock_mono \
+	-Wl,--wrap=dfs_events_register,--wrap=dfs_events_read,--wrap=dfs_events_destroy \
+	-Wl,--wrap=dfs_events_acknowledge,--wrap=client_events_finish,--wrap=dfs_close \
+	-Wl,--wrap=event_format,--wrap=webhook_post
 
 # The fuzzers are ordinary tests too. With --enable-fuzz, they run a guided search.
 UNIT_TESTS += t/fuzz/documents

@@ -17,6 +17,8 @@ def status(bucket, key):
         return int(bucket[-3:]) if key == "a" else 200
     if bucket == "crashes":  # a later event directly after a crash reaches only the proxy
         return 0 if key == "a" else 502 if past[-1] == ("a", 0) else 200
+    if bucket == "replies-and-crashes":
+        return 500 if key == "a" else 0 if past[-1] == ("a", 500) else 200
     if bucket == "relapses":  # it recovers for one later event, and then fails for six attempts again
         if ("b", 200) not in past:
             return 200 if key == "b" else 500

@@ -12,11 +12,13 @@
 #include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/rng.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 #include "msgs/features.h"
 
 enum { TIMEOUT_MS = 4000, LEASE_MS = 5000, POLL_MS = 1000, ATTEMPTS = 6, PROOFS = 3 };
+enum { LONG_FAILURE = 64, RARELY = 32 }; /* in attempts */
 #define BATCH_DELAY (20 * MS) /* lets events accumulate between two reads */
 #define RETRY_MIN   (100 * MS)
 #define RETRY_MAX   (10 * SEC)
@@ -30,10 +32,12 @@ typedef struct sender {
     uint64_t accepted; /* the last accepted event; 0 once it is acknowledged */
     struct suspect {
         uint64_t sequence, proofs, attempts; /* attempts since the last proof */
-        bool crashes;
+        uint64_t age;                        /* attempts since the first reply */
+        bool crashes;                        /* it may crash the receiver */
+        rng_t rng;                           /* has no period that restarts can match */
         dfs_error_t err;
     } suspect;
-    uint64_t later; /* the event that tests the receiver */
+    uint64_t tested; /* the event after this one is the next test of the receiver */
     uint64_t renew_at, retry_delay;
     dfs_error_t interruption, logged;
 } sender_t;
@@ -96,9 +100,33 @@ static int post (sender_t *self, const dfs_object_event_t *event, dfs_error_t *e
     return rc < 0 ? wrap (err, "%.64s/%.360s", bucket, event->key) : 0;
 }
 
+/* Posts a later event, directly after the suspect's failure or ALONE. Only a failure
+ * of the first kind selects the next event, so the turns have no period either. */
+static void test_receiver (sender_t *self, bool alone)
+{
+    struct suspect *first = &self->suspect;
+    dfs_error_t err;
+    dfs_events_t *later = dfs_events_read (
+        self->dfs, self->name, MAX (self->tested, first->sequence), 0, LEASE_MS, &err);
+
+    if (!later || later->n == 0)
+        self->tested = later ? 0 : self->tested;
+    else if (post (self, later->items[0], &err) == 0) {
+        first->proofs++;
+        first->crashes |= alone;
+        self->retry_delay = first->attempts = 0;
+    } else if (!alone) {
+        first->crashes |= first->err.code == DFS_EAGAIN && err.code != DFS_EAGAIN &&
+                          err.code != DFS_EINVAL;
+        first->proofs = first->crashes ? first->proofs : 0;
+        self->tested = later->items[0]->sequence;
+    }
+    dfs_events_destroy (&later);
+}
+
 /* Posts the first of the N ITEMS, and returns 0 if it was accepted or dropped. Only a
- * later event can prove that the receiver works. After a crash, the parity of the count
- * lets that event go first, because it has no period that restarts could match. */
+ * later event can prove that the receiver works. doc/design/gateway.md explains when
+ * that event goes alone. */
 static int deliver (sender_t *self, dfs_object_event_t **items, size_t n,
                     dfs_error_t *err)
 {
@@ -110,19 +138,16 @@ static int deliver (sender_t *self, dfs_object_event_t **items, size_t n,
         *first = (struct suspect){.sequence = sequence};
     const bool tests = ++first->attempts >= ATTEMPTS && n > 1 &&
                        client_has_level (self->dfs, FEATURE_EXACT_EVENTS);
-    if (!(tests && first->crashes && __builtin_parityll (first->attempts)) &&
-        post (self, items[0], &first->err) == 0)
+    const bool alone = tests && (first->crashes || first->age >= LONG_FAILURE) &&
+                       rng_below (&first->rng, first->crashes ? 2 : RARELY) == 0;
+    if (!alone && post (self, items[0], &first->err) == 0) {
+        self->tested = 0;
         return 0;
-    first->crashes |= first->err.code == DFS_EUNAVAIL;
-    if (self->later <= sequence || self->later >= sequence + n)
-        self->later = sequence + 1;
-    if (tests && post (self, items[self->later - sequence], err) == 0) {
-        first->proofs++;
-        self->retry_delay = first->attempts = 0;
-    } else if (tests) {
-        first->proofs = first->crashes ? first->proofs : 0;
-        self->later++;
     }
+    first->crashes |= first->err.code == DFS_EUNAVAIL;
+    first->age += first->age || first->err.code == DFS_EAGAIN;
+    if (tests)
+        test_receiver (self, alone);
     if (first->err.code != DFS_EINVAL && first->proofs < PROOFS)
         return fail_from (err, first->err.code, &first->err);
     log_quote (text, sizeof text, first->err.text);

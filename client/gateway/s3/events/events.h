@@ -20,7 +20,8 @@ typedef struct webhook {
 /* Checks that the files of CONFIG are usable. */
 int webhook_check (const cluster_webhook_t *config, dfs_error_t *err);
 /* Succeeds only if the receiver accepts BODY. DFS_EINVAL means that BODY is the cause,
- * and DFS_EUNAVAIL a possible crash. No error contains the URL or the token. */
+ * DFS_EUNAVAIL a possible crash, and DFS_EAGAIN another reply. With other errors, BODY
+ * was not sent. No error contains the URL or the token. */
 int webhook_post (webhook_t *self, const char *body, dfs_error_t *err);
 void webhook_close (webhook_t *self);
 

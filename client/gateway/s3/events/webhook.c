@@ -99,7 +99,7 @@ int webhook_post (webhook_t *self, const char *body, dfs_error_t *err)
     struct curl_slist headers = {(char[]){"Content-Type: application/json"},
                                  path ? &token : NULL};
     CURLcode code;
-    long status = 0, hops = 0;
+    long status = 0, hops = 0, sent = 0;
 
     if (libcurl_load (err) < 0 || (path && !(token.data = authorization (path, err))))
         return err->code;
@@ -112,10 +112,9 @@ int webhook_post (webhook_t *self, const char *body, dfs_error_t *err)
     } while (code == CURLE_OK && (status == 307 || status == 308) && ++hops < HOPS &&
              url && strncmp (url, home, origin) == 0 && url[origin] == '/');
     free (token.data);
-    const bool unanswered = code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR ||
-                            code == CURLE_OPERATION_TIMEDOUT;
+    libcurl.easy_getinfo (self->curl, CURLINFO_REQUEST_SIZE, &sent);
     if (code != CURLE_OK)
-        return fail (err, unanswered ? DFS_EUNAVAIL : DFS_EAGAIN,
+        return fail (err, sent > 0 ? DFS_EUNAVAIL : DFS_EIO,
                      "cannot post to the receiver: %s", libcurl.easy_strerror (code));
     const int rc = status / 100 == 2                ? 0
                    : status == 413 || status == 422 ? DFS_EINVAL
