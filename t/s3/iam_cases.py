@@ -34,6 +34,8 @@ ON_BUCKETS = """ListBucket ListBucketVersions GetBucketLocation ListBucketMultip
     GetBucketTagging PutBucketVersioning GetBucketVersioning GetLifecycleConfiguration PutLifecycleConfiguration ListAllMyBuckets
     HeadBucket CreateBucket DeleteBucket""".split()
 WILD_ACTIONS = "* * * Get* Put* List* Delete* *Object *Version* *Part* ?etObject *Tagging".split()
+# These reach s3: through a wildcard in the name of the service, or have no colon.
+WILD_SERVICES = "*:* s*:* s?:Get* ?3:PutObject *:GetObject *3:List* *:DeleteObject *:GetObjectVersion *:*l* s3* s3?Put* *Object s*Tagging".split()
 RESOURCES = """one one/* one/ one/home/* one/home* one/home/x one/home/folder one/h** two two/* two/home/* two/home/folder * * o* */*
     on? t?o/* one? *e */home/* one/*/x one/*/table/* *x one/home/? */h*k* one/${aws:username}/* one/a${$}b one/a$b two/a,b%20* new*""".split()
 PREFIXES = ["", "*", "home", "home/", "home/*", "h*", "*/x", "home/?", "*/table", "${aws:username}/*"]
@@ -45,7 +47,7 @@ REFUSED = [{"Condition": {test: {key: value}}} for test, key, value in [
     ("StringEqualsIgnoreCase", "aws:username", "x"), ("ForAnyValue:StringEquals", "aws:groups", "x")]
 ] + [{"Resource": ["arn:aws:s3:::one/${aws:userid}/*"]}, {"Resource": None, "NotResource": ["arn:aws:s3:::one/home/*"]},
      {"Action": None, "NotAction": ["s3:DeleteObject"]}]
-IS_REFUSED = re.compile('"Not(Action|Resource)"|aws:(?!s3:|username})')
+IS_REFUSED = re.compile(r'"Not(Action|Resource)"|aws:(?!s3:|username})|"Deny", "Action": \["\*"')
 
 
 def allow(actions, resources, delimiter=None, **conditions):
@@ -79,6 +81,10 @@ def draw(rng, refused=REFUSED[:-1]):
                           {rng.choice(tests): some(["/", "", "e", "*"], 2)} if rng.random() < .4 else None,
                           **{test: some(PREFIXES, 3) for test in rng.sample(tests, rng.choice([0, 1, 1, 1, 2]))})
         drawn = effect(" ".join(some(ON_OBJECTS[:5] * 2 + ON_OBJECTS + ON_BUCKETS + WILD_ACTIONS, 6)), " ".join(some(RESOURCES, 3)))
+        if rng.random() < .3:
+            drawn["Action"][rng.randrange(2):] = some(WILD_SERVICES, 2)
+        if kind < .33:  # MinIO accepts no other action next to it
+            drawn["Action"] = ["*"]
         return {name: value for name, value in (drawn | (rng.choice(refused) if kind > .96 else {})).items() if value}
 
     return [allow(rng.choice(["*", "Get* List*"]), rng.choice(["*", "one/*"]))] * (rng.random() < .5) + [statement() for _ in range(rng.randint(2, 5))]
@@ -101,6 +107,8 @@ SERVICES = {"inherits": ("exact", None), "narrows": ("usual", [allow("Get* List*
             "versions": ("all", [allow("ListBucketVersions", "one")]),
             "of-root": (ROOT, [allow("GetObject", "two/*")])}
 SESSIONS = {"keeps-session": ("usual", POLICIES["keeps"]), "catalog-session": ("all", POLICIES["catalog"]),
+            "star-session": ("usual", [allow("*", "*"), deny("*", "two/*") | {"Action": ["*"]}]),
+            "case-session": ("usual", [allow("*:*l* s?:Get*", "*"), deny("*:DeleteObject", "one/*")]),
             "versions-session": ("ann@example.org", [allow("GetObject", "one/*"), allow("*", "two/*")])}
 for number in range(int(os.environ.get("DFS_SEEDS", 60 if os.environ.get("DFS_LONG") else 2))):
     name = f"random-{int(os.environ['DFS_SEED']) + number}"
@@ -243,6 +251,8 @@ def is_listed(who, request, ours):
         return any(fnmatchcase("s3:" + action, pattern) for statement in policies_of(who) if statement["Effect"] == "Deny"
                    for pattern in statement.get("Action", []) for action in actions)
 
+    if any(statement.get("Action") == ["*"] and "arn:aws:s3:::*" not in statement.get("Resource", []) for statement in policies_of(who)):
+        return True
     if request.startswith("sees") and request != "sees the lock":
         return denies("ListAllMyBuckets")
     if "version" in request.lower() and "versioning" not in request:

@@ -149,20 +149,26 @@ static void insert_sorted (json_t *values, const char *text)
     json_array_insert_new (values, at, json_string_nocheck (text));
 }
 
-/* A pattern in another case, or with a wildcard in "s3:", is replaced by its names. */
+/* A pattern in another case, or with a wildcard in "s3:", is replaced by its names.
+ * Case is ignored only if it matches nothing otherwise, which MinIO would refuse. */
 static int read_action (iam_policy_t *self, const char *pattern, json_t *values)
 {
     const bool s3 = strncasecmp (pattern, "s3:", 3) == 0;
     const char *own = s3 ? pattern + 3 : pattern;
     const size_t len = self->omitted ? strlen (self->omitted) : 0;
-    bool found = false, exact = strcmp (pattern, "*") == 0;
+    bool found = false, cased = false, star = strcmp (pattern, "*") == 0;
     char full[64];
 
+    if (star && self->deny) /* MinIO would ignore the Resource, and deny everything */
+        return REFUSE ("Action '*' is not supported in a Deny: write 's3:*'");
     EACH (row, name)
-        exact |= s3 && policy_names_action (own, name) && fnmatch (own, name, 0) == 0;
+        cased |= sprintf (full, "s3:%s", name) && policy_names_action (pattern, full) &&
+                 fnmatch (pattern, full, 0) == 0;
+    const bool exact = cased && (s3 || star);
     EACH (row, name)
         if (!(exact && found) && sprintf (full, "s3:%s", name) &&
-            policy_names_action (pattern, full))
+            policy_names_action (pattern, full) &&
+            (!cased || fnmatch (pattern, full, 0) == 0))
             insert_sorted (values, exact ? own : name), found = true;
     if (s3 && strcmp (own, "GetObjectVersion") == 0) /* as in MinIO */
         insert_sorted (values, "GetObject");
