@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="Files of every size and name go in and come back the same"
 . "${srcdir:-.}/t/lib/cluster.sh"
+check_refusals
 
 test_expect_success 'a cluster of one worker' '
     cluster_up c --workers 1 --replicas 1 --chunk-size 1MiB --inline-max 0

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="Directories are shared, kept private, and explained; content is no way around"
 . "${srcdir:-.}/t/lib/cluster.sh"
+check_refusals
 
 as () { # USER COMMAND…: that of a machine of the user
     DFS_USER=$1 && shift && { env DFS_USER="$DFS_USER" dfs-client "$@"; code=$?; unset DFS_USER; return $code; }

@@ -3,6 +3,7 @@
 test_description="Keys for programs: each does less than its owner, and goes with them"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
+check_refusals
 
 as () { # USER COMMAND…
     DFS_USER=$1 && shift && { env DFS_USER="$DFS_USER" dfs-client "$@"; code=$?; unset DFS_USER; return $code; }

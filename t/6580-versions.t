@@ -4,6 +4,7 @@ test_description="Ordinary users work with versions, locks and rules through dfs
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
+check_refusals
 fuse_prereq
 
 # Mia manages the buckets, Will may write in them, and Rita may read them.

@@ -16,7 +16,7 @@ EXTRA_DIST += t/lint t/manual t/mount t/settings t/lib/manual.sh t/lib/cluster.s
 EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/prerequisites.sh t/lib/report-hang t/lib/core_health.h t/lib/skip.h t/lib/remove_tree.h t/lib/doctor.sh t/lib/two_clusters.sh t/lib/bucket.sh t/lib/forms.sh t/lib/import.sh t/lib/keys.sh t/lib/find_plaintext.py t/lib/overwrite.py
 EXTRA_DIST += t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh t/lib/restore_race.py
 EXTRA_DIST += t/backup t/containers t/data t/access t/copies t/drills t/s3 t/web t/sim/raft/early_replies.pml t/bench/backup t/bench/events
-EXTRA_DIST += t/lib/carried.sh t/lib/clocks.sh t/lib/early.sh t/lib/restic.sh t/lib/slapd.sh
+EXTRA_DIST += t/lib/carried.sh t/lib/clocks.sh t/lib/early.sh t/lib/refusals.sh t/lib/restic.sh t/lib/slapd.sh
 
 # Programs that tests drive.
 check_PROGRAMS += t/lib/flood t/lib/faultproxy
@@ -128,7 +128,7 @@ check-TESTS:
 	@$(MAKE) $(AM_MAKEFLAGS) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(TEST_JOBS)) $(TEST_SUITE_LOG); \
 	status=$$?; $(top_srcdir)/scripts/test-summary $(TEST_LOGS); exit $$status
 
-.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-faults check-flush-waits check-encrypted check-close check-long
+.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-refusals check-faults check-flush-waits check-encrypted check-close check-long
 lint: all
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LINT_TESTS)' TEST_SUITE_LOG=lint.log
 # These tests rarely wait, so more jobs would only push the long simulations toward the time limit.
@@ -140,13 +140,18 @@ check-core:
 fresh_seed = export DFS_SEED=$${DFS_SEED:-$$(shuf -n 1 -i 1-1000000000)}; echo "$@: DFS_SEED=$$DFS_SEED"
 # The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
-	@$(fresh_seed); status=0; for part in check-full-counts check-health check-faults check-flush-waits check-encrypted check-close check-sanitizers check-packages check-hosts; do \
+	@$(fresh_seed); status=0; for part in check-full-counts check-health check-refusals check-faults check-flush-waits check-encrypted check-close check-sanitizers check-packages check-hosts; do \
 		$(MAKE) $(AM_MAKEFLAGS) $$part || status=1; \
 	done; exit $$status
 # Hundreds of kills, thousands of seeds, long outages and a million files.
 check-full-counts:
 	command -v mmdebstrap >/dev/null || $(top_srcdir)/quickstart deps package
 	@$(fresh_seed); DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check-all
+# In a test that injects faults, a failing command may be the first to reveal one.
+check-refusals:
+	DFS_TEST_REFUSALS=1 $(MAKE) $(AM_MAKEFLAGS) check TEST_SUITE_LOG=refusals.log TESTS="$$(cd $(top_srcdir) && \
+		echo $$(grep -LiE 'kill|fault[^ ]|preload|flip_bits|hosts|baddisk| stop |restart|damage' \
+		$$(grep -lE 'test_must_fail|test_expect_code' $(QUICK_TESTS) $(EXTENDED_TESTS))))"
 # The fault search and the soak have time limits, so they run only beside each other.
 EXTRA_DIST += t/faults
 check-faults:

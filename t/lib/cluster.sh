@@ -33,6 +33,7 @@ echo "# DFS_SEED=$DFS_SEED"
 . "$srcdir/t/lib/wait.sh"
 . "$srcdir/t/lib/diagnose.sh"
 . "$srcdir/t/lib/prerequisites.sh"
+. "$srcdir/t/lib/refusals.sh"
 
 # Whatever was started is ended by its pid from the ready files, also when a test fails.
 cluster_kill_all () {

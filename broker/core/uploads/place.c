@@ -367,7 +367,6 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
             /* Report a lack of space if the full workers would have sufficed. */
             bool full = placement.full ||
                         policy_enough (core, policy, total + members_full (core));
-            core->place->refused_policy = policy->id;
             refuse (core, pin, full ? DFS_ENOSPC : DFS_ENOREPLICAS,
                     placement_lacks_absent (core, &placement, policy, total));
             return true;

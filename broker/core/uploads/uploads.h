@@ -57,7 +57,6 @@ typedef struct pin {
 /* The state that the files in this directory share. */
 typedef struct core_place {
     size_t pins;
-    uint32_t refused_policy; /* of the last write that found too few workers */
     list_t lru;              /* uploads, least recently touched first */
     list_t durable;          /* durable pins, oldest first */
     size_t requests;         /* pending Place requests */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Finds background work that is late, paused or stuck, and history locks that are about
- * to get shorter. */
+/* Finds background work that is late, paused or stuck, and policies that refuse writes
+ * or whose history lock is about to get shorter. */
 #include "broker/links/conditions/conditions.h"
 #include "broker/links/membership/registry.h"
 
@@ -78,6 +78,19 @@ static void check_lock (const Dfs__Policy *policy, uint64_t running,
                                    ((last->until - running) / SEC + 1) * SEC));
 }
 
+/* The core judges the default policy. A variant applies only to single files. */
+static void check_writes (const Dfs__Policy *policy, const core_status_t *core,
+                          condition_list_t *list)
+{
+    if (!core->writes_need && !policy->variant_of && policy->replicas <= REPLICAS_MAX &&
+        policy->min_replicas <= REPLICAS_MAX &&
+        core->refuses[policy->replicas][policy->min_replicas])
+        condition_add (list, COND_WRITES_REFUSED, NULL,
+                       "writes with replicas = %u are refused (policy %s): too few "
+                       "workers accept new chunks",
+                       policy->replicas, policy->name ? policy->name : "default");
+}
+
 void conditions_maintenance (links_t *links, const mail_totals_t *mail,
                              Dfs__ClusterStatusReply *out, condition_list_t *list)
 {
@@ -93,6 +106,8 @@ void conditions_maintenance (links_t *links, const mail_totals_t *mail,
                        mail->hold.why);
     for (size_t i = 0; i < directory->n_backups; i++)
         check_scheduled_backup (&directory->backups[i], links_log_time (links), list);
-    for (size_t i = 0; i < directory->n_policies; i++)
+    for (size_t i = 0; i < directory->n_policies; i++) {
         check_lock (directory->policies[i], directory->running_ns, list);
+        check_writes (directory->policies[i], &mail->core, list);
+    }
 }

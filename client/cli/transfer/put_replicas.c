@@ -70,6 +70,14 @@ uint32_t put_replicas_policy (put_replicas_t *self, dfs_t *dfs, const char *path
         exit (tool_fail (path, &err)); /* the put reports any other error */
     if (base == self->base || base == self->variant)
         return self->variant;
+    size_t workers;
+    if (first && status_count_workers (dfs, &workers, &err) == 0 &&
+        self->count > workers) {
+        fail (&err, DFS_ENOREPLICAS,
+              "not enough workers for --replicas %u: the cluster has %zu", self->count,
+              workers);
+        exit (tool_fail (path, &err));
+    }
     self->base = base;
     int rc = dfs_policy_variant (dfs, base, self->count, &self->variant, &err);
     if (rc == DFS_EVERSION)
@@ -77,9 +85,7 @@ uint32_t put_replicas_policy (put_replicas_t *self, dfs_t *dfs, const char *path
     if (rc < 0)
         exit (tool_fail (path, &err));
     retention_warn_of_schedule (dfs, path, base, self->variant);
-    if (first && find_policy (dfs, self->variant, NULL, &policy, &err) > 0) {
-        status_warn_few_workers (dfs, &policy);
+    if (first && find_policy (dfs, self->variant, NULL, &policy, &err) > 0)
         code_tolerance_warn (dfs, &policy);
-    }
     return self->variant;
 }

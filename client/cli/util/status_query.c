@@ -135,6 +135,7 @@ void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy)
         tool_error (
             policy->name,
             "warning: the policy requires %u replicas, but the cluster has only %zu "
-            "worker%s; its chunks stay under-replicated until you add workers",
+            "worker%s; until you add workers, its writes fail and its chunks stay "
+            "under-replicated",
             policy->replicas, n, n == 1 ? "" : "s");
 }
