@@ -3,13 +3,14 @@
 test_description="The commands of dfs-client: destinations, messages, output and exit codes"
 . "${srcdir:-.}/t/lib/cluster.sh"
 umask 022
+check_refusals
 
 # run STATUS [with FAULT] ARGUMENT…: dfs-client exits with STATUS, and its output is in the files out and err.
 # t/lib/client_faults.c lists the faults.
 run () {
     run_status=$1 run_program=dfs-client && shift
     test "$1" != with || { run_program=$builddir/t/lib/client_faults && shift; }
-    "$run_program" "$@" >out 2>err
+    if test "$run_status" = 0; then "$run_program" "$@"; else stays_healthy "$run_program" "$@"; fi >out 2>err
     test $? = "$run_status" || { echo "$*: the exit status is not $run_status" && cat out err && false; }
 }
 # holds FILE LINE…: the file consists of these lines.
@@ -306,6 +307,30 @@ test_expect_success 'an old spelling has the same result as the current one' '
     same 3 "admin --user tree tree --lost take /x" "mirror promote --user tree --lost /x" &&
     same 0 "admin --read 1M limit acme" "admin limit set acme --read 1M" && same 0 "trees --json" "mirror list --json" &&
     same 3 "conflicts list" "conflict list /list" && same 0 "list -l /w" "ls -l /w"
+'
+
+test_expect_success 'an operand that cannot mean what it says gets a hint, and keeps its result' '
+    run 0 mkdir /hints && run 0 put a "/hints/Hello Wörld.txt" &&
+    run 0 search hello /hints && test_must_be_empty out && grep -e --words err && silent search -q hello /hints &&
+    silent search "*.none" /hints && silent search --words "world HELLO" /hints && holds out "/hints/Hello Wörld.txt" &&
+    run 0 rm -rf "/hints/*" && grep "nothing was deleted.*wildcards" err && run 3 ls "/hints/*" && grep wildcards err &&
+    run 0 put a :hints && grep "write /hints" err && run 0 rm /:hints &&
+    run 2 cp "/hints/Hello Wörld.txt" . && grep "get. downloads" err && run 2 start && grep "dfs-cluster start" err
+'
+
+test_expect_success 'the help begins with the everyday commands' '
+    run 0 --help && head -n 14 out >first && for name in upload download list search delete; do grep "^  $name, " first || return 1; done
+'
+
+test_expect_success 'share --why says what it means to delete a directory' '
+    run 0 admin user add carl --write /hints && run 0 share --why carl /hints && grep "deleting its contents" out &&
+    run 0 share --why carl "/hints/Hello Wörld.txt" && ! grep "deleting its contents" out
+'
+
+test_expect_success 'sync --delete and restore --to say what they have deleted, and their commands bring it back' '
+    undo () { eval "$(sed -n "s/.*to undo [a-z ]*: //p" out)" && run 0 cat "/hints/Hello Wörld.txt" && holds out one; } &&
+    mkdir unmounted && run 0 sync --delete unmounted/ :/hints && grep "1 deleted" out && undo &&
+    run 0 mkdir /bare && run 0 restore --at 0s --to /hints /bare && grep "deleted 1 file in /hints" out && undo
 '
 
 # Some usage errors are found only after the cluster is opened. Three commands are left to cli_help: monitor would not end,

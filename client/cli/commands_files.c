@@ -270,6 +270,7 @@ const tool_verb_t file_verbs[] = {
          "PATTERN has the syntax of fnmatch(3). --null cannot be used with --long or "
          "--json.",
      .examples = "dfs-client find '*.txt' /docs\n"
+                 "dfs-client find --words 'annual report'\n"
                  "dfs-client find -l --owner anna /projects\n"},
     {.name = "du",
      .args = "[PATH…]",

@@ -223,7 +223,7 @@ bin_PROGRAMS += client/dfs-client
 client_dfs_client_SOURCES = client/cli/main.c
 client_dfs_client_LDADD = client/cli/libverbs.a client/gateway/libs3protocol.a msgs/s3/libs3.a \
 	client/link/liblink.a client/tool/libdfstool.a $(libdfs_libs) \
-	$(msgs_libs) $(JANSSON_LIBS) $(EXPAT_LIBS) -lm
+	$(msgs_libs) $(JANSSON_LIBS) $(EXPAT_LIBS) $(UNISTRING_LIBS) -lm
 
 UNIT_TESTS += t/fuzz/import
 t_fuzz_import_SOURCES = t/fuzz/import.c

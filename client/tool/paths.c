@@ -96,8 +96,18 @@ char *path_remote (const char *operand)
     else if (is_url (operand) && !has_top_directory (operand))
         fail (&err, DFS_EINVAL,
               "this is a URL: name a path in the cluster, such as /a");
-    if (err.code < 0 || path_normalise (from, strlen (from), out, &err) < 0)
-        exit (tool_fail (operand, &err));
+    if (err.code < 0 || path_normalise (from, strlen (from), out, &err) < 0) {
+        const int status = tool_fail (operand, &err);
+        if (*operand == '.')
+            tool_error (operand, "note: this operand is a path in the cluster; 'get' "
+                                 "downloads to a local path, and 'put' uploads one");
+        exit (status);
+    }
+    if (*operand == ':' && operand[1] && operand[1] != '/' && !tool_common.quiet)
+        tool_error (operand,
+                    "warning: the colon is part of this name; for the path "
+                    "without it, write /%s",
+                    operand + 1);
     free (given);
     return out;
 }

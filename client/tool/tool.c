@@ -267,7 +267,8 @@ int tool_fail (const char *path, const dfs_error_t *err)
             path = NULL;
         }
     }
-    tool_error (path, "%s", text);
+    const bool pattern = err->code == DFS_ENOENT && path && strpbrk (path, "*?");
+    tool_error (path, "%s%s", text, pattern ? " (wildcards are not expanded)" : "");
     return dfs_error_status (err->code);
 }
 

@@ -52,6 +52,7 @@ class Alias:
     command: str | None
     unit: str | None
     operand: str | None
+    synonym: bool
 
 
 @dataclass
@@ -195,7 +196,7 @@ def index(programs: list[Program], _: str) -> Lines:
 def aliases(programs: list[Program], _: str) -> Lines:
     for program in programs:
         yield from ("", f"## {program.name}", "", "| Old spelling | Current spelling |", "|---|---|")
-        for alias in program.aliases:
+        for alias in (alias for alias in program.aliases if not alias.synonym):
             old, new = (" ".join(filter(None, (alias.command, name, alias.operand))) for name in (alias.old, alias.new))
             note = f". A plain number means {alias.unit} with the old spelling, and bytes with this one." if alias.unit else ""
             yield f"| `{old}` | `{new}`{note} |"

@@ -39,9 +39,9 @@ static json_t *command_json (const tool_choice_t *choice)
 
 static json_t *alias_json (const tool_alias_t *alias)
 {
-    return json_pack ("{s:s, s:s, s:s?, s:s?, s:s?}", "old", alias->old, "new",
+    return json_pack ("{s:s, s:s, s:s?, s:s?, s:s?, s:b}", "old", alias->old, "new",
                       alias->new, "command", alias->command, "unit", alias->unit,
-                      "operand", alias->operand);
+                      "operand", alias->operand, "synonym", alias->synonym);
 }
 
 int main (void)

@@ -255,6 +255,9 @@ static void print_result (const char *dest, bool existed, const outcome_t *outco
                   quoted);
     else
         tool_say ("; to undo this: dfs-client rm -r %s\n", quoted);
+    if (existed && report->gone > 0)
+        tool_say ("the restore has deleted %" PRIu64 " file%s in %s\n", report->gone,
+                  report->gone == 1 ? "" : "s", shown);
     free (quoted);
     free (shown);
 }

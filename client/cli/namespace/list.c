@@ -13,6 +13,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/memory.h"
+#include "common/name_search.h"
 #include "common/units.h"
 
 typedef struct lister {
@@ -22,6 +23,8 @@ typedef struct lister {
     bool raw;   /* paths for a program, each ended by a NUL */
     dfs_list_options_t options;
     const char *owner; /* only what is theirs; NULL: all */
+    bool by_words, found;
+    const name_search_t *words; /* replaces the pattern; or NULL */
     const char *top;   /* listed now */
     bool sort;         /* otherwise than by name: shown at the end */
     list_sort_t sorted;
@@ -88,6 +91,10 @@ static void meet (lister_t *lister, const char *path, const char *name,
 static int each (const char *rel, const dfs_stat_t *st, void *arg)
 {
     lister_t *lister = arg;
+    if (lister->words &&
+        !name_search_matches (lister->words, path_last (rel), strlen (path_last (rel))))
+        return 0;
+    lister->found = true;
     if (lister->owner && strcmp (st->owner, lister->owner) != 0)
         return 0;
     char *path = path_join (lister->top, rel);
@@ -214,6 +221,9 @@ const tool_option_t find_options[] = {
      TOOL_FLAG (lister_t, details)},
     {'0', "null", NULL, "print unescaped paths that end in NUL, for xargs -0",
      TOOL_FLAG (lister_t, raw)},
+    {0, "words", NULL,
+     "match names that contain each word of PATTERN, ignoring case and accents",
+     TOOL_FLAG (lister_t, by_words)},
     {'u', "owner", "USER", "list only the entries that USER owns",
      TOOL_TEXT (lister_t, owner)},
     {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
@@ -231,5 +241,19 @@ int verb_find (tool_call_t *call)
     const int first = take_pattern (call->operands, call->n, &lister.options.pattern);
     const int n = call->n - first;
     lister.options.brief = !lister.details && !tool_common.json && !lister.owner;
-    return n ? run (&lister, call->operands + first, n) : run (&lister, nothing, 1);
+    const char *pattern = lister.options.pattern;
+    name_search_t words;
+    dfs_error_t err;
+    if (pattern && lister.by_words) {
+        if (name_search_init (&words, pattern, strlen (pattern), &err) < 0)
+            tool_usage ("%s", err.text);
+        lister.words = &words;
+        lister.options.pattern = NULL;
+    }
+    const int status = run (&lister, n ? call->operands + first : nothing, n ? n : 1);
+    if (status == 0 && !lister.found && lister.options.pattern &&
+        !strpbrk (pattern, "*?[") && !tool_common.quiet)
+        tool_error (pattern, "note: nothing has exactly this name; to search within "
+                             "names, add --words");
+    return status;
 }

@@ -40,6 +40,8 @@ typedef struct rm {
 
 static void rm_report (rm_t *rm, const char *path, int code, const char *text)
 {
+    if (rm->force && code == DFS_ENOENT && strpbrk (path, "*?") && !tool_common.quiet)
+        tool_error (path, "warning: nothing was deleted (wildcards are not expanded)");
     if (code >= 0 || (rm->force && code == DFS_ENOENT))
         return;
     dfs_error_t err = {.code = code};

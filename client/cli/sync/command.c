@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Runs the steps of "dfs-client sync". */
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/sync/sync.h"
 #include "client/cli/verbs.h"
+#include "client/lib/dfs_past.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/io.h"
@@ -79,6 +81,21 @@ static void apply (sync_t *self, tree_job_t *job)
         quota_warn (self->dfs, self->dest);
 }
 
+/* BEFORE is the version of the cluster before an upload, or 0. */
+static void report_deletions (const sync_t *self, uint64_t before)
+{
+    if (self->done[SYNC_DELETED] == 0 || self->tree.dry_run || tool_common.json)
+        return;
+    char *dest = tool_quoted (self->dest);
+    if (before)
+        tool_say ("to undo the deletions: dfs-client restore --missing --at %" PRIu64
+                  " %s\n",
+                  before, dest);
+    else if (self->download)
+        tool_say ("dfs cannot restore the local files that were deleted in %s\n", dest);
+    free (dest);
+}
+
 static void run (sync_t *self, dfs_error_t *err)
 {
     tree_options_t *options = &self->tree;
@@ -99,6 +116,9 @@ static void run (sync_t *self, dfs_error_t *err)
                  ? copy_check_deletions (job, self->delete_max, err)
                  : planned;
     const bool applies = rc == 0 || (planned == 0 && options->dry_run);
+    dfs_moment_t before = {0};
+    if (applies && self->upload && options->delete_extra)
+        dfs_moment (self->dfs, "0s", &before, &(dfs_error_t){0});
     if (applies)
         sync_report_begin ();
     if (applies && (!self->missing_parent || make_missing_parent (self)))
@@ -108,6 +128,7 @@ static void run (sync_t *self, dfs_error_t *err)
     losses_finish (&self->losses, &self->status);
     if (applies)
         sync_report_end (self, result);
+    report_deletions (self, before.version);
     tree_job_destroy (&job);
 }
 

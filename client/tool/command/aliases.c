@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Defines all old spellings of the commands and options of dfs-client and dfs-cluster.
  * An old command is rewritten to its current name before it is looked up, so no other
- * code knows the old names. The help omits them, and doc/reference/aliases.md lists
- * them. Never delete a row, because scripts depend on it. */
+ * code knows the old names. The help lists the synonyms, and doc/reference/aliases.md
+ * the others. Never delete a row, because scripts depend on it. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,11 +16,11 @@
 /* The first row that matches applies, so a name precedes the names that it begins with.
  */
 static const tool_alias_t aliases[] = {
-    {CLIENT ("upload", "put")},
-    {CLIENT ("download", "get")},
-    {CLIENT ("list", "ls")},
-    {CLIENT ("search", "find")},
-    {CLIENT ("delete", "rm")},
+    {CLIENT ("upload", "put"), .synonym = true},
+    {CLIENT ("download", "get"), .synonym = true},
+    {CLIENT ("list", "ls"), .synonym = true},
+    {CLIENT ("search", "find"), .synonym = true},
+    {CLIENT ("delete", "rm"), .synonym = true},
     {CLIENT ("trees", "mirror list")},
     {CLIENT ("admin tree follow", "mirror create")},
     {CLIENT ("admin tree check", "mirror check")},

@@ -110,6 +110,7 @@ typedef struct tool_alias {
     const char *unit;    /* the unit of a plain number, if the new option has another */
     /* For a command that took an operand where the new one has a subcommand: */
     const char *operand; /* its name; the word must not be a subcommand */
+    bool synonym;        /* the name is not outdated, and the help lists it */
 } tool_alias_t;
 
 /* Returns alias I of the program INFO, or NULL past the end. */

@@ -95,6 +95,23 @@ static bool print_entries (const tool_topic_t *topics, const tool_verb_t *parent
     return any;
 }
 
+static void print_everyday (const tool_info_t *info)
+{
+    static const char *const others[] = {"restore", "share", "login", "status"};
+    const tool_alias_t *alias;
+    char left[64];
+
+    puts ("\nEveryday commands:");
+    for (size_t i = 0; (alias = tool_alias (info, i)) && alias->synonym; i++) {
+        snprintf (left, sizeof left, "  %s, %s", alias->old, alias->new);
+        print_item (left, tool_find_verb (info, alias->new)->help, NAME_COLUMN);
+    }
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        snprintf (left, sizeof left, "  %s", others[i]);
+        print_item (left, tool_find_verb (info, others[i])->help, NAME_COLUMN);
+    }
+}
+
 static void print_description (const tool_verb_t *entry)
 {
     char text[256];
@@ -171,6 +188,8 @@ void tool_print_help (const tool_choice_t *choice)
         print_description (entry);
     else
         print_wrapped (choice->info->summary, 0);
+    if (!entry && tool_alias (choice->info, 0) && tool_alias (choice->info, 0)->synonym)
+        print_everyday (choice->info);
     const bool listed =
         print_entries (verb ? verb->subcommands : choice->info->topics, choice->sub);
     print_options (&heading, entry ? entry->options : NULL);

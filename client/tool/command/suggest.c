@@ -100,6 +100,12 @@ const char *tool_suggest_command (const tool_choice_t *choice, const char *word)
     const tool_alias_t *alias;
 
     tool_name (choice, parent);
+    snprintf (name, sizeof name, " %s ", word);
+    if (!*parent && choice->info->client &&
+        strstr (" init serve apply deploy start stop restart shutdown logs ", name)) {
+        add (&self, 0, "dfs-cluster ", word);
+        return format (&self);
+    }
     while (tool_next_choice (&other)) {
         const char *rest = below (tool_name (&other, name), parent);
         const char *last = rest ? strrchr (rest, ' ') : NULL;
