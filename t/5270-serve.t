@@ -3,6 +3,7 @@
 test_description="dfs-cluster serve runs a persistent S3 server, which can grow"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/hosts.sh"
 
 export DFS_CONFIG="$PWD/c/cluster.cfg"
 serve () { # ID SECRET
@@ -30,6 +31,10 @@ test_expect_success 'the first run serves S3, and excludes a second server' '
     refuses serve.lock app-secret c && refuses --port app-secret --port 1 c && refuses --plain app-secret --plain c && has_object
 '
 
+test_expect_success 'it prints a login link for the web interface' '
+    open_link "$(sed -n "s/^web interface: //p" served)"
+'
+
 test_expect_success 'after SIGKILL, the next run has the data and the same key' '
     printf "heartbeat\n    timeout = 60s\n" >>c/cluster.cfg &&
     kill -KILL $server && ! wait $server && serve app app-secret && has_object &&
@@ -49,6 +54,13 @@ test_expect_success 'the directory is an ordinary cluster, whose data moves to a
     dfs-cluster start c && dfs-cluster worker add c w2 && dfs-client admin worker drain w1 &&
     wait_until 120 dfs-cluster worker remove c w1 &&
     s3=http://127.0.0.1:$(gateway_port c g1 s3) && has_object && dfs-cluster stop c
+'
+
+test_expect_success HOSTS 'with --plain, the login link works from another host' '
+    hosts_up 2 && { ip netns exec $hosts_prefix-1 env DFS_ACCESS_KEY_ID=app DFS_SECRET_ACCESS_KEY=app-secret dfs-cluster serve --plain plain >served 2>&1 & } &&
+    server=$! && wait_until 120 grep "^S3 endpoint: http://127.0.0.1:9080" served &&
+    host_run 2 curl -f --noproxy "*" -H "X-Dfs: 1" --data-binary "$(sed -n "s/.*#login=//p" served)" http://10.88.0.1:9081/api/1/login &&
+    kill $server && wait $server
 '
 
 test_done

@@ -148,12 +148,18 @@ static int update_key (const server_t *self, dfs_t *dfs, dfs_error_t *err)
                                                            self->id, self->secret, err);
 }
 
-static int set_key (const server_t *self, const cluster_t *cluster)
+static dfs_t *open_as_admin (const cluster_t *cluster, dfs_error_t *err)
 {
     const dfs_options_t options = {
         .config = cluster->path, .user = "admin", .timeout_ms = LIFECYCLE_START_MS};
+
+    return dfs_open (&options, err);
+}
+
+static int set_key (const server_t *self, const cluster_t *cluster)
+{
     dfs_error_t err = {0};
-    dfs_t *dfs = dfs_open (&options, &err);
+    dfs_t *dfs = open_as_admin (cluster, &err);
     const int rc = dfs ? update_key (self, dfs, &err) : err.code;
 
     dfs_close (&dfs);
@@ -192,7 +198,21 @@ static int supervise (nodes_t *nodes, const sigset_t *signals)
 static void say_endpoints (const nodes_t *nodes)
 {
     const cluster_t *cluster = nodes->cluster;
+    dfs_error_t err = {0};
+    dfs_login_t login;
+    dfs_t *dfs = open_as_admin (cluster, &err);
+    char *web = dfs ? public_url (cluster, cluster->gateways, GATEWAY_WEB, &err) : NULL;
 
+    if (web && dfs_login (dfs, cluster->gateways->name, &login, &err) == 0)
+        tool_say (
+            "web interface: %s/#login=%s\nthis link works once, within 5 minutes; "
+            "for another, run: dfs-client login --config %s\n",
+            web, login.token, cluster->path);
+    else
+        tool_error (NULL, "warning: cannot create a login link: %s", err.text);
+    explicit_bzero (&login, sizeof login);
+    free (web);
+    dfs_close (&dfs);
     for (size_t i = 0; i < cluster->n_gateways; i++) {
         char *url = public_url (cluster, &cluster->gateways[i], GATEWAY_S3, NULL);
         tool_say ("S3 endpoint: %s\n", url ? url : "unknown");

@@ -52,7 +52,8 @@ static const tool_verb_t setup_verbs[] = {
      .description =
          "Run the cluster in DIR until SIGTERM or SIGINT. The first run creates it, "
          "with one broker, one worker and one gateway. It keeps one replica of the "
-         "data.\n\n"
+         "data. Each run prints the S3 endpoint, and a login link for the web "
+         "interface.\n\n"
          "The environment variables DFS_ACCESS_KEY_ID and DFS_SECRET_ACCESS_KEY set "
          "the access key named 'serve', which may manage all buckets. New values "
          "replace that key at the next start.",
