@@ -29,12 +29,8 @@ int main (int argc, char **argv)
         return dfs_error_status (err.code);
     }
 
-    /* UINT32_MAX and UINT64_MAX select the mode and mtime of LOCAL. */
-    dfs_put_item_t put = {.source = argv[1],
-                          .fd = -1,
-                          .dest = argv[2],
-                          .mode = UINT32_MAX,
-                          .mtime_ns = UINT64_MAX};
+    /* The file keeps the mode and mtime of LOCAL. */
+    dfs_put_item_t put = DFS_PUT_ITEM_INIT (argv[1], argv[2]);
     dfs_put_options_t options = {.flags =
                                      DFS_PUT_CREATE | DFS_PUT_REPLACE | DFS_PUT_PARENTS,
                                  .progress = show,
@@ -44,12 +40,8 @@ int main (int argc, char **argv)
         printf ("\n%s is version %llu, %u replicas\n", put.dest,
                 (unsigned long long)put.version, put.copies);
 
-        /* A length of UINT64_MAX reads to the end of the file. */
-        dfs_get_item_t get = {.source = argv[2],
-                              .dest = argv[3],
-                              .fd = -1,
-                              .length = UINT64_MAX,
-                              .keep_attributes = true};
+        dfs_get_item_t get = DFS_GET_ITEM_INIT (argv[2], argv[3]);
+        get.keep_attributes = true;
         rc = dfs_get (dfs, &get, 1, NULL, &err);
     }
     if (rc < 0)

@@ -14,7 +14,8 @@ int main (int argc, char **argv)
 
     if (!dfs)
         return 1;
-    dfs_put_item_t item = {.dest = argv[1], .mode = 0644, .mtime_ns = UINT64_MAX};
+    dfs_put_item_t item = DFS_PUT_ITEM_INIT (NULL, argv[1]);
+    item.mode = 0644;
     dfs_upload_t *upload = dfs_upload_start (dfs, &item, NULL, &err);
     int rc = upload ? 0 : err.code;
     size_t n;

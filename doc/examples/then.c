@@ -10,7 +10,6 @@ int main (int argc, char **argv)
 {
     dfs_error_t err;
     dfs_moment_t moment = {0};
-    dfs_get_item_t item = {.fd = 1, .length = UINT64_MAX};
     dfs_t *dfs = argc == 3 ? dfs_open (NULL, &err) : NULL;
 
     if (!dfs)
@@ -19,7 +18,8 @@ int main (int argc, char **argv)
     if (rc == 0) {
         /* All later reads through this handle see that version. */
         dfs_read_at (dfs, moment.version);
-        item.source = argv[2];
+        dfs_get_item_t item = DFS_GET_ITEM_INIT (argv[2], NULL);
+        item.fd = 1;
         rc = dfs_get (dfs, &item, 1, NULL, &err);
     }
     if (rc < 0)
