@@ -18,6 +18,7 @@
 #include "common/metrics/metrics_server.h"
 #include "common/units.h"
 #include "config.h"
+#include "msgs/config/cluster_settings.h"
 #include "msgs/crypto/key_source.h"
 
 const char *argp_program_version = "dfs-broker " PACKAGE_VERSION;
@@ -306,6 +307,8 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
     log_set_slow (cluster->slow_ns);
     restart_enable (argv);
     restart_watch_locks ();
+    if (cluster_check_start (cluster, node, &err) < 0)
+        return failure (&err);
     broker_t *broker = broker_new (broker_context_open (), cluster, node, level);
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);

@@ -14,6 +14,7 @@
 #include "common/metrics/metrics_server.h"
 #include "config.h"
 #include "msgs/auth/node_files.h"
+#include "msgs/config/cluster_settings.h"
 #include "msgs/config/disk_guard.h"
 #include "msgs/mark.h"
 #include "msgs/node.h"
@@ -335,6 +336,8 @@ static int with_config (const cluster_t *cluster, const options_t *options,
     if (!options->common.check) {
         restart_enable (options->argv);
         restart_watch_locks ();
+        if (cluster_check_start (cluster, node, &err) < 0)
+            return failure (&err);
     }
     tune_memory ();
     void *ctx = context_open ();

@@ -20,6 +20,7 @@
 #include "common/rng.h"
 #include "msgs/auth/grant.h"
 #include "msgs/auth/keys.h"
+#include "msgs/config/cluster_settings.h"
 #include "msgs/mark.h"
 
 #define BROKERS_MAX     5
@@ -393,7 +394,12 @@ int verb_init (tool_call_t *call)
     char *path = node_path (dir, "cluster", ".cfg");
     int status = 0;
     if (access (path, F_OK) == 0) {
-        tool_error (path, "already exists: this directory already holds a cluster");
+        cluster_t *old = cluster_load (path, &err);
+        if (old && cluster_check_created (old, &err) < 0)
+            tool_fail (NULL, &err);
+        else
+            tool_error (path, "already exists: this directory already holds a cluster");
+        cluster_destroy (&old);
         free (path);
         return dfs_error_status (DFS_EEXIST);
     }

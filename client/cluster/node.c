@@ -11,6 +11,7 @@
 #include "client/cluster/service/host_mode.h"
 #include "client/tool/tool.h"
 #include "common/net/resolve.h"
+#include "msgs/config/cluster_settings.h"
 
 char *node_path (const char *dir, const char *name, const char *suffix)
 {
@@ -33,6 +34,8 @@ static cluster_t *load (const char *path, dfs_error_t *err)
     char *real = realpath (path, NULL);
     cluster_t *cluster = cluster_load (real ? real : path, err);
     free (real);
+    if (cluster && cluster_check_created (cluster, err) < 0)
+        cluster_destroy (&cluster);
     return cluster;
 }
 

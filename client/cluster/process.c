@@ -97,10 +97,12 @@ static bool is_program (const char *arg, const char *role)
     return strncmp (base, "dfs-", 4) == 0 && strcmp (base + 4, role) == 0;
 }
 
-/* Value of option NAME when ARG holds it, else when NEXT does. */
+/* Returns the value of the option NAME, or of its short form, from ARG or NEXT. */
 static const char *option (const char *name, const char *arg, const char *next)
 {
     size_t len = strlen (name);
+    if (arg[0] == '-' && arg[1] == name[2])
+        return arg[2] ? arg + 2 : next;
     if (strncmp (arg, name, len))
         return NULL;
     return arg[len] == '=' ? arg + len + 1 : arg[len] == 0 ? next : NULL;
@@ -119,7 +121,7 @@ bool process_is (const cluster_t *cluster, const node_t *node, pid_t pid)
     while ((len = read_proc (pid, "cmdline", line, CMDLINE_MAX)) == 0 &&
            is_alive (pid) && clock_mono () < deadline)
         process_pause (POLL_MS);
-    bool program = false, name = false, config = false;
+    bool program = false, name = false, config = false, given = false;
     for (size_t i = 0; i < len; i += strlen (line + i) + 1) {
         const char *arg = line + i;
         size_t after = i + strlen (arg) + 1;
@@ -130,7 +132,12 @@ bool process_is (const cluster_t *cluster, const node_t *node, pid_t pid)
             name = strcmp (value, node->config->name) == 0;
         if ((value = option ("--config", arg, next)))
             config = is_config (pid, value, cluster->path);
+        given |= value != NULL;
     }
+    len = program && !given ? read_proc (pid, "environ", line, CMDLINE_MAX) : 0;
+    for (size_t i = 0; i < len; i += strlen (line + i) + 1)
+        if (strncmp (line + i, "DFS_CONFIG=", 11) == 0)
+            config = is_config (pid, line + i + 11, cluster->path);
     free (line);
     return program && name && config;
 }

@@ -16,6 +16,7 @@
 #include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
+#include "msgs/config/cluster_settings.h"
 #include "msgs/config/disk_guard.h"
 #include "msgs/mark.h"
 
@@ -291,8 +292,9 @@ int seed_check_unused (const cluster_t *cluster, dfs_error_t *err)
                 return fail (err, DFS_ECLUSTER, "%s belongs to another cluster",
                              node->data[k]);
     for (size_t i = 0; (node = cluster_member (cluster, i, NULL)); i++)
-        if (guard_disks (cluster, node, err) < 0 &&
-            node_runs_here (cluster, node->host))
+        if (cluster_check_usable (cluster, node, err) < 0 ||
+            (guard_disks (cluster, node, err) < 0 &&
+             node_runs_here (cluster, node->host)))
             return err->code;
     return DFS_OK;
 }

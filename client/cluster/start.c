@@ -198,7 +198,8 @@ static void tell_all_lost (const nodes_t *nodes)
     for (size_t i = 0; i < nodes->n; i++) {
         const node_t *node = &nodes->all[i];
         if (strcmp (node->role, "broker") == 0 &&
-            (!node->local || access (node->config->data[0], F_OK) == 0))
+            (!node->local || (nodes->here && cluster->n_brokers > 1) ||
+             access (node->config->data[0], F_OK) == 0))
             return;
     }
     fprintf (stderr,

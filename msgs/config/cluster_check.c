@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <assert.h>
 #include <ctype.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/config/schema.h"
+#include "common/net/listen.h"
 #include "msgs/config/cluster_read.h"
+#include "msgs/config/cluster_settings.h"
+#include "msgs/config/disk_guard.h"
 
 #define BROKER_PORTS  5
 #define GATEWAY_PORTS 2
@@ -156,9 +161,11 @@ static int add_range (const zpl_t *zpl, ranges_t *ranges, const range_t *range,
                   range->hi);
         snprintf (theirs, sizeof theirs, other->lo == other->hi ? "%u" : "%u-%u",
                   other->lo, other->hi);
-        return zpl_fail (zpl, range->line, err,
-                         "port %s of '%s' overlaps port %s of '%s' (line %d)", mine,
-                         range->node->name, theirs, other->node->name, other->line);
+        return zpl_fail (
+            zpl, range->line, err,
+            "port %s of '%s' overlaps port %s of '%s' (line %d) on host %s", mine,
+            range->node->name, theirs, other->node->name, other->line,
+            other->node->host);
     }
     ranges->all[ranges->n++] = *range;
     return 0;
@@ -308,4 +315,100 @@ int cluster_check (const zpl_t *zpl, const cluster_t *c, dfs_error_t *err)
             "reclaim-grace: must be at least as long as 'upload-timeout' (%s)",
             schema_duration_text (buf, sizeof buf, c->upload_timeout_ns));
     return 0;
+}
+
+/* --- checks that do not prevent reading the file --- */
+
+int cluster_check_created (const cluster_t *c, dfs_error_t *err)
+{
+    static const uint8_t placeholder[sizeof c->id];
+
+    if (memcmp (c->id, placeholder, sizeof c->id) != 0 || !c->secure ||
+        access (c->keys_dir, F_OK) == 0)
+        return 0;
+    return fail (err, DFS_ECONFIG,
+                 "%s: id: this is the placeholder of an example: create a cluster from "
+                 "the file with 'dfs-cluster init NEW-DIR --from FILE'",
+                 c->path);
+}
+
+/* Returns true if ADDRESS leads every host to itself. */
+static bool is_own_host (const char *address)
+{
+    return cluster_is_loopback (address) || !address[strspn (address, "0.:[]*")];
+}
+
+static bool has_several_hosts (const cluster_t *c)
+{
+    const cluster_node_t *node, *first = NULL;
+
+    for (size_t i = 0; (node = cluster_member (c, i, NULL)); i++) {
+        if (node->n_data == 0 || is_own_host (node->host))
+            continue;
+        if (first && !same_host (first->host, node->host))
+            return true;
+        first = node;
+    }
+    return false;
+}
+
+int cluster_check_usable (const cluster_t *c, const cluster_node_t *node,
+                          dfs_error_t *err)
+{
+    for (size_t i = 0; i <= node->n_data; i++) {
+        const char *dir = i ? node->data[i - 1] : c->keys_dir;
+        const char *path = disk_portable_path (c, dir);
+
+        if ((strchr ("~$", *path) || strstr (path, " /")) && access (dir, F_OK) < 0)
+            return fail (err, DFS_ECONFIG,
+                         "%s: '%s' does not exist: write paths without '~' and "
+                         "variables, and separate them with commas",
+                         i ? "data" : "keys", path);
+    }
+    if (node->n_data == 0 || !has_several_hosts (c))
+        return 0;
+    const bool host = is_own_host (node->host);
+    if (host || cluster_is_loopback (node->bind))
+        return fail (err, DFS_ECONFIG, "%s: %s: other hosts cannot reach '%s': %s",
+                     node->name, host ? "host" : "bind", host ? node->host : node->bind,
+                     host ? "set the name or the network address of the machine"
+                          : "delete this key");
+    if (node->port == 0 && cluster_broker (c, node->name))
+        return fail (err, DFS_ECONFIG,
+                     "%s: port: other hosts need a fixed port, such as 9000",
+                     node->name);
+    return 0;
+}
+
+static bool has_stream_port (const cluster_node_t *node)
+{
+    for (unsigned port = node->stream_lo; port && port <= node->stream_hi; port++) {
+        const int fd = listen_on (node->bind, (uint16_t)port, &(uint16_t){0}, NULL);
+
+        if (fd >= 0 ? close (fd) == 0 : fd != DFS_EINUSE)
+            return true;
+    }
+    return node->stream_lo == 0;
+}
+
+int cluster_check_start (const cluster_t *c, const cluster_node_t *node,
+                         dfs_error_t *err)
+{
+    char marks[PATH_MAX];
+
+    snprintf (marks, sizeof marks, "%s/%s.marks", c->run_dir, node->name);
+    bool prepared = node->n_data == 0 || access (marks, F_OK) == 0;
+    if (cluster_check_created (c, err) < 0)
+        return err->code;
+    if (!has_stream_port (node))
+        return fail (err, DFS_EINUSE, "stream-ports: all of %u-%u are in use",
+                     node->stream_lo, node->stream_hi);
+    for (size_t i = 0; i < node->n_data; i++)
+        prepared |= access (node->data[i], F_OK) == 0;
+    return prepared
+               ? 0
+               : fail (err, DFS_ENOTMARKED,
+                       "%s does not exist (is the disk mounted?); on a new host, run "
+                       "'dfs-cluster label --here %s %s'",
+                       node->data[0], c->dir, node->name);
 }

@@ -54,4 +54,13 @@ char *settings_path (const cluster_t *cluster, const char *name);
 settings_digests_t settings_recorded (const cluster_t *cluster, const char *name,
                                       int pid);
 
+/* Refuses a copy of an example that 'dfs-cluster init' has not processed. */
+int cluster_check_created (const cluster_t *self, dfs_error_t *err);
+/* Refuses an address of NODE that other hosts cannot use, and a path for a shell. */
+int cluster_check_usable (const cluster_t *self, const cluster_node_t *node,
+                          dfs_error_t *err);
+/* Refuses a daemon from an example, on an unprepared host, or without a stream port. */
+int cluster_check_start (const cluster_t *self, const cluster_node_t *node,
+                         dfs_error_t *err);
+
 #endif

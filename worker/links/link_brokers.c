@@ -54,7 +54,7 @@ static void add_peer (broker_link_t *self, const cluster_node_t *node,
     peer->index = (int)slot;
     peer->node = node;
     peer->retired = false;
-    peer->dial_at = 0;
+    peer->dial_at = peer->warn_at = 0;
     peer->has_key = self->config.identity->secure;
     memcpy (peer->key, key->public_key, sizeof peer->key);
 }

@@ -13,6 +13,8 @@
 #define HELLO_SOON_NS (20 * MS) /* the connection is there, its pipe not yet */
 #define PING_NS       (2 * SEC)
 #define REFUSED_NS    (3 * SEC) /* after a failed handshake */
+#define WARN_NS       (5 * SEC) /* without a connection */
+#define WARN_AGAIN_NS (600 * SEC)
 #define REFUSALS      2         /* in a row: a new key may take a moment to be known */
 
 /* --- on the dial thread --- */
@@ -252,10 +254,24 @@ static void connect_again (broker_link_t *self, peer_t *peer, enum link_socket w
     }
 }
 
+static void warn_if_missing (broker_link_t *self, peer_t *peer)
+{
+    if (peer->connected || !peer->warn_at)
+        peer->warn_at = self->now + WARN_NS;
+    if (self->now < peer->warn_at || peer->refusals > 0)
+        return;
+    peer->warn_at = self->now + WARN_AGAIN_NS;
+    log_warn ("broker_unreachable", "peer=%s host=%s port=%u text=\"%s\"",
+              peer->node->name, peer->node->host, peer->ports[LINK_DEALER],
+              *peer->address ? "no connection: is the broker running?"
+                             : "cannot resolve the broker's host or port");
+}
+
 void peer_tick (broker_link_t *self, peer_t *peer)
 {
     if (peer->retired)
         return;
+    warn_if_missing (self, peer);
     if (!peer->connected && !peer->dialing && self->now >= peer->dial_at) {
         peer->dialing = true;
         result_t *job = job_new (RESULT_ADDRESS);

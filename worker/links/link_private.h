@@ -52,6 +52,7 @@ typedef struct peer {
     bool stale;        /* it speaks for an epoch that is over */
     uint64_t ping_at;  /* let it be heard (again) then */
     uint64_t dial_at;  /* look it up (again) then */
+    uint64_t warn_at;  /* log then that it is unreachable; 0: not set */
     uint64_t hello_at; /* say hello (again) then; 0: not due */
     uint64_t session;
     uint32_t incarnation; /* epoch, as last heard from it */

@@ -23,6 +23,7 @@
 #include "common/net/tcp_probe.h"
 #include "common/units.h"
 #include "config.h"
+#include "msgs/config/cluster_settings.h"
 #include "msgs/config/disk_guard.h"
 
 enum {
@@ -242,8 +243,9 @@ void host_check_nodes (const nodes_t *nodes, unsigned guard, json_t *findings)
         check_disks (nodes->cluster, node, running, guard, findings);
         check_files (nodes->cluster, node, findings);
         dfs_error_t err = {0};
-        if (strcmp (node->role, "gateway") == 0 &&
-            address_check_host (nodes->cluster, service, &err) < 0)
+        if (cluster_check_usable (nodes->cluster, node->config, &err) < 0 ||
+            (strcmp (node->role, "gateway") == 0 &&
+             address_check_host (nodes->cluster, service, &err) < 0))
             host_finding (findings, "error", "%s", err.text);
     }
 }

@@ -139,13 +139,14 @@ __attribute__ ((format (printf, 4, 5))) static void
 broker_failed (conn_t *self, int code, uint64_t now, const char *fmt, ...)
 {
     char cause[400];
+    const int n =
+        snprintf (cause, sizeof cause, "%s:%u ", self->at.host, self->at.port);
     va_list args;
 
     va_start (args, fmt);
-    vsnprintf (cause, sizeof cause, fmt, args);
+    vsnprintf (cause + n, sizeof cause - (size_t)n, fmt, args);
     va_end (args);
-    fail (&self->why, code, "broker %s at %s:%u %s", self->at.name, self->at.host,
-          self->at.port, cause);
+    fail (&self->why, code, "broker %s at %s", self->at.name, cause);
     retry (self, cause, now);
 }
 

@@ -16,7 +16,7 @@
 #define RELOAD_INTERVAL (2 * SEC)
 
 #define SILENCE    (1 * SEC) /* so long one that gave no answer is not asked again */
-#define WHY_MAX    100
+#define WHY_MAX    124
 #define DOUBTS     3 /* failed handshakes in a row that mean a wrong key */
 #define PROBE_MS   50
 #define LOOKUP_MS  5 /* for the name of a broker that is probed */
