@@ -75,7 +75,7 @@ by_hand () {
     done
     for name in $names; do
         case $name in b*) program=dfs-broker ;; *) program=dfs-worker ;; esac
-        { on "$(host_of "$name")" $program -c "$S/cluster.cfg" -n "$name" 2>"$name.log" || ln "$name.log" refusal; } &
+        { on "$(host_of "$name")" $program -c "$S/cluster.cfg" -n "$name" 2>"$name.log" || ln "$name.log" refusal 2>/dev/null; } &
     done
 }
 # A message names the setting by its key or its value, and must not lead into a recovery.

@@ -380,15 +380,18 @@ int cluster_check_usable (const cluster_t *c, const cluster_node_t *node,
     return 0;
 }
 
-static bool has_stream_port (const cluster_node_t *node)
+int cluster_check_streams (const cluster_node_t *node, dfs_error_t *err)
 {
     for (unsigned port = node->stream_lo; port && port <= node->stream_hi; port++) {
         const int fd = listen_on (node->bind, (uint16_t)port, &(uint16_t){0}, NULL);
 
         if (fd >= 0 ? close (fd) == 0 : fd != DFS_EINUSE)
-            return true;
+            return 0;
     }
-    return node->stream_lo == 0;
+    return node->stream_lo
+               ? fail (err, DFS_EINUSE, "stream-ports: all of %u-%u are in use",
+                       node->stream_lo, node->stream_hi)
+               : 0;
 }
 
 int cluster_check_start (const cluster_t *c, const cluster_node_t *node,
@@ -398,11 +401,8 @@ int cluster_check_start (const cluster_t *c, const cluster_node_t *node,
 
     snprintf (marks, sizeof marks, "%s/%s.marks", c->run_dir, node->name);
     bool prepared = node->n_data == 0 || access (marks, F_OK) == 0;
-    if (cluster_check_created (c, err) < 0)
+    if (cluster_check_created (c, err) < 0 || cluster_check_streams (node, err) < 0)
         return err->code;
-    if (!has_stream_port (node))
-        return fail (err, DFS_EINUSE, "stream-ports: all of %u-%u are in use",
-                     node->stream_lo, node->stream_hi);
     for (size_t i = 0; i < node->n_data; i++)
         prepared |= access (node->data[i], F_OK) == 0;
     return prepared

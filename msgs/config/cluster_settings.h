@@ -59,6 +59,8 @@ int cluster_check_created (const cluster_t *self, dfs_error_t *err);
 /* Refuses an address of NODE that other hosts cannot use, and a path for a shell. */
 int cluster_check_usable (const cluster_t *self, const cluster_node_t *node,
                           dfs_error_t *err);
+/* Refuses a worker whose stream ports are all in use. */
+int cluster_check_streams (const cluster_node_t *node, dfs_error_t *err);
 /* Refuses a daemon from an example, on an unprepared host, or without a stream port. */
 int cluster_check_start (const cluster_t *self, const cluster_node_t *node,
                          dfs_error_t *err);

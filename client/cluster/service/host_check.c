@@ -244,6 +244,7 @@ void host_check_nodes (const nodes_t *nodes, unsigned guard, json_t *findings)
         check_files (nodes->cluster, node, findings);
         dfs_error_t err = {0};
         if (cluster_check_usable (nodes->cluster, node->config, &err) < 0 ||
+            (!running && cluster_check_streams (node->config, &err) < 0) ||
             (strcmp (node->role, "gateway") == 0 &&
              address_check_host (nodes->cluster, service, &err) < 0))
             host_finding (findings, "error", "%s", err.text);
