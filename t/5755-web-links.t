@@ -134,6 +134,16 @@ test_expect_success 'the URL of a link to a file has only the name of that file'
     api_is 200 POST "link?path=$top/outside&for=1h" && grep "path=$top/outside" out && anna unshare $top/outside "$(json key out)"
 '
 
+test_expect_success 'only its creator copies a link, and the copy follows the file and ends with the link' '
+    anna put small $top/old && new_link file $top/old && anna mv $top/old $top/new && anna put large $top/old &&
+    for user in ben mia admin; do login $user && api_is 404 GET "link?name=$key" || return 1; done && login anna &&
+    api_is 200 GET "links?path=/" && grep "\"ref\":\"$top/new\"" out &&
+    api_is 200 GET "link?name=$key" && copy=$(json url out) && curl -sf "$web/$copy" | cmp - small &&
+    anna unshare $top/new $key && api_is 404 GET "link?name=$key" &&
+    test "$(curl -s "$web/$copy")" = "This download link has expired or is not valid." &&
+    anna key add --s3 --read --dir $top scanner && api_is 404 GET "link?name=scanner"
+'
+
 test_expect_success 'a link that cannot work is refused with the cause' '
     refused () { api_is "$1" POST "link?for=1h&path=$2" && grep "$3" out; } &&
     refused 400 "$top/in&kind=upload" "needs a size limit" && refused 400 "$top/in&kind=upload&size=1MB&files=0" "1 to 100000" &&
@@ -147,6 +157,7 @@ test_expect_success 'a link that cannot work is refused with the cause' '
 test_expect_success 'each kind of link can need a password, which opens only that link' '
     for link in "folder $top/sent" "upload $top/in size=1MB" "file $top/outside"; do
         set -- $link && at=$web && new_link $1 $2 "${3-}" -d "{\"password\": \"$password\"}" &&
+        api_is 200 GET "link?name=$key" && (secret=$(json url out | cut -d"#" -f2) && visit 401 shared/about "") &&
         for route in about list file archive; do visit 401 shared/$route path=/ || return 1; done &&
         drop 401 locked && unlock 403 "wrong password" && visit 401 shared/about "" &&
         unlock 204 "$password" && at=$other && visit 200 shared/about "" && test "$(json kind out)" = $1 || return 1

@@ -29,10 +29,17 @@ static int add_grant (const dfs_grant_t *grant, void *arg)
     return 0;
 }
 
+static int add_anonymous (const dfs_anonymous_t *grant, void *list, dfs_error_t *err)
+{
+    anonymous_to_json (grant, list, err);
+    return json_object_set_new (json_array_get (list, json_array_size (list) - 1),
+                                "ref", api_ref (grant->path));
+}
+
 static int add_public (api_call_t *call, const char *path, enum dfs_scope scope)
 {
     const int rc =
-        dfs_anonymous_list (call->dfs, path, scope, anonymous_to_json,
+        dfs_anonymous_list (call->dfs, path, scope, add_anonymous,
                             json_object_get (call->reply, "public_grants"), &call->err);
 
     if (rc > 0 || rc == DFS_EVERSION)
@@ -85,6 +92,12 @@ int folder_settings_get (api_call_t *call)
     if (add_public (call, path, DFS_SCOPE_ENTRIES) < 0)
         return call->err.code;
     return rights.is_private ? 0 : add_inherited (call, path, grants.list);
+}
+
+int folder_settings_links (api_call_t *call)
+{
+    json_object_set_new (call->reply, "public_grants", json_array ());
+    return add_public (call, api_param (call, "path"), DFS_SCOPE_LINKS);
 }
 
 int folder_settings_who (api_call_t *call)

@@ -31,6 +31,6 @@ api_action_f users_groups, users_change_group, users_audit;
 /* folder_settings.c */
 api_action_f folder_settings_who;
 api_action_f folder_settings_get, folder_settings_share, folder_settings_quota;
-api_action_f folder_settings_unpublish;
+api_action_f folder_settings_links, folder_settings_unpublish;
 
 #endif

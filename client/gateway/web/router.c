@@ -110,6 +110,8 @@ static const route_t routes[] = {
     {"POST", "/api/1/share", "share", LOGIN, .action = folder_settings_share},
     {"POST", "/api/1/quota", "quota", LOGIN, .action = folder_settings_quota},
     {"POST", "/api/1/link", "link", LOGIN, .handler = download_links_create},
+    {"GET", "/api/1/link", "link-copy", LOGIN, .action = download_links_copy},
+    {"GET", "/api/1/links", "links", LOGIN, .action = folder_settings_links},
     {"DELETE", "/api/1/public", "unpublish", LOGIN,
      .action = folder_settings_unpublish},
     {"GET", "/api/1/shared", "shared", OPEN, .with_path = download_links_serve},

@@ -85,16 +85,31 @@ static dfs_file_t *open_regular (dfs_t *dfs, const char *path, uint64_t *inode,
     return file;
 }
 
+/* Also wipes SECRET. */
+static json_t *plain_url (const char *id, char *secret, const char *path,
+                          uint64_t inode, uint64_t expires_ns)
+{
+    char *encoded = url_encode (path, true), token[TOKEN_TEXT], purpose[PURPOSE_MAX];
+    uint8_t key[DIGEST_LEN];
+
+    derive_key (secret, path, key);
+    format_purpose (inode, purpose);
+    token_make (key, purpose, expires_ns / SEC, token);
+    json_t *url = json_sprintf ("api/1/shared?path=%s&file=%" PRIu64 "&key=%s&token=%s",
+                                encoded, inode, id, token);
+    free (encoded);
+    return url;
+}
+
 /* If the brokers follow the file, the URL needs only its name. A request without "kind"
  * may come from an older program, and keeps the complete path. */
 static int create_plain (api_call_t *call, const char *name, const char *path,
                          uint64_t inode, uint64_t expires_ns)
 {
-    char *dir = path_above (path), token[TOKEN_TEXT], purpose[PURPOSE_MAX];
+    char *dir = path_above (path);
     dfs_program_options_t options = {
         .dir = path, .most = DFS_RIGHT_READ, .access = true, .expires_ns = expires_ns};
     dfs_access_t access = {0};
-    uint8_t key[DIGEST_LEN];
 
     int rc = dfs_program_add (call->dfs, name, &options, &access, &call->err);
     if (rc == DFS_ENOTDIR) { /* below FEATURE_PUBLIC_RECORDS */
@@ -102,21 +117,13 @@ static int create_plain (api_call_t *call, const char *name, const char *path,
         rc = dfs_program_add (call->dfs, name, &options, &access, &call->err);
     } else if (*api_param (call, "kind"))
         path = strrchr (path, '/');
-    char *encoded = url_encode (path, true);
-    if (rc == 0) {
-        derive_key (access.secret, path, key);
-        format_purpose (inode, purpose);
-        token_make (key, purpose, expires_ns / SEC, token);
+    if (rc == 0)
         json_object_update_new (
             call->reply,
             json_pack ("{s:o, s:s, s:o}", "url",
-                       json_sprintf ("api/1/shared?path=%s&file=%" PRIu64
-                                     "&key=%s&token=%s",
-                                     encoded, inode, access.id, token),
+                       plain_url (access.id, access.secret, path, inode, expires_ns),
                        "key", name, "expires", out_optional_time (expires_ns)));
-    }
     free (access.dir);
-    free (encoded);
     free (dir);
     return rc;
 }
@@ -208,6 +215,45 @@ void download_links_create (const gateway_t *gateway, request_t *request)
         api_run (gateway, request, create);
 }
 
+/* The key of a link of dfs 0.4 is for a directory, and only its URL knows the file.
+ * open_regular refuses such a key, so that no other file gets a signature. */
+int download_links_copy (api_call_t *call)
+{
+    dfs_web_link_t link = {0};
+    dfs_access_t plain = {0};
+    access_keys_t keys = {0};
+    dfs_file_t *file = NULL;
+    json_t *url = NULL;
+    uint64_t inode = 0;
+    const access_key_t *key = NULL;
+    char id[64];
+    int rc = access_keys_list (call->dfs, &keys, &call->err);
+
+    for (size_t i = 0; i < keys.n; i++)
+        if (strcmp (keys.all[i].name, api_param (call, "name")) == 0 &&
+            keys.all[i].owner_id == token_user (call->gateway->as))
+            key = &keys.all[i];
+    if (rc == 0 && !key)
+        fail (&call->err, DFS_ENOENT, "you have no such link");
+    else if (rc == 0) {
+        snprintf (id, sizeof id, LINK_ID_PREFIX "%s", key->id);
+        if (dfs_web_link_find (call->dfs, key->id, NULL, &link, &call->err) == 0)
+            url = visits_url (&link);
+        else if (call->err.code == DFS_ENOENT &&
+                 !dfs_access_lookup (call->dfs, id, &plain, &link.credential,
+                                     &call->err) &&
+                 (file = open_regular (call->dfs, plain.dir, &inode, &call->err)))
+            url = plain_url (key->id, link.credential.secret, strrchr (plain.dir, '/'),
+                             inode, key->expires_ns);
+    }
+    access_keys_clear (&keys);
+    dfs_file_close (&file);
+    free (plain.dir);
+    free (link.path);
+    explicit_bzero (&link, sizeof link);
+    return url ? json_object_set_new (call->reply, "url", url) : call->err.code;
+}
+
 /* The caller frees link->dir. It is the current path of the file, so no cache is used.
  */
 static int check_link (const gateway_t *gateway, const char *id, const char *token,
@@ -256,11 +302,11 @@ static void reply_failure (request_t *request, int code)
 {
     unsigned status = errors_http_status (code);
 
-    reply_text (request, status,
-                status >= 500
-                    ? "This file is not available at the moment. Try again later.\n"
-                : status == 403 ? "This download link has expired or is not valid.\n"
-                                : "The file of this download link no longer exists.\n");
+    visits_refuse (
+        request, status,
+        status >= 500   ? "This file is not available at the moment. Try again later."
+        : status == 403 ? "This download link has expired or is not valid."
+                        : "The file of this download link no longer exists.");
 }
 
 /* Below FEATURE_PUBLIC_RECORDS, the key of a link is for the directory above PATH. */

@@ -14,6 +14,9 @@
  * needs a "size", and accepts "files". The optional body is a JSON object with
  * "password". */
 void download_links_create (const gateway_t *gateway, request_t *request);
+/* Returns a "url" of the link "name", only to its creator: visitors act in the name of
+ * that user. The new URL has the same expiry and password, and ends with the others. */
+api_action_f download_links_copy;
 void download_links_serve (const gateway_t *gateway, request_t *request,
                            const char *path);
 

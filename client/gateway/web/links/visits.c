@@ -94,10 +94,28 @@ static void close_visit (visit_t *self)
     explicit_bzero (self, sizeof *self);
 }
 
+void visits_refuse (request_t *request, unsigned status, const char *text)
+{
+    const head_t *head = request_head (request);
+    const char *accept = head_field (head, "accept");
+
+    if (!accept || !strstr (accept, "text/html")) {
+        reply_text (request, status, "%s\n", text);
+        return;
+    }
+    char *page = memory_printf (
+        "<!doctype html><html lang=en><meta name=viewport content='width=device-width'>"
+        "<title>Shared link</title><link rel=stylesheet href=%s../../style.css>"
+        "<main><div class=login><h1>This link cannot be opened</h1><p>%s</div></main>",
+        strstr (head->path, "shared/") ? "../" : "", text);
+    reply_send (request, status, "text/html; charset=utf-8", page, strlen (page));
+    free (page);
+}
+
 static void reply_unopened (request_t *request, int code)
 {
-    reply_text (request, code == DFS_ENOENT ? 403 : 503, "%s\n",
-                code == DFS_ENOENT ? TEXT_INVALID : TEXT_LATER);
+    visits_refuse (request, code == DFS_ENOENT ? 403 : 503,
+                   code == DFS_ENOENT ? TEXT_INVALID : TEXT_LATER);
 }
 
 /* A private folder must not differ from a missing one. */
@@ -119,9 +137,9 @@ static void reply_failure (const visit_t *self, int code)
         : uploads ? "The folder of this link does not accept files at the moment."
                   : "This item is not available. It may have been moved or deleted.";
 
-    reply_text (self->request,
-                status >= 500 || status == 413 || self->exhausted ? status : 404,
-                "%s\n", text);
+    visits_refuse (self->request,
+                   status >= 500 || status == 413 || self->exhausted ? status : 404,
+                   text);
 }
 
 /* STEP replies, or returns a negative code. */
@@ -137,7 +155,7 @@ static void serve (const gateway_t *gateway, request_t *request, const char *pat
              !login_has_proof (gateway, request_head (request), self.cookie, self.key,
                                PASSWORD_PURPOSE)) {
         reply_field (request, "WWW-Authenticate", "Bearer");
-        reply_text (request, 401, "This link needs its password. Reload the page.\n");
+        visits_refuse (request, 401, "This link needs its password. Reload the page.");
     } else if (self.link.suspended)
         reply_failure (&self, DFS_ENOENT);
     else if (!request_take_visitor_slot (request, (uint32_t)self.link.owner))

@@ -11,6 +11,8 @@
 
 /* Returns the relative URL of the page of LINK. */
 json_t *visits_url (const dfs_web_link_t *link);
+/* Replies with the constant TEXT, as a page if a browser has opened the URL. */
+void visits_refuse (request_t *request, unsigned status, const char *text);
 
 /* Exchanges the "password" in the body for a cookie. Without that cookie, the other
  * routes of a link with a password reply with status 401. */
