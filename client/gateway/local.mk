@@ -134,12 +134,12 @@ web_assets = \
 	client/gateway/web/index.html client/gateway/web/style.css client/gateway/web/icon.svg \
 	client/gateway/web/access.js client/gateway/web/api.js client/gateway/web/dom.js \
 	client/gateway/web/files.js client/gateway/web/icons.js \
-	client/gateway/web/buckets.js client/gateway/web/main.js client/gateway/web/past.js client/gateway/web/deleted.js \
+	client/gateway/web/buckets.js client/gateway/web/main.js client/gateway/web/past.js client/gateway/web/place.js \
 	client/gateway/web/safety.js client/gateway/web/servers.js \
 	client/gateway/web/storage.js client/gateway/web/sharing.js \
 	client/gateway/web/snapshots.js client/gateway/web/users.js \
 	client/gateway/web/audit.js client/gateway/web/groups.js client/gateway/web/twins.js \
-	client/gateway/web/create_link.js client/gateway/web/link.html \
+	client/gateway/web/links.js client/gateway/web/link.html \
 	client/gateway/web/link.css client/gateway/web/visit.js \
 	client/gateway/web/speed.js client/gateway/web/types.js client/gateway/web/uploads.js \
 	client/gateway/web/account.js client/gateway/web/login.js client/gateway/web/me.js \

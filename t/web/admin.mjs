@@ -65,10 +65,11 @@ await fits("link");
 await press("Close", dialog);
 await page.getByLabel("Actions for <b>.txt").click();
 await press("Who has access");
-await dialog.getByText("(link from admin)").waitFor();
+await dialog.getByText("Download link from admin").waitFor();
 await fits("who");
-await press("Revoke link", dialog);
-await dialog.getByText("(link from admin)").waitFor({state: "detached"});
+await press("Revoke", dialog);
+await press("Revoke link");
+await dialog.getByText("Download link from admin").waitFor({state: "detached"});
 await press("Close", dialog);
 
 await follow("Snapshots");

@@ -65,7 +65,7 @@ export async function openTab(browser, role, width) {
         /** Checks the layout and the accessibility of the current view. @param {string} name */
         async check(name) {
             if (process.env.DFS_SCREENSHOTS)
-                await page.screenshot({path: `${process.env.DFS_SCREENSHOTS}/${width}-${role}-${name}.png`, fullPage: true});
+                await page.screenshot({path: `${process.env.DFS_SCREENSHOTS}/${width}-${role}-${name}.png`, fullPage: await page.evaluate(() => document.documentElement.scrollHeight < 3000)});
             if (!await page.evaluate(() => "axe" in window))
                 await page.evaluate(axe);
             const findings = await page.evaluate(async () => [

@@ -23,7 +23,7 @@ export async function colleague({page, width, dialog, button, link, activate, pr
     await page.keyboard.press("Enter");
     await see("Shared with you");
     await link(name).waitFor();
-    assert.deepEqual(await page.getByLabel("Main navigation").getByRole("link").allInnerTexts(), ["Files", "Snapshots", "Access keys"]);
+    assert.deepEqual(await page.getByLabel("Main navigation").getByRole("link").allInnerTexts(), ["Files", "Links", "Snapshots", "Access keys"]);
     assert.deepEqual(await page.locator(".shared a").allInnerTexts(), ["handbook", project]);
     await check("home");
 
@@ -55,7 +55,7 @@ export async function colleague({page, width, dialog, button, link, activate, pr
     await page.keyboard.press("Enter");
     await see("2 matches");
     await check("search");
-    await select("all on this page");
+    await select("all");
     const [zip] = await Promise.all([page.waitForEvent("download"), press("Download ZIP")]);
     assert.equal(run(`python3 -X utf8 -m zipfile -l '${await zip.path()}'`).split(ODD).length, 3);
     await follow(`in ${home}/${FOLDER}`);
@@ -65,14 +65,15 @@ export async function colleague({page, width, dialog, button, link, activate, pr
     await check("text");
     await page.keyboard.press("Escape");
 
-    await select("all on this page");
+    await select("all");
     await press("Delete", bar);
     await press("Delete items");
     await see("This folder is empty.");
     if (await button("More").isVisible())
         await press("More");
     await press("Show deleted");
-    await press(`Restore ${ODD}`);
+    await select(ODD);
+    await press("Restore", bar);
     await see("1 deleted item in");
     await press("Show deleted");
     await link(ODD).waitFor();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
-// Checks previews, hostile content, an interrupted upload, conflicts and a large folder.
+// Checks previews, hostile content, an interrupted upload and conflicts.
 import assert from "node:assert/strict";
 import {randomBytes} from "node:crypto";
-import {mkdirSync, writeFileSync} from "node:fs";
+import {writeFileSync} from "node:fs";
 import {connect, createServer} from "node:net";
 import {run} from "./browser.mjs";
 
@@ -49,6 +49,10 @@ async function previews({page, dialog, link, button, follow, check}) {
     for (const [name, bytes] of Object.entries(files))
         run(`dfs-client put - /media/${name}`, bytes);
     await follow("media");
+    await page.waitForFunction(() => [...document.querySelectorAll("tbody img")].filter((image) => image.naturalWidth > 0 && image.width < 50).length === 2);
+    for (const [name, icon] of Object.entries({"fake.png": "image", "report.pdf": "document", "call.wav": "audio", "clip.webm": "video"}))
+        await page.locator("tr", {hasText: name}).locator(`svg.${icon}`).waitFor();
+    await check("types");
     const loaded = () => page.waitForFunction(() => [...document.querySelectorAll("dialog *")].some((e) => e.naturalWidth > 0 || e.readyState > 0));
     const pdf = async () => {
         const isViewer = (frame) => frame.url().startsWith("chrome-extension:");
@@ -67,26 +71,6 @@ async function previews({page, dialog, link, button, follow, check}) {
     }
     await Promise.all([page.waitForEvent("download"), page.evaluate(() => location.assign("api/1/preview?path=/media/logo.svg"))]);
     assert.equal(await page.evaluate(() => localStorage.ran), undefined);
-}
-
-/** @param {Tab} tab */
-async function largeFolder({page, see, button, check}) {
-    const total = process.env.DFS_LONG ? 100000 : 1200, pager = page.locator(".pager");
-    const name = (/** @type {number} */ i) => `scan-${String(i).padStart(6, "0")}`;
-    mkdirSync("scans");
-    for (let i = 1; i <= total; i++)
-        writeFileSync(`scans/${name(i)}`, "");
-    run("dfs-client put -q -r scans /media/");
-    const requests = [];
-    page.on("request", (request) => request.url().includes("list?path=/media/scans") && requests.push(new URL(request.url()).searchParams.get("limit")));
-    await page.evaluate(() => location.hash = "#/files/media/scans");
-    await see(name(1));
-    assert.deepEqual(requests, ["500"]);
-    await button("Last", pager).click();
-    await see(name(total));
-    await see(`of ${total.toLocaleString("en")} items`);
-    if (process.env.DFS_LONG)
-        await check("large");
 }
 
 /** A colleague saves while the page waits for a decision. @param {Tab} tab */
@@ -141,5 +125,4 @@ export async function content(tab) {
     assert.ok(proxy.bytes < 30 * MIB, `the upload has started again: ${proxy.bytes} bytes were sent`);
     await tab.button("Cancel all and close").click();
     await conflicts(tab);
-    await largeFolder(tab);
 }

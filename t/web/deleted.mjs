@@ -26,9 +26,11 @@ try {
         await see(`1 deleted item for “muller ${number}”`);
         await see("in /team/docs/Offers 2024/Customers in the north");
         await check("deleted-search");
-        const [download] = await Promise.all([page.waitForEvent("download"), activate(link(`Download ${name}`))]);
+        await activate(page.getByLabel(`Actions for ${name}`));
+        const [download] = await Promise.all([page.waitForEvent("download"), activate(link("Download"))]);
         assert.equal(readFileSync(await download.path(), "utf8"), `${number}\n`);
-        await press(`Restore ${name}`);
+        await activate(page.getByLabel(`Actions for ${name}`));
+        await press("Restore");
         await see("0 deleted items");
         await press("Show deleted");
         await see("1 match for");

@@ -199,7 +199,8 @@ await step("a deleted file is in the list on request, and comes back", async () 
     await page.getByRole("button", {name: "Show deleted"}).click();
     await page.getByRole("button", {name: `Restore ${name}`}).waitFor();
     await fits("a folder with deleted names");
-    await page.getByRole("button", {name: `Versions of ${name}`}).click();
+    await page.getByLabel(`Actions for ${name}`).click();
+    await page.getByRole("button", {name: "Version history"}).click();
     const first = page.getByRole("dialog").getByRole("listitem").last();
     const old = await download(() => first.getByRole("link", {name: "Download"}).click());
     assert.equal(old.bytes.toString(), "one");
@@ -247,7 +248,8 @@ await step("a folder with a thousand names can be used at once", async () => {
     await page.keyboard.press("Enter");
     await entry("999").waitFor();
     await page.getByRole("searchbox").fill("");
-    await page.locator(".pager").getByText("Last").click();
+    await page.getByText(/^\d,001 items$/).waitFor();
+    await page.locator("#view").press("End");
     await entry(last).waitFor();
     run("dfs-client", "rm", "-r", "/many");
     await page.locator(".trail a").first().click();
@@ -300,7 +302,7 @@ await step("it says what follows when a server dies", async () => {
 });
 await step("each view fits a telephone, in light and dark", async () => {
     await page.setViewportSize({width: 360, height: 700});
-    for (const view of ["Files", "Snapshots", "Nodes", "Overview", "Users", "Access keys"]) {
+    for (const view of ["Files", "Links", "Snapshots", "Nodes", "Overview", "Users", "Access keys"]) {
         await page.getByRole("link", {name: view, exact: true}).click();
         await page.locator(`header nav a[aria-current=page]`, {hasText: view}).waitFor();
         for (const colorScheme of ["light", "dark"]) {

@@ -54,7 +54,7 @@ export async function folder({page, dialog, see, link, button, follow, type, che
     assert.match(page.url(), /#\/files\/team$/);
     await link("c.txt").click();
     await button("Close", dialog).click();
-    await page.waitForFunction(() => !history.state);
+    await page.waitForFunction(() => !history.state.preview);
 
     // A colleague's file waits for the end of a selection, and its requests do not count as actions.
     await page.getByLabel("Select a.txt").check();
@@ -125,12 +125,18 @@ export async function people({page, dialog, see, button, follow, type, press, ch
     await button("Older").click();
     await see(`101–${records.length} of ${records.length} records`);
     assert.deepEqual(await rows.locator("td:last-child").allTextContents(), records.slice(100));
+    await follow("Groups");
+    await page.goBack();
+    await see(`101–${records.length} of ${records.length} records`);
+    assert.deepEqual(await rows.locator("td:last-child").allTextContents(), records.slice(100));
     await button("Newer").click();
     await see("1–100 of");
     await type("User or text", "SALES");
     await press("Filter");
     await see("1–4 of 4 records");
     await check("audit");
+    await page.reload();
+    await see("1–4 of 4 records");
     await page.getByLabel("To", {exact: true}).fill("2017-03-04T05:06");
     await button("Filter").click();
     await see("No records match.");

@@ -20,7 +20,7 @@ try {
     await press("Create", dialog);
     await page.getByText(s3).first().waitFor({state: "attached"});
 
-    await page.evaluate(async () => void (await import("./create_link.js")).createLink({name: "linked", ref: "/linked"}, "file"));
+    await page.evaluate(async () => void (await import("./links.js")).createLink({name: "linked", ref: "/linked"}, "file"));
     await press("Create link", dialog);
     await see(`${web}/api/1/shared`);
 } finally {

@@ -13,10 +13,12 @@ async function create({page, dialog, button, check}, name, action, fields) {
     await button(action).click();
     for (const [label, value] of Object.entries(fields))
         await dialog.getByLabel(label).fill(value);
-    await check(`create-${name}`);
+    await dialog.getByLabel("Expires after").selectOption("2 weeks");
+    await check(`create-${name.split(" ")[0].replace("<b>", "plain")}`);
     await button("Create link", dialog).click();
     const url = await dialog.locator("pre").innerText();
     await button("Close", dialog).click();
+    await page.locator("tr", {hasText: name}).getByTitle("Shared by a link").waitFor();
     return url;
 }
 
@@ -28,18 +30,69 @@ async function download({page}, name) {
 
 /** @param {import("./browser.mjs").Tab} tab @param {string} url */
 async function browse(tab, url) {
-    const {page, see, link, button, check} = tab;
+    const {page, see, link, check} = tab;
     await page.goto(url);
-    await see("The first 1,000 items");
+    await see(/^1,101 items$/);
+    assert.deepEqual((await page.locator("tbody a").allInnerTexts()).slice(0, 3), [ODD, "IMG 1.jpg", "IMG 2.jpg"]);
     await check("folder");
-    await button("Show more").click();
-    await see("1,101 items");
     await link(ODD).click();
     assert.equal(String(await download(tab, /^Minutes/)), "text\n");
     assert.equal((await download(tab, "Download all as ZIP")).subarray(0, 2).toString(), "PK");
     await check("subfolder");
     await link("photos").click();
-    await see("IMG 1.jpg");
+    await see(/^1,101 items$/);
+    await page.keyboard.press("End");
+    await link("IMG 1100.jpg").waitFor();
+    await page.goBack();
+    await see(/^1 item$/);
+    await page.goForward();
+    await link("IMG 1100.jpg").waitFor();
+}
+
+/** Returns what the API lets a visitor do with URL, in the words of the page of links. @param {string} url */
+async function abilities(url) {
+    const visitor = await browser.newContext(), {origin, hash} = new URL(url), {request} = visitor;
+    const address = (/** @type {string} */ route, more = "") => `${origin}/api/1/${route}?${hash.slice(1)}${more}`;
+    const works = async (/** @type {string} */ target) => (await request.get(target)).ok();
+    await request.post(address("login/link"), {headers: {"X-Dfs": "1"}, data: {password: PASSWORD}});
+    const found = [await works(hash ? address("shared/file", "&path=/") : url) && "download the file",
+        await works(address("shared/list", "&path=/")) && await works(address("shared/archive", "&path=/")) && "browse the folder and download its files",
+        (await request.put(address("shared/file", "&name=probe"), {data: "probe"})).ok() &&
+            `add files to the folder${await works(address("shared/file", "&path=/probe")) ? "" : ", but not see or replace any"}`];
+    await visitor.close();
+    return found.filter(Boolean).join(" and ");
+}
+
+/** Copies each link from the page of links, compares its label with its abilities, and revokes it.
+ * @param {import("./browser.mjs").Tab} owner @param {import("./browser.mjs").Tab} visitor @param {Record<string, string>} urls by path */
+async function manage({page, button, link, follow, see, check}, visitor, urls) {
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    run("dfs-client --user anna key add --s3 --dir /team download-link-0123abcd");
+    await follow("Access keys");
+    assert.deepEqual(await page.locator(".keys strong").allInnerTexts(), ["download-link-0123abcd"], "only the key that is no link");
+    await follow("Links");
+    assert.deepEqual(await page.locator(".keys strong").allInnerTexts(), Object.keys(urls));
+    assert.doesNotMatch(await page.locator("main").innerText(), /download-link-/);
+    await check("links");
+    await page.setViewportSize({width: 1200, height: 800});
+    await check("links-desktop");
+    for (const [path, url] of Object.entries(urls)) {
+        const item = page.locator("li", {has: link(path)});
+        await button("Copy", item).click();
+        await button("Copied", item).waitFor();
+        const copy = await page.evaluate(() => navigator.clipboard.readText());
+        assert.equal(/Visitors can (.*?) ·/.exec(await item.innerText())?.[1], await abilities(copy), path);
+        await button("Revoke", item).click();
+        await button("Revoke link").click();
+        await item.waitFor({state: "detached"});
+        assert.deepEqual([await abilities(url), await abilities(copy)], ["", ""]);
+        await visitor.page.goto("about:blank");
+        await visitor.page.goto(url);
+        await visitor.page.locator(".login", {hasText: "has expired or is not valid."}).waitFor();
+        assert.equal(await visitor.page.locator(".login").evaluate((card) => getComputedStyle(card).borderTopStyle), "solid");
+        await visitor.check(`revoked-${path.split("/").at(-1).length}`);
+    }
+    await see("There are no links.");
 }
 
 /** @param {import("./browser.mjs").Tab} tab @param {string} url */
@@ -72,6 +125,11 @@ try {
     const folder = await create(owner, "photos", "Share a link", {});
     const file = await create(owner, "offer.pdf", "Share a link", {Password: PASSWORD});
     const inbox = await create(owner, "inbox", "Request files", {"Password": PASSWORD, "Total size limit": "1 MiB"});
+    run(`dfs-client --user anna put - '/team/${ODD}.txt'`, "plain");
+    const plain = await create(owner, `${ODD}.txt`, "Share a link", {});
+    for (const {expires} of JSON.parse(run("dfs-client --user anna key list --json")))
+        assert.equal(Math.round((Date.parse(expires) - Date.now()) / 86400000), 14);
+    await owner.check("marks");
 
     const desktop = await openTab(browser, "outsider", 1200), phone = await openTab(browser, "outsider", 375);
     const many = process.env.DFS_SCREENSHOTS ? 200 : 3;
@@ -88,11 +146,14 @@ try {
     await owner.button("Sharing and quota").click();
     await owner.see(`of 1 MiB, and ${2 * many} of 1,000 files`);
     await owner.check("listed");
-    await owner.button("Revoke link", owner.dialog).click();
-    await owner.button("Revoke link", owner.dialog).waitFor({state: "detached"});
-    await desktop.page.reload();
-    await desktop.see("This link has expired or is not valid.");
-    await desktop.check("revoked");
+    await owner.see("Can read its contents, add items, change and delete its contents, delete the folder itself");
+    await owner.button("Close", owner.dialog).click();
+    await owner.follow("inbox");
+    await owner.page.getByLabel("Actions for scan 0 <i>.pdf").click();
+    await owner.button("Version history").click();
+    await owner.see("by upload link");
+    await owner.button("Close", owner.dialog).click();
+    await manage(owner, phone, {[`/team/${ODD}.txt`]: plain, "/team/inbox": inbox, "/team/offer.pdf": file, "/team/photos": folder});
 } finally {
     await browser.close();
 }

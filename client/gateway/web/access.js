@@ -4,7 +4,9 @@
 import {call, encode, names, shownPath} from "./api.js";
 import {actionButton, ask, askAndRun, complain, copyable, filteredList, make} from "./dom.js";
 import {icon} from "./icons.js";
+import {linksBelow} from "./links.js";
 import {allows, loadMe, me} from "./me.js";
+import {LINK_NAME} from "./words.js";
 
 /** @typedef {import("./types.js").Key} Key */
 
@@ -78,7 +80,9 @@ export async function showAccess(main) {
         await reload();
     };
     const reload = async () => {
-        const {keys, port} = await call("GET", "keys");
+        const {keys: all, port} = await call("GET", "keys"), links = new Set((await linksBelow("/")).public_grants.map(({name}) => name));
+        /* The name alone does not make a key a link, so it hides only a key that has expired. */
+        const keys = all.filter((/** @type {Key} */ {name, expires}) => !links.has(name) && !(LINK_NAME.test(name) && expires && new Date(expires) < new Date()));
         endpoint = me.s3_url ?? `${location.protocol}//${location.hostname}:${port}`;
         list.show(keys.map((/** @type {Key} */ key) => ({name: key.name, text: `${key.owner} ${key.id} ${describeGrants(key)}`, row: () => make("li", {class: "card"}, icon("key"),
             make("div", {}, make("strong", {}, key.name),

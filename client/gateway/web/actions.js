@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
-// The actions on one or several entries: download, rename, copy, move and delete.
+// The actions on one or several entries: download, rename, copy, move, delete and restore.
 // An action on a selection returns false if the user cancels it.
 
-import {alreadyExists, below, call, isWithin, numbered, parent, query, sentence, shownPath, takeWarnings} from "./api.js";
-import {ask, askAndRun, item, make, messageOf, showDialog, tell} from "./dom.js";
-import {UNDO_SECONDS, remove, renew} from "./past.js";
+import {alreadyExists, below, call, numbered, parent, query, sentence, shownPath, takeWarnings} from "./api.js";
+import {ask, askAndRun, item, make, messageOf, need, showDialog, tell} from "./dom.js";
+import {renew} from "./past.js";
 import {pickFolder} from "./picker.js";
 import {confirmName} from "./twins.js";
 import {count, duration} from "./words.js";
@@ -12,7 +12,8 @@ import {count, duration} from "./words.js";
 /** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {import("./types.js").Problem} Problem */
 
-const QUERY_MAX = 24000, PROBLEMS_SHOWN = 200, COPIES_MAX = 100;
+const QUERY_MAX = 24000, PROBLEMS_SHOWN = 200, COPIES_MAX = 100, MANY = 20;
+const UNDO_SECONDS = 60; /* a shorter retention leaves no time for a restore */
 
 /** @param {Entry[]} entries */
 const describe = (entries) => entries.length === 1 ? `“${entries[0]?.name}”` : count(entries.length, "item");
@@ -20,8 +21,14 @@ const describe = (entries) => entries.length === 1 ? `“${entries[0]?.name}”`
 /** Keeps the bytes of the name, which need not be UTF-8. @param {string} folder @param {Entry} entry */
 const placeIn = (folder, {ref}) => `${folder === "/" ? "" : folder}${ref.slice(ref.lastIndexOf("/"))}`;
 
+/** @param {string} ref @param {Set<string>} folders @returns {boolean} */
+const isBelowAny = (ref, folders) => ref !== "/" && (folders.has(parent(ref)) || isBelowAny(parent(ref), folders));
+
 /** The results of a search can include both a folder and its contents. @param {Entry[]} entries */
-export const outermost = (entries) => entries.filter((entry) => !entries.some((other) => other !== entry && isWithin(entry.ref, other.ref)));
+export function outermost(entries) {
+    const refs = new Set(entries.map(({ref}) => ref));
+    return entries.filter(({ref}) => !isBelowAny(ref, refs));
+}
 
 /** @param {string} title @param {Problem[]} problems */
 export function showProblems(title, problems) {
@@ -30,8 +37,8 @@ export function showProblems(title, problems) {
 }
 
 /**
- * Runs ACT for each entry, lists the failures, and returns the entries that have succeeded.
- * @param {Entry[]} entries @param {string} participle @param {(entry: Entry, problems: Problem[]) => Promise<unknown>} act
+ * Runs ACT for each entry, and returns the entries that have succeeded. It lists the failures, or throws that of a single entry.
+ * @template {Entry} T @param {T[]} entries @param {string} participle @param {(entry: T, problems: Problem[]) => Promise<unknown>} act
  */
 async function runAll(entries, participle, act) {
     /** @type {Problem[]} */
@@ -41,12 +48,16 @@ async function runAll(entries, participle, act) {
     for (const entry of entries)
         try {
             await act(entry, problems);
-            done.push(entry);
+            if (done.push(entry) % MANY === 0)
+                tell(`${done.length.toLocaleString("en")} of ${count(entries.length, "item")} ${participle}.${done.length < entries.length ? " Keep this tab open." : ""}`);
         } catch (error) {
             problems.push({ref: entry.ref, text: messageOf(error)});
         }
     removeEventListener("beforeunload", warn);
     entries.forEach(({ref}) => renew(ref));
+    need("told").replaceChildren(); /* ends the progress */
+    if (entries.length === 1 && done.length === 0)
+        throw new Error(problems.at(-1)?.text);
     if (problems.length > 0)
         showProblems(`${count(problems.length, "item was", "items were")} not ${participle}`, problems);
     return done;
@@ -132,18 +143,47 @@ export async function copyAll(entries) {
     tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.${losses}${takeWarnings() || warning}` : "The copy has failed.");
 }
 
+/** Returns the shortest retention in these trees. @param {string[]} refs */
+async function retention(refs) {
+    let seconds = Infinity;
+    for (const ref of new Set(refs))
+        if (seconds >= UNDO_SECONDS)
+            seconds = Math.min(seconds, (await call("GET", `kept?path=${query(ref)}`)).seconds);
+    return seconds;
+}
+
+/** Asks unless a single file can be restored. @param {Entry[]} entries @param {number} seconds of retention */
+function confirmRemoval(entries, seconds) {
+    const kept = seconds >= UNDO_SECONDS, {name = "", type = ""} = entries.length === 1 && entries[0] || {};
+    const [noun, field, word] = !name ? ["items", "Confirmation", "delete"] : type === "directory" ? ["folder", "Folder name", name] : ["file"];
+    return (kept && noun === "file") || ask(`Delete ${describe(entries)}${noun === "folder" ? " and its contents" : ""}?`,
+        kept ? `You can restore ${name ? "it" : "them"} within ${duration(seconds)}.` : `This cannot be undone.${word ? ` Type “${word}” to confirm.` : ""}`,
+        `Delete ${noun}`, {danger: true, fields: kept || !field ? {} : {[field]: ""}, check: ([typed]) => kept || typed === word});
+}
+
 /** @param {Entry[]} entries */
 export async function removeAll(entries) {
-    if (entries.length === 1 && entries[0])
-        return remove(entries[0]);
-    let seconds = Infinity;
-    for (const {ref} of entries)
-        seconds = Math.min(seconds, (await call("GET", `kept?path=${query(ref)}`).catch(() => ({seconds: 0}))).seconds);
-    const kept = seconds >= UNDO_SECONDS;
-    if (!await ask(`Delete ${describe(entries)}?`, kept ? `You can restore them within ${duration(seconds)}.` : "This cannot be undone. Type “delete” to confirm.",
-        "Delete items", {danger: true, fields: kept ? {} : {"Confirmation": ""}, check: ([word]) => kept || word === "delete"}))
+    /* The retention of a folder is a lower bound for its entries, and takes only one request. */
+    const bound = entries.length > MANY ? await retention(entries.map(({ref}) => parent(ref))).catch(() => 0) : 0;
+    const seconds = bound >= UNDO_SECONDS ? bound : await retention(entries.map(({ref}) => ref)).catch((error) => entries.length > 1 ? 0 : Promise.reject(error));
+    if (!await confirmRemoval(entries, seconds))
         return false;
-    const done = await runAll(entries, "deleted", ({ref, version}) => call("POST", `remove?path=${query(ref)}&version=${version}`));
+    const done = await runAll(entries, "deleted", ({ref, version}) => call("POST", `remove?path=${query(ref)}&version=${version}`)), kept = seconds >= UNDO_SECONDS;
     if (done.length > 0)
-        tell(`Deleted ${describe(done)}.`, kept ? () => runAll(done, "restored", ({ref}) => call("POST", `restore?path=${query(ref)}`)) : undefined);
+        tell(`Deleted ${describe(done)}${done.length === 1 && done[0]?.type === "directory" ? " and its contents" : ""}.${
+            kept ? ` You can restore ${done.length > 1 ? "them" : "it"} within ${duration(seconds)}.` : ""}`, kept ? () => restoreAll(done) : undefined);
+}
+
+/** A folder goes first, and may bring some of the other entries with it. @param {(Entry & Partial<import("./types.js").Removed>)[]} entries */
+export async function restoreAll(entries) {
+    const restored = new Set();
+    /* Programs delete a folder file by file. A complete restore goes back to the first of these deletions. */
+    const done = await runAll([...entries].sort((a, b) => a.ref.length - b.ref.length), "restored", ({name, ref, at, inode, type, snapshot}) =>
+        call("POST", at === undefined ? `restore?path=${query(ref)}` : `deleted/restore?path=${query(ref)}&at=${at}&inode=${inode}${type === "directory" && !snapshot ? "&complete=yes" : ""}`)
+            .then(() => restored.add(ref), (error) => {
+                if (!alreadyExists(error) || !isBelowAny(ref, restored))
+                    throw alreadyExists(error) ? new Error(`Cannot restore “${name}”: another item has that name. Rename that item, then select “Show deleted” and restore this one.`) : error;
+            }));
+    if (done.length > 0)
+        tell(`Restored ${describe(done)}.`);
 }

@@ -3,6 +3,7 @@
 
 import {call, encode} from "./api.js";
 import {actionButton, form, make} from "./dom.js";
+import {parameter, setParameters} from "./place.js";
 import {userTabs} from "./users.js";
 import {count} from "./words.js";
 
@@ -16,7 +17,8 @@ const row = ({time, user, what}) => make("tr", {}, make("td", {}, make("time", {
 
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showAudit(main) {
-    const text = make("input", {type: "search"}), from = make("input", {type: "datetime-local"}), to = make("input", {type: "datetime-local"});
+    const text = make("input", {type: "search", value: parameter("text")});
+    const from = make("input", {type: "datetime-local", value: parameter("from")}), to = make("input", {type: "datetime-local", value: parameter("to")});
     const body = make("tbody"), position = make("span", {role: "status"});
     const table = make("table", {class: "files audit"}, make("thead", {}, make("tr", {}, ...["Time", "User", "Change"].map((title) => make("th", {scope: "col"}, title)))), body);
     /** The pages up to the current one: the version that each precedes, and the number of newer records. */
@@ -30,6 +32,7 @@ export async function showAudit(main) {
         if (mine !== turn)
             return;
         [pages, filter, next] = [wanted, query, {before: String(records.at(-1)?.version), newer: newer + records.length}];
+        setParameters({pages: pages.slice(1).map((page) => `${page.before}-${page.newer}`).join("_")});
         body.replaceChildren(...records.map(row));
         table.hidden = records.length === 0;
         position.textContent = table.hidden ? "No records match." : `${(newer + 1).toLocaleString("en")}–${next.newer.toLocaleString("en")} of ${count(next.newer + older, "record")}`;
@@ -41,14 +44,15 @@ export async function showAudit(main) {
     const back = actionButton("Newer", () => go(pages.slice(0, -1), filter));
     /** @type {HTMLButtonElement} */
     const forward = actionButton("Older", () => go([...pages, next], filter));
-    const apply = async () => {
+    const apply = async (wanted = pages.slice(0, 1)) => {
         if (to.value && from.value > to.value)
             throw new Error("The time in “From” is later than the time in “To”.");
-        await go(pages.slice(0, 1), `&text=${encode(text.value.trim().normalize("NFC"))}&since=${from.value && Date.parse(from.value)}&until=${to.value && Date.parse(to.value) + MINUTE_MS}`);
+        setParameters({text: text.value, from: from.value, to: to.value});
+        await go(wanted, `&text=${encode(text.value.trim().normalize("NFC"))}&since=${from.value && Date.parse(from.value)}&until=${to.value && Date.parse(to.value) + MINUTE_MS}`);
     };
     const filters = form("Filter", apply, make("label", {}, "User or text", text), make("label", {}, "From", from), make("label", {}, "To", to));
     filters.className = "filters";
-    await apply();
+    await apply([...pages, ...[...parameter("pages").matchAll(/(\d+)-(\d+)/g)].map(([, before = "", newer]) => ({before, newer: Number(newer)}))]);
     main.replaceChildren(...userTabs("Audit log"), make("p", {class: "note"}, "The audit log has the logins and the administrative changes of the last year."),
         filters, table, make("nav", {class: "pager", "aria-label": "Pages"}, position, back, forward));
     return {};

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // Elements made from text: whatever a name holds, it stays text.
 
+import {icon} from "./icons.js";
+import {parameter, setParameters} from "./place.js";
 import {count, fold} from "./words.js";
 
 /** @typedef {Node | string | null | undefined} Child */
@@ -8,7 +10,7 @@ import {count, fold} from "./words.js";
 /**
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag
- * @param {Record<string, string | boolean | (() => void)>} [attributes] functions are
+ * @param {Record<string, string | boolean | ((event: Event) => void)>} [attributes] functions are
  *   listeners: {onclick: …}
  * @param {...Child} children
  * @returns {HTMLElementTagNameMap[K]}
@@ -43,12 +45,15 @@ export const meter = (label, fraction) => make("meter", {value: (fraction || 0).
 
 const LISTED = 50, FILTERED_FROM = 10;
 
-/** Returns a list in the order of names, with a filter if it is long. @param {string} plural names its items */
-export function filteredList(plural) {
+/** Returns a list in the order of names, with a filter if it is long. @param {string} plural names its items
+ * @param {boolean} [inDialog] keeps the filter out of the address */
+export function filteredList(plural, inDialog) {
     /** The filter searches `name` and `text`. @type {{name: string, text?: string, row: () => HTMLElement}[]} */
     let items = [];
-    let limit = LISTED;
+    let limit = !inDialog && Number(parameter("shown")) || LISTED;
     const draw = () => {
+        if (!inDialog)
+            setParameters({filter: filter.value, shown: limit > LISTED ? String(limit) : ""});
         const wanted = fold(filter.value.trim()), found = items.filter(({name, text = ""}) => fold(`${name} ${text}`).includes(wanted));
         list.replaceChildren(...found.slice(0, limit).map(({row}) => row()));
         filter.hidden = items.length < FILTERED_FROM && !filter.value;
@@ -57,7 +62,7 @@ export function filteredList(plural) {
             : more.hidden ? "" : `${limit.toLocaleString("en")} of ${count(found.length, plural, plural)}`;
     };
     /** @type {HTMLInputElement} */
-    const filter = make("input", {type: "search", placeholder: "Filter", "aria-label": `Filter the ${plural}`, oninput: draw});
+    const filter = make("input", {type: "search", placeholder: "Filter", "aria-label": `Filter the ${plural}`, value: !inDialog && parameter("filter"), oninput: draw});
     const list = make("ul", {class: "keys items"}), total = make("span", {role: "status"});
     /** @type {HTMLButtonElement} */
     const more = make("button", {type: "button", onclick: () => {
@@ -92,8 +97,8 @@ export function need(id) {
 
 /**
  * `fields` maps labels to initial values. A Boolean becomes a check box, whose value is "yes" or "".
- * An array becomes an empty field with these suggestions. `selected` is the length of the selection in the first field.
- * @typedef {{fields?: Record<string, string | boolean | string[]>, selected?: number, danger?: boolean, password?: boolean, check?: (values: string[]) => boolean}} Question
+ * An array becomes an empty field with these suggestions, and a select element is used as it is. `selected` is the length of the selection in the first field.
+ * @typedef {{fields?: Record<string, string | boolean | string[] | HTMLSelectElement>, selected?: number, danger?: boolean, password?: boolean, check?: (values: string[]) => boolean}} Question
  */
 
 /** Asks for a confirmation. @param {string} title @param {string} text @param {string} action @param {Question} [options] */
@@ -107,7 +112,7 @@ export const ask = (title, text, action, options = {}) => askAndRun(title, text,
  * @returns {Promise<T | null>} the result of RUN, or null if the user cancels
  */
 export function askAndRun(title, text, action, options, run) {
-    const inputs = Object.values(options.fields ?? {}).map((value) => typeof value === "boolean"
+    const inputs = Object.values(options.fields ?? {}).map((value) => value instanceof HTMLSelectElement ? value : typeof value === "boolean"
         ? make("input", {type: "checkbox", checked: value})
         : make("input", options.password ? {type: "password", autocomplete: "current-password", required: true} : {value: Array.isArray(value) ? "" : value, autocomplete: "off", spellcheck: "false"}));
     const labels = Object.keys(options.fields ?? {}).map((label, i) =>
@@ -138,13 +143,12 @@ export function askAndRun(title, text, action, options, run) {
             complain(error);
         });
     });
-    Object.values(options.fields ?? {}).forEach((value, i) => Array.isArray(value) && inputs[i] && form.append(suggest(inputs[i], value)));
+    Object.values(options.fields ?? {}).forEach((value, i) => Array.isArray(value) && inputs[i] instanceof HTMLInputElement && form.append(suggest(inputs[i], value)));
     dialog.append(form);
     document.body.append(dialog);
     dialog.showModal();
-    inputs[0]?.select();
-    if (options.selected)
-        inputs[0]?.setSelectionRange(0, options.selected);
+    if (inputs[0] instanceof HTMLInputElement && inputs[0].type !== "checkbox")
+        inputs[0].setSelectionRange(0, options.selected || inputs[0].value.length);
     return new Promise((resolve) => {
         dialog.addEventListener("close", () => {
             dialog.remove();
@@ -218,6 +222,28 @@ export const actionButton = (label, action, style = "") => make("button", {type:
 }}, label);
 
 /**
+ * Returns the menu of an item, or null if it is empty. Each label maps to an action, to the address of a download, or to false.
+ * @param {string} name @param {Record<string, (() => Promise<unknown>) | string | false>} choices
+ */
+export function menu(name, choices) {
+    const summary = make("summary", {"aria-label": `Actions for ${name}`}, icon("more"));
+    const close = () => {
+        details.open = false;
+        summary.focus();
+    };
+    const items = Object.entries(choices).flatMap(([label, choice]) => !choice ? []
+        : typeof choice === "string" ? make("a", {href: choice, download: true}, label) : actionButton(label, choice, label === "Delete" ? "danger" : ""));
+    const details = make("details", {class: "menu"}, summary, make("div", {"data-name": name}, ...items));
+    details.lastChild?.addEventListener("click", close, {capture: true}); /* a dialog returns the focus to the summary */
+    details.addEventListener("keydown", (event) => event.key === "Escape" && close());
+    details.addEventListener("focusout", (event) => {
+        if (event.relatedTarget instanceof Node && !details.contains(event.relatedTarget))
+            details.open = false;
+    });
+    return items.length > 0 ? details : null;
+}
+
+/**
  * Returns a list item with a line of facts and some controls.
  * @param {Child} title @param {(string | false | null)[]} facts @param {...Child} controls
  */
@@ -231,6 +257,7 @@ export function openDialog(title, style, ...content) {
     dialog.addEventListener("close", () => dialog.remove());
     document.body.append(dialog);
     dialog.showModal();
+    dialog.scrollTop = 0; /* its first control may be at its end */
     return dialog;
 }
 

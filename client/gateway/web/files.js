@@ -1,26 +1,27 @@
 // SPDX-License-Identifier: MPL-2.0
 // The view of a folder. It offers only the controls that the user's permission allows.
 
-import {copyAll, downloadZip, moveAll, outermost, removeAll, rename, showProblems} from "./actions.js";
-import {call, isWithin, lastName, parent, query, shownPath} from "./api.js";
+import {copyAll, downloadZip, moveAll, outermost, removeAll, rename, restoreAll, showProblems} from "./actions.js";
+import {call, isWithin, lastName, names, parent, query, shownPath} from "./api.js";
 import {bucketNote, showBucketVersions} from "./buckets.js";
-import {deletedView} from "./deleted.js";
-import {actionButton, complain, make} from "./dom.js";
+import {actionButton, complain, make, menu} from "./dom.js";
 import {icon} from "./icons.js";
+import {createLink, linksBelow} from "./links.js";
 import {openFolder, openSearch} from "./listing.js";
-import {allows} from "./me.js";
-import {remove, showVersions} from "./past.js";
+import {allows, me} from "./me.js";
+import {showVersions} from "./past.js";
 import {makeFolder} from "./picker.js";
+import {parameter, setParameters} from "./place.js";
 import {hasPreview, showPreview} from "./preview.js";
 import {tightestQuotas} from "./quotas.js";
-import {createLink} from "./create_link.js";
 import {showSharing} from "./sharing.js";
 import {FileTable, entryRow, trail} from "./table.js";
 import {takeDrop, takeFiles} from "./uploads.js";
-import {count} from "./words.js";
+import {count, moment, userName} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {import("./types.js").Listing} Listing */
+/** @typedef {import("./types.js").Removed} Removed */
 
 const DAY_MS = 86400000;
 const POLL_MS = 4000, POLL_MS_PER_ENTRY = 10; /* a long listing is renewed less often */
@@ -32,40 +33,31 @@ const isVault = ({encryption}) => encryption === "end-to-end";
 /** The add permission covers a user's own items for a day, so it never covers one whose last write is older.
  * @param {Listing} folder @param {Entry} entry */
 const mayChange = ({right}, {written_at: written}) => allows(right, written && Date.now() - Date.parse(written) >= DAY_MS ? "write" : "add");
+/** @param {Listing} folder @param {Entry} entry */
+const mayRestore = ({right}, {ref}) => allows(right, "add") || Boolean(me.shared?.some((shared) => isWithin(ref, shared.ref) && allows(shared.right, "add")));
+/** The view shows it while REF has a link. @param {string} ref */
+const linkMark = (ref) => make("span", {class: "mark", title: "Shared by a link", "data-ref": ref, hidden: true}, icon("link"), make("span", {}, "Link"));
+
+/** @param {{name: string, ref: string, type: string}} entry @param {Listing} folder @param {() => Promise<boolean>} managesParent */
+function folderChoices(entry, folder, managesParent) {
+    const readable = !isVault(folder), links = readable && entry.ref !== "/", path = `path=${query(entry.ref)}`;
+    return {"Download as ZIP": readable && `api/1/archive?format=zip&${path}`, "Download as .tar": readable && `api/1/archive?${path}`,
+        "Share a link": links && (() => createLink(entry, "folder")), "Request files": links && (() => createLink(entry, "upload")),
+        "Sharing and quota": async () => showSharing(entry, await managesParent())};
+}
 
 /** @param {Entry} entry @param {Listing} folder */
-function menu(entry, folder) {
+function entryMenu(entry, folder) {
     const directory = entry.type === "directory", file = entry.type === "file";
     const readable = !isVault(folder), changeable = mayChange(folder, entry), writable = allows(folder.right, "write");
-    const summary = make("summary", {"aria-label": `Actions for ${entry.name}`}, icon("more"));
-    const close = () => {
-        details.open = false;
-        summary.focus();
-    };
-    /** @param {boolean} offered @param {string} label @param {() => Promise<unknown>} action @param {string} [style] */
-    const button = (offered, label, action, style) => offered ? actionButton(label, () => {
-        close();
-        return action();
-    }, style) : null;
-    /** @param {boolean} offered @param {string} label @param {string} route */
-    const link = (offered, label, route) => offered && readable ? make("a", {href: `api/1/${route}path=${query(entry.ref)}`, download: true, onclick: close}, label) : null;
-    const details = make("details", {class: "menu"}, summary, make("div", {},
-        link(file || entry.type === "symlink", "Download", "file?"), link(directory, "Download as ZIP", "archive?format=zip&"), link(directory, "Download as .tar", "archive?"),
-        button(file, "Version history", () => showVersions(entry, writable)),
-        button(isVersioned(folder) && (directory || file), "Bucket versions", () => showBucketVersions(entry, writable)),
-        button(changeable, "Rename", () => rename(entry)), button(changeable, "Move", () => moveAll([entry])),
-        button(readable, "Copy", () => copyAll([entry])),
-        button((file || directory) && readable, "Share a link", () => createLink(entry, file ? "file" : "folder")),
-        button(directory && readable, "Request files", () => createLink(entry, "upload")),
-        button(file, "Who has access", () => showSharing(entry, false)),
-        button(directory, "Sharing and quota", () => showSharing(entry, Boolean(folder.may_manage))),
-        button(changeable, "Delete", () => remove(entry), "danger")));
-    details.addEventListener("keydown", (event) => event.key === "Escape" && close());
-    details.addEventListener("focusout", (event) => {
-        if (event.relatedTarget instanceof Node && !details.contains(event.relatedTarget))
-            details.open = false;
-    });
-    return details;
+    return menu(entry.name, {
+        ...directory ? folderChoices(entry, folder, async () => Boolean(folder.may_manage)) : {
+            "Download": (file || entry.type === "symlink") && readable && `api/1/file?path=${query(entry.ref)}`,
+            "Share a link": file && readable && (() => createLink(entry, "file")), "Who has access": file && (() => showSharing(entry, false)),
+            "Version history": file && (() => showVersions(entry, writable))},
+        "Bucket versions": isVersioned(folder) && (directory || file) && (() => showBucketVersions(entry, writable)),
+        "Rename": changeable && (() => rename(entry)), "Move": changeable && (() => moveAll([entry])),
+        "Copy": readable && (() => copyAll([entry])), "Delete": changeable && (() => removeAll([entry]))});
 }
 
 /** @param {Entry} entry @param {FileTable} table */
@@ -74,60 +66,72 @@ function nameLink(entry, table) {
         return make("a", {href: `#/files${entry.ref}`}, entry.name);
     if (entry.type !== "file")
         return make("span", {}, entry.target ? `${entry.name} → ${entry.target}` : entry.name);
-    const link = make("a", {href: `api/1/file?path=${query(entry.ref)}`, download: true}, entry.name);
-    if (hasPreview(entry))
-        link.addEventListener("click", (event) => {
-            event.preventDefault();
-            showPreview(entry, table);
-        });
-    return link;
+    return make("a", {href: `api/1/file?path=${query(entry.ref)}`, download: true, onclick: hasPreview(entry) && ((event) => {
+        event.preventDefault();
+        showPreview(entry, table);
+    })}, entry.name);
 }
 
-/** Returns the check boxes of a table, and the bar with the actions on the selected entries.
- * @param {string} ref @param {Listing} folder @param {() => FileTable} tableOf */
-function selection(ref, folder, tableOf) {
-    /** @type {Map<string, Entry>} */
+/** @param {Removed} entry @param {boolean} restores @param {HTMLElement} box */
+function deletedRow(entry, restores, box) {
+    const {name, ref, snapshot} = entry, file = entry.type === "file", restore = () => restoreAll([entry]);
+    const origin = [entry.removed_by && `Deleted by ${userName(entry.removed_by)}`, snapshot && `From the snapshot of ${moment(new Date(snapshot))}`];
+    const lines = [`in ${shownPath(parent(ref))}`, origin.filter(Boolean).join(" · ")].map((text) => make("span", {class: "place", title: text}, text));
+    return entryRow(entry, make("span", {}, name), {box, lines, controls: [restores ? Object.assign(actionButton("Restore", restore), {ariaLabel: `Restore ${name}`}) : null,
+        menu(name, {"Restore": restores && restore, "Download": file && `api/1/deleted/file?path=${query(ref)}&at=${entry.at}&inode=${entry.inode}`,
+            "Version history": file && !snapshot && (() => showVersions(entry, restores))})]});
+}
+
+/** Returns the check boxes of a list, and the bar with the actions on the selected entries. `run` returns false if the user cancels.
+ * @param {() => FileTable} tableOf @param {{label: string, allows: (entry: Entry) => boolean, run: (entries: Entry[]) => Promise<unknown>}[]} actions */
+function selection(tableOf, actions) {
+    /** An action gets each entry as it was at its selection. @type {Map<string, Entry>} */
     const selected = new Map();
     let anchor = "";
+    const check = () => tableOf().body.querySelectorAll("input").forEach((box) => box.checked = selected.has(box.value));
     /** @param {Entry[]} entries @param {boolean} on */
     const set = (entries, on) => {
         entries.forEach((entry) => on ? selected.set(entry.ref, entry) : selected.delete(entry.ref));
-        draw();
+        const chosen = [...selected.values()];
+        check();
+        all.disabled = tableOf().loading;
+        all.checked = selected.size > 0 && selected.size === tableOf().entries.length;
+        all.indeterminate = !all.checked && selected.size > 0;
+        total.textContent = `${selected.size.toLocaleString("en")} selected`;
+        bar.hidden = selected.size === 0;
+        buttons.forEach((button, i) => button.hidden = !chosen.every((entry) => actions[i]?.allows(entry)));
     };
     const clear = () => set([...selected.values()], false);
-    /** ACTION returns false if the user has canceled it. @param {string} label @param {(entries: Entry[]) => Promise<unknown>} action @param {string} [style] */
-    const button = (label, action, style) => actionButton(label, async () => await action(outermost([...selected.values()])) !== false && clear(), style);
-    const total = make("strong", {role: "status"}), changes = [button("Move", moveAll), button("Delete", removeAll, "danger")];
-    const bar = make("section", {class: "selection", "aria-label": "Selection", hidden: true}, total,
-        ...isVault(folder) ? [] : [button("Download ZIP", (entries) => downloadZip(ref, entries)), button("Copy", copyAll)], ...changes,
+    /** @type {HTMLButtonElement[]} */
+    const buttons = actions.map(({label, run}) => actionButton(label, async () => {
+        const entries = [...selected.values()];
+        if (bar.ariaBusy) /* a second click would repeat a long action */
+            return;
+        bar.ariaBusy = "true";
+        if (await run(entries).finally(() => bar.ariaBusy = null) !== false)
+            set(entries, false);
+    }, label === "Delete" ? "danger" : ""));
+    const total = make("strong", {role: "status"});
+    const bar = make("section", {class: "selection", "aria-label": "Selection", hidden: true}, total, ...buttons,
         make("button", {type: "button", class: "quiet", "aria-label": "Clear the selection", onclick: clear}, "×"));
-    const all = make("input", {type: "checkbox", "aria-label": "Select all on this page"});
-    all.addEventListener("change", () => set(tableOf().visible, all.checked));
-    const draw = () => {
-        const {body, visible} = tableOf();
-        body.querySelectorAll("input").forEach((box) => box.checked = selected.has(box.value));
-        all.checked = visible.every((entry) => selected.has(entry.ref));
-        all.indeterminate = !all.checked && selected.size > 0;
-        total.textContent = `${selected.size} selected`;
-        bar.hidden = selected.size === 0;
-        changes.forEach((change) => change.hidden = ![...selected.values()].every((entry) => mayChange(folder, entry)));
-    };
+    /** @type {HTMLInputElement} */
+    const all = make("input", {type: "checkbox", "aria-label": "Select all", onchange: () => set(tableOf().entries, all.checked)});
     /** With the Shift key, a box selects a range. @param {Entry} entry */
     const box = (entry) => {
         const input = make("input", {type: "checkbox", value: entry.ref, "aria-label": `Select ${entry.name}`});
         input.addEventListener("click", (event) => {
-            const {visible} = tableOf(), ends = [anchor, entry.ref].map((end) => visible.findIndex((other) => other.ref === end));
+            const {entries} = tableOf(), ends = [anchor, entry.ref].map((end) => entries.findIndex((other) => other.ref === end));
             anchor = entry.ref;
-            set(event.shiftKey && !ends.includes(-1) ? visible.slice(Math.min(...ends), Math.max(...ends) + 1) : [entry], input.checked);
+            set(event.shiftKey && !ends.includes(-1) ? entries.slice(Math.min(...ends), Math.max(...ends) + 1) : [entry], input.checked);
         });
         return input;
     };
     /** Drops the entries that no longer exist. */
     const prune = () => {
-        const present = new Set(tableOf().source.entries.map((entry) => entry.ref));
+        const present = new Set(selected.size > 0 ? tableOf().entries.map((entry) => entry.ref) : []);
         set([...selected.values()].filter((entry) => !present.has(entry.ref)), false);
     };
-    return {bar, all, box, draw, prune};
+    return {bar, all, box, check, prune};
 }
 
 /** Returns a button that opens the browser's file dialog. @param {string} title @param {boolean} folder @param {string} ref */
@@ -163,68 +167,79 @@ function acceptDrops(main, ref, uploads, signal) {
 /** @param {HTMLElement} main @param {string} ref @returns {Promise<import("./main.js").View>} */
 export async function showFiles(main, ref) {
     const folder = await openFolder(ref), adds = allows(folder.right, "add"), uploads = adds && !isVault(folder);
-    const note = make("p", {class: "note", role: "status"}), quotas = make("div", {}, ...tightestQuotas(folder.quotas)), removed = deletedView(ref, folder.right);
-    const left = new AbortController();
-    /** @type {ReturnType<typeof openSearch> | null} */
-    let results = null;
-    let text = "", turn = 0, {stamp} = folder, pollAt = Date.now() + POLL_MS;
+    const note = make("p", {class: "note", role: "status"}), quotas = make("div", {}, ...tightestQuotas(folder.quotas));
+    const left = new AbortController(), self = {name: lastName(ref) || "/", ref, type: "directory"};
+    let text = parameter("search"), showsDeleted = parameter("deleted") === "yes", turn = 0, {stamp} = folder, pollAt = Date.now() + POLL_MS;
+    const search = () => showsDeleted || text ? openSearch(ref, text, showsDeleted ? "deleted" : "search") : null;
+    let results = search(), linked = new Set();
+    const mark = () => main.querySelectorAll("[data-ref]").forEach((sign) => sign.toggleAttribute("hidden", !linked.has(sign.getAttribute("data-ref"))));
+    const readLinks = () => linksBelow(ref).then(({public_grants: grants}) => linked = new Set(grants.map((grant) => grant.name && grant.ref))).then(mark, () => {});
+    document.addEventListener("shared", readLinks, {signal: left.signal});
 
     const describe = () => {
-        const {entries, more} = table.source, problems = results?.problems ?? [];
-        chosen.draw();
-        note.replaceChildren(results ? more && entries.length === 0 ? "Searching…" : `${count(entries.length, "match", "matches")} for “${text}”${more ? " so far" : ""}. `
-            : entries.length === 0 ? `This folder is empty.${uploads ? " Drop files here to upload them." : ""}` : "");
+        const problems = results?.problems ?? [], wanted = text && ` for “${text}”`, empty = table.entries.length === 0;
+        const scope = results?.shallow ? "this folder (subfolders need an upgrade of the cluster)" : "this folder and its subfolders";
+        note.replaceChildren(empty && table.loading ? "Searching…" : showsDeleted ? `${table.total("deleted item")}${wanted} in ${scope}.`
+            : text ? `${table.total("match", "matches")}${wanted}. ` : empty ? `This folder is empty.${uploads ? " Drop files here to upload them." : ""}` : table.total("item"));
         if (problems.length > 0)
             note.append(actionButton(`${count(problems.length, "folder")} not searched`, async () => showProblems("Folders that were not searched", problems)));
+        note.classList.toggle("count", !results && !empty);
+        table.element.classList.toggle("deleted", showsDeleted);
+        table.element.querySelector("th.time button")?.replaceChildren(showsDeleted ? "Deleted" : "Modified");
+        deleted.ariaPressed = String(showsDeleted);
+        chosen.prune();
     };
-    const chosen = selection(ref, folder, () => table);
+    const readable = () => !showsDeleted && !isVault(folder), changeable = (/** @type {Entry} */ entry) => !showsDeleted && mayChange(folder, entry);
+    const chosen = selection(() => table, [
+        /* The address of an archive has no room for all names of a large folder. */
+        {label: "Download ZIP", allows: readable, run: (entries) => downloadZip(ref, !text && !table.truncated && entries.length === table.entries.length ? [] : outermost(entries))},
+        {label: "Copy", allows: readable, run: (entries) => copyAll(outermost(entries))},
+        {label: "Move", allows: changeable, run: (entries) => moveAll(outermost(entries))},
+        {label: "Delete", allows: changeable, run: (entries) => removeAll(outermost(entries))},
+        {label: "Restore", allows: (entry) => showsDeleted && mayRestore(folder, entry), run: (entries) => restoreAll(/** @type {Removed[]} */ (entries))}]);
     /** @type {FileTable} */
-    const table = new FileTable((entry) => entryRow(entry, nameLink(entry, table), {box: chosen.box(entry), controls: menu(entry, folder),
-        place: results && make("a", {class: "place", href: `#/files${parent(entry.ref)}`}, `in ${shownPath(parent(entry.ref))}`)}), chosen.all, describe);
+    const table = new FileTable((entry) => showsDeleted ? deletedRow(/** @type {Removed} */ (entry), mayRestore(folder, entry), chosen.box(entry))
+        : entryRow(entry, nameLink(entry, table), {box: chosen.box(entry), pictured: !isVault(folder), mark: linkMark(entry.ref), controls: [entryMenu(entry, folder)],
+            lines: text ? [make("a", {class: "place", href: `#/files${parent(entry.ref)}`}, `in ${shownPath(parent(entry.ref))}`)] : []}),
+    {selectAll: chosen.all, changed: describe, drawn: () => [chosen.check(), mark()]});
+    const heading = trail(ref), managesParent = () => names("list", parent(ref), "&limit=1").then((above) => Boolean(above.may_manage), () => false);
+    heading.append(linkMark(ref), allows(folder.right, "read") && menu("this folder", folderChoices(self, folder, managesParent)) || "");
 
     const reload = async (stay = true) => {
-        const mine = ++turn;
-        const fresh = await openFolder(ref), showsDeleted = deleted.ariaPressed === "true";
+        const mine = ++turn, fresh = await openFolder(ref);
         if (mine !== turn || left.signal.aborted)
             return;
         quotas.replaceChildren(...tightestQuotas(fresh.quotas));
         stamp = fresh.stamp;
-        if (showsDeleted) {
-            table.stop();
-            return removed.show(text, stay);
-        }
-        removed.close();
-        results = text ? openSearch(ref, text) : null;
-        await table.show(results ?? fresh, stay);
-        chosen.prune();
+        results = search();
+        await Promise.all([table.show(results ?? fresh, stay && !table.loading), readLinks()]);
     };
-    /** @type {HTMLButtonElement} */
-    const deleted = actionButton("Show deleted", async () => {
-        deleted.ariaPressed = String(deleted.ariaPressed !== "true");
-        reload(false).catch(complain);
-    }, "secondary");
-    deleted.ariaPressed = "false";
+    /** @param {string} newText @param {boolean} newDeleted */
+    const go = (newText, newDeleted) => {
+        [text, showsDeleted] = [newText, newDeleted];
+        setParameters({search: text, deleted: showsDeleted ? "yes" : ""}, true);
+        void table.show({entries: [], more: true, load: () => new Promise(() => {})}); /* the old rows and their selection end at once */
+        return reload(false);
+    };
+    const deleted = actionButton("Show deleted", () => go(text, !showsDeleted), "secondary");
 
-    const input = make("input", {type: "search", placeholder: "Search", "aria-label": "Search this folder and its subfolders"});
-    const search = make("form", {role: "search"}, input);
+    const input = make("input", {type: "search", placeholder: "Search", value: text, "aria-label": "Search this folder and its subfolders"});
     const find = (/** @type {Event} */ event) => {
         event.preventDefault();
-        text = input.value.trim();
-        reload(false).catch(complain);
+        go(input.value.trim(), showsDeleted).catch(complain);
     };
-    search.addEventListener("submit", find);
-    input.addEventListener("input", (event) => input.value || find(event));
+    input.addEventListener("input", (event) => input.value || !text || find(event));
 
     /** A phone shows the secondary tools only on request. @type {HTMLButtonElement} */
-    const more = make("button", {type: "button", class: "more", "aria-expanded": "false", onclick: () => more.ariaExpanded = String(more.ariaExpanded !== "true")}, "More");
+    const more = make("button", {type: "button", class: "more", "aria-expanded": String(showsDeleted), onclick: () => more.ariaExpanded = String(more.ariaExpanded !== "true")}, "More");
     main.className = "folder";
-    main.replaceChildren(trail(ref), quotas, make("div", {class: "about"}, folder.encryption ? encryptionNote(folder) : null, folder.bucket ? bucketNote(folder.bucket) : null),
-        make("div", {class: "tools"}, search, ...uploads ? chooser("Upload files", false, ref) : [], allows(folder.right, "read") ? more : null,
+    main.replaceChildren(heading, quotas, make("div", {class: "about"}, folder.encryption ? encryptionNote(folder) : null, folder.bucket ? bucketNote(folder.bucket) : null),
+        make("div", {class: "tools"}, make("form", {role: "search", onsubmit: find}, input), ...uploads ? chooser("Upload files", false, ref) : [], allows(folder.right, "read") ? more : null,
             ...uploads ? chooser("Upload folder", true, ref) : [],
             adds ? actionButton("New folder", async () => await makeFolder(ref) && reload(), "secondary") : null, allows(folder.right, "read") ? deleted : null,
-            isVersioned(folder) ? actionButton("All versions", () => showBucketVersions({name: lastName(ref) || "/", ref}, allows(folder.right, "write")), "secondary") : null),
-        removed.element, chosen.bar, note, table.element);
-    await table.show(folder);
+            isVersioned(folder) ? actionButton("All versions", () => showBucketVersions(self, allows(folder.right, "write")), "secondary") : null),
+        chosen.bar, note, table.element);
+    const loaded = Promise.all([table.show(results ?? folder), readLinks()]).catch(complain);
 
     /* A burst of changes causes one reload at a time. */
     let queue = Promise.resolve(), queued = false;
@@ -241,13 +256,13 @@ export async function showFiles(main, ref) {
 
     /** Shows the changes of other users, unless that would move something that the user is working with. */
     const poll = async () => {
-        const mine = turn, {page} = table;
-        const isIdle = () => mine === turn && page === table.page && !left.signal.aborted && !document.hidden && !results && chosen.bar.hidden &&
-            deleted.ariaPressed !== "true" && !document.querySelector("dialog[open], .menu[open]");
+        const mine = turn;
+        const isIdle = () => mine === turn && !table.loading && !left.signal.aborted && !document.hidden && !results && chosen.bar.hidden &&
+            !document.querySelector("dialog[open], .menu[open]");
         if (!isIdle() || (await call("GET", `stamp?path=${query(ref)}`)).stamp === stamp)
             return;
         const fresh = await openFolder(ref, undefined, "&passive=yes");
-        while (fresh.more && fresh.entries.length < table.source.entries.length && isIdle())
+        while (fresh.more && !table.truncated && isIdle())
             await fresh.load();
         if (!isIdle())
             return;
@@ -255,15 +270,14 @@ export async function showFiles(main, ref) {
         quotas.replaceChildren(...tightestQuotas(fresh.quotas));
         await table.show(fresh, true);
     };
-    return {async update() {
+    return {loaded, async update() {
         if (Date.now() < pollAt)
             return;
         pollAt = Infinity;
         await poll().catch(() => {}); /* the health line reports an outage, and the next poll tries again */
-        pollAt = Date.now() + POLL_MS + POLL_MS_PER_ENTRY * table.source.entries.length;
+        pollAt = Date.now() + POLL_MS + POLL_MS_PER_ENTRY * table.entries.length;
     }, leave() {
         left.abort();
-        table.stop();
-        removed.close();
+        table.close();
     }};
 }

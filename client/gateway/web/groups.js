@@ -31,7 +31,7 @@ async function createGroup([name = "", member = ""]) {
 /** The next synchronization would undo a change of an external group.
  * @param {string} name @param {(groups: Group[]) => void} loaded */
 async function showMembers(name, loaded, external = false) {
-    const list = filteredList("members"), input = make("input", {required: true, autocapitalize: "none", spellcheck: "false"}), suggestions = make("div");
+    const list = filteredList("members", true), input = make("input", {required: true, autocapitalize: "none", spellcheck: "false"}), suggestions = make("div");
     /** @param {string} member */
     const remove = async (member) => {
         const last = (await load(name)).members?.every((other) => other === member);

@@ -12,7 +12,7 @@ export async function showHome(main) {
     await loadMe();
     if (me.admin || !me.shared || me.shared.some(({ref}) => ref === "/"))
         return showFiles(main, "/");
-    const folders = me.shared.sort((a, b) => lastName(a.ref).localeCompare(lastName(b.ref))).map(({ref, right}) =>
+    const folders = me.shared.sort((a, b) => lastName(a.ref).localeCompare(lastName(b.ref), undefined, {numeric: true})).map(({ref, right}) =>
         make("li", {class: "card"}, icon("directory"), make("div", {}, make("a", {href: `#/files${ref}`}, lastName(ref)),
             make("p", {class: "note"}, PERMISSIONS[right], parent(ref) === "/" ? null : ` · in ${shownPath(parent(ref))}`))));
     main.replaceChildren(make("h1", {}, "Shared with you"), ...folders.length

@@ -6,7 +6,7 @@ import {call, encode, names, query, readableNames} from "./api.js";
 /** @typedef {import("./types.js").Entry} Entry */
 /** `load` appends the next batch while `more` is true. @typedef {{entries: Entry[], more: boolean, load: () => Promise<void>}} Source */
 
-const FIRST_BATCH = 500, BATCH = 10000;
+const FIRST_BATCH = 2000, BATCH = 10000;
 
 /** @param {string} ref @param {string} [at] a snapshot @param {string} [parameters] of each query @returns {Promise<Source & import("./types.js").Listing>} */
 export async function openFolder(ref, at, parameters = "") {
@@ -27,10 +27,7 @@ export function openSearch(ref, text, route = "search") {
     let after = "";
     /** @type {Source & {problems: import("./types.js").Problem[], shallow: boolean}} */
     const search = {entries: [], problems: [], shallow: false, more: true, async load() {
-        const from = after;
-        const reply = await call("GET", `${route}?path=${query(ref)}&text=${encode(text)}&after=${query(from)}`);
-        if (from !== after)
-            return;
+        const reply = await call("GET", `${route}?path=${query(ref)}&text=${encode(text)}&after=${query(after)}`);
         search.entries.push(...readableNames(reply.entries));
         search.problems.push(...reply.problems ?? []);
         search.shallow = Boolean(reply.shallow);

@@ -9,9 +9,11 @@ import {clearComplaints, complain, make, messageOf, need} from "./dom.js";
 import {showFiles} from "./files.js";
 import {showGroups} from "./groups.js";
 import {showHome} from "./home.js";
+import {showLinks} from "./links.js";
 import {invitationPanel, loginPanel} from "./login.js";
 import {loadMe, me} from "./me.js";
 import {showOverview} from "./overview.js";
+import {enterPlace, leavePlace} from "./place.js";
 import {expandHealth, showHealth, showUnknown} from "./safety.js";
 import {showServers} from "./servers.js";
 import {showSnapshots} from "./snapshots.js";
@@ -19,7 +21,7 @@ import {cancelOwnUploads, setUploader} from "./uploads.js";
 import {showUsers} from "./users.js";
 
 /** @typedef {import("./types.js").Status} Status */
-/** @typedef {{update?: (status: Status | null) => void, leave?: () => void}} View */
+/** @typedef {{update?: (status: Status | null) => void, leave?: () => void, loaded?: Promise<unknown>}} View */
 
 const STATUS_MS = 2000;
 const STALE_MS = 10000; /* an older status is not displayed */
@@ -35,6 +37,7 @@ let inviting = false; /* the form of an invitation link is open */
 
 /** @param {HTMLElement} [panel] replaces a login form, which otherwise keeps the user's input */
 function showLogin(panel) {
+    leavePlace();
     turn++;
     logins++;
     clearTimeout(waiting);
@@ -105,15 +108,16 @@ function openView(next, page, rest) {
     const restricted = new Map(Object.entries({overview: showOverview, speed: showOverview, servers: showServers, users: showUsers, groups: showGroups, audit: showAudit})).get(page);
     if (restricted && !me.admin)
         throw new Error("Only administrators can open this page.");
-    return restricted ? restricted(next) : page === "access" ? showAccess(next) : page === "account" ? showAccount(next)
+    return restricted ? restricted(next) : page === "access" ? showAccess(next) : page === "account" ? showAccount(next) : page === "links" ? showLinks(next)
         : page === "snapshots" ? showSnapshots(next, rest) : page === "files" ? showFiles(next, canonical(rest)) : showHome(next);
 }
 
 async function showView() {
-    const [, page = "", rest = ""] = /^#\/([^/]*)(.*)/.exec(location.hash) ?? [], mine = ++turn;
+    const [, page = "", rest = ""] = /^#\/([^/?]*)([^?]*)/.exec(location.hash) ?? [], mine = ++turn;
     const next = make("main", {id: "view", tabindex: "-1"});
     /** @type {View} */
     let shown = {};
+    leavePlace();
     view.leave?.();
     view = {};
     clearComplaints();
@@ -139,8 +143,7 @@ async function showView() {
     main.replaceWith(next);
     main = next;
     main.focus({preventScroll: true});
-    scrollTo(0, 0);
-    await refresh();
+    await enterPlace(Promise.all([refresh(), shown.loaded]));
 }
 
 /** Forgets the invitation link after a login. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // The dialog in which the user chooses the destination of a copy or a move.
 
-import {below, call, isWithin, parent, query, shownPath} from "./api.js";
+import {below, call, parent, query, shownPath} from "./api.js";
 import {actionButton, askAndRun, make, openDialog} from "./dom.js";
 import {icon} from "./icons.js";
 import {openFolder} from "./listing.js";
@@ -20,7 +20,7 @@ export function makeFolder(ref) {
  */
 export async function pickFolder(title, verb, sources) {
     let here = parent(sources[0]?.ref ?? "/"), turn = 0;
-    const start = await openFolder(here);
+    const start = await openFolder(here), excluded = new Set(sources.map(({ref}) => ref));
     const path = make("strong", {tabindex: "-1"}), list = make("ul", {class: "folders"}), note = make("p", {class: "note", role: "status"});
     const up = actionButton("Up", () => enter(parent(here)));
     const create = actionButton("New folder", async () => enter(await makeFolder(here) ?? here));
@@ -28,8 +28,8 @@ export async function pickFolder(title, verb, sources) {
 
     /** @param {typeof start} folder */
     const draw = (folder) => {
-        const folders = folder.entries.filter(({type, ref}) => type === "directory" && !sources.some((source) => isWithin(ref, source.ref)));
-        list.replaceChildren(...folders.sort((a, b) => a.name.localeCompare(b.name)).map(({name, ref}) => {
+        const folders = folder.entries.filter(({type, ref}) => type === "directory" && !excluded.has(ref));
+        list.replaceChildren(...folders.sort((a, b) => a.name.localeCompare(b.name, undefined, {numeric: true})).map(({name, ref}) => {
             const button = actionButton(name, () => enter(ref));
             button.prepend(icon("directory"));
             return make("li", {}, button);

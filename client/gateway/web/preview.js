@@ -60,7 +60,7 @@ async function openViewer(entry) {
 /** Gives DIALOG its own entry in the browser's history, so that Back closes it. @param {HTMLDialogElement} dialog */
 function closeOnBack(dialog) {
     const close = () => dialog.close();
-    history.pushState({preview: true}, "");
+    history.pushState({...history.state, preview: true}, "");
     addEventListener("popstate", close);
     dialog.addEventListener("close", () => {
         removeEventListener("popstate", close);
@@ -75,7 +75,7 @@ export function showPreview(first, table) {
     const content = make("div"), download = make("a", {download: true, class: "button"}, "Download");
     /** @param {number} step */
     const neighbor = (step) => {
-        const files = (table.sorted ?? table.source.entries).filter(hasPreview), at = files.findIndex(({ref}) => ref === current.ref);
+        const files = table.entries.filter(hasPreview), at = files.findIndex(({ref}) => ref === current.ref);
         return at < 0 ? undefined : files[at + step];
     };
     /** @param {Entry} [entry] @returns {Promise<void>} */
@@ -91,8 +91,6 @@ export function showPreview(first, table) {
         if (entry !== current)
             return;
         content.replaceChildren(viewer);
-        if (!neighbor(1) && table.source.more)
-            await table.source.load();
         /* A disabled button would lose the focus. */
         previous.ariaDisabled = String(!neighbor(-1));
         next.ariaDisabled = String(!neighbor(1));

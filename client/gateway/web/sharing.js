@@ -1,29 +1,27 @@
 // SPDX-License-Identifier: MPL-2.0
 // The dialogs for the access to a file or folder, and for quotas.
 
-import {call, encode, query, takeWarnings} from "./api.js";
-import {describeTerms} from "./create_link.js";
+import {call, encode, query, shownPath, takeWarnings} from "./api.js";
 import {actionButton, item, make, showDialog, suggest} from "./dom.js";
+import {linkItem, linkTitle, sharingChanged} from "./links.js";
 import {PERMISSIONS} from "./me.js";
 import {quotaLine} from "./quotas.js";
 import {size} from "./words.js";
 
-/** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {{who: string, right: string, inherited_from: string | null}} Share */
 /** @typedef {{shares: Share[], private: boolean, public: boolean, public_grants: PublicGrant[], may_manage: boolean, bytes: number, quota_bytes: number, quotas: import("./quotas.js").Quota[]}} Settings */
-/** @typedef {{name: string | null, path: string, by: string, expires: string | null, suspended: boolean, terms?: import("./create_link.js").Terms}} PublicGrant */
-/** @typedef {{label: string, actions: string[], reasons: {allows: boolean, text: string}[]}} Holder */
+/** @typedef {import("./links.js").Grant} PublicGrant */
+/** @typedef {{name: string, label: string, actions: string[], reasons: {allows: boolean, text: string}[]}} Holder */
 /** @typedef {(route: string, parameters: string, method?: string, path?: string) => Promise<void>} Change */
 
+/** The actions on a folder concern either its contents or the folder itself. @type {Record<string, string>} */
+const FOLDER_ACTIONS = {read: "read its contents", add: "add items", change: "change and delete its contents", delete: "delete the folder itself", manage: "share it"};
+
 /** Returns a row of inputs that the Enter key submits. @param {() => void} submit @param {...(HTMLElement | null)} controls */
-function inlineForm(submit, ...controls) {
-    const form = make("form", {class: "inline"}, ...controls);
-    form.addEventListener("submit", (event) => {
-        event.preventDefault();
-        submit();
-    });
-    return form;
-}
+const inlineForm = (submit, ...controls) => make("form", {class: "inline", onsubmit(event) {
+    event.preventDefault();
+    submit();
+}}, ...controls);
 
 /** @param {Settings} settings @param {Change} change @param {string[]} names of the users and groups */
 function permissions(settings, change, names) {
@@ -42,21 +40,22 @@ function permissions(settings, change, names) {
             make("input", {type: "checkbox", checked: settings.private, onchange: () => change("share", `private=${!settings.private}`)}))];
 }
 
-/** @param {Settings} settings @param {Change} change */
-function publicGrants({public_grants: grants}, change) {
+/** @param {Settings} settings @param {Change} change @param {() => Promise<void>} reload */
+function publicGrants({public_grants: grants}, change, reload) {
     return grants.length === 0 ? [] : [make("section", {}, make("h3", {}, "Links and public access"),
-        make("ul", {class: "keys items"}, ...grants.map(({name, path, by, expires, suspended, terms}) =>
-            item(name ?? "Public through S3", [path, ...describeTerms(terms), `Created by ${by}`, expires && `Expires on ${new Date(expires).toLocaleString()}`, suspended ? "Suspended" : null],
-                actionButton(name ? "Revoke link" : "End public access", () => change("public", `link=${encode(name ?? "")}`, "DELETE", encode(path)))))))];
+        make("ul", {class: "keys items"}, ...grants.map((grant) => grant.name ? linkItem(grant, shownPath(grant.ref), reload)
+            : item("Public through S3", [grant.path, `Created by ${grant.by}`, grant.suspended && "Suspended"],
+                actionButton("End public access", () => change("public", "link=", "DELETE", query(grant.ref)))))))];
 }
 
-/** A failure, as with older brokers, takes the place of the list. @param {string} ref */
-async function holders(ref) {
+/** A failure, as with older brokers, takes the place of the list. @param {string} ref @param {boolean} isFolder @param {PublicGrant[]} grants */
+async function holders(ref, isFolder, grants) {
     /** @type {{access: Holder[], notes: string[]}} */
     const {access, notes} = await call("GET", `who?path=${query(ref)}`).catch((error) => ({access: [], notes: [`The list is unavailable: ${error.message}`]}));
     return make("section", {}, make("h3", {}, "Who has access"),
-        make("ul", {class: "keys"}, ...access.map(({label, actions, reasons}) =>
-            item(label, [`Can ${actions.join(", ")}`, ...reasons.filter(({allows}) => allows).map(({text}) => text)]))),
+        make("ul", {class: "keys"}, ...access.map(({name, label, actions, reasons}) =>
+            item(grants.filter((grant) => grant.name === name).map((grant) => `${linkTitle(grant)} from ${grant.by}`)[0] ?? label,
+                [`Can ${actions.map((action) => isFolder && FOLDER_ACTIONS[action] || action).join(", ")}`, ...reasons.filter(({allows}) => allows).map(({text}) => text)]))),
         ...notes.map((note) => make("p", {class: "note"}, note)));
 }
 
@@ -69,7 +68,7 @@ function quota({bytes, quota_bytes: limit, quotas}, change, editable) {
             limit ? actionButton("Remove quota", () => change("quota", "size=none")) : null) : null);
 }
 
-/** @param {Entry} entry @param {boolean} managesParent only then may the user set the quota */
+/** @param {{name: string, ref: string, type: string}} entry @param {boolean} managesParent only then may the user set the quota */
 export async function showSharing({name, ref, type}, managesParent) {
     const isFolder = type === "directory";
     const content = make("div"), problem = make("p", {class: "problem", role: "alert"});
@@ -89,7 +88,8 @@ export async function showSharing({name, ref, type}, managesParent) {
         const settings = await call("GET", `folder?path=${query(ref)}`);
         const {names} = isFolder && settings.may_manage ? await call("GET", `names?path=${query(ref)}`).catch(() => ({names: []})) : {names: []};
         content.replaceChildren(...isFolder ? [...permissions(settings, change, names), quota(settings, change, managesParent)] : [],
-            ...publicGrants(settings, change), await holders(ref));
+            ...publicGrants(settings, change, reload), await holders(ref, isFolder, settings.public_grants));
+        sharingChanged();
     };
     await reload();
     showDialog(`${isFolder ? "Sharing and quota" : "Sharing"} of “${name}”`, content, problem);

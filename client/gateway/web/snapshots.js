@@ -2,7 +2,7 @@
 // The views of snapshots: their list, and the folders inside one.
 
 import {call, encode, hasCode, isWithin, lastName, query} from "./api.js";
-import {actionButton, ask, askAndRun, item, make, tell} from "./dom.js";
+import {actionButton, ask, askAndRun, complain, item, make, tell} from "./dom.js";
 import {openFolder} from "./listing.js";
 import {allows, me} from "./me.js";
 import {FileTable, entryRow, trail} from "./table.js";
@@ -59,7 +59,7 @@ async function restore(snapshot, ref) {
 function snapshotRow(snapshot, entry, restores) {
     const folder = entry.type === "directory", at = encode(snapshot);
     const href = folder ? `#/snapshots/${at}${entry.ref}` : `api/1/file?path=${query(entry.ref)}&at=${at}`;
-    return entryRow(entry, make("a", {href, download: !folder}, entry.name), {controls: restores ? actionButton("Restore", () => restore(snapshot, entry.ref)) : null});
+    return entryRow(entry, make("a", {href, download: !folder}, entry.name), {controls: restores ? [actionButton("Restore", () => restore(snapshot, entry.ref))] : []});
 }
 
 /**
@@ -93,8 +93,9 @@ export async function showSnapshots(main, place) {
     /* A folder that no longer exists has no permission to report, so the shared folders above it count too. */
     const restores = (/** @type {Entry} */ entry) => me.admin || allows(folder.right, "write") ||
         Boolean(me.shared?.some((shared) => isWithin(entry.ref, shared.ref) && allows(shared.right, "write")));
-    const table = new FileTable((entry) => snapshotRow(snapshot, entry, restores(entry)));
-    await table.show(folder);
-    main.replaceChildren(trail(ref, `#/snapshots/${first}`, `Snapshot ${snapshot}`), make("p", {class: "note"}, note), table.element);
-    return {leave: () => table.stop()};
+    const status = make("p", {class: "note", role: "status"});
+    /** @type {FileTable} */
+    const table = new FileTable((entry) => snapshotRow(snapshot, entry, restores(entry)), {changed: () => status.textContent = note || table.total("item")});
+    main.replaceChildren(trail(ref, `#/snapshots/${first}`, `Snapshot ${snapshot}`), status, table.element);
+    return {loaded: table.show(folder).catch(complain), leave: () => table.close()};
 }

@@ -1,27 +1,33 @@
 // SPDX-License-Identifier: MPL-2.0
-// The table of files, with sorting and pages. It loads only the batches that the visible page needs.
+// The list of files in every view. It loads and sorts all entries, but has rows only for those near
+// the screen. The style sheet gives all rows of a list the same height.
 
-import {lastName} from "./api.js";
-import {actionButton, complain, make} from "./dom.js";
-import {icon} from "./icons.js";
+import {lastName, query} from "./api.js";
+import {make} from "./dom.js";
+import {entryIcon, icon} from "./icons.js";
+import {parameter, setParameters} from "./place.js";
 import {count, moment, size} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {import("./listing.js").Source} Source */
-/** @typedef {"name" | "size" | "mtime"} Column */
 
-const PAGE = 100, LOADED_MAX = 500000;
+const LOADED_MAX = 500000, REDRAW_MS = 500, PICTURE_MAX = 8 << 20;
+const MARGIN = 30; /* the least number of rows beyond each edge of the screen */
+const HEIGHT_MAX = 8e6; /* browsers limit the height of a page, so a longer list scrolls faster */
 const collator = new Intl.Collator(undefined, {numeric: true});
-/** @type {{column: Column, down: boolean}} */
-const order = {column: "name", down: false};
+/** The column, after a "-" for the descending order. The next folder inherits it. */
+let order = "name";
+
+/** @param {Entry} entry */
+const timeOf = ({removed, mtime}) => (removed === undefined ? mtime : removed) ?? "";
 
 /** @param {Entry} a @param {Entry} b */
 function compare(a, b) {
     if ((a.type === "directory") !== (b.type === "directory"))
         return a.type === "directory" ? -1 : 1;
-    const by = order.column === "size" ? (a.below ?? a.size) - (b.below ?? b.size)
-        : order.column === "mtime" ? (a.removed ?? a.mtime).localeCompare(b.removed ?? b.mtime) : 0;
-    return (by || collator.compare(a.name, b.name)) * (order.down ? -1 : 1);
+    const by = order.endsWith("size") ? (a.below ?? a.size) - (b.below ?? b.size)
+        : order.endsWith("time") ? Number(timeOf(a) > timeOf(b)) - Number(timeOf(a) < timeOf(b)) : 0;
+    return (by || collator.compare(a.name, b.name) || collator.compare(a.ref, b.ref)) * (order[0] === "-" ? -1 : 1);
 }
 
 /** Returns the links to a folder and its ancestors. @param {string} ref @param {string} [base] @param {string} [title] of the root */
@@ -32,117 +38,125 @@ export function trail(ref, base = "#/files", title = "All files") {
             make("a", {href: `${base}/${parts.slice(0, i + 1).join("/")}`, "aria-current": i === parts.length - 1 && "page"}, lastName(part))]));
 }
 
-/** @param {Entry} entry @param {HTMLElement} link @param {{box?: HTMLElement | null, place?: HTMLElement | null, controls: HTMLElement | null}} parts */
-export function entryRow(entry, link, {box, place, controls}) {
-    const when = moment(new Date(entry.mtime)), bytes = entry.type === "directory" ? entry.below : entry.size;
-    const amount = bytes === undefined ? "" : size(bytes);
-    return make("tr", {class: entry.type},
-        make("td", {class: "name"}, make("div", {}, box, icon(entry.type),
-            make("span", {}, link, place, make("small", {}, [amount, when].filter(Boolean).join(" · "))),
-            entry.encrypted ? make("span", {class: "encrypted"}, icon("key"), "Encrypted") : null)),
-        make("td", {class: "size"}, amount), make("td", {class: "time"}, make("time", {datetime: entry.mtime}, when)),
-        make("td", {class: "do"}, controls));
+/** The browser loads the complete file, and scales it. @param {Entry} entry */
+function picture(entry) {
+    /** @type {HTMLImageElement} */
+    const image = make("img", {class: "icon", alt: "", loading: "lazy", decoding: "async", src: `api/1/preview?path=${query(entry.ref)}&passive=yes`, onerror: () => image.replaceWith(entryIcon(entry))});
+    return image;
 }
 
+/** @param {Entry & {removed_later?: boolean}} entry @param {HTMLElement} link
+ * @param {{box?: HTMLElement, pictured?: boolean, lines?: HTMLElement[], mark?: HTMLElement, controls?: (HTMLElement | null)[]}} [parts] */
+export function entryRow(entry, link, {box, pictured, lines = [], mark, controls = []} = {}) {
+    const time = timeOf(entry), when = time && `${entry.removed_later ? "after " : ""}${moment(new Date(time))}`;
+    const bytes = entry.type === "directory" ? entry.below : entry.size, amount = bytes === undefined ? "" : size(bytes);
+    link.title = entry.name;
+    return make("tr", {class: entry.type},
+        make("td", {class: "name"}, make("div", {}, box, pictured && entry.media_type?.startsWith("image/") && entry.size <= PICTURE_MAX ? picture(entry) : entryIcon(entry),
+            make("span", {class: "lines"}, link, ...lines, make("small", {}, [amount, when].filter(Boolean).join(" · "))),
+            entry.encrypted ? make("span", {class: "mark encrypted"}, icon("key"), make("span", {}, "Encrypted")) : null, mark)),
+        make("td", {class: "size"}, amount), make("td", {class: "time"}, make("time", {datetime: time}, when)),
+        make("td", {class: "do"}, make("div", {}, ...controls)));
+}
+
+/** @param {HTMLElement} row */
+const stopPicture = (row) => row.querySelectorAll("img").forEach((image) => image.complete || image.removeAttribute("src"));
+
 export class FileTable {
-    /** @type {Source} */
-    source = {entries: [], more: false, load: async () => {}};
-    /** The entries on the current page. @type {Entry[]} */
-    visible = [];
-    /** All entries, if they are sorted. A large folder keeps the cluster's order until the user sorts it. @type {Entry[] | null} */
-    sorted = null;
-    page = 0;
+    /** In the order of the list. @type {Entry[]} */
+    entries = [];
+    /** The rows in the page, by the JSON of their entries. @type {Map<string, HTMLElement>} */
+    rows = new Map();
+    loading = false;
+    first = 0;
     turn = 0;
+    closed = new AbortController();
 
-    /** @param {(entry: Entry) => HTMLElement} row @param {HTMLElement | null} [selectAll] @param {() => void} [drawn] */
-    constructor(row, selectAll, drawn) {
+    /** @param {(entry: Entry) => HTMLElement} row
+     * @param {{selectAll?: HTMLElement, changed?: () => void, drawn?: () => void}} [options] `changed` follows a change of the entries, and `drawn` one of the rows */
+    constructor(row, options = {}) {
         this.row = row;
-        this.drawn = drawn;
-        /** @type {[Column, string][]} */
-        const columns = [["name", "Name"], ["size", "Size"], ["mtime", "Modified"]];
-        this.heads = columns.map(([column, title]) => make("th", {class: column === "mtime" ? "time" : column, scope: "col", "data-column": column},
-            make("div", {}, column === "name" ? selectAll : null, actionButton(title, () => this.sortBy(column), "quiet"))));
+        this.options = options;
+        order = parameter("sort") || (history.state?.place ? "name" : order);
+        setParameters({sort: order === "name" ? "" : order});
+        this.heads = Object.entries({name: "Name", size: "Size", time: "Modified"}).map(([column, title]) => make("th", {class: column, scope: "col"},
+            make("div", {}, column === "name" ? options.selectAll : null, make("button", {type: "button", class: "quiet", onclick: () => this.sortBy(column)}, title))));
         this.body = make("tbody");
-        this.table = make("table", {class: "files"}, make("thead", {}, make("tr", {}, ...this.heads,
+        this.element = make("table", {class: "files list", "aria-label": "Files", hidden: true}, make("thead", {}, make("tr", {"aria-rowindex": "1"}, ...this.heads,
             make("th", {class: "do"}, make("span", {class: "unseen"}, "Actions")))), this.body);
-        this.position = make("span", {role: "status"});
-        this.number = make("input", {type: "number", min: "1", "aria-label": "Page"});
-        this.number.addEventListener("change", () => this.turnTo(Math.floor(Number(this.number.value)) - 1).catch(complain));
-        this.back = [actionButton("First", () => this.turnTo(0)), actionButton("Previous", () => this.turnTo(this.page - 1))];
-        this.forward = [actionButton("Next", () => this.turnTo(this.page + 1)), actionButton("Last", () => this.turnTo(Infinity))];
-        this.pager = make("nav", {class: "pager", "aria-label": "Pages"}, this.position, ...this.back, this.number, ...this.forward);
-        this.element = make("div", {}, this.table, this.pager);
+        for (const type of ["scroll", "resize"])
+            addEventListener(type, () => this.draw(type === "resize"), {signal: this.closed.signal});
     }
 
-    /** @param {Source} source @param {boolean} [stay] keeps the page and the order, after a change in the same folder */
+    /** Resolves when SOURCE is loaded. @param {Source} source @param {boolean} [stay] keeps the old entries until then, after a change in the same view */
     async show(source, stay = false) {
-        const sort = !source.more || (stay && this.sorted !== null);
-        this.source = source;
-        this.sorted = null;
+        const turn = ++this.turn;
         if (!stay) {
-            this.page = 0;
-            this.visible = [];
-            if (source.entries.length === 0)
-                this.draw();
+            this.entries = [];
+            this.draw();
         }
-        await this.go(this.page, sort);
-    }
-
-    /** @param {Column} column */
-    async sortBy(column) {
-        order.down = this.sorted !== null && order.column === column && !order.down;
-        order.column = column;
-        await this.go(0, true);
-    }
-
-    /** @param {number} page */
-    async turnTo(page) {
-        await this.go(Math.max(page, 0), false);
-        scrollTo(0, 0);
-    }
-
-    /** Abandons the loading of further batches. */
-    stop() {
-        this.turn++;
-    }
-
-    /** @param {number} page @param {boolean} sort */
-    async go(page, sort) {
-        const turn = ++this.turn, {source} = this, {entries} = source;
-        while (source.more && entries.length < Math.min(sort ? Infinity : (page + 1) * PAGE, LOADED_MAX)) {
-            this.position.textContent = `Loading… ${count(entries.length, "item")} so far`;
-            await source.load();
-            if (turn !== this.turn)
+        for (let due = 0; turn === this.turn; await source.load()) {
+            const loading = source.more && source.entries.length < LOADED_MAX, start = performance.now();
+            if (loading && (stay || start < due))
+                continue;
+            /* The sort is quick for the part that is in order already. */
+            this.entries = (stay ? [...source.entries] : this.entries.concat(source.entries.slice(this.entries.length))).sort(compare);
+            this.loading = loading;
+            this.truncated = source.more && !loading;
+            this.options.changed?.();
+            this.draw();
+            if (!loading)
                 return;
-            if (!sort && page === this.page && entries.length > page * PAGE + this.visible.length)
-                this.draw();
+            due = this.entries.length > 0 ? start + Math.max(REDRAW_MS, 10 * (performance.now() - start)) : 0; /* leaves most time to the loading */
         }
-        if (sort)
-            this.sorted = [...entries].sort(compare);
-        this.page = Math.max(0, Math.min(page, Math.ceil(entries.length / PAGE) - 1));
+    }
+
+    /** Returns the number of entries in words. @param {string} one @param {string} [many] */
+    total(one, many) {
+        return `${this.truncated ? "The first " : ""}${count(this.entries.length, one, many)}${this.loading ? " so far" : ""}`;
+    }
+
+    /** @param {string} column */
+    sortBy(column) {
+        order = order === column ? `-${column}` : column;
+        setParameters({sort: order === "name" ? "" : order});
+        this.entries.sort(compare);
         this.draw();
     }
 
-    /** Keeps the focus and an open menu, because uploads redraw the table at any time. */
-    draw() {
-        const {entries, more} = this.source, first = this.page * PAGE;
-        const old = new Map(this.visible.map((entry, i) => [JSON.stringify(entry), this.body.children[i]]));
-        const focused = document.activeElement, open = this.body.querySelector("details[open] > summary")?.ariaLabel;
-        this.visible = (this.sorted ?? entries).slice(first, first + PAGE);
-        this.body.replaceChildren(...this.visible.map((entry) => old.get(JSON.stringify(entry)) ?? this.row(entry)));
-        [...this.body.querySelectorAll("summary")].find((summary) => summary.ariaLabel === open)?.parentElement?.setAttribute("open", "");
-        if (focused instanceof HTMLElement && this.body.contains(focused))
+    close() {
+        this.turn++;
+        this.closed.abort();
+        this.rows.forEach(stopPicture);
+    }
+
+    /** Keeps the focus and an open menu, because uploads redraw the list at any time. @param {boolean} [changed] false after a mere scroll */
+    draw(changed = true) {
+        const {body, entries} = this, height = body.querySelector("tr")?.offsetHeight || 44;
+        const scrolled = Math.max(0, -body.getBoundingClientRect().top), excess = Math.max(0, entries.length * height - HEIGHT_MAX);
+        const skipped = Math.round(excess * Math.min(1, scrolled / (HEIGHT_MAX - 2 * innerHeight))), length = 3 * MARGIN + Math.ceil(innerHeight / height);
+        const first = Math.max(0, Math.min((Math.floor((scrolled + skipped) / height / MARGIN) - 1) * MARGIN, entries.length - length));
+        const near = entries.slice(first, first + length), above = Math.max(0, first * height - skipped);
+        body.style.setProperty("--above", `${above}px`);
+        body.style.setProperty("--below", `${Math.max(0, (entries.length - near.length) * height - excess - above)}px`);
+        if (!changed && first === this.first)
+            return;
+        const old = this.rows, focused = document.activeElement, open = body.querySelector("details[open] > summary")?.ariaLabel;
+        this.first = first;
+        this.rows = new Map(near.map((entry) => [JSON.stringify(entry), old.get(JSON.stringify(entry)) ?? this.row(entry)]));
+        [...old].filter(([key]) => !this.rows.has(key)).forEach(([, row]) => stopPicture(body.removeChild(row)));
+        [...this.rows.values()].forEach((row, i) => {
+            row.ariaRowIndex = String(first + i + 2);
+            if (body.children[i] !== row)
+                body.insertBefore(row, body.children[i] ?? null);
+        });
+        [...body.querySelectorAll("summary")].find((summary) => summary.ariaLabel === open)?.parentElement?.setAttribute("open", "");
+        if (focused instanceof HTMLElement && body.contains(focused))
             focused.focus({preventScroll: true});
-        this.table.hidden = entries.length === 0;
+        this.element.hidden = near.length === 0;
+        this.element.ariaRowCount = String(this.entries.length + 1);
         for (const head of this.heads)
-            head.setAttribute("aria-sort", !this.sorted || head.dataset.column !== order.column ? "none" : order.down ? "descending" : "ascending");
-        const last = first + this.visible.length;
-        this.pager.hidden = entries.length <= PAGE && !(more && last > 0);
-        this.number.value = String(this.page + 1);
-        this.position.textContent = `${(first + 1).toLocaleString("en")}–${last.toLocaleString("en")} of ${more ? "at least " : ""}${count(entries.length, "item")}${
-            more && entries.length >= LOADED_MAX ? ". Use the search to find the others." : ""}`;
-        this.back.forEach((button) => button.disabled = first === 0);
-        this.forward.forEach((button) => button.disabled = !more && last === entries.length);
-        this.drawn?.();
+            head.ariaSort = order === head.className ? "ascending" : order === `-${head.className}` ? "descending" : "none";
+        this.options.drawn?.();
     }
 }

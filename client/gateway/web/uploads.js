@@ -6,7 +6,7 @@ import {make, messageOf, need, update} from "./dom.js";
 import {me} from "./me.js";
 import {isConflict, isStored, place, release, send} from "./send.js";
 import {describeTwin, readTwins} from "./twins.js";
-import {count, list as listOf, moment, size} from "./words.js";
+import {count, list as listOf, moment, size, userName} from "./words.js";
 
 const AT_ONCE = 3;
 const SHOWN = 50; /* lines; the others are counted */
@@ -111,7 +111,7 @@ async function describeConflict(upload, ref) {
     const exists = lastName(ref) === lastName(upload.wanted) ? EXISTS : describeTwin(ref);
     try {
         const {type, version, size: bytes, mtime, written} = await call("GET", `current?${place(upload, ref)}`);
-        const facts = `It has ${size(bytes)}, and was saved${written?.user ? ` by ${written.user}` : ""} at ${moment(new Date(written?.time ?? mtime))}.`;
+        const facts = `It has ${size(bytes)}, and was saved${written?.user ? ` by ${userName(written.user)}` : ""} at ${moment(new Date(written?.time ?? mtime))}.`;
         return type === "directory" ? {conflict: 0, text: exists}
             : {conflict: version, existing: ref, text: `${upload.replace ? "The file was not replaced, because it has changed in the meantime." : exists} ${facts}`};
     } catch (error) {

@@ -2,19 +2,20 @@
 // The page that a person without an account sees behind a link. The fragment of its address holds
 // the key, the token and the current subfolder.
 
-import {encode} from "./api.js";
-import {actionButton, form, make, messageOf, need} from "./dom.js";
-import {icon} from "./icons.js";
+import {encode, lastName} from "./api.js";
+import {complain, form, make, messageOf, need} from "./dom.js";
+import {enterPlace, leavePlace, parameter} from "./place.js";
+import {FileTable, entryRow} from "./table.js";
 import {count, size} from "./words.js";
 
 /** @typedef {{kind: string, name: string, expires: string, size: number, bytes_left: number, files_left: number}} About */
-/** @typedef {{name: string, ref: string, type: string, size: number, mtime: string | null}} Entry */
 
 const main = need("view");
-const fragment = () => new URLSearchParams(location.hash.slice(1));
-const credentials = () => `key=${encode(fragment().get("key") ?? "")}&token=${encode(fragment().get("token") ?? "")}`;
+const credentials = () => `key=${encode(parameter("key"))}&token=${encode(parameter("token"))}`;
 /** @param {string} route @param {string} [parameters] */
 const address = (route, parameters = "") => `api/1/${route}?${credentials()}${parameters}`;
+
+let turn = 0;
 
 class Locked extends Error {}
 
@@ -54,71 +55,37 @@ const fileView = (about) => [card(about.name, make("p", {}, size(about.size)),
 
 // --- a folder ---
 
-const PORTION = 200; /* of the rows that are added at a time */
-
-/** Returns a table body that grows as the visitor scrolls. @param {(() => HTMLElement)[]} makers */
-function rows(makers) {
-    const body = make("tbody");
-    const watch = new IntersectionObserver((seen) => seen.some((e) => e.isIntersecting) && grow(), {rootMargin: "1000px"});
-    let next = 0;
-    const grow = () => {
-        watch.disconnect();
-        body.append(...makers.slice(next, next + PORTION).map((maker) => maker()));
-        next += PORTION;
-        if (next < makers.length && body.lastElementChild)
-            watch.observe(body.lastElementChild);
-    };
-    grow();
-    return body;
-}
+/** The list on the page, and its loading. @type {{table: FileTable, loaded: Promise<void>} | null} */
+let list = null;
 
 /** REF is a percent-encoded path, or "" for the top. @param {string} ref */
 const folderAddress = (ref) => `#${credentials()}&in=${encodeURIComponent(ref)}`;
 
-/** @param {string} ref */
-function nameOf(ref) {
-    try {
-        return decodeURIComponent(ref);
-    } catch { /* the name is not UTF-8 */
-        return ref;
-    }
-}
-
-/** @param {Entry} entry @param {string} ref of its folder */
-function entryRow(entry, ref) {
-    const folder = entry.type === "directory", path = `${ref}/${entry.ref}`;
-    const bytes = folder ? "" : size(entry.size), time = entry.mtime ? new Date(entry.mtime).toLocaleDateString() : "";
-    return make("tr", {}, make("td", {class: "name"},
-        make("div", {}, icon(entry.type), make("a", {href: folder ? folderAddress(path) : address("shared/file", `&path=${path}`)}, entry.name)),
-        folder ? null : make("small", {}, `${bytes} · ${time}`)), make("td", {class: "size"}, bytes), make("td", {class: "time"}, time));
-}
-
 /** @param {About} about */
 async function folderView(about) {
-    const parts = (fragment().get("in") ?? "").split("/").filter(Boolean).map((part) => part.replace(/[&#+]/g, encodeURIComponent));
+    const parts = parameter("in").split("/").filter(Boolean).map((part) => part.replace(/[&#+]/g, encodeURIComponent));
     /** @param {number} depth */
     const refAt = (depth) => parts.slice(0, depth).map((part) => `/${part}`).join("");
-    const ref = refAt(parts.length), path = `&path=${ref || "/"}`, order = new Intl.Collator(undefined, {numeric: true});
-    const content = make("div"), more = actionButton("Show more", load);
-    /** @type {Entry[]} */
-    const entries = [];
-    let after = "";
-    async function load() {
-        more.disabled = true;
-        const page = await request(address("shared/list", `${path}&after=${after}`)).finally(() => more.disabled = false);
-        after = page.entries.at(-1)?.ref ?? after;
-        entries.push(...page.entries);
-        entries.sort((a, b) => a.type.localeCompare(b.type) || order.compare(a.name, b.name));
-        content.replaceChildren(make("div", {class: "pager"}, make("span", {}, entries.length === 0 ? "This folder is empty."
-            : `${page.more ? "The first " : ""}${count(entries.length, "item")}`), page.more ? more : null),
-        entries.length === 0 ? "" : make("table", {class: "files", "aria-label": "Files"}, rows(entries.map((entry) => () => entryRow(entry, ref)))));
+    const ref = refAt(parts.length), path = `&path=${ref || "/"}`, shown = location.hash;
+    /** @type {import("./listing.js").Source} */
+    const source = {entries: [], more: true, async load() {
+        const page = await request(address("shared/list", `${path}&after=${source.entries.at(-1)?.ref ?? ""}`));
+        source.entries.push(...page.entries);
+        source.more = page.more;
+    }};
+    const problem = await source.load().then(() => null, (error) => make("p", {class: "problem", role: "alert"}, messageOf(error)));
+    const status = make("p", {class: "note", role: "status"}), empty = source.entries.length === 0;
+    if (!problem && shown === location.hash) {
+        /** @type {FileTable} */
+        const table = new FileTable((entry) => entryRow(entry, make("a", {href: entry.type === "directory" ? folderAddress(`${ref}/${entry.ref}`) : address("shared/file", `&path=${ref}/${entry.ref}`)}, entry.name)),
+            {changed: () => status.textContent = empty ? "This folder is empty." : table.total("item")});
+        list = {table, loaded: table.show(source).catch(complain)};
     }
-    const problem = await load().then(() => null, (error) => make("p", {class: "problem", role: "alert"}, messageOf(error)));
-    const names = [about.name, ...parts.map(nameOf)];
+    const names = [about.name, ...parts.map(lastName)];
     return [make("h1", {}, names.at(-1)),
         parts.length === 0 ? "" : make("nav", {class: "trail", "aria-label": "Folders above"},
             ...names.slice(0, -1).flatMap((name, depth) => [make("a", {href: folderAddress(refAt(depth))}, name), make("span", {"aria-hidden": "true"}, "/")])),
-        expiry(about), problem ?? (entries.length === 0 ? "" : make("div", {class: "tools"}, make("a", {class: "button", href: address("shared/archive", path)}, "Download all as ZIP"))), content];
+        expiry(about), problem ?? (empty ? "" : make("div", {class: "tools"}, make("a", {class: "button", href: address("shared/archive", path)}, "Download all as ZIP"))), status, list?.table.element ?? ""];
 }
 
 // --- uploads ---
@@ -214,8 +181,11 @@ function uploadView(about) {
 }
 
 async function show() {
-    const shown = location.hash;
+    const mine = ++turn;
     let view;
+    leavePlace();
+    list?.table.close();
+    list = /** @type {typeof list} */ (null);
     window.ondragover = window.ondragleave = window.ondrop = null;
     try {
         /** @type {About} */
@@ -225,11 +195,12 @@ async function show() {
     } catch (error) {
         view = error instanceof Locked ? passwordForm() : [card("This link cannot be opened", make("p", {role: "alert"}, messageOf(error)))];
     }
-    if (shown !== location.hash)
+    if (mine !== turn)
         return;
     main.replaceChildren(...view);
     (main.querySelector("form")?.querySelector("input") ?? main).focus({preventScroll: true});
+    await enterPlace(list?.loaded);
 }
 
-window.addEventListener("hashchange", () => void show().then(() => scrollTo(0, 0)));
+window.addEventListener("hashchange", show);
 void show();

@@ -43,5 +43,9 @@ export function list(names) {
     return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
 }
 
+export const LINK_NAME = /^download-link-([0-9a-f]{8})$/;
+/** Names the author of a change. Only an upload link can make one. @param {string} name */
+export const userName = (name) => name.replace(LINK_NAME, "upload link $1");
+
 /** Returns a form of TEXT that is equal for all letter cases and Unicode forms. @param {string} text */
 export const fold = (text) => text.toLowerCase().normalize("NFC");
