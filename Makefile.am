@@ -2,7 +2,7 @@
 # One Makefile; each directory adds its part by a local.mk.
 AM_CPPFLAGS = -I$(top_srcdir) -I$(top_srcdir)/common -I$(top_builddir) -D_GNU_SOURCE \
 	-DSYSCONFDIR=\"$(sysconfdir)\" -DBINDIR=\"$(bindir)\" -DPKGDATADIR=\"$(pkgdatadir)\"
-AM_CFLAGS = -std=gnu11 -pthread -fPIC -fno-semantic-interposition \
+AM_CFLAGS = $(C_STANDARD) -pthread -fPIC -fno-semantic-interposition \
 	$(WARN_CFLAGS) $(MODE_CFLAGS) $(ZMQ_CFLAGS) $(CZMQ_CFLAGS) \
 	$(PROTOBUF_C_CFLAGS) $(CRYPTO_CFLAGS) $(SODIUM_CFLAGS) $(LMDB_CFLAGS) $(ISAL_CFLAGS) \
 	$(XXHASH_CFLAGS) $(ZSTD_CFLAGS) $(JANSSON_CFLAGS) $(CMOCKA_CFLAGS)

@@ -14,6 +14,18 @@ AS_IF([test "x$enable_quick_build" = xyes], [: "${CFLAGS=-Og -g1}"])
 AC_USE_SYSTEM_EXTENSIONS
 AC_SYS_LARGEFILE
 AC_PROG_CC
+# The Debian packages are built with the compiler of their Debian release (doc/design/build.md).
+AC_ARG_ENABLE([older-compiler],
+  [AS_HELP_STRING([--enable-older-compiler], [also accept GCC 12 to 15, and an older clang])])
+AC_MSG_CHECKING([for GCC 16 or clang 22])
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#if defined __clang__ ? __clang_major__ < 22 : __GNUC__ < 16
+#error too old
+#endif]])],
+  [AC_MSG_RESULT([yes]); C_STANDARD=-std=gnu23],
+  [AC_MSG_RESULT([no]); C_STANDARD=-std=gnu2x
+   AS_IF([test "x$enable_older_compiler" != xyes],
+     [AC_MSG_ERROR([dfs needs GCC 16 or later: name it with CC=PROGRAM, or try $CC with --enable-older-compiler])])])
+AC_SUBST([C_STANDARD])
 AC_PROG_AWK
 AM_PROG_AR
 # ar's default here, "cru", makes it complain at each library.
@@ -158,7 +170,7 @@ AM_CONDITIONAL([FUZZ], [test "x$enable_fuzz" = xyes])
 AM_CONDITIONAL([SANITIZERS], [test "x$enable_sanitizers" = xyes])
 
 # Every object depends on this file, so it is written only if its content changes.
-compiler_flags="$CC $CPPFLAGS $CFLAGS $WARN_CFLAGS $MODE_CFLAGS $LDFLAGS $LINKER_FLAGS $prefix $exec_prefix $bindir $sysconfdir"
+compiler_flags="$CC $C_STANDARD $CPPFLAGS $CFLAGS $WARN_CFLAGS $MODE_CFLAGS $LDFLAGS $LINKER_FLAGS $prefix $exec_prefix $bindir $sysconfdir"
 AS_IF([test "$(cat compiler-flags 2>/dev/null)" != "$compiler_flags"], [AS_ECHO(["$compiler_flags"]) >compiler-flags])
 
 AC_CONFIG_FILES([Makefile client/lib/dfs.pc])

@@ -10,7 +10,7 @@ test "$(git rev-parse --show-toplevel 2>/dev/null)" = "$(pwd -P)" || {
     test_done
 }
 git ls-files | LC_ALL=C sort | LC_ALL=C comm -23 - t/lint/old >"$found/new"
-for tool in shellcheck clang-tidy flake8 mypy; do
+for tool in shellcheck clang-tidy-22 flake8 mypy; do
     command -v $tool >/dev/null && test_set_prereq "$(echo $tool | tr a-z- A-Z_)"
 done
 
@@ -26,12 +26,10 @@ test_expect_success SHELLCHECK 'shell scripts' '
     grep "^t/" "$found/scripts" | xargs -r shellcheck -S warning -e SC2034,SC2046,SC2148,SC2154
 '
 
-# Versions disagree; this one is Debian 12s.
-clang-tidy --version 2>/dev/null | grep -q "version 14" && test_set_prereq VERSION_14
 TIDY_CONFIG=$srcdir/t/lint/clang-tidy CCACHE_COMPILERTYPE=gcc CCACHE_COMMENTS=1
-CCACHE_COMPILERCHECK="string:$({ clang-tidy --version; cat t/lint/tidy t/lint/clang-tidy; } 2>/dev/null | cksum)"
+CCACHE_COMPILERCHECK="string:$({ clang-tidy-22 --version; cat t/lint/tidy t/lint/clang-tidy; } 2>/dev/null | cksum)"
 export TIDY_CONFIG CCACHE_COMPILERTYPE CCACHE_COMMENTS CCACHE_COMPILERCHECK
-test_expect_success CLANG_TIDY,VERSION_14 'C' '
+test_expect_success CLANG_TIDY_22 'C' '
     printf "include Makefile\n\$(info \$(AM_CPPFLAGS) \$(AM_CFLAGS) \$(FUSE_CFLAGS) -DHAVE_CONFIG_H)\nflags:;@:\n" >"$found/flags.mk" &&
     env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -s -C "$builddir" -f "$found/flags.mk" flags >"$found/flags" &&
     flags=$(tail -n 1 "$found/flags") &&

@@ -10,7 +10,7 @@ test_expect_success 'make dist writes the tarball' '
 '
 
 # The system is bare except for the documented dependencies. The tarball must not need Autotools or
-# the tools for the manual, and the tests run as an ordinary user without a network.
+# the tools for the manual, and the tests run as an ordinary user without a network. It has only Debian's compiler.
 cat >job <<'EOF'
 set -ex
 useradd -m customer
@@ -19,7 +19,7 @@ tar xf /host/dfs.tar.gz --strip-components 1
 scripts/dependencies check
 apt-get -qq -y purge autoconf automake >/dev/null
 chown -R customer .
-unshare --net sh -exc 'ip link set lo up; runuser -l customer -c "./configure && make -j$(nproc) && make check"'
+unshare --net sh -exc 'ip link set lo up; runuser -l customer -c "./configure --enable-older-compiler && make -j$(nproc) && make check"'
 grep "^ok .* another broker takes over from a killed leader" t/1001-core.log
 make install
 ldconfig

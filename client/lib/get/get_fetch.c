@@ -289,7 +289,7 @@ static void nowhere (get_piece_t *piece, int code, const char *text)
 /* All replicas of PIECE are on workers that the broker cannot reach. The piece waits
  * for the timeout, and then fails alone, so that the other files are still fetched.
  * Later pieces do not wait again. */
-static void unreachable (get_piece_t *piece, const char *text)
+static void wait_for_workers (get_piece_t *piece, const char *text)
 {
     get_t *get = piece->get;
     uint64_t now = clock_mono ();
@@ -372,7 +372,7 @@ static void fetching (get_t *get, const Dfs__Fetching *body)
         int code = from->has_code && from->code < 0 ? from->code : DFS_EUNAVAIL;
         const char *text = from->text ? from->text : dfs_error_text (code);
         if (code == DFS_EUNAVAIL)
-            unreachable (piece, text);
+            wait_for_workers (piece, text);
         else
             nowhere (piece, code, text);
         get_file_step (file);
