@@ -200,7 +200,8 @@ internal proposals
 members changes
 hello liveness directory
 absence space paths
-eligible policies credit inflow
+eligible policies credit
+inflow
 sessions placement health
 chunks drops walk
 cold gather
