@@ -19,7 +19,7 @@
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 
-static const aead_key_t key = {AEAD_AES_256_GCM, "a key that everybody may know..."};
+static const aead_key_t key = {AEAD_AES_256_GCM, "a key that everybody may know.."};
 static uint64_t seen_opened, seen_refused, seen_frames, seen_keys, seen_bundled;
 
 static void read_bundle (const uint8_t *data, size_t size)

@@ -19,7 +19,7 @@
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 
-static const uint8_t disk_id[16] = "fuzz-disk-16byte";
+static const uint8_t disk_id[16] __attribute__ ((nonstring)) = "fuzz-disk-16byte";
 static uint64_t seen_extents, seen_batches, seen_records, seen_found;
 
 static void walk (int fd, size_t size)

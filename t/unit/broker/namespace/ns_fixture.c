@@ -221,7 +221,7 @@ void ns_seed (ns_fixture_t *fx)
     set_field (&user, admin, 1);
     Dfs__User *users[] = {&user};
     Dfs__OpSeed seed = DFS__OP_SEED__INIT;
-    uint8_t id[16] = "cluster-identity";
+    uint8_t id[] = "cluster-identity";
     seed.cluster_id.data = id;
     seed.cluster_id.len = 16;
     seed.name = (char[]){"test"};
