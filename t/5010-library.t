@@ -126,7 +126,7 @@ test_expect_success ABIDIFF,DEBUG_TYPES 'no type and no function of a release ha
     test_expect_code 4 compare_abi $n other.abi
 '
 
-# build_examples N PROGRAM…: builds doc/examples/PROGRAM.c as release-N/PROGRAM, with the headers of
+# build_examples N PROGRAM…: builds the released example PROGRAM.c as release-N/PROGRAM, with the headers of
 # release N and a library that has only its symbols. The symbols of release 1 had no versions.
 build_examples () {
     n=$1
@@ -136,7 +136,7 @@ build_examples () {
         ${CC:-gcc} -w -fno-builtin -shared -fPIC -Wl,-soname,libdfs.so.0 release-$n/dfs.c -o release-$n/libdfs.so \
             $(test $n -eq 1 || echo -Wl,--version-script=release-$n/map) &&
         for p; do
-            ${CC:-gcc} $flags -Werror -I"$data/release-$n" "$srcdir/doc/examples/$p.c" -o "release-$n/$p" \
+            ${CC:-gcc} $flags -Werror -I"$data/release-$n" "$data/examples/$p.c" -o "release-$n/$p" \
                 -Lrelease-$n -ldfs || return 1
         done
 }
