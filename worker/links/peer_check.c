@@ -212,6 +212,14 @@ static void publish_speed (peer_check_t *self, const probed_peer_t *peer,
     pthread_mutex_unlock (&self->lock);
 }
 
+/* Counts a burst to PEER, and returns whether it has the full size. */
+static bool is_full_burst (peer_check_t *self, probed_peer_t *peer)
+{
+    if (peer->rtt_us >= NET_LOCAL_US)
+        return ++peer->bursts % DISTANT_EVERY == 0;
+    return self->slow_run < SLOW_RUN || ++self->slow_run % SLOW_EVERY == 0;
+}
+
 static void send_burst (peer_check_t *self, probed_peer_t *peer, bool measure)
 {
     const net_probe_t probe = {.address = peer->address,
@@ -219,11 +227,7 @@ static void send_burst (peer_check_t *self, probed_peer_t *peer, bool measure)
                                .kind = is_broker (peer) ? SOCK_WORKER : SOCK_UPLINK,
                                .identity = self->identity,
                                .key = peer->node.key,
-                               .measure = measure &&
-                                          (peer->rtt_us < NET_LOCAL_US
-                                               ? self->slow_run < SLOW_RUN ||
-                                                     ++self->slow_run % SLOW_EVERY == 0
-                                               : ++peer->bursts % DISTANT_EVERY == 0),
+                               .measure = measure && is_full_burst (self, peer),
                                .cancel = &self->stopping};
     net_path_t path;
     enum net_result result = net_probe (&probe, &path);
