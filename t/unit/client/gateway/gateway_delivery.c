@@ -40,6 +40,7 @@ static struct world {
 static dfs_object_event_t events[EVENTS_MAX], *items[EVENTS_MAX];
 static sem_t finished;
 
+/* NOLINTBEGIN(*-reserved-identifier) */
 #define FAKE(name) __typeof__ (name) __wrap_##name
 FAKE (dfs_open);
 FAKE (dfs_close);
@@ -53,6 +54,7 @@ FAKE (dfs_events_acknowledge);
 FAKE (client_events_finish);
 FAKE (event_format);
 FAKE (webhook_post);
+/* NOLINTEND(*-reserved-identifier) */
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
 dfs_t *__wrap_dfs_open (const dfs_options_t *options, dfs_error_t *err)

@@ -159,6 +159,7 @@ static void cache_has_what_comes_again_soon (void **state)
 
 static unsigned read_aheads;
 
+/* NOLINTNEXTLINE(*-reserved-identifier) */
 int __wrap_posix_fadvise (int fd, off_t offset, off_t len, int advice);
 int __wrap_posix_fadvise (int fd, off_t offset, off_t len, int advice)
 {
