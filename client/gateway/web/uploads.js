@@ -123,7 +123,7 @@ async function describeConflict(upload, ref) {
     }
 }
 
-/** Returns null if the user must decide about an existing item. @param {Upload} upload @param {File} file @returns {Promise<keyof totals | null>} */
+/** Returns null if the user must decide about an existing item. @param {Upload} upload @param {File} file @returns {Promise<keyof typeof totals | null>} */
 async function store(upload, file) {
     const progress = (/** @type {number} */ bytes) => {
         upload.sent = bytes;
@@ -161,7 +161,7 @@ async function store(upload, file) {
     }
 }
 
-/** @param {Upload} upload @returns {Promise<keyof totals>} */
+/** @param {Upload} upload @returns {Promise<keyof typeof totals>} */
 async function makeDirectory(upload) {
     const {ref, item} = await locate(upload.batch, upload.wanted);
     if (item?.type === "directory")
