@@ -51,14 +51,14 @@ test_expect_success FLAKE8,MYPY 'Python' '
 '
 
 eslint=build-tools/node_modules/eslint/bin/eslint.js
-test -f $eslint && command -v node >/dev/null && test_set_prereq ESLINT
-test_expect_success ESLINT 'JavaScript' '
+test -f $eslint && test_set_prereq ESLINT
+test_expect_success NODE,ESLINT 'JavaScript' '
     grep "[.]m\{0,1\}js$" "$found/new" | grep -v "^t/lint/" | xargs node $eslint --max-warnings 0 -c t/lint/eslint.config.mjs
 '
 
 tsc=build-tools/node_modules/typescript/bin/tsc
-test -f $tsc && command -v node >/dev/null && test_set_prereq TSC
-test_expect_success TSC 'the web interface passes the type checker' '
+test -f $tsc && test_set_prereq TSC
+test_expect_success NODE,TSC 'the web interface passes the type checker' '
     node $tsc -p t/web/tsconfig.json
 '
 

@@ -78,9 +78,10 @@ have_MC () { test -x "$srcdir/build-tools/minio/bin/mc"; }
 have_OAUTH2 () { test -x "$srcdir/build-tools/oauth2/bin/oauth2-proxy"; }
 have_MINIO () { command -v minio; }
 have_MINIO_SDK () { grep -qs minio "$srcdir/build-tools/python/installed"; }
-have_AWS_SDK () { test_have_prereq node && test -d "$srcdir/build-tools/node_modules/@aws-sdk"; }
+have_NODE () { node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'; }
+have_AWS_SDK () { test_have_prereq NODE && test -d "$srcdir/build-tools/node_modules/@aws-sdk"; }
 have_BROWSER () {
-    test_have_prereq chromium,node && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
+    test_have_prereq NODE,chromium && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
         CHROMIUM=$(command -v chromium) && export CHROMIUM
 }
 have_GIT () {
