@@ -18,10 +18,12 @@ dumped () {
         sed "/^meta \"state\":/ s/ applied=[0-9]* term=[0-9]*//" $1.raw >$1.dump && grep -q "^meta \"state\":.* hash=" $1.dump
 }
 
-# Stops the cluster.
+# Stops the cluster. The followers stop first, because the leader would hand over to one of them, and
+# miss the entries of the new term.
 cases_same_state () {
     test_expect_success 'the namespaces of all brokers are consistent and identical' '
-        wait_until 60 log_is_idle && cluster_down c && for b in b1 b2 b3; do
+        wait_until 60 log_is_idle && others=$(followers) &&
+        dfs-cluster stop "$PWD/c" $others && cluster_down c && for b in b1 b2 b3; do
             dfs-broker --config "$DFS_CONFIG" --node $b --fsck && dumped $b || return 1
         done && diff b1.dump b2.dump && diff b2.dump b3.dump
     '
