@@ -174,6 +174,11 @@ test_expect_success 'an entry that the new primary has renamed is as closed as t
     dfs-client sync -a :/late/ late/ && test "$(stat -c %a late/dir2 late/dir2/f late/dir2/open late/file2 | xargs)" = "750 600 644 600"
 '
 
+test_expect_success 'so it is if the history of the old primary has expired' '
+    away store old /later/dir/f && mirror /later && dfs-client mirror promote --lost /later && dfs-client mv /later/dir /later/dir2 &&
+    away dfs-client chmod 750 /later/dir && away dfs-client admin history prune /later && fail_back /later && grep "/later/dir2 gets the mode 0750" out
+'
+
 test_expect_success 'a file stays in a directory that the new primary protects, although the old primary has moved it out' '
     for path in dir/same dir/edited dir/gone/deep dir/replaced dir/inner all/f mode/f open/f open/taken; do away store $path /left/$path || return 1; done &&
     mirror /left && dfs-client mirror promote --lost /left && dfs-client share /left ben && dfs-client share --private /left/dir &&
@@ -181,9 +186,10 @@ test_expect_success 'a file stays in a directory that the new primary protects, 
     away dfs-client mv /left/dir/same /left/dir/edited /left/dir/gone/deep /left/dir/replaced /left/all/f /left && away store new /left/edited &&
     away dfs-client mkdir /left/dir/replaced /left/dir/sub && away dfs-client mv /left/dir/inner /left/dir/sub && away dfs-client rm -r /left/all &&
     away dfs-client mv /left/mode/f /left/mode-f && away dfs-client mv /left/open/f /left/free && away store rewritten /left/open/taken &&
-    fail_back /left && grep "/left/dir/same stays" out && dfs-client get -q -r /left left && (cd left && grep -r . | sed "s/ (.*)/ ()/; s,/[0-9a-f]*-,/," | LC_ALL=C sort) >found &&
-    printf "%s\n" all/f:all/f dir/deep:dir/gone/deep "dir/edited ():new" dir/edited:dir/edited dir/replaced:dir/replaced dir/same:dir/same \
-        dir/sub/inner:dir/inner "dir/taken ():rewritten" dir/taken:open/taken free:open/f mode/f:mode/f | diff - found
+    fail_back /left && grep "/left/dir/same stays" out && dfs-client get -q -r /left left && (cd left && grep -r . | sed "s/ (.*)/ ()/; s/-[0-9]*//" | LC_ALL=C sort) >found &&
+    printf "%s\n" all/f:all/f "dir/edited ():new" dir/edited:dir/edited dir/replaced:dir/replaced dir/same:dir/same \
+        dir/sub/inner:dir/inner "dir/taken ():rewritten" dir/taken:open/taken free:open/f mode/f:mode/f unplaced/deep:dir/gone/deep | diff - found &&
+    ! may_read ben "/left/$(basename left/unplaced-*)/deep"
 '
 
 test_expect_success 'the protection also holds if the history of the new primary has expired' '
@@ -222,6 +228,35 @@ test_expect_success 'it deletes nothing if the history has expired' '
     away dfs-client admin history prune /long && fail_back /long && grep "no common state" out && grep "2 conflicts" out &&
     holds office /long/new && holds old /long/gone && holds annex /long/theirs && holds office "/long/$(dfs-client ls /long | grep "^mine (")" &&
     round away /long && away dfs-client mirror check /long
+'
+
+test_expect_success 'an old entry arrives in a private directory if no history shows where it was' '
+    for path in dir/same dir/edited dir/over dir/sub/f over taken/f open/f; do away store $path /stray/$path || return 1; done && mirror /stray &&
+    dfs-client mirror promote --lost /stray && dfs-client share /stray ben && dfs-client share --private /stray/dir &&
+    dfs-client mv /stray/taken /stray/dir && dfs-client admin history prune /stray &&
+    away dfs-client mv /stray/dir/same /stray/dir/edited /stray/dir/over /stray/dir/sub /stray && away store dir/rewritten /stray/edited &&
+    away store new /stray/new && away store new /stray/open/f && away dfs-client admin history prune /stray && fail_back /stray &&
+    grep "^/stray/unplaced-.* private" out && grep "^/stray/sub/ .*private" out && fail_back /stray && round away /stray &&
+    dfs-client get -q -r /stray stray && (cd stray && grep -r . | sed "s/ (.*)/ ()/; s/-[0-9]*//" | LC_ALL=C sort) >found && grep unplaced/edited:dir/rewritten found &&
+    (cd stray && find . -type f | cut -c3-) | while read -r path; do dfs-client --user ben cat "/stray/$path" 2>/dev/null || :; done | sort | xargs >readable &&
+    cat found readable && grep -x "new new open/f over" readable
+'
+
+test_expect_success 'a key is disabled if it reaches a directory that its copy in the primary does not reach' '
+    for dir in here there same; do away store old /grant/$dir/f && away dfs-client key add --s3 $dir --dir /grant/$dir || return 1; done &&
+    away dfs-client key add --s3 wide && mirror /grant && dfs-client mirror promote --lost /grant && dfs-client mv /grant/here /grant/here2 &&
+    away dfs-client mv /grant/there /grant/there2 && away store new /grant/here/new && dfs-client admin history prune /grant &&
+    fail_back /grant && round away /grant &&
+    ! away may_read here /grant/here && ! away may_read there /grant/there2 && away may_read same /grant/same && away may_read wide /grant/here &&
+    away dfs-client mirror promote --lost /grant 2>err && grep "key there is disabled" err && ! grep "key same" err &&
+    away dfs-client admin user enable there && away may_read there /grant/there2
+'
+
+test_expect_success 'a permission that is given on an old primary is not its own' '
+    away store old /fenced/own/f && away store old /fenced/dir/f && away dfs-client share /fenced/own everyone && mirror /fenced &&
+    dfs-client mirror promote --lost /fenced && round home /fenced && away dfs-client mirror list | grep "^/fenced .*old primary" &&
+    away dfs-client share /fenced/dir everyone && fail_back /fenced && round away /fenced &&
+    away dfs-client mirror promote --lost /fenced && ! away may_read carl /fenced/dir && away may_read carl /fenced/own
 '
 
 test_expect_success 'a pruned history, which shows the new content at the old version, hides no change' '

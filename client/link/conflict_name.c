@@ -9,10 +9,10 @@
 #include "common/units.h"
 #include "msgs/path.h"
 
-char *link_conflict_name (const char *cluster, const tree_entry_t *entry, int number)
+char *link_conflict_name (const char *cluster, const char *path,
+                          const tree_entry_t *entry, int number)
 {
-    const char *path = entry->path, *slash = strrchr (path, '/');
-    const char *name = slash ? slash + 1 : path, *dot = strrchr (name, '.');
+    const char *name = basename (path), *dot = strrchr (name, '.');
     time_t second = (time_t)(entry->mtime_ns / SEC);
     char suffix[128], when[32] = "", count[16] = "";
     struct tm tm;

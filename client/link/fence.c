@@ -9,6 +9,7 @@
 
 #include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
+#include "client/link/settings.h"
 #include "common/clock.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
@@ -34,21 +35,16 @@ int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tr
     mirror_record_set_text (&old->error, NULL);
     old->is_primary = old->must_fence = old->rebuilt = false;
     old->seen_ns = old->omitted = old->inode = old->local_version = 0;
-    old->incarnation = 0;
+    old->incarnation = old->max_inode = 0;
     old->demoted = true;
     old->fenced = version == 0;
+    old->kept = rc == 0 && old->fenced &&
+                link_settings_keep (&(tree_root_t){remote, tree->source}, err) == 0;
     old->version = version;
     old->time_ns = version ? clock_wall () : 0;
     cluster_destroy (&own);
     free (primary);
     return rc < 0 ? rc : mirror_record_save (remote, old, err);
-}
-
-/* Returns true if the remote directory is already a mirror, of this cluster or of
- * another. */
-static bool is_mirror (const mirror_record_t *remote_record)
-{
-    return remote_record->record_version && !remote_record->is_primary;
 }
 
 static int record_result (mirror_record_t *record, void *arg, dfs_error_t *err)
@@ -72,7 +68,7 @@ static int fence (dfs_t *local, dfs_t *remote, const mirror_record_t *record,
     mirror_record_t remote_record = {0};
     int rc = mirror_record_load (remote, record->source, &remote_record, err);
 
-    if (rc == DFS_ENOENT || (rc == 0 && !is_mirror (&remote_record)))
+    if (rc == DFS_ENOENT || (rc == 0 && remote_record.is_primary)) /* no mirror */
         rc = fence_demote (remote, &remote_record, record, config, 0, err);
     mirror_record_clear (&remote_record);
     if (rc == DFS_ENOENT) /* the directory no longer exists */

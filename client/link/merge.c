@@ -140,13 +140,11 @@ static bool same_content (merge_t *self, const tree_entry_t *my,
 static char *free_conflict_name (merge_t *self, const tree_entry_t *entry,
                                  const char *dest)
 {
-    tree_entry_t placed = *entry;
     tree_step_t their = {0};
     bool stored = false;
 
-    placed.path = dest;
     for (int number = 1; !stored; number++) {
-        char *name = link_conflict_name (self->trees->name, &placed, number);
+        char *name = link_conflict_name (self->trees->name, dest, entry, number);
         if (!lookup (self, THEIR_ENTRIES, name, &their) &&
             !lookup (self, THEIR_DELETIONS, name, NULL))
             return name;
@@ -178,11 +176,8 @@ static bool is_in_the_way (const merge_t *self, const tree_step_t *my, const cha
 static char *directory_conflict_name (const merge_t *self, const tree_step_t *my,
                                       const char *dest)
 {
-    tree_entry_t entry = my->from;
-
-    entry.path = dest;
     for (int number = 1;; number++) {
-        char *name = link_conflict_name (self->trees->name, &entry, number);
+        char *name = link_conflict_name (self->trees->name, dest, &my->from, number);
 
         if (!is_in_the_way (self, my, name))
             return name;
@@ -258,10 +253,16 @@ static char *place_directory (merge_t *self, const char *path)
         my.phase = TREE_DIRECTORY;
         add_copy (self, &my, dest);
         spool_put (&self->tables[PLACED], path, &(tree_step_t){.to.path = dest});
+    } else if (!dest) {
+        const tree_entry_t made = {DFS_DIRECTORY, 0700, .path = path};
+        dest = place_entry (self, path);
+        tree_add (self->out, &(tree_step_t){TREE_DIRECTORY, KEEP_PRIVATE, .from = made,
+                                            .to.path = dest});
+        spool_put (&self->tables[PLACED], path, &(tree_step_t){.to.path = dest});
     }
     tree_step_clear (&my);
     tree_step_clear (&their);
-    return dest ? dest : memory_strdup (path);
+    return dest;
 }
 
 static int protect_directories (merge_t *self)
@@ -355,10 +356,10 @@ static void merge_displaced (merge_t *self, const tree_step_t *my, const char *d
 }
 
 static void merge_content (merge_t *self, const tree_step_t *my,
-                           const tree_step_t *their)
+                           const tree_step_t *their, const char *enclosed)
 {
     const char *path = my->from.path;
-    char *dest = place_entry (self, path), *other = NULL;
+    char *dest = place_entry (self, enclosed ? enclosed : path), *other = NULL;
 
     if (strcmp (dest, path) != 0 ||
         (self->keeps && (my->to.type == DFS_NONE || !self->trees->base.dfs)))
@@ -431,7 +432,7 @@ static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
     else if (spool_get (self->trees->closed, path, &kept) && kept.to.path)
         merge_displaced (self, my, kept.to.path);
     else
-        merge_content (self, my, &their);
+        merge_content (self, my, &their, kept.first);
     tree_step_clear (&kept);
     tree_step_clear (&their);
     return 0;

@@ -18,7 +18,8 @@ typedef struct link_merge {
     /* My deletions if they exceed the limit, so that none is merged. Otherwise 0. */
     uint64_t withheld;
     /* By my paths: the protections SET that a copy needs, the bits TO.MODE that it must
-     * lack, and the path TO.PATH, if any, that keeps a file protected. */
+     * lack, and for a file either their path TO.PATH that keeps it protected, or a path
+     * FIRST in a directory that I lack, which is created as a private one. */
     const spool_t *closed;
     uint64_t version; /* of the base, where a later file replaces an erased one */
 } link_merge_t;
@@ -40,9 +41,10 @@ static inline unsigned link_guards (const tree_entry_t *my, const tree_entry_t *
  * same attribute, a mode or an ACL is intersected, and otherwise their value wins. */
 int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err);
 
-/* Returns the name of a conflict copy. "a/report.odt" becomes "a/report (from b,
- * 2026-12-24 14.05).odt". The time is the file's mtime, so a repeated merge chooses the
- * same name. A NUMBER above 1 gives "a/report 2 (from …". */
-char *link_conflict_name (const char *cluster, const tree_entry_t *entry, int number);
+/* Returns the name of ENTRY's conflict copy at PATH. "a/report.odt" becomes "a/report
+ * (from b, 2026-12-24 14.05).odt". The time is the file's mtime, so a repeated merge
+ * chooses the same name. A NUMBER above 1 gives "a/report 2 (from …". */
+char *link_conflict_name (const char *cluster, const char *path,
+                          const tree_entry_t *entry, int number);
 
 #endif

@@ -52,6 +52,7 @@ static const struct {
     NUMBER ("inode", inode),
     NUMBER ("locked", locked),
     NUMBER ("incarnation", incarnation),
+    NUMBER ("max_inode", max_inode),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)
 
@@ -67,7 +68,7 @@ static const struct {
     FLAG ("lost", must_fence),          FLAG ("late", fenced),
     FLAG ("people", syncs_users),       FLAG ("summarized", summarized),
     FLAG ("versions", copies_versions), FLAG ("rebuilt", rebuilt),
-    FLAG ("demoted", demoted),
+    FLAG ("demoted", demoted),          FLAG ("kept", kept),
 };
 #define N_FLAGS (sizeof flags / sizeof *flags)
 

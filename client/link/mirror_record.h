@@ -31,6 +31,7 @@ typedef struct mirror_record {
     /* The remote cluster took over while this cluster was unreachable. The directory
      * accepts no changes, and its changes since the takeover have yet to be merged. */
     bool fenced;
+    bool kept; /* with fenced: LINK_KEPT has the access at that time */
     /* the record has no directory, and imports the users of CLUSTER */
     bool syncs_users;
     bool summarized; /* the file has a current summary for the brokers */
@@ -38,6 +39,7 @@ typedef struct mirror_record {
      * mirror last matched its primary. Both are 0 before the first complete round. */
     uint64_t version, time_ns;
     uint64_t incarnation; /* of the remote cluster at VERSION; 0 if unknown */
+    uint64_t max_inode;   /* of the primary's tree at VERSION; 0 if unknown */
     /* the local version at which PATH matched VERSION; 0 if unknown */
     uint64_t local_version;
     uint64_t bandwidth;  /* bytes per second; 0: no limit */

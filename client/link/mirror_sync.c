@@ -193,7 +193,7 @@ int mirror_sync_principals (mirror_sync_t *self, uint64_t version, dfs_error_t *
         clock_mono () < self->principals_due)
         return 0;
     const int n = link_principals_refresh (self->local, self->remote, self->config,
-                                           &self->record, version != 0, err);
+                                           &self->record, version, err);
     if (n < 0)
         return n;
     self->principals_version = version;

@@ -38,6 +38,7 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
     if (report->version) {
         record->version = report->version;
         record->incarnation = report->self->incarnation;
+        record->max_inode = *change_tracker_max_inode (report->self->tracker);
         record->remove_max = 0;
         record->omitted = link_settings_omitted (report->self->settings);
         if (report->self->served_check == record->check_ns)

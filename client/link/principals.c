@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_past.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/link/settings.h"
 #include "common/hash/digest.h"
+#include "common/log.h"
 #include "common/memory.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/config/cluster.h"
@@ -35,6 +37,19 @@ bool link_group_includes (const json_t *group, json_int_t id)
 static bool agree (const json_t *a, const json_t *b, const char *key)
 {
     return json_equal (json_object_get (a, key), json_object_get (b, key));
+}
+
+const json_t *link_key_find (json_t *list, const json_t *key)
+{
+    const json_t *other;
+    const char *id;
+
+    json_object_foreach (list, id, other)
+    {
+        if (json_equal (json_object_get (other, "id"), json_object_get (key, "id")))
+            return other;
+    }
+    return NULL;
 }
 
 int link_principals_list (dfs_t *dfs, const char *dir, json_t **out, dfs_error_t *err)
@@ -129,14 +144,17 @@ static int record_secret (dfs_t *remote, const keypair_t *pair, const json_t *ol
 
 /* --- following the primary --- */
 
-static int remove_key (dfs_t *local, const json_t *list, const json_t *key,
-                       dfs_error_t *err)
+static int end_key (dfs_t *local, const json_t *list, const json_t *key, bool removes,
+                    dfs_error_t *err)
 {
     const json_t *owner = credentials_find (list, credentials_number (key, "owner"));
     char *name = memory_printf ("%s/%s", credentials_text (owner, "name"),
                                 credentials_text (key, "name"));
-    const int rc = dfs_program_remove (local, name, err);
+    int rc = removes ? dfs_program_remove (local, name, err)
+                     : dfs_user_disable (local, name, true, err);
 
+    if (rc == DFS_ENOENT && !removes) /* only a shared name includes the owner */
+        rc = dfs_user_disable (local, credentials_text (key, "name"), true, err);
     free (name);
     return rc;
 }
@@ -157,7 +175,7 @@ static int revoke_entry (dfs_t *local, const char *cluster, const json_t *list,
         (!owner || json_object_get (owner, "disabled") ||
          json_object_get (original, "disabled") ||
          (json_object_get (original, "id") && !agree (original, entry, "id"))))
-        rc = remove_key (local, list, entry, err);
+        rc = end_key (local, list, entry, true, err);
     if (members && !original)
         rc = dfs_group_edit (local, name, NULL, 0, true, err);
     for (size_t i = 0; rc == 0 && original && i < json_array_size (members); i++) {
@@ -191,8 +209,56 @@ int link_principals_revoke (dfs_t *local, const char *cluster, const char *excep
     return rc;
 }
 
+/* Returns 1 if no grant among OTHERS has the directory of GRANT, below the top of TREE.
+ * Grants have no history, so a directory that has moved since VERSION must wait. */
+static int is_surplus (const json_t *grant, const json_t *others,
+                       const tree_root_t *tree, uint64_t version, dfs_error_t *err)
+{
+    tree_entry_t then = {0}, now = {0};
+
+    for (size_t i = 0; i < json_array_size (others); i++)
+        if (agree (grant, json_array_get (others, i), "dir"))
+            return 0;
+    char *dir = credentials_unescape (memory_strdup (credentials_text (grant, "dir")));
+    dfs_read_at (tree->dfs, version);
+    int rc = dir[1] ? tree_stat (tree, dir + 1, 0, &then, err) : 0;
+    dfs_read_at (tree->dfs, 0);
+    if (then.inode && (rc = tree_stat (tree, dir + 1, 0, &now, err)) == 0)
+        rc = now.inode == then.inode;
+    tree_entry_clear (&then);
+    tree_entry_clear (&now);
+    free (dir);
+    return rc;
+}
+
+/* A grant follows its directory through a rename, but not into a copy. It cannot be
+ * changed, so a key that reaches more than its copy among THEIRS is disabled. */
+static int limit_keys (const tree_root_t *local, const tree_root_t *remote,
+                       json_t *theirs, uint64_t version, dfs_error_t *err)
+{
+    json_t *ours, *key, *grant;
+    int rc = link_principals_list (local->dfs, local->path, &ours, err);
+    const char *id;
+    size_t i;
+
+    json_object_foreach (ours, id, key)
+        json_array_foreach (json_object_get (key, "grants"), i, grant)
+    {
+        const json_t *copy = link_key_find (theirs, key),
+                     *others = json_object_get (copy, "grants");
+
+        if (rc == 0 && others && json_object_get (copy, "origin") &&
+            !json_object_get (key, "disabled") &&
+            (rc = is_surplus (grant, others, remote, version, err)) > 0 &&
+            (rc = end_key (local->dfs, ours, key, false, err)) == 0)
+            log_warn ("key_disabled", "key=%s", credentials_text (key, "name"));
+    }
+    json_decref (ours);
+    return rc;
+}
+
 int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
-                             const mirror_record_t *tree, bool current,
+                             const mirror_record_t *tree, uint64_t version,
                              dfs_error_t *err)
 {
     json_t *old = NULL, *now, *entry;
@@ -209,7 +275,7 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
         json_t *grants = json_object_get (entry, "grants");
 
         json_object_del (entry, "machines");
-        if (!current) {
+        if (!version) {
             json_array_clear (grants);
             json_array_extend (grants, json_object_get (before, "grants"));
         }
@@ -221,6 +287,9 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
         (rc = link_principals_revoke (local, tree->cluster, tree->id ? tree->id : "",
                                       now, err)) >= 0)
         rc = link_record_save (local, tree->path, LINK_PRINCIPALS, now, err);
+    if (rc == 0 && version && tree->demoted)
+        rc = limit_keys (&(tree_root_t){local, tree->path},
+                         &(tree_root_t){remote, tree->source}, now, version, err);
     rc = rc < 0 ? rc : (int)json_object_size (now);
     explicit_bzero (&pair, sizeof pair);
     json_decref (old);
@@ -251,7 +320,7 @@ static int withdraw_key (dfs_t *local, const mirror_record_t *tree, const json_t
         if (link_grant_is_in (json_array_get (grants, i), tree))
             json_array_remove (grants, i);
     if (json_array_size (grants) == 0)
-        return remove_key (local, list, key, err);
+        return end_key (local, list, key, true, err);
     int rc = json_array_size (grants) == n
                  ? 1
                  : credentials_list (local, "/", &id, &secrets, err);
@@ -259,7 +328,7 @@ static int withdraw_key (dfs_t *local, const mirror_record_t *tree, const json_t
                      json_object_get (credentials_find (secrets, id), "secret"));
     if (rc == 0)
         rc = credentials_detach_key (list, key)
-                 ? remove_key (local, list, credentials_find (secrets, id), err)
+                 ? end_key (local, list, credentials_find (secrets, id), true, err)
                  : credentials_import_one (local, key, err);
     json_decref (secrets);
     return rc < 0 ? rc : 0;

@@ -11,11 +11,11 @@
 /* Works like credentials_list without secrets, but returns 1 and omits the grants if
  * the user or the format level does not allow them. */
 int link_principals_list (dfs_t *dfs, const char *dir, json_t **out, dfs_error_t *err);
-/* Updates the record of TREE, and returns the number of principals. Unless the mirror
- * is CURRENT, the grants stay as they are, because they must match the mirror's paths.
- */
+/* Updates the record of TREE, which has reached VERSION, and returns the number of
+ * principals. While the mirror lags, VERSION is 0 and the grants stay as they are,
+ * because they must match its paths. Otherwise, excessive local keys are disabled. */
 int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
-                             const mirror_record_t *tree, bool current,
+                             const mirror_record_t *tree, uint64_t version,
                              dfs_error_t *err);
 /* Returns the secret of the recorded KEY as a JSON string, or NULL. */
 json_t *link_principals_secret (const char *config, const char *cluster,
@@ -31,6 +31,8 @@ int link_principals_withdraw (dfs_t *local, const mirror_record_t *tree,
                               dfs_error_t *err);
 /* Returns true if the GRANT of a local key lies in TREE. */
 bool link_grant_is_in (const json_t *grant, const mirror_record_t *tree);
+/* Returns the access key in LIST that has the ID of KEY, or NULL. */
+const json_t *link_key_find (json_t *list, const json_t *key);
 /* Returns true if ENTRY is a remote user, group or key from CLUSTER. */
 bool link_principal_is_from (const json_t *entry, const char *cluster);
 bool link_group_includes (const json_t *group, json_int_t id);

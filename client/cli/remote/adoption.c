@@ -314,20 +314,6 @@ static int adopt_grant (adoption_t *self, const json_t *grant, json_t *key,
     return rc;
 }
 
-/* Returns the access key in LIST that has the ID of KEY, or NULL. */
-static const json_t *find_access_key (json_t *list, const json_t *key)
-{
-    const json_t *other;
-    const char *id;
-
-    json_object_foreach (list, id, other)
-    {
-        if (json_equal (json_object_get (other, "id"), json_object_get (key, "id")))
-            return other;
-    }
-    return NULL;
-}
-
 /* Completes the new KEY from the old primary's ORIGINAL, and imports it. */
 static int import_key (adoption_t *self, const json_t *original, json_t *key,
                        dfs_error_t *err)
@@ -362,7 +348,7 @@ static int import_key (adoption_t *self, const json_t *original, json_t *key,
 /* A key from an earlier takeover keeps its grants in other trees. */
 static void adopt_key (adoption_t *self, const json_t *original)
 {
-    const json_t *local = find_access_key (self->ours, original);
+    const json_t *local = link_key_find (self->ours, original);
     const bool earlier =
         link_principal_is_from (local, self->tree->cluster) &&
         credentials_number (local, "origin") == credentials_number (original, "number");
@@ -407,7 +393,7 @@ void adoption_import_keys (adoption_t *self)
         hidden |= json_object_get (key, "owner") && !json_object_get (key, "grants");
         if (json_object_get (key, "owner") && !self->failure.code &&
             (!link_principal_is_from (key, self->own_name) ||
-             (tree->rebuilt && !find_access_key (self->ours, key))))
+             (tree->rebuilt && !link_key_find (self->ours, key))))
             adopt_key (self, key);
     }
     if (hidden || json_object_size (self->theirs) == 0)
@@ -423,6 +409,7 @@ void adoption_import_keys (adoption_t *self)
             tree->cluster);
     json_object_foreach (self->ours, id, key)
     {
+        const json_t *copy = link_key_find (self->theirs, key);
         bool reaches = false;
 
         json_array_foreach (json_object_get (key, "grants"), i, grant)
@@ -430,11 +417,16 @@ void adoption_import_keys (adoption_t *self)
             reaches |=
                 link_grant_is_in (grant, tree) || !credentials_text (grant, "dir")[1];
         }
-        if (reaches && json_object_get (key, "id") &&
-            !find_access_key (self->theirs, key))
+        if (reaches && json_object_get (key, "id") && !copy)
             adoption_warn (
                 self, tree->path,
                 "key %s of this cluster stays valid, although cluster %s lacks it",
                 credentials_text (key, "name"), tree->cluster);
+        if (link_principal_is_from (copy, self->own_name) &&
+            (json_object_get (key, "disabled") ||
+             (!reaches && json_array_size (json_object_get (copy, "grants")))))
+            adoption_warn (self, tree->path,
+                           "key %s is disabled here, or has lost its directory",
+                           credentials_text (key, "name"));
     }
 }

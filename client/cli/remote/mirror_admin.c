@@ -161,9 +161,9 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
         else if (rc == 0)
             rc = check_destination (dfs, name, source, path, args->dry_run, &tree.inode,
                                     err);
-        if (rc >= 0 && tree.demoted && !args->dry_run)
+        if (rc >= 0 && tree.demoted && !tree.kept && !args->dry_run)
             rc = link_settings_keep (&(tree_root_t){dfs, path}, err);
-        tree.is_primary = tree.must_fence = tree.fenced = false;
+        tree.is_primary = tree.must_fence = tree.fenced = tree.kept = false;
         tree.version = tree.local_version = tree.time_ns = tree.omitted = 0;
     } else if (other)
         rc = fail (

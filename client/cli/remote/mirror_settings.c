@@ -204,6 +204,7 @@ static int note_current (const tree_entry_t *entry, void *arg)
     char key[18];
 
     step.unsure = !spool_get (&self->their_paths, KEY_OF (entry), &former);
+    self->blind |= step.unsure && entry->version <= self->primary->local_version;
     step.to = step.unsure ? (tree_entry_t){.mode = 0777, .gid = entry->gid} : former.to;
     if (!step.unsure || !spool_get (&self->their_paths, entry->path, NULL))
         spool_put (&self->their_paths, step.unsure ? entry->path : step.to.path, &step);
@@ -297,6 +298,22 @@ static void add_guards (const settings_merge_t *self, const char *path,
     free (parent);
 }
 
+/* Returns true if MY entry is older than the takeover, and nothing shows its protection
+ * in their tree. WAS is its state in my history, and THEIR the entry for that path. */
+static bool is_stray (const settings_merge_t *self, const tree_entry_t *my,
+                      const tree_entry_t *was, const tree_step_t *their)
+{
+    const bool old = my->version <= self->primary->version;
+
+    if (was->path)
+        return !their && (self->blind || strcmp (was->path, my->path) != 0);
+    if (!their)
+        return old || my->inode <= self->primary->max_inode;
+    const tree_entry_t *other = their->unsure ? &their->from : &their->to;
+    return old && my->type == DFS_FILE && /* it may have replaced another file */
+           (my->size != other->size || my->mtime_ns != other->mtime_ns);
+}
+
 static int merge_entry (const tree_entry_t *my, void *arg)
 {
     settings_merge_t *self = arg;
@@ -308,34 +325,31 @@ static int merge_entry (const tree_entry_t *my, void *arg)
                        their.from.type == my->type,
                renamed = strcmp (was, my->path) != 0,
                directory = my->type == DFS_DIRECTORY;
-    char *at = memory_strdup (was), *slash;
-
-    /* A deleted entry belongs to the nearest remaining directory, under a free name. */
-    while (!found && their.from.type != DFS_DIRECTORY && (slash = strrchr (at, '/'))) {
-        *slash = 0;
-        spool_get (&self->their_paths, at, &their);
-    }
-    const char *place = their.from.path ? their.from.path : "";
-    char *dest = found ? memory_strdup (place)
-                       : memory_printf ("%s/%" PRIx64 "-%.238s", place, my->inode,
-                                        basename (was)),
-         *mine = tree_join (self->mine.path, my->path),
+    const char *dest = found ? their.from.path : my->path, *name = basename (my->path);
+    char *enclosed = NULL, *mine = tree_join (self->mine.path, my->path),
          *theirs = tree_join (self->theirs.path, dest), *shown = tool_shown (theirs);
     const tree_root_t a = {self->mine.dfs, mine}, b = {self->theirs.dfs, theirs};
     const tree_entry_t *base = their.unsure && former.to.path ? &former.to : &their.to;
     const unsigned closed =
         found ? my->mode & closed_bits (&their.from, base, renamed) : 0;
-    const bool moved = found && former.to.path && !my->target && strcmp (was, dest);
-    const unsigned mode = their.from.mode & ~closed_bits (my, &former.to, true);
+    const bool moved = found && !my->target && strcmp (was, dest);
+    const unsigned mode = their.from.mode & ~closed_bits (my, &their.to, true);
     const bool applies = !self->dry_run && json_object_size (self->holders) > 0;
 
-    if (found || renamed)
+    if (found)
         add_guards (self, dest, my, &note);
     if (found && directory)
         spool_put (&self->directories, dest,
                    &(tree_step_t){.from = their.from, .to = *base, .first = my->path});
     if (!directory && (note.set || note.to.mode))
         note = (tree_step_t){TREE_FILE, .to.path = dest};
+    if (!note.to.path && !my->in_bucket && !spool_covers (&self->strays, my->path) &&
+        is_stray (self, my, &former.to, found ? &their : NULL)) {
+        enclosed = memory_printf ("%.*sunplaced-%" PRIu64 "/%s", (int)(name - my->path),
+                                  my->path, self->primary->local_version, name);
+        note = (tree_step_t){.set = KEEP_PRIVATE, .to.mode = 0077, .first = enclosed};
+        spool_put (&self->strays, my->path, NULL);
+    }
     if ((note.to.mode |= closed) || note.set || note.to.path)
         spool_put (&self->closed, my->path, &note);
     if (note.to.path && renamed && my->nlink < 2)
@@ -366,8 +380,7 @@ static int merge_entry (const tree_entry_t *my, void *arg)
     free (shown);
     free (theirs);
     free (mine);
-    free (dest);
-    free (at);
+    free (enclosed);
     tree_step_clear (&former);
     tree_step_clear (&their);
     return rc < 0;
@@ -382,6 +395,7 @@ int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primar
     int rc = link_record_load (self->theirs.dfs, self->theirs.path, LINK_ADOPTED,
                                &adopted, err);
 
+    self->primary = primary;
     self->holders = json_object ();
     json_object_foreach (json_object_get (adopted, LINK_HOLDERS), my, id)
     {
@@ -394,7 +408,7 @@ int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primar
         !(self->base = link_settings_load (self->theirs.dfs, self->theirs.path, err)))
         rc = err->code;
     self->my_paths.failure = self->their_paths.failure = self->closed.failure =
-        self->directories.failure = &self->err;
+        self->directories.failure = self->strays.failure = &self->err;
     if (rc == 0 && primary->id &&
         (rc = find_former (&self->mine, primary->version, &self->my_paths, err)) == 0 &&
         (rc = find_former (&self->theirs, primary->local_version, &self->their_paths,

@@ -18,7 +18,9 @@ typedef struct settings_merge {
     bool dry_run;
     link_settings_t *base; /* this and the next members start zeroed */
     json_t *holders;
-    spool_t my_paths, their_paths, directories, closed; /* the caller clears them */
+    const mirror_record_t *primary;
+    bool blind; /* their history lacks the former place of an entry */
+    spool_t my_paths, their_paths, directories, closed, strays; /* the caller's */
     dfs_error_t err;
 } settings_merge_t;
 

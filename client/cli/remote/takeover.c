@@ -96,19 +96,18 @@ static int show_remaining (dfs_progress_t *bar, const mirror_record_t *now)
 }
 
 /* Waits until the mirror has all changes of the primary, which no longer accepts new
- * ones. */
+ * ones. Sets *LAST to that state. */
 static int catch_up (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
-                     dfs_error_t *err)
+                     dfs_moment_t *last, dfs_error_t *err)
 {
-    dfs_moment_t last = {0};
     dfs_progress_t bar = {0};
     uint64_t until = clock_mono () + STALL_TIMEOUT, seen = 0;
-    int rc = dfs_moment (remote, "0s", &last, err);
+    int rc = dfs_moment (remote, "0s", last, err);
 
     while (rc == 0) {
         mirror_record_t now;
         rc = mirror_record_load (dfs, tree->path, &now, err);
-        bool done = rc == 0 && now.version >= last.version;
+        bool done = rc == 0 && now.version >= last->version;
         /* A large file can take long, and dfs-link reports when it is stuck, so each
          * report without an error extends the deadline. An earlier error stays until
          * the round ends, so arriving data also counts. */
@@ -209,10 +208,11 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
                   "and 'remote add' here",
                   tree->cluster);
     else if (rc == 0) {
-        rc = catch_up (dfs, remote, tree, err);
+        dfs_moment_t last = {0};
+        rc = catch_up (dfs, remote, tree, &last, err);
         char *config = clusters_config (NULL);
         if (rc == 0)
-            rc = link_principals_refresh (dfs, remote, config, tree, true, err);
+            rc = link_principals_refresh (dfs, remote, config, tree, last.version, err);
         /* The old primary must not follow the record of an earlier takeover. */
         if (rc >= 0 && (rc = link_principals_withdraw (dfs, tree, err)) == 0)
             rc = demote_old_primary (dfs, remote, tree, config, err);
@@ -297,7 +297,7 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
 
 /* --- the return of an old primary --- */
 
-static void report_deletion (const link_buckets_t *buckets, const tree_step_t *step)
+static void report_step (const link_buckets_t *buckets, const tree_step_t *step)
 {
     char *path = tree_join (buckets->to->path, step->to.path),
          *shown = tool_shown (path);
@@ -305,6 +305,8 @@ static void report_deletion (const link_buckets_t *buckets, const tree_step_t *s
     if (tree_step_deletes (step))
         tool_say ("deleted %s%s in the new primary\n", shown,
                   step->to.type == DFS_DIRECTORY ? "/" : "");
+    else if (step->phase == TREE_DIRECTORY && step->set & KEEP_PRIVATE)
+        tool_say ("%s/ becomes private in the new primary\n", shown);
     free (shown);
     free (path);
 }
@@ -315,8 +317,8 @@ static int check_step (const tree_step_t *step, void *arg, dfs_error_t *err)
     const settings_merge_t *settings = buckets->arg;
     const int rc = precondition_check (settings->planned, buckets->to, step, err);
 
-    if (rc == TREE_SKIP)
-        report_deletion (buckets, step);
+    if (rc >= 0)
+        report_step (buckets, step);
     return rc == 0 ? mirror_settings_carry (settings, step, err) : rc;
 }
 
@@ -326,7 +328,7 @@ static int recover_step (const tree_step_t *step, void *buckets, dfs_error_t *er
     const int rc = link_buckets_recover (step, buckets, err);
 
     if (rc == 0)
-        report_deletion (buckets, step);
+        report_step (buckets, step);
     return rc == DFS_EEXIST || rc == DFS_ENOTEMPTY || rc == DFS_EISDIR ||
                    rc == DFS_ENOTDIR || (rc == DFS_ENOENT && !tree_step_deletes (step))
                ? DFS_ECONFLICT
@@ -391,6 +393,9 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
         tool_say (
             "the history has no common state of both directories, so the merge "
             "deletes nothing, and keeps both versions of each file that differs\n");
+    if (rc == 0 && (settings.blind || settings.strays.count))
+        tool_say ("an old entry arrives private if the history does not show its "
+                  "place; repeat each 'unshare' and 'chmod' of a renamed entry\n");
     const uint64_t files = tree_result (job)->progress.files + buckets.totals.copied;
     if (rc == 0 && !dry_run)
         tool_say ("sent %" PRIu64
@@ -405,6 +410,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     free (name);
     link_bucket_set_clear (&set);
     spool_clear (&settings.closed);
+    spool_clear (&settings.strays);
     spool_clear (&settings.directories);
     spool_clear (&settings.my_paths);
     spool_clear (&settings.their_paths);
@@ -450,10 +456,12 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
         mirror_record_set_text (&remote_record.path, source);
         ours = true;
     }
-    /* After another restore, that version may stand for a different state. */
-    if (remote_record.version >= BACKUP_INDEX_JUMP && remote_record.incarnation &&
-        remote_record.incarnation != dfs_inode_epoch (dfs))
-        remote_record.version = 0;
+    /* A restore reuses inode numbers, and another restore also the versions. */
+    if (remote_record.incarnation != dfs_inode_epoch (dfs)) {
+        remote_record.max_inode = 0;
+        if (remote_record.incarnation && remote_record.version >= BACKUP_INDEX_JUMP)
+            remote_record.version = 0;
+    }
     if (ours)
         planned = clusters_open (name);
     if (ours && dry_run)
