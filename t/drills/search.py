@@ -6,6 +6,7 @@ The search creates its clusters in the current directory, prints its steps, and 
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -34,6 +35,7 @@ class Search:
         self.admitted: set[str] = set()  # the readers whom the latest changes may have added
         self.renamed = False  # those changes have renamed a directory
         self.moved: set[bytes] = set()  # the content that they have moved to another parent
+        self.copied = False  # a renamed directory may have been copied, and no grant of a key follows a copy
         self.given = False  # the mirror has permissions that were given there
         self.primary, self.mirror = Site("office", seed, ["anna", "ben"]), Site("annex", seed, ["carl", "dora"])
         self.primary.other, self.mirror.other = self.mirror, self.primary
@@ -242,9 +244,11 @@ class Search:
     def switch(self) -> None:
         before = self.primary
         readers = {path: before.readers(path) for path in before.paths("directory")}
+        closed = set(re.findall(r"key (\S+) is disabled here, or has lost its directory", self.mirror.warnings("mirror", "promote", "--dry-run", TOP)))
+        require(self.copied or not closed, "a key is closed without a cause", closed)
         self.promote()
         for path, names in readers.items():
-            require(self.primary.readers(path) == names, "a takeover changes the access", path, names, self.primary.readers(path))
+            require(names - closed <= self.primary.readers(path) <= names, "a takeover changes the access", path, names, self.primary.readers(path))
 
     def rejoin(self) -> None:
         words = "mirror", "create", f"{self.primary.name}:{TOP}", TOP
@@ -267,9 +271,8 @@ class Search:
         self.unshare(old)
         self.change(old, apart=True)
         revoked = {content: revoked[content] - old.readers(path) for path, content in old.files().items() if content in revoked}
-        anonymous = self.renamed and expired  # nothing shows which directory had that name before
-        if self.renamed:  # the merge copies that directory, and no grant of a key follows a copy
-            old.keys, new.keys = [], []
+        anonymous = self.renamed and expired  # nothing pairs a renamed entry, so the new primary's own copy misses a revocation
+        self.copied |= self.renamed
         self.promote("--lost")
         self.admitted = {*old.keys, *new.keys}
         left, self.renamed, self.moved = self.moved, False, set()
@@ -277,16 +280,16 @@ class Search:
         if forgotten := not PLAIN and self.draw.random() < 0.2:
             self.do(new, "admin", "history", "prune", TOP)
             anonymous |= self.renamed
-        if self.renamed and (expired or forgotten):  # the mirror cannot repeat the rename either
-            old.keys, new.keys = [], []
+        self.copied |= self.renamed and (expired or forgotten)
         # The new primary's own place for a file stays, even if the old one has closed or left the former place.
         placed = self.moved | (left if self.renamed else set())
         if expired:
             self.do(old, "admin", "history", "prune", TOP)
-        mine, theirs = old.files(), set(new.files().values())
+        mine, before = old.files(), new.files()
+        theirs = set(before.values())
         secrets = {content for path, content in mine.items() if content not in base and old.is_protected(path)}
-        secrets |= {content for path, content in new.files().items() if new.is_protected(path) and not (anonymous and content in base)}
-        opened = {(path, content) for path, content in new.files().items() if content in secrets and not new.is_protected(path)}  # duplicates
+        secrets |= {content for path, content in before.items() if new.is_protected(path)}
+        opened = {(path, content) for path, content in before.items() if content in secrets and not new.is_protected(path)}  # duplicates
         sides = old.exposed_content(), new.exposed_content()
         if self.draw.random() < 0.5:
             new.start_link()
@@ -299,13 +302,13 @@ class Search:
         exposed = [path for path, content in merged.items() if content in secrets and not new.is_protected(path) and (path, content) not in opened]
         require(not exposed, "the merge exposes content", exposed)
         for path, content in merged.items():
-            back = not anonymous and revoked.get(content) and revoked[content] & new.readers(path) - self.admitted
+            back = not (anonymous and before.get(path) == content) and revoked.get(content) and revoked[content] & new.readers(path) - self.admitted
             require(not back, "the merge undoes a revocation", path, back)
         for content, names in new.exposed_content().items():
             for site, side in zip((old, new), sides):
                 denied = exposed_base.get(content, OUTSIDERS) - side.get(content, OUTSIDERS)
-                denied -= OUTSIDERS if site is old and content in placed else set()
-                require(not names & denied or (anonymous and content in base), "the merge opens a mode", content, site.name, names & denied)
+                denied -= sides[1].get(content, set()) if site is old and (anonymous or content in placed) else set()
+                require(not names & denied, "the merge opens a mode", content, site.name, names & denied)
         if not PLAIN and self.draw.random() < 0.5:
             self.share_mirror()  # before the first round
             self.settle()

@@ -78,6 +78,9 @@ class Site:
     def run(self, *words: str, data: bytes = b"") -> str:
         return command("admin", "--config", self.config, *words, data=data)
 
+    def warnings(self, *words: str) -> str:
+        return subprocess.run(["dfs-client", "--config", self.config, *words], capture_output=True, check=True, text=True).stderr
+
     def start_link(self) -> None:
         with open(self.dir + "/logs/l1.log", "ab") as log:
             self.link = self.link or subprocess.Popen(["dfs-link", "--config", self.config, "--node", "l1"], stderr=log)
