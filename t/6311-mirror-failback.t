@@ -242,6 +242,13 @@ test_expect_success 'an old entry arrives in a private directory if no history s
     cat found readable && grep -x "new new open/f over" readable
 '
 
+test_expect_success 'that directory also works in a vault, and a dry run creates none' '
+    away dfs-client mkdir /crypt && away dfs-client mkdir --encrypt end-to-end /crypt/dir >token && away store secret /crypt/dir/f && mirror /crypt &&
+    dfs-client mirror promote --lost /crypt && away dfs-client mv /crypt/dir/f /crypt/dir/g && away dfs-client admin history prune /crypt &&
+    fail_back /crypt --dry-run && box=$(grep -o "/crypt/dir/unplaced-[0-9]*" out | head -n 1) && lacks "$box" && fail_back /crypt &&
+    dfs-client vault import - /crypt/dir <token && holds secret "$box/g"
+'
+
 test_expect_success 'a key is disabled if it reaches a directory that its copy in the primary does not reach' '
     for dir in here there same; do away store old /grant/$dir/f && away dfs-client key add --s3 $dir --dir /grant/$dir || return 1; done &&
     away dfs-client key add --s3 wide && mirror /grant && dfs-client mirror promote --lost /grant && dfs-client mv /grant/here /grant/here2 &&
