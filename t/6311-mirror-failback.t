@@ -192,6 +192,11 @@ test_expect_success 'a file stays in a directory that the new primary protects, 
     ! may_read ben "/left/$(basename left/unplaced-*)/deep"
 '
 
+test_expect_success 'so does a file that the new primary has moved into a directory that was always closed' '
+    away store old /into/f && away store old /into/dir/g && away dfs-client chmod 700 /into/dir && mirror /into && dfs-client mirror promote --lost /into &&
+    dfs-client mv /into/f /into/dir && away store new /into/f && fail_back /into && lacks /into/f && holds new "/into/dir/$(dfs-client ls /into/dir | grep "^f (")"
+'
+
 test_expect_success 'the protection also holds if the history of the new primary has expired' '
     for path in dir/f renamed/f; do away store old /blind/$path || return 1; done && mirror /blind && dfs-client mirror promote --lost /blind &&
     dfs-client share /blind ben && dfs-client share --private /blind/dir && dfs-client share --private /blind/renamed && store new /blind/new &&

@@ -280,9 +280,9 @@ static unsigned closed_bits (const tree_entry_t *now, const tree_entry_t *was,
 }
 
 /* Adds to NOTE the protections of their directories above PATH that MY entry is not in.
- * The first directory that contains both passes on those above it. */
+ * If they have MOVED the entry there, a mode counts even if it has not changed. */
 static void add_guards (const settings_merge_t *self, const char *path,
-                        const tree_entry_t *my, tree_step_t *note)
+                        const tree_entry_t *my, bool moved, tree_step_t *note)
 {
     char *parent = tree_parent (path);
     tree_step_t dir = {0};
@@ -290,9 +290,10 @@ static void add_guards (const settings_merge_t *self, const char *path,
     if (*parent && !(path_is_within (my->path, parent) && strcmp (my->path, parent)) &&
         spool_get (&self->directories, parent, &dir) &&
         !(dir.first && path_is_within (my->path, dir.first))) {
+        const tree_entry_t wide = {.mode = 0777, .gid = dir.from.gid};
         note->set |= link_guards (&dir.from, my);
-        note->to.mode |= closed_bits (&dir.from, &dir.to, true) & 0055;
-        add_guards (self, parent, my, note);
+        note->to.mode |= closed_bits (&dir.from, moved ? &wide : &dir.to, true) & 0055;
+        add_guards (self, parent, my, moved, note);
     }
     tree_step_clear (&dir);
     free (parent);
@@ -336,8 +337,7 @@ static int merge_entry (const tree_entry_t *my, void *arg)
     const unsigned mode = their.from.mode & ~closed_bits (my, &their.to, true);
     const bool applies = !self->dry_run && json_object_size (self->holders) > 0;
 
-    if (found)
-        add_guards (self, dest, my, &note);
+    add_guards (self, dest, my, moved, &note);
     if (found && directory)
         spool_put (&self->directories, dest,
                    &(tree_step_t){.from = their.from, .to = *base, .first = my->path});
