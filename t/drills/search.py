@@ -241,7 +241,8 @@ class Search:
         kept = [path for path in self.primary.paths("directory") if self.primary.is_shared_with_everyone(path)]
         require(not kept, "a permission that was given on the mirror survives a takeover", kept)
 
-    def switch(self) -> None:
+    def switch(self) -> set[str]:
+        """Returns the keys of which the takeover warns that they lose their access."""
         before = self.primary
         readers = {path: before.readers(path) for path in before.paths("directory")}
         closed = set(re.findall(r"key (\S+) is disabled here, or has lost its directory", self.mirror.warnings("mirror", "promote", "--dry-run", TOP)))
@@ -249,6 +250,7 @@ class Search:
         self.promote()
         for path, names in readers.items():
             require(names - closed <= self.primary.readers(path) <= names, "a takeover changes the access", path, names, self.primary.readers(path))
+        return closed
 
     def rejoin(self) -> None:
         words = "mirror", "create", f"{self.primary.name}:{TOP}", TOP
@@ -327,18 +329,19 @@ class Search:
             self.switch()
             self.settle()
         before = {site: site.state(renamed) for site in (self.primary, self.mirror)}
-        self.switch()
+        closed = self.switch()
         self.settle()
         for names in [(renamed, renamed + "x"), (renamed + "x", renamed)] * bool(renamed):
             self.do(self.primary, "mv", *names)
             self.settle()
-        self.switch()
+        closed |= self.switch()
         self.settle()
         for site, facts in before.items():
             now = site.state(renamed)
             require(not any("public" in item for item in site.settings()["directories"] if item["path"] == renamed), "a rename keeps a bucket policy")
             gained = {fact for fact in now - facts if not fact.startswith(ADOPTED)}  # like an account, it stays without permissions
-            require(facts <= now and not gained, "a drill changes a cluster", site.name, "lost", facts - now, "gained", gained)
+            lost = {fact for fact in facts - now if fact.split(" reads ")[0] not in closed}
+            require(not lost and not gained, "a drill changes a cluster", site.name, "lost", lost, "gained", gained)
 
     def drill(self) -> None:
         for _ in range(2):
