@@ -547,7 +547,8 @@
        "version {1} does not exist yet: the latest version is {2}", \
        "version {1} is still to come: the last one is {2}") \
     X (217, ERASE_LOCKED, (DURATION), \
-       "the history is locked: replaced and deleted files must be retained for {1}", \
+       "the history is locked: replaced and deleted files must be retained for {1} " \
+       "(files that were moved here keep their own policy)", \
        "its past is locked: what was replaced or removed stays for {1}") \
     X (218, SHRED_LOCKED_POLICY, (TEXT, DURATION), \
        "cannot shred the key: policy {1} has a history lock of {2}", FROZEN) \

@@ -48,7 +48,8 @@ int history_lock_check (dfs_t *dfs, const char *path, dfs_error_t *err)
     return lock == 0 ? 0
                      : fail (err, DFS_EPERM,
                              "the history is locked: replaced and deleted files must "
-                             "be retained for %s",
+                             "be retained for %s (files that were moved here keep "
+                             "their own policy)",
                              units_format_duration (time, sizeof time, lock));
 }
 
