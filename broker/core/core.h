@@ -107,7 +107,8 @@ typedef struct core_status {
     uint32_t workers_up;  /* with disks, and not draining */
     uint32_t max_fill_percent;
     uint32_t writes_need; /* not 0: the replicas of the default policy, which fails */
-    /* By replicas and min-replicas: such writes fail, but would not without a fault. */
+    uint32_t members;     /* workers with disks that are not draining, in any state */
+    /* By replicas and min-replicas: such writes fail. */
     bool refuses[REPLICAS_MAX + 1][REPLICAS_MAX + 1];
     bool unchecked;       /* the counts of chunks may miss a loss */
     bool counts_current;  /* they are of this moment, and not of the last pass */

@@ -38,7 +38,7 @@ static bool may_accept_chunks (const core_t *core, const worker_t *worker)
 static void count_workers (const core_t *core, core_status_t *out)
 {
     const core_policy_t *policy = policies_find (core, POLICY_DEFAULT);
-    uint32_t accepting = 0, members = 0, unlisted = 0, uncertain = 0;
+    uint32_t accepting = 0, unlisted = 0, uncertain = 0;
     size_t n;
     worker_t *const *all = members_all (core, &n);
 
@@ -46,7 +46,7 @@ static void count_workers (const core_t *core, core_status_t *out)
         const worker_t *worker = all[i];
 
         out->workers_up += worker->state == WORKER_UP && !worker->member.bucket;
-        members += !worker->member.bucket && !worker->member.draining;
+        out->members += !worker->member.bucket && !worker->member.draining;
         accepting += may_accept_chunks (core, worker);
         uncertain += worker_uncertain (worker);
         unlisted += worker_unlisted (worker);
@@ -63,8 +63,8 @@ static void count_workers (const core_t *core, core_status_t *out)
     out->unchecked |= unlisted > 0 || uncertain >= policy->replicas;
     if (!policy_enough (core, policy, accepting))
         out->writes_need = policy->replicas;
-    for (core_policy_t p = {.replicas = accepting + 1};
-         p.replicas <= members && p.replicas <= REPLICAS_MAX; p.replicas++)
+    for (core_policy_t p = {.replicas = accepting + 1}; p.replicas <= REPLICAS_MAX;
+         p.replicas++)
         for (p.min_replicas = 1; p.min_replicas <= p.replicas; p.min_replicas++)
             out->refuses[p.replicas][p.min_replicas] =
                 !policy_enough (core, &p, accepting);

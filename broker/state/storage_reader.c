@@ -108,6 +108,8 @@ static void read_policy (storage_t *self, mail_totals_t *mail)
     mail->code = namespace_policy_use (self->reader, &mail->use, POLICY_RECORDS, &err);
     if (mail->code < 0)
         log_error ("policy_use", "err=\"%s\"", err.text);
+    else if (!mail->job && mail->use.directories + mail->use.files > 0)
+        mail->code = 0; /* a health condition needs no counts */
     mailbox_push (mail->code > 0 ? self->reader_in : self->config.out, mail);
 }
 

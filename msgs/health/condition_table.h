@@ -77,6 +77,9 @@ X (WRITES_REFUSED, CRITICAL, BLOCKS, 0,
    "cannot store metadata.",
    "Start any missing workers with 'dfs-cluster start DIR', and resolve the "
    "conditions about disks.")
+X (POLICY_EXCEEDS_WORKERS, WARNING, DEGRADES, 0,
+   "Some paths refuse writes, because their policy needs more workers than exist.",
+   "Add workers, or run 'dfs-client admin policy set NAME --replicas COUNT'.")
 X (CHUNKS_UNAVAILABLE, CRITICAL, BLOCKS, 0,
    "Some files are unreadable, because no live worker has their chunks.",
    "Start any missing workers with 'dfs-cluster start DIR', and keep their disks. "

@@ -67,6 +67,8 @@ subject core
 row WRITES_REFUSED 'cluster --workers 2' 'dfs-cluster kill c w1 && put_fails /' 'printed start && put_works /'
 row WRITES_REFUSED.policy 'cluster && three_replicas' 'dfs-cluster kill c w1 && put_fails /three' \
     'printed start && put_works /three'
+row POLICY_EXCEEDS_WORKERS 'cluster --workers 2' 'three_replicas' \
+    'printed set COUNT=2 && put_works /three' object=three
 row CHUNKS_UNCHECKED 'configure && patient && launch' 'restart_broker_without w1' 'printed start'
 row LOCATIONS_REBUILDING 'cluster --base-port 9000 --workers 1 --inline-max 0 && many_files 8000' \
     'dfs-cluster stop c b1 && rm -r c/data/b1/locations && slow_reports && dfs-cluster start c b1' \

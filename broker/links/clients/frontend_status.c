@@ -4,6 +4,7 @@
  * the status uses cached totals. This code runs on the reactor thread. */
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
+#include "broker/links/conditions/conditions.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/status/status.h"
 #include "broker/links/transport/reply.h"
@@ -24,7 +25,10 @@ void frontend_totals_done (links_t *self, mail_totals_t *mail)
     job_t *job = mail->job;
 
     if (!job) {
-        stall_cache_totals (self, mail);
+        if (mail->use.policy)
+            conditions_policy_use_done (self, mail);
+        else
+            stall_cache_totals (self, mail);
         return;
     }
     self->n_lookups--;

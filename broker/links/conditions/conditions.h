@@ -25,6 +25,8 @@ conditions_subject_f conditions_keys;
 conditions_subject_f conditions_maintenance;
 conditions_subject_f conditions_network;
 
+/* Records whether a file or directory has the policy that MAIL has asked about. */
+void conditions_policy_use_done (links_t *links, const mail_totals_t *mail);
 void conditions_events (links_t *links, condition_list_t *list);
 /* Takes over JOB, which is links->queue_scan, from the storage thread. */
 void conditions_events_done (links_t *links, job_t *job);

@@ -7,6 +7,7 @@
 /* The totals can be a second old. */
 #define JOB_PAUSE_MAX  (3 * SEC)
 #define BACKUP_AGE_MAX (60 * SEC)
+#define SCAN_REST      20 /* the pause after a scan, as a multiple of its duration */
 
 static void check_jobs (const namespace_totals_t *totals, uint64_t now,
                         condition_list_t *list)
@@ -78,17 +79,46 @@ static void check_lock (const Dfs__Policy *policy, uint64_t running,
                                    ((last->until - running) / SEC + 1) * SEC));
 }
 
-/* The core judges the default policy. A variant applies only to single files. */
-static void check_writes (const Dfs__Policy *policy, const core_status_t *core,
-                          condition_list_t *list)
+void conditions_policy_use_done (links_t *links, const mail_totals_t *mail)
 {
-    if (!core->writes_need && !policy->variant_of && policy->replicas <= REPLICAS_MAX &&
-        policy->min_replicas <= REPLICAS_MAX &&
-        core->refuses[policy->replicas][policy->min_replicas])
-        condition_add (list, COND_WRITES_REFUSED, NULL,
-                       "writes with replicas = %u are refused (policy %s): too few "
-                       "workers accept new chunks",
-                       policy->replicas, policy->name ? policy->name : "default");
+    registry_t *self = links->registry;
+
+    self->policy_scan_at =
+        links->now + SCAN_REST * (links->now - self->policy_scan_began);
+    if (mail->use.directories + mail->use.files > 0)
+        map_put (self->used_policies, mail->use.policy, self);
+    else if (mail->code == 0)
+        map_remove (self->used_policies, mail->use.policy);
+}
+
+/* The core judges the default policy, and a variant applies only to single files. Other
+ * policies that refuse writes take turns in a scan for an inode that uses them. */
+static void check_writes (links_t *links, const Dfs__Policy *policy,
+                          const core_status_t *core, condition_list_t *list)
+{
+    registry_t *self = links->registry;
+    const char *name = policy->name ? policy->name : "default";
+    const bool exceeds = policy->replicas > core->members;
+
+    if (core->writes_need || policy->variant_of || policy->replicas > REPLICAS_MAX ||
+        policy->min_replicas > REPLICAS_MAX ||
+        !core->refuses[policy->replicas][policy->min_replicas]) {
+        map_remove (self->used_policies, policy->id);
+        return;
+    }
+    if (policy->id > self->scanned_policy && links->now >= self->policy_scan_at) {
+        mail_totals_t *mail = mail_new (MAIL_TOTALS, sizeof *mail);
+        self->scanned_policy = mail->use.policy = policy->id;
+        self->policy_scan_began = links->now;
+        self->policy_scan_at = UINT64_MAX;
+        storage_push (links->storage, &mail->head);
+    }
+    if (map_get (self->used_policies, policy->id))
+        condition_add (
+            list, exceeds ? COND_POLICY_EXCEEDS_WORKERS : COND_WRITES_REFUSED,
+            exceeds ? name : NULL,
+            "writes with replicas = %u are refused (policy %s): too few workers %s",
+            policy->replicas, name, exceeds ? "exist" : "accept new chunks");
 }
 
 void conditions_maintenance (links_t *links, const mail_totals_t *mail,
@@ -108,6 +138,8 @@ void conditions_maintenance (links_t *links, const mail_totals_t *mail,
         check_scheduled_backup (&directory->backups[i], links_log_time (links), list);
     for (size_t i = 0; i < directory->n_policies; i++) {
         check_lock (directory->policies[i], directory->running_ns, list);
-        check_writes (directory->policies[i], &mail->core, list);
+        check_writes (links, directory->policies[i], &mail->core, list);
     }
+    if (links->now >= links->registry->policy_scan_at) /* each has had its turn */
+        links->registry->scanned_policy = 0;
 }

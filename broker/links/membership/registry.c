@@ -80,6 +80,7 @@ registry_t *registry_new (void)
     registry_t *self = memory_zalloc (sizeof *self);
 
     self->worker_reports = map_new (0);
+    self->used_policies = map_new (0);
     registry_replace (self, mail_new (MAIL_DIRECTORY, sizeof (mail_directory_t)));
     return self;
 }
@@ -93,6 +94,7 @@ void registry_destroy (registry_t **self_p)
     mail_free (self->directory);
     jobs_release (&self->waiters);
     map_destroy (&self->worker_reports, NULL);
+    map_destroy (&self->used_policies, NULL);
     map_destroy (&self->revoking, NULL);
     destroy_indexes (self);
     free (self);

@@ -38,6 +38,9 @@ typedef struct registry {
     uint64_t snapshots_at;         /* time of the next scan for expired snapshots */
     map_t *worker_reports;         /* this and the next member belong to founding.c */
     dfs_error_t founding_obstacle;
+    map_t *used_policies;    /* this and the next three: conditions_maintenance.c */
+    uint32_t scanned_policy; /* the one whose use was checked last */
+    uint64_t policy_scan_began, policy_scan_at;
     list_t waiters; /* requests that wait for a directory with their `index` */
 } registry_t;
 
