@@ -145,6 +145,7 @@ test_expect_success 'a new host is told to label its directories, and a worker l
     example three-hosts >good.cfg && on $ADMIN dfs-cluster init "$S" --from good.cfg && cp -a h$ADMIN/. h1 &&
     test_must_fail on 1 dfs-worker -n w1 2>err && grep "label --here" err && on 1 dfs-cluster label --here "$S" w1 &&
     { on 1 dfs-worker -n w1 2>w1.log & } && wait_until 10 grep "broker_unreachable.* peer=b2 host=store2" w1.log &&
+    grep " listening " w1.log && ! grep " ready " w1.log &&
     on 1 dfs-cluster stop --here "$S" w1 && wait $! && clear_hosts
 '
 

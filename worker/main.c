@@ -247,6 +247,7 @@ static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t
     watched_t watched = {.cluster = cluster, .node = node, .worker = worker};
     recheck_disks (&watched, &err);
     recheck_set (recheck, &watched);
+    daemon_logs_ready = false; /* until a broker has admitted the worker */
     int rc = io_mkdir (cluster->run_dir, 0755, &err);
     if (disk_guard_record (cluster, node, NULL, &why) < 0)
         log_warn ("disks_not_recorded", "err=\"%s\"", why.text);

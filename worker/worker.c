@@ -341,6 +341,7 @@ static int start_links (void *ctx, dfs_error_t *err)
                             .load = load,
                             .load_arg = self,
                             .fatal = self->fatal};
+    log_info ("listening", NULL);
     self->link = broker_link_new (&config, err);
     return self->link ? DFS_OK : err->code;
 }

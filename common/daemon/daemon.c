@@ -230,6 +230,8 @@ static void remove_ready (const char *path, const struct stat *mine)
         io_retire (path);
 }
 
+bool daemon_logs_ready = true;
+
 int daemon_run (const daemon_module_t *modules, void *ctx, int signal_fd, int fatal_fd,
                 const char *ready_path, const char *(*ready_text) (void *ctx),
                 void (*reload) (void *ctx), dfs_error_t *err)
@@ -254,7 +256,8 @@ int daemon_run (const daemon_module_t *modules, void *ctx, int signal_fd, int fa
     }
     if (rc == 0) {
         daemon_notify ("READY=1");
-        log_info ("ready", NULL);
+        if (daemon_logs_ready)
+            log_info ("ready", NULL);
         restart_note_ready ();
         recheck_start ();
         rc = wait_end (signal_fd, fatal_fd, ready_path, reload, ctx, err);

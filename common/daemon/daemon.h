@@ -32,6 +32,7 @@ void daemon_as_owner (const char *dir);
 int daemon_run (const daemon_module_t *modules, void *ctx, int signal_fd, int fatal_fd,
                 const char *ready_path, const char *(*ready_text) (void *ctx),
                 void (*reload) (void *ctx), dfs_error_t *err);
+extern bool daemon_logs_ready; /* false if the program logs `ready` later */
 
 /* Makes the process exit with status 0 after 10 s. Call it when nothing is left that a
  * crash would lose. The threads of libraries can deadlock while they end. */

@@ -151,6 +151,8 @@ static int on_welcome (broker_link_t *self, peer_t *peer, const Dfs__Envelope *e
     choose_session (self, w->worker);
     log_info ("welcome", "peer=%s worker=%u epoch=%u.%" PRIu64, peer->node->name,
               w->worker, peer->incarnation, peer->term);
+    if (self->admissions++ == 0)
+        log_info ("ready", NULL);
     changes_welcome (self, peer, w->marks, w->n_marks);
     self->beat_at = 0;
     return DFS_OK;

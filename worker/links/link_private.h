@@ -108,6 +108,7 @@ struct broker_link {
     atomic_size_t welcomed;
     uint32_t level; /* of the format, in force */
     bool refused;   /* that no broker lets us in is told in run/ */
+    uint64_t admissions;
 };
 
 /* Answer of a helper thread. */
