@@ -48,8 +48,13 @@ test_expect_success 'the broker waits for a worker that has stopped, because its
     refused dfs-cluster start one
 '
 
+test_expect_success 'a first start names its missing worker, and advises no recovery' '
+    erase one w1 && wait_until 60 eval "dfs-client --timeout 2 status >out 2>&1; grep \"wait for worker w1\" out" &&
+    ! grep recover out
+'
+
 test_expect_success 'erasing the workers starts over' '
-    erase one w1 && dfs-cluster start one && test_expect_code 3 dfs-client stat /small && dfs-client put -q file /file && dfs-cluster stop one
+    dfs-cluster start one && test_expect_code 3 dfs-client stat /small && dfs-client put -q file /file && dfs-cluster stop one
 '
 
 test_expect_success 'a broker that init has labeled needs no worker' '

@@ -49,9 +49,8 @@ static int check_workers (const links_t *links, dfs_error_t *err)
                          name);
         if (!report && rc == DFS_OK)
             rc = fail (err, DFS_EUNAVAIL,
-                       "the brokers have no metadata, and wait for worker %s, which "
-                       "may have a backup: start it, or run 'dfs-cluster recover' if "
-                       "the cluster is not new",
+                       "brokers on empty disks need every worker for their first "
+                       "start, and wait for worker %s: start it, or check its log",
                        name);
     }
     return rc;
