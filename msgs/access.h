@@ -9,6 +9,7 @@ enum access_may {
     MAY_CHANGE = 4, /* change the content or the attributes */
     MAY_REMOVE = 8, /* remove this name */
     MAY_MANAGE = 16,
+    MAY_REMOVE_INSIDE = 32,
 };
 
 enum access_holder {

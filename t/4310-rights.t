@@ -29,7 +29,7 @@ test_expect_success 'what is shared can be read, and found from the root' '
     as anna ls /home >out && echo photos/ >want && test_cmp want out && as anna ls -R / >out && test_must_fail grep pay out &&
     test_expect_code 5 as anna put note /home/photos/ && test_expect_code 5 as ben ls /home/photos &&
     as anna share /home/photos/2024 --why anna >out && cat out && grep -x "anna can read: /home/photos is shared with family (read)" out &&
-    grep "^anna cannot add, change, delete, manage: no share" out
+    grep "^anna cannot add, change, delete contents, delete the directory itself, manage: no share" out
 '
 
 test_expect_success 'more can be given: add, write, manage' '
@@ -68,7 +68,7 @@ test_expect_success '--who shows all keys to a manager, and warns a reader that 
 
 test_expect_success '--why names a private directory and a disabled user, and keeps its JSON keys' '
     as ben mkdir /home/photos/own && as ben share --private /home/photos/own && as ben share --why anna /home/photos/own >out &&
-    grep "^anna cannot read, add, change, delete, manage: /home/photos/own is private" out &&
+    grep "^anna cannot read, add, change, delete contents, delete the directory itself, manage: /home/photos/own is private" out &&
     as ben share --why anna --json /home/photos >out && test "$(json right out)" = write && grep shares out && grep reasons out &&
     dfs-client admin user disable anna && as ben share --why anna /home/photos >out && grep "^anna cannot read.*is disabled" out &&
     dfs-client admin user enable anna

@@ -384,7 +384,8 @@ enum dfs_can {
     DFS_CAN_ADD = 2,    /* create a name in the directory */
     DFS_CAN_CHANGE = 4, /* change the content or the attributes */
     DFS_CAN_DELETE = 8, /* delete this name */
-    DFS_CAN_MANAGE = 16
+    DFS_CAN_MANAGE = 16,
+    DFS_CAN_DELETE_CONTENTS = 32 /* delete a name in the directory */
 };
 
 /* Explains why actions are allowed or denied. The library allocates this struct and the

@@ -34,10 +34,13 @@ static int add_json (const dfs_holder_t *holder, void *list)
                        "path", why->path ? out_text (why->path) : NULL, "who", why->who,
                        "text", out_text (why->text)));
     json_array_append_new (
-        list, json_pack ("{s:o, s:s, s:s?, s:o, s:o, s:o}", "name",
-                         out_text (holder->name), "kind", holder->kind, "owner",
-                         holder->owner, "label", out_text (holder->label), "actions",
-                         actions_json (holder->actions), "reasons", reasons));
+        list,
+        json_pack ("{s:o, s:s, s:s?, s:o, s:o, s:o*, s:o}", "name",
+                   out_text (holder->name), "kind", holder->kind, "owner",
+                   holder->owner, "label", out_text (holder->label), "actions",
+                   actions_json (holder->actions), "deletes_contents",
+                   holder->actions & DFS_CAN_DELETE_CONTENTS ? json_true () : NULL,
+                   "reasons", reasons));
     return 0;
 }
 
@@ -49,10 +52,10 @@ int who_to_json (dfs_t *dfs, const char *path, const char *who, json_t *out,
     const int rc = dfs_who (dfs, path, who, &info, add_json, list, err);
 
     if (rc == 0)
-        json_object_update_new (
-            out, json_pack ("{s:O, s:b, s:b, s:[s*, s*, s*]}", "access", list,
-                            "partial", info.partial, "modes_enforced", info.modes_apply,
-                            "notes", info.notes[0], info.notes[1], info.notes[2]));
+        json_object_update_new (out, json_pack ("{s:O, s:b, s:b, s:[s*, s*]}", "access",
+                                                list, "partial", info.partial,
+                                                "modes_enforced", info.modes_apply,
+                                                "notes", info.notes[0], info.notes[1]));
     json_decref (list);
     return rc;
 }
@@ -62,17 +65,23 @@ int who_to_json (dfs_t *dfs, const char *path, const char *who, json_t *out,
 static int print_holder (const dfs_holder_t *holder, void *arg)
 {
     table_t **table = arg;
+    const char *words[] = {"read",   "add",    "change",
+                           "delete", "manage", "delete contents"};
+    static const unsigned order[] = {0, 1, 2, 5, 3, 4};
 
+    for (const dfs_reason_t *why = holder->reasons; why; why = why->next)
+        if (why->actions & DFS_CAN_DELETE_CONTENTS)
+            words[3] = "delete the directory itself";
     if (table && !*table) {
         *table = table_new ("lll", stdout);
         table_row (*table, "WHO", "CAN", "BECAUSE", NULL);
     }
     for (const dfs_reason_t *why = holder->reasons; why; why = why->next) {
-        char actions[64] = "", *end = actions, *text = tool_shown (why->text);
+        char actions[96] = "", *end = actions, *text = tool_shown (why->text);
 
-        for (unsigned i = 0; action_names[i]; i++)
-            if (why->actions & 1U << i)
-                end = stpcpy (stpcpy (end, *actions ? ", " : ""), action_names[i]);
+        for (size_t i = 0; i < sizeof order / sizeof *order; i++)
+            if (why->actions & 1U << order[i])
+                end = stpcpy (stpcpy (end, *actions ? ", " : ""), words[order[i]]);
         if (!table)
             printf ("%s %s %s: %s\n", holder->label, why->allows ? "can" : "cannot",
                     actions, text);

@@ -282,8 +282,9 @@ int public_covers (namespace_t *ns, arena_t *arena, uint32_t user, const place_t
     const bool directory = at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     const uint32_t action = may == MAY_READ ? PUBLIC_GET | (directory ? PUBLIC_LIST : 0)
                             : may == (directory ? MAY_ADD : MAY_CHANGE) ? PUBLIC_PUT
-                            : may == MAY_REMOVE && !directory           ? PUBLIC_DELETE
-                                                                        : 0;
+                            : may == (directory ? MAY_REMOVE_INSIDE : MAY_REMOVE)
+                                ? PUBLIC_DELETE
+                                : 0;
     bucket_t bucket = {.inode = directory ? at->inode : at->parent};
     char key[PATH_MAX_LEN + 2] = "";
     ProtobufCBinaryData top;

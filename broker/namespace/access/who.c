@@ -235,6 +235,8 @@ static int fill_row (roster_t *s, const Dfs__User *user, Dfs__AccessRow *row)
         rc = add_action (s, row, MAY_CHANGE, at,
                          at->type == DFS__FILE_TYPE__FILE_REGULAR ? ACCESS_PUT
                                                                   : ACCESS_CHANGE);
+    if (rc == 0 && directory)
+        rc = add_action (s, row, MAY_REMOVE_INSIDE, INSIDE (at->inode), ACCESS_REMOVE);
     if (rc == 0 && at->inode != ROOT_INODE)
         rc = add_action (s, row, MAY_REMOVE, at, ACCESS_REMOVE);
     if (rc == 0)

@@ -158,12 +158,5 @@ int dfs_who (dfs_t *dfs, const char *path, const char *who, dfs_who_info_t *info
         if (reply)
             dfs__envelope__free_unpacked (reply, NULL);
     } while (rc == 0 && body.has_after);
-    dfs_stat_t st = {0};
-    if (rc == 0 && dfs_stat (dfs, path, true, &st, NULL) == 0 &&
-        st.type == DFS_DIRECTORY)
-        info->notes[info->notes[1] ? 2 : 1] =
-            "\"Change\" and \"delete\" refer to the directory itself. Write "
-            "permission on it also allows changing and deleting its contents.";
-    dfs_stat_clear (&st);
     return rc;
 }

@@ -283,7 +283,7 @@ static void check_who (world_t *w, const name_t *name)
         assert_ok (namespace_who (w->fx.ns, &request, ADMIN, w->fx.time, w->fx.arena,
                                   &reply, &err));
         for (size_t i = 0; i < reply.n_access; i++)
-            EACH (action, reply.access[i]->actions)
+            EACH (action, reply.access[i]->actions & (BIT (ACTIONS) - 1))
                 reported[action] |= BIT (reply.access[i]->holder == HOLDER_PUBLIC
                                              ? PUBLIC
                                              : reply.access[i]->id);

@@ -155,7 +155,8 @@ static void modes_are_explained (void **state)
     set (&body, mode, 0733);
     set (&body, gid, 100);
     assert_ok (apply_as (fx, 0, OP (SETATTR, setattr, &body)));
-    expect (anna, "/p/d", "ben", MAY_ADD | MAY_CHANGE, CAUSE_MODE, "/p/d");
+    expect (anna, "/p/d", "ben", MAY_ADD | MAY_CHANGE | MAY_REMOVE_INSIDE, CAUSE_MODE,
+            "/p/d");
     assert_ok (save (ben, "/p/d/new"));
     ns_text (&xattr.name, XATTR_ACL_ACCESS);
     set (&xattr, value, ((ProtobufCBinaryData){sizeof acl, (uint8_t *)acl}));
