@@ -315,7 +315,9 @@ test_expect_success 'an operand that cannot mean what it says gets a hint, and k
     silent search "*.none" /hints && silent search --words "world HELLO" /hints && holds out "/hints/Hello Wörld.txt" &&
     run 0 rm -rf "/hints/*" && grep "nothing was deleted.*wildcards" err && run 3 ls "/hints/*" && grep wildcards err &&
     run 0 put a :hints && grep "write /hints" err && run 0 rm /:hints &&
-    run 2 cp "/hints/Hello Wörld.txt" . && grep "get. downloads" err && run 2 start && grep "dfs-cluster start" err
+    run 2 cp "/hints/Hello Wörld.txt" . && grep "get. downloads" err && run 2 start && grep "dfs-cluster start" err &&
+    run 2 undelete /hints && grep "mean .restore" err &&
+    cp "$srcdir/etc/examples/one-host.cfg" . && run 2 status --config one-host.cfg && grep "init NEW-DIR --from" err
 '
 
 test_expect_success 'the help begins with the everyday commands' '
@@ -323,8 +325,18 @@ test_expect_success 'the help begins with the everyday commands' '
 '
 
 test_expect_success 'share --why says what it means to delete a directory' '
-    run 0 admin user add carl --write /hints && run 0 share --why carl /hints && grep "deleting its contents" out &&
-    run 0 share --why carl "/hints/Hello Wörld.txt" && ! grep "deleting its contents" out
+    run 0 admin user add carl --write /hints && run 0 share --why carl /hints &&
+    grep "^carl can read, add, change, delete contents:" out && grep "^carl cannot delete the directory itself, manage:" out &&
+    run 0 share --why carl "/hints/Hello Wörld.txt" && grep "^carl can read, change, delete:" out
+'
+
+test_expect_success 'share --who agrees with rm about keys that can only delete, or cannot delete' '
+    run 0 mkdir /keyed && run 0 put a /keyed && run 0 key add editor --grant get,list,create,change:/keyed &&
+    run 0 key add cleaner --grant delete:/keyed && run 0 share --who /keyed &&
+    grep "editor .*change" out && ! grep "editor .*delete contents" out && grep "cleaner .*delete contents" out &&
+    run 0 share --why editor --json /keyed && ! grep deletes_contents out &&
+    run 0 share --why cleaner --json /keyed && grep "deletes_contents.: true" out &&
+    run 5 rm --user editor /keyed/a && run 0 rm --user cleaner /keyed/a
 '
 
 test_expect_success 'sync --delete and restore --to say what they have deleted, and their commands bring it back' '

@@ -26,6 +26,7 @@
 #include "common/units.h"
 #include "msgs/auth/keys.h"
 #include "msgs/ciphers.h"
+#include "msgs/config/cluster_settings.h"
 #include "msgs/features.h"
 #include "msgs/flush.h"
 
@@ -92,7 +93,7 @@ static int load (dfs_t *self, const dfs_options_t *options, dfs_error_t *err)
     if (self->id.secure)
         rc = keys_load_secret (self->cluster->keys_dir, "user", self->user,
                                &self->id.keys, err);
-    if (rc == DFS_ENOENT)
+    if (rc == DFS_ENOENT && (rc = cluster_check_created (self->cluster, err)) == 0)
         rc = fail (
             err, DFS_ECONFIG,
             "cannot find the secret key of user %s: %s/user-%s_secret does not exist",

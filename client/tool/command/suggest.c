@@ -106,6 +106,8 @@ const char *tool_suggest_command (const tool_choice_t *choice, const char *word)
         add (&self, 0, "dfs-cluster ", word);
         return format (&self);
     }
+    if (!*parent && choice->info->client && strstr (" undelete undo recover ", name))
+        return "; did you mean 'restore'?"; /* and not the similar 'delete' */
     while (tool_next_choice (&other)) {
         const char *rest = below (tool_name (&other, name), parent);
         const char *last = rest ? strrchr (rest, ' ') : NULL;
