@@ -48,6 +48,16 @@ test_expect_success 'it follows its owner: what they lose, it loses' '
     dfs-client admin user enable sync && dfs-client share /photos anna --write
 '
 
+test_expect_success 'a key does not reveal where its directory has been moved' '
+    dfs-client mkdir -p /photos/trip /photos/gone /payroll && as anna key add --s3 trip --dir /photos/trip &&
+    as anna key add moved --dir /photos/trip && as anna key add gone --dir /photos/gone && dfs-client rm -r /photos/gone &&
+    as anna key add two --grant read:/photos/trip --grant write:/photos && dfs-client mv /photos/trip /payroll/layoffs &&
+    as anna key list >out && as anna key list --json >>out && as moved key list >>out && cat out && ! grep -e payroll -e layoffs out &&
+    grep "^trip .* /(hidden) " out && grep "^gone .* /photos/gone " out && dfs-client key list | grep "^trip .* /payroll/layoffs " &&
+    dfs-client mv /payroll/layoffs /photos/trip && as anna key list | grep "^trip .* /photos/trip " &&
+    for key in trip moved gone two; do as anna key remove $key || return 1; done && dfs-client rm -r /photos/trip /payroll
+'
+
 test_expect_success 'one for S3 has an id and a secret, and is its owner'"'"'s' '
     s3_key restic --dir /photos --owner=anna && s3_curl "$s3/photos/old" | cmp - old && s3_curl -T new "$s3/photos/s3" &&
     test "$(s3_status "$s3/backup/old")" = 403 && dfs-client key list >out && cat out &&

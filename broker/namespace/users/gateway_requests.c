@@ -135,7 +135,7 @@ static int describe_secret (const Dfs__User *program, const uint8_t key[32],
     return 0;
 }
 
-static int describe_link (namespace_t *self, const Dfs__User *link,
+static int describe_link (namespace_t *self, const Dfs__User *link, uint32_t asker,
                           const uint8_t key[32], arena_t *arena, Dfs__UsersReply *out,
                           dfs_error_t *err)
 {
@@ -148,6 +148,7 @@ static int describe_link (namespace_t *self, const Dfs__User *link,
         (rc = describe_access_key (link, (int)link->most, arena, out, err)) < 0 ||
         (rc = describe_identity (link, arena, out, err)) < 0)
         return rc;
+    key_redact_path (self, link, asker, out->paths);
     return describe_secret (link, key, arena, out, err);
 }
 
@@ -172,7 +173,7 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                                        : as_link)
         return fail (err, DFS_ENOENT, "no such download link");
     if (program->has_linked_ns)
-        return describe_link (self, program, key, arena, out, err);
+        return describe_link (self, program, asker, key, arena, out, err);
     if (program->has_secret && level < FEATURE_CHOSEN_KEYS) /* it truncates IDs */
         return fail (err, DFS_ENOENT, "this access key needs dfs 0.4.0 or later");
     if (program->n_grants && level < FEATURE_KEY_GRANTS)
@@ -206,6 +207,7 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
         rc = describe_identity (program, arena, out, err);
     if (rc < 0)
         return rc;
+    key_redact_path (self, program, asker, &path);
     out->paths = arena_dup (arena, &path, sizeof path);
     out->n_paths = out->paths != NULL;
     out->has_right = tree.right > 0;
@@ -233,8 +235,10 @@ int namespace_web_link (namespace_t *self, const Dfs__Users *request,
     }
     out->web_link = message_new (arena, outside_grant);
     arena_reset (self->scratch);
-    const int rc = describe_link (self, link, key, arena, out, err);
-    return rc < 0 ? rc : download_link_describe (self, link, arena, out->web_link, err);
+    int rc = describe_link (self, link, asker, key, arena, out, err);
+    rc = rc < 0 ? rc : download_link_describe (self, link, arena, out->web_link, err);
+    key_redact_path (self, link, asker, &out->web_link->path);
+    return rc;
 }
 
 int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,

@@ -84,8 +84,22 @@ int key_grants_record (op_t *op, const Dfs__OpKeyEdit *request, Dfs__User *key,
     return 0;
 }
 
-int key_describe (namespace_t *self, Dfs__User *key, bool shown, arena_t *arena,
-                  dfs_error_t *err)
+void key_redact_path (namespace_t *self, const Dfs__User *key, uint32_t asker,
+                      ProtobufCBinaryData *path)
+{
+    static uint8_t hidden[] = "/(hidden)";
+
+    if (!path->len || key->owner != principal_owner (&self->catalog, asker))
+        return;
+    const int rc = access_check (&self->view, self->scratch, SUBJECT (key->owner),
+                                 &(where_t){0, path->data, path->len}, 0, ACCESS_STAT,
+                                 &(place_t){0}, &(dfs_error_t){0});
+    if (rc < 0 && rc != DFS_ENOENT && rc != DFS_ENOTDIR) /* it may be deleted */
+        *path = (ProtobufCBinaryData){sizeof hidden - 1, hidden};
+}
+
+int key_describe (namespace_t *self, Dfs__User *key, uint32_t asker, bool shown,
+                  arena_t *arena, dfs_error_t *err)
 {
     const Dfs__User stored = *key;
 
@@ -110,6 +124,7 @@ int key_describe (namespace_t *self, Dfs__User *key, bool shown, arena_t *arena,
         if (rc < 0)
             return rc;
         path.data[path.len] = 0;
+        key_redact_path (self, key, asker, &path);
         *grant = *stored.grants[i];
         grant->path = (char *)path.data;
     }

@@ -9,9 +9,12 @@
 /* Gives the new KEY the grants of REQUEST, if its owner has their permissions. */
 int key_grants_record (op_t *op, const Dfs__OpKeyEdit *request, Dfs__User *key,
                        dfs_error_t *err);
+/* Hides the PATH of KEY from its owner, who may not see its new place. */
+void key_redact_path (namespace_t *self, const Dfs__User *key, uint32_t asker,
+                      ProtobufCBinaryData *path);
 /* Prepares the copy KEY for a listing. Unless SHOWN, it hides the key's details. */
-int key_describe (namespace_t *self, Dfs__User *key, bool shown, arena_t *arena,
-                  dfs_error_t *err);
+int key_describe (namespace_t *self, Dfs__User *key, uint32_t asker, bool shown,
+                  arena_t *arena, dfs_error_t *err);
 
 /* Works like principal_find, but ignores a key that can share NAME. */
 const Dfs__User *key_names_holder (const op_t *op, const char *name);

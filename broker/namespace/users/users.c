@@ -408,12 +408,13 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
         }
         const bool own = user.owner == asker || user.id == asker;
         if (rc == 0)
-            rc = key_describe (self, &user, admin || own, arena, err);
+            rc = key_describe (self, &user, asker, admin || own, arena, err);
         ProtobufCBinaryData path = {0};
         if (rc == 0 && user.has_dir && !user.removed)
             rc = download_link_path (self, arena, &user, &path, err);
         if (rc < 0)
             return rc;
+        key_redact_path (self, &user, asker, &path);
         /* Copy the record, because the catalog may change before the reply is sent. */
         size_t len = dfs__user__get_packed_size (&user);
         uint8_t *packed = arena_alloc (arena, len + 1);
