@@ -120,6 +120,155 @@ export async function places({page, width, dialog, see, type, check}) {
     await leaveAndReturn("keys", "#/account");
 }
 
+/** Calls the API in the session of PAGE. @param {Page} page @param {string} method @param {string} path */
+const api = (page, method, path) => page.evaluate(async (request) => (await import("./api.js")).call(...request), [method, path]);
+
+/** @param {Page} page @param {string} user */
+async function logIn(page, user) {
+    await page.goto(run(`dfs-client login --user ${user}`));
+    await page.locator("#user").getByText(user, {exact: true}).waitFor();
+    await page.locator("main h1").waitFor({state: "attached"});
+}
+
+/** Opens a view, and waits for it. @param {Page} page @param {string} hash */
+async function open(page, hash) {
+    const view = await page.locator("#view").elementHandle();
+    await page.evaluate((to) => location.hash = to, hash);
+    await view.waitForElementState("hidden");
+}
+
+/** The marks, the controls and the lifetimes agree with what the brokers allow. @param {Tab} tab */
+export async function permissions({page, dialog, button, see, check}) {
+    const row = (/** @type {string} */ name) => page.locator("tr", {has: page.getByRole("link", {name, exact: true})});
+    const marks = async () => (await page.locator("tbody .name").allInnerTexts()).map((text) => text.trim().split(/\s+/).join(" "));
+    const choices = (/** @type {string} */ name) => row(name).locator(".menu div > *").allTextContents();
+    run(`dfs-client mkdir -p /team/closed /team/managed /team/plain && for f in managed/report.txt plain/report.md old.txt; do dfs-client put - /team/$f </dev/null; done &&
+        dfs-client admin user add -q anna --here --write /team && dfs-client admin user add -q carl --here --read /team &&
+        dfs-client share --manage /team/managed carl && dfs-client share --private /team/closed`);
+    await logIn(page, "anna");
+    const links = [];
+    for (const terms of ["managed/report.txt&kind=file", "plain&kind=upload&size=1MB", "old.txt&kind=file"])
+        links.push(await api(page, "POST", `link?for=1d&path=/team/${terms}`));
+    run("dfs-client rm /team/old.txt && dfs-client put - /team/old.txt", "another file");
+    const copy = await api(page, "GET", `link?name=${links[2].key}`).catch(() => links[2]);
+    assert.equal((await page.request.get(new URL(copy.url, page.url()).href)).status(), 404, "a link reaches the next file of its name");
+
+    await logIn(page, "carl");
+    await open(page, "#/files/team");
+    await row("plain").getByTitle("Shared by a link").waitFor();
+    assert.deepEqual(await marks(), ["closed Private", "managed Shared", "plain Link", "old.txt"]);
+    await check("marks");
+    assert.deepEqual([(await choices("managed")).includes("Request files"), (await choices("plain")).includes("Request files")], [true, false]);
+    await open(page, "#/files/team?search=report");
+    await see("2 matches");
+    assert.deepEqual([(await choices("report.txt")).includes("Delete"), (await choices("report.md")).includes("Delete")], [true, false]);
+
+    await open(page, "#/links");
+    assert.deepEqual(await page.locator("li", {has: button("Revoke")}).locator("strong").allInnerTexts(), ["/team/managed/report.txt"]);
+    const revoked = [];
+    for (const {key} of links) {
+        await assert.rejects(api(page, "GET", `link?name=${key}`), /no such link/);
+        revoked.push(await api(page, "DELETE", `public?path=/team&link=${key}`).then(() => true, () => false));
+    }
+    assert.deepEqual(revoked, [true, false, false]);
+
+    await open(page, "#/files/team/managed");
+    for (const [longest, options] of Object.entries({"10d": ["1 hour", "1 day", "1 week", "10 days"], "1d": ["1 hour", "1 day"], "20m": ["20 minutes"]})) {
+        run(`dfs-client admin links --max-lifetime ${longest}`);
+        await page.getByLabel("Actions for report.txt").click();
+        await button("Share a link").click();
+        await dialog.waitFor();
+        assert.deepEqual(await dialog.locator("option").allTextContents(), options);
+        await button("Create link", dialog).click();
+        await button("Close", dialog).click();
+    }
+
+    await logIn(page, "admin");
+    await open(page, "#/files/team");
+    await page.getByLabel("Actions for plain").click();
+    await button("Sharing and quota").click();
+    await dialog.locator("li", {hasText: /^anna.*Can read its contents, add items, change and delete its contents, delete the folder itself/}).waitFor();
+    await dialog.getByLabel("User or group").fill("carl");
+    await button("Share", dialog).click();
+    await row("plain").getByTitle("Shared with colleagues").waitFor();
+    await button("Close", dialog).click();
+    const name = links[1].key.replace("download-", "");
+    await open(page, `#/audit?text=${name}`);
+    await see(new RegExp(`^${name} for /team/plain created as an upload link`));
+    await check("audit");
+
+    run("dfs-client mkdir /payroll && dfs-client mv /team/plain /payroll/layoffs && dfs-client mv /team/managed/report.txt /payroll/layoffs/");
+    await logIn(page, "anna");
+    for (const route of ["keys", "links?path=/", `link?name=${links[1].key}`])
+        assert.doesNotMatch(JSON.stringify(await api(page, "GET", route).catch(String)), /payroll|layoffs/, route);
+    run("dfs-client admin links --max-lifetime 365d");
+}
+
+/** A colleague changes the open folder. @param {Tab} tab */
+export async function changes({page, button, see}) {
+    const draw = (/** @type {number} */ width) => run("dfs-client put - /live/dot.svg", `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="1"/>`);
+    const pictured = (/** @type {number} */ width) => page.waitForFunction((wanted) => document.querySelector("tbody img")?.naturalWidth === wanted, width, {polling: 100});
+    run("dfs-client mkdir /live && dfs-client put - /live/one </dev/null && dfs-client put - /live/two </dev/null && dfs-client admin user add -q dora --here --write /live");
+    draw(5);
+    await logIn(page, "dora");
+    await open(page, "#/files/live");
+    await pictured(5);
+    draw(50);
+    await pictured(50);
+
+    await page.getByLabel("Select all").check();
+    run("dfs-client rm /live/one");
+    await button("Delete").click();
+    assert.match(await page.getByRole("dialog").innerText(), /You can restore them within/);
+    await button("Delete items").click();
+    await see("1 item was not deleted");
+    await page.keyboard.press("Escape");
+    await button("Undo").click();
+    await see("Restored 2 items.");
+    await see(/^2 items$/);
+
+    const refused = page.locator(".folder > .note", {hasText: "You do not have permission"});
+    run("dfs-client mv /live /moved");
+    await refused.waitFor();
+    assert.equal(await page.locator("tbody tr").count(), 0);
+    await page.getByRole("searchbox").fill("two");
+    await Promise.all([page.waitForResponse(/api\/1\/list/), page.keyboard.press("Enter")]);
+    await refused.waitFor();
+    await page.getByRole("searchbox").fill("");
+    await refused.waitFor();
+    run("dfs-client mv /moved /live");
+    await see(/^2 items$/);
+}
+
+/** Back and a reload return to the same place in the views that list no files. @param {Tab} tab */
+export async function pages({page, button, type, check}) {
+    run(`dfs-client put - /paged </dev/null && for i in $(seq 14); do dfs-client admin user add -q user$i --here && dfs-client admin group add group$i user$i || exit; done`);
+    await logIn(page, "admin");
+    for (let i = 0; i < 55; i++)
+        await api(page, "POST", "link?for=1h&path=/paged");
+    const prepare = {links: () => button("Show more").click(), users: () => type("Filter the users", "user"), groups: () => type("Filter the groups", "group"),
+        audit: () => page.locator("tbody tr").first().waitFor(), servers: () => page.getByText("is up (leader)").waitFor(), overview: () => page.getByText("has no mirrors").waitFor()};
+    for (const [name, ready] of Object.entries(prepare)) {
+        await open(page, `#/${name}`);
+        await ready();
+        await check(name);
+        const address = page.url(), view = await page.locator("#view").elementHandle();
+        const place = await view.evaluate((main) => {
+            scrollTo(0, document.documentElement.scrollHeight - innerHeight - 100);
+            location.hash = "#/account";
+            return main.getBoundingClientRect().top;
+        });
+        const returned = () => page.waitForFunction(([url, top]) => location.href === url && Math.abs(document.querySelector("main").getBoundingClientRect().top - top) < 2,
+            [address, place], {polling: 100});
+        assert.ok(place < 0, `${name} fits on the screen`);
+        await view.waitForElementState("hidden");
+        await page.goBack();
+        await returned();
+        await page.reload();
+        await returned();
+    }
+}
+
 /** Prints the duration of each step. With DFS_LONG, the folder has 100,000 entries. @param {Tab} tab */
 export async function large({page, see, link, button, type}) {
     const total = process.env.DFS_LONG ? 100000 : 2500, number = total.toLocaleString("en");

@@ -8,6 +8,7 @@
 #include "client/lib/dfs_account.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
+#include "common/units.h"
 #include "msgs/auth/token.h"
 
 static int copy_account (const dfs_user_t *user, void *arg)
@@ -59,12 +60,13 @@ static int add_shared (const char *path, enum dfs_right right, void *arg)
     return 0;
 }
 
-/* Brokers of earlier releases cannot list the shared folders, so the reply omits them.
- */
+/* Brokers of earlier releases cannot list the shared folders or the limits of links, so
+ * the reply omits them. */
 int account_describe (api_call_t *call)
 {
     json_t *shared = json_array ();
     account_t account;
+    dfs_link_limits_t limits;
     int rc = account_find (call->gateway, &account, &call->err);
 
     if (rc == 0)
@@ -77,6 +79,9 @@ int account_describe (api_call_t *call)
                             json_pack ("{s:s*, s:s*}", "web_url",
                                        call->gateway->cluster->web_url, "s3_url",
                                        call->gateway->cluster->s3_url));
+    if (rc == 0 && dfs_link_limits (call->dfs, NULL, &limits, &(dfs_error_t){0}) == 0)
+        json_object_set_new (call->reply, "link_lifetime_seconds",
+                             out_number ((limits.lifetime_ns + SEC - 1) / SEC));
     if (rc == 0)
         rc = dfs_account_shared (call->dfs, add_shared, shared, &call->err);
     if (rc == 0)

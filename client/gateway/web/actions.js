@@ -2,7 +2,7 @@
 // The actions on one or several entries: download, rename, copy, move, delete and restore.
 // An action on a selection returns false if the user cancels it.
 
-import {alreadyExists, below, call, numbered, parent, query, sentence, shownPath, takeWarnings} from "./api.js";
+import {alreadyExists, below, call, hasCode, numbered, parent, query, sentence, shownPath, takeWarnings} from "./api.js";
 import {ask, askAndRun, item, make, messageOf, need, showDialog, tell} from "./dom.js";
 import {renew} from "./past.js";
 import {pickFolder} from "./picker.js";
@@ -143,13 +143,13 @@ export async function copyAll(entries) {
     tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.${losses}${takeWarnings() || warning}` : "The copy has failed.");
 }
 
-/** Returns the shortest retention in these trees. @param {string[]} refs */
+/** Returns the shortest retention in these trees. A tree that has vanished since its selection does not count. @param {string[]} refs */
 async function retention(refs) {
     let seconds = Infinity;
     for (const ref of new Set(refs))
         if (seconds >= UNDO_SECONDS)
-            seconds = Math.min(seconds, (await call("GET", `kept?path=${query(ref)}`)).seconds);
-    return seconds;
+            seconds = Math.min(seconds, await call("GET", `kept?path=${query(ref)}`).then((kept) => kept.seconds, (error) => refs.length > 1 && hasCode(error, "DFS_ENOENT") ? Infinity : Promise.reject(error)));
+    return seconds < Infinity ? seconds : 0;
 }
 
 /** Asks unless a single file can be restored. @param {Entry[]} entries @param {number} seconds of retention */

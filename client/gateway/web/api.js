@@ -203,7 +203,7 @@ export function readableNames(entries) {
 export async function names(what, ref, parameters = "") {
     const listing = await call("GET", `${what}?path=${query(ref)}${parameters}`);
     readableNames(listing.entries);
-    return listing;
+    return {...listing, ref};
 }
 
 /** @param {string} ref */

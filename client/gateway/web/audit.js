@@ -11,9 +11,9 @@ import {count} from "./words.js";
 
 const MINUTE_MS = 60000;
 
-/** @param {AuditRecord} record */
+/** Every kind of link is stored as "download-link-…". The shown name is a part of that one, so the filter finds it. @param {AuditRecord} record */
 const row = ({time, user, what}) => make("tr", {}, make("td", {}, make("time", {datetime: time}, new Date(time).toLocaleString())),
-    make("td", {}, user || "(automatic)"), make("td", {}, what));
+    make("td", {}, user || "(automatic)"), make("td", {}, what.replace(/^(?:key )?download-(link-[0-9a-f]{8} )/, "$1")));
 
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showAudit(main) {

@@ -2,13 +2,13 @@
 // The view of a folder. It offers only the controls that the user's permission allows.
 
 import {copyAll, downloadZip, moveAll, outermost, removeAll, rename, restoreAll, showProblems} from "./actions.js";
-import {call, isWithin, lastName, names, parent, query, shownPath} from "./api.js";
+import {call, hasCode, isWithin, lastName, names, parent, query, shownPath} from "./api.js";
 import {bucketNote, showBucketVersions} from "./buckets.js";
-import {actionButton, complain, make, menu} from "./dom.js";
+import {actionButton, complain, make, menu, messageOf} from "./dom.js";
 import {icon} from "./icons.js";
 import {createLink, linksBelow} from "./links.js";
 import {openFolder, openSearch} from "./listing.js";
-import {allows, me} from "./me.js";
+import {allows, rightAt} from "./me.js";
 import {showVersions} from "./past.js";
 import {makeFolder} from "./picker.js";
 import {parameter, setParameters} from "./place.js";
@@ -32,26 +32,29 @@ const isVersioned = ({bucket}) => bucket !== undefined && bucket.versioning !== 
 const isVault = ({encryption}) => encryption === "end-to-end";
 /** The add permission covers a user's own items for a day, so it never covers one whose last write is older.
  * @param {Listing} folder @param {Entry} entry */
-const mayChange = ({right}, {written_at: written}) => allows(right, written && Date.now() - Date.parse(written) >= DAY_MS ? "write" : "add");
+const mayChange = (folder, {ref, written_at: written}) => allows(rightAt(parent(ref), folder), written && Date.now() - Date.parse(written) >= DAY_MS ? "write" : "add");
 /** @param {Listing} folder @param {Entry} entry */
-const mayRestore = ({right}, {ref}) => allows(right, "add") || Boolean(me.shared?.some((shared) => isWithin(ref, shared.ref) && allows(shared.right, "add")));
+const mayRestore = (folder, {ref}) => allows(rightAt(parent(ref), folder), "add");
 /** The view shows it while REF has a link. @param {string} ref */
 const linkMark = (ref) => make("span", {class: "mark", title: "Shared by a link", "data-ref": ref, hidden: true}, icon("link"), make("span", {}, "Link"));
+/** @param {Entry} entry */
+const sharingMark = ({sharing}) => !sharing ? null : make("span", {class: "mark", title: sharing === "private" ? "Inherits no permissions" : "Shared with colleagues"},
+    icon(sharing === "private" ? "lock" : "people"), make("span", {}, sharing === "private" ? "Private" : "Shared"));
 
 /** @param {{name: string, ref: string, type: string}} entry @param {Listing} folder @param {() => Promise<boolean>} managesParent */
 function folderChoices(entry, folder, managesParent) {
     const readable = !isVault(folder), links = readable && entry.ref !== "/", path = `path=${query(entry.ref)}`;
     return {"Download as ZIP": readable && `api/1/archive?format=zip&${path}`, "Download as .tar": readable && `api/1/archive?${path}`,
-        "Share a link": links && (() => createLink(entry, "folder")), "Request files": links && (() => createLink(entry, "upload")),
+        "Share a link": links && (() => createLink(entry, "folder")), "Request files": links && allows(rightAt(entry.ref, folder), "add") && (() => createLink(entry, "upload")),
         "Sharing and quota": async () => showSharing(entry, await managesParent())};
 }
 
 /** @param {Entry} entry @param {Listing} folder */
 function entryMenu(entry, folder) {
     const directory = entry.type === "directory", file = entry.type === "file";
-    const readable = !isVault(folder), changeable = mayChange(folder, entry), writable = allows(folder.right, "write");
+    const readable = !isVault(folder), changeable = mayChange(folder, entry), right = rightAt(parent(entry.ref), folder), writable = allows(right, "write");
     return menu(entry.name, {
-        ...directory ? folderChoices(entry, folder, async () => Boolean(folder.may_manage)) : {
+        ...directory ? folderChoices(entry, folder, async () => Boolean(folder.may_manage) || right === "manage") : {
             "Download": (file || entry.type === "symlink") && readable && `api/1/file?path=${query(entry.ref)}`,
             "Share a link": file && readable && (() => createLink(entry, "file")), "Who has access": file && (() => showSharing(entry, false)),
             "Version history": file && (() => showVersions(entry, writable))},
@@ -169,17 +172,17 @@ export async function showFiles(main, ref) {
     const folder = await openFolder(ref), adds = allows(folder.right, "add"), uploads = adds && !isVault(folder);
     const note = make("p", {class: "note", role: "status"}), quotas = make("div", {}, ...tightestQuotas(folder.quotas));
     const left = new AbortController(), self = {name: lastName(ref) || "/", ref, type: "directory"};
-    let text = parameter("search"), showsDeleted = parameter("deleted") === "yes", turn = 0, {stamp} = folder, pollAt = Date.now() + POLL_MS;
+    let text = parameter("search"), showsDeleted = parameter("deleted") === "yes", turn = 0, failure = "", {stamp} = folder, pollAt = Date.now() + POLL_MS;
     const search = () => showsDeleted || text ? openSearch(ref, text, showsDeleted ? "deleted" : "search") : null;
     let results = search(), linked = new Set();
     const mark = () => main.querySelectorAll("[data-ref]").forEach((sign) => sign.toggleAttribute("hidden", !linked.has(sign.getAttribute("data-ref"))));
-    const readLinks = () => linksBelow(ref).then(({public_grants: grants}) => linked = new Set(grants.map((grant) => grant.name && grant.ref))).then(mark, () => {});
+    const readLinks = () => linksBelow(ref).then(({public_grants: grants}) => linked = new Set(grants.map((grant) => grant.name && !grant.suspended && grant.ref))).then(mark, () => {});
     document.addEventListener("shared", readLinks, {signal: left.signal});
 
     const describe = () => {
         const problems = results?.problems ?? [], wanted = text && ` for “${text}”`, empty = table.entries.length === 0;
         const scope = results?.shallow ? "this folder (subfolders need an upgrade of the cluster)" : "this folder and its subfolders";
-        note.replaceChildren(empty && table.loading ? "Searching…" : showsDeleted ? `${table.total("deleted item")}${wanted} in ${scope}.`
+        note.replaceChildren(failure ? failure : empty && table.loading ? "Searching…" : showsDeleted ? `${table.total("deleted item")}${wanted} in ${scope}.`
             : text ? `${table.total("match", "matches")}${wanted}. ` : empty ? `This folder is empty.${uploads ? " Drop files here to upload them." : ""}` : table.total("item"));
         if (problems.length > 0)
             note.append(actionButton(`${count(problems.length, "folder")} not searched`, async () => showProblems("Folders that were not searched", problems)));
@@ -199,34 +202,45 @@ export async function showFiles(main, ref) {
         {label: "Restore", allows: (entry) => showsDeleted && mayRestore(folder, entry), run: (entries) => restoreAll(/** @type {Removed[]} */ (entries))}]);
     /** @type {FileTable} */
     const table = new FileTable((entry) => showsDeleted ? deletedRow(/** @type {Removed} */ (entry), mayRestore(folder, entry), chosen.box(entry))
-        : entryRow(entry, nameLink(entry, table), {box: chosen.box(entry), pictured: !isVault(folder), mark: linkMark(entry.ref), controls: [entryMenu(entry, folder)],
+        : entryRow(entry, nameLink(entry, table), {box: chosen.box(entry), pictured: !isVault(folder), marks: [sharingMark(entry), linkMark(entry.ref)], controls: [entryMenu(entry, folder)],
             lines: text ? [make("a", {class: "place", href: `#/files${parent(entry.ref)}`}, `in ${shownPath(parent(entry.ref))}`)] : []}),
     {selectAll: chosen.all, changed: describe, drawn: () => [chosen.check(), mark()]});
     const heading = trail(ref), managesParent = () => names("list", parent(ref), "&limit=1").then((above) => Boolean(above.may_manage), () => false);
     heading.append(linkMark(ref), allows(folder.right, "read") && menu("this folder", folderChoices(self, folder, managesParent)) || "");
 
+    /** @param {Listing} fresh */
+    const adopt = (fresh) => {
+        quotas.replaceChildren(...tightestQuotas(fresh.quotas));
+        [stamp, failure] = [fresh.stamp, ""];
+    };
+    /** Returns a handler that puts an error in the place of the list, unless a later load has begun. The next poll tries again. */
+    const failed = (mine = turn) => (/** @type {unknown} */ error) => {
+        if (mine !== turn)
+            return;
+        [stamp, failure] = ["", messageOf(error)];
+        void table.show({entries: [], more: false, load: async () => {}});
+    };
     const reload = async (stay = true) => {
         const mine = ++turn, fresh = await openFolder(ref);
         if (mine !== turn || left.signal.aborted)
             return;
-        quotas.replaceChildren(...tightestQuotas(fresh.quotas));
-        stamp = fresh.stamp;
+        adopt(fresh);
         results = search();
         await Promise.all([table.show(results ?? fresh, stay && !table.loading), readLinks()]);
     };
     /** @param {string} newText @param {boolean} newDeleted */
     const go = (newText, newDeleted) => {
-        [text, showsDeleted] = [newText, newDeleted];
+        [text, showsDeleted, failure] = [newText, newDeleted, ""];
         setParameters({search: text, deleted: showsDeleted ? "yes" : ""}, true);
         void table.show({entries: [], more: true, load: () => new Promise(() => {})}); /* the old rows and their selection end at once */
-        return reload(false);
+        return reload(false).catch(failed());
     };
     const deleted = actionButton("Show deleted", () => go(text, !showsDeleted), "secondary");
 
     const input = make("input", {type: "search", placeholder: "Search", value: text, "aria-label": "Search this folder and its subfolders"});
     const find = (/** @type {Event} */ event) => {
         event.preventDefault();
-        go(input.value.trim(), showsDeleted).catch(complain);
+        void go(input.value.trim(), showsDeleted);
     };
     input.addEventListener("input", (event) => input.value || !text || find(event));
 
@@ -239,7 +253,7 @@ export async function showFiles(main, ref) {
             adds ? actionButton("New folder", async () => await makeFolder(ref) && reload(), "secondary") : null, allows(folder.right, "read") ? deleted : null,
             isVersioned(folder) ? actionButton("All versions", () => showBucketVersions(self, allows(folder.right, "write")), "secondary") : null),
         chosen.bar, note, table.element);
-    const loaded = Promise.all([table.show(results ?? folder), readLinks()]).catch(complain);
+    const loaded = Promise.all([table.show(results ?? folder), readLinks()]).catch(failed());
 
     /* A burst of changes causes one reload at a time. */
     let queue = Promise.resolve(), queued = false;
@@ -266,15 +280,15 @@ export async function showFiles(main, ref) {
             await fresh.load();
         if (!isIdle())
             return;
-        stamp = fresh.stamp;
-        quotas.replaceChildren(...tightestQuotas(fresh.quotas));
+        adopt(fresh);
         await table.show(fresh, true);
     };
     return {loaded, async update() {
         if (Date.now() < pollAt)
             return;
         pollAt = Infinity;
-        await poll().catch(() => {}); /* the health line reports an outage, and the next poll tries again */
+        const show = failed(); /* the health line reports an outage */
+        await poll().catch((error) => ["DFS_ENOENT", "DFS_ENOTDIR", "DFS_EPERM"].some((code) => hasCode(error, code)) && show(error));
         pollAt = Date.now() + POLL_MS + POLL_MS_PER_ENTRY * table.entries.length;
     }, leave() {
         left.abort();

@@ -8,6 +8,7 @@
 
 #include "client/gateway/web/files.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/lib/internal.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -105,6 +106,10 @@ static int read_page (dfs_t *dfs, listing_t *self, dfs_error_t *err)
         json_t *o = files_entry_json (path, entry);
         if (S_ISDIR (entry->attr.mode) && entry->attr.key_id != self->folder.key_id)
             json_object_set_new (o, "encrypted", json_true ());
+        const Dfs__Attr *wire = dir_wire_attr (dir);
+        if (wire->closed || wire->shares_hash)
+            json_object_set_new (o, "sharing",
+                                 json_string (wire->closed ? "private" : "shared"));
         json_array_append_new (self->entries, o);
         free (path);
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // The links for people without an account: the dialogs that create them, and their page.
 
-import {call, encode, lastName, parent, query, shownPath} from "./api.js";
+import {call, encode, hasCode, lastName, parent, query, shownPath} from "./api.js";
 import {actionButton, ask, askAndRun, copyable, filteredList, item, make, showDialog} from "./dom.js";
-import {me, publicLink} from "./me.js";
-import {count, size} from "./words.js";
+import {loadMe, me, publicLink, rightAt} from "./me.js";
+import {count, duration, size} from "./words.js";
 
 /** @typedef {"file" | "folder" | "upload"} Kind */
 /** @typedef {{kind: Kind, password: boolean, max_bytes: number, max_files: number, bytes: number, files: number}} Terms */
@@ -15,7 +15,7 @@ const KINDS = {
     folder: {title: "Folder link", can: "browse the folder and download its files", details: ", including later ones. Private subfolders stay hidden. Where modes are enforced, so does everything whose mode excludes others"},
     upload: {title: "Upload link", can: "add files to the folder, but not see or replace any", details: ". The new files belong to you"},
 };
-const LIFETIMES = {"1h": "1 hour", "1d": "1 day", "7d": "1 week", "14d": "2 weeks", "30d": "30 days", "90d": "90 days", "365d": "1 year"};
+const DAY = 86400, LIFETIMES = new Map([[3600, "1 hour"], [DAY, "1 day"], [7 * DAY, "1 week"], [14 * DAY, "2 weeks"], [30 * DAY, "30 days"], [90 * DAY, "90 days"], [365 * DAY, "1 year"]]);
 
 /** @param {string} ref @returns {Promise<{public_grants: Grant[], public_grants_partial?: boolean}>} */
 export const linksBelow = (ref) => call("GET", `links?path=${query(ref)}&passive=yes`);
@@ -25,6 +25,8 @@ export const sharingChanged = () => document.dispatchEvent(new Event("shared"));
 const shownTime = (time) => new Date(time).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
 /** @param {Grant} grant */
 export const linkTitle = ({terms}) => KINDS[terms?.kind ?? "file"]?.title ?? "Link";
+/** @param {Grant} grant */
+export const mayRevoke = ({by, ref}) => by === me.name || rightAt(ref) === "manage";
 
 /** @param {Grant} grant @param {Node | string} title @param {() => Promise<unknown>} revoked */
 export function linkItem(grant, title, revoked) {
@@ -32,7 +34,8 @@ export function linkItem(grant, title, revoked) {
     const isOld = grant.directory && !terms; /* only its address names the file */
     /** @type {HTMLButtonElement} */
     const copy = actionButton("Copy", async () => {
-        const url = publicLink((await call("GET", `link?name=${name}`)).url);
+        const url = await call("GET", `link?name=${name}`).then((link) => publicLink(link.url),
+            (error) => Promise.reject(hasCode(error, "DFS_ENOENT") ? new Error("This link has expired or was revoked, or its item is deleted.") : error));
         if (await navigator.clipboard?.writeText(url).then(() => true, () => false))
             copy.textContent = "Copied";
         else /* the page has no secure context, or no permission */
@@ -43,17 +46,17 @@ export function linkItem(grant, title, revoked) {
             await call("DELETE", `public?path=${query(ref)}&link=${name}`).then(revoked);
     };
     return item(title, [`${linkTitle(grant)}${isOld ? " for one file in this folder" : ""}`,
-        suspended ? "Suspended: its item is deleted or out of reach" : kind ? `Visitors can ${kind.can}` : null, terms?.password ? "With a password" : null,
+        suspended ? "Suspended: its item is deleted, or its creator has no access" : kind ? `Visitors can ${kind.can}` : null, terms?.password ? "With a password" : null,
         terms?.kind === "upload" && `Received ${size(terms.bytes)} of ${size(terms.max_bytes)}, and ${terms.files.toLocaleString("en")} of ${count(terms.max_files, "file")}`,
         by !== me.name && `Created by ${by}`, expires && `Expires on ${shownTime(expires)}`],
-    by === me.name && !isOld && !suspended ? copy : null, actionButton("Revoke", revoke, "danger"));
+    by === me.name && !isOld && !suspended ? copy : null, mayRevoke(grant) ? actionButton("Revoke", revoke, "danger") : null);
 }
 
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showLinks(main) {
     const list = filteredList("links"), note = make("p", {class: "note"});
     const reload = async () => {
-        const {public_grants: grants, public_grants_partial: partial} = await linksBelow("/");
+        const [{public_grants: grants, public_grants_partial: partial}] = await Promise.all([linksBelow("/"), loadMe()]);
         note.textContent = partial ? "Until an administrator upgrades the cluster, the links are under “Access keys”."
             : "A link works without an account. To create one, select “Share a link” or “Request files” in the menu of a file or folder.";
         list.show(grants.filter(({name}) => name).map((grant) => ({name: shownPath(grant.ref), text: `${linkTitle(grant)} ${grant.by} ${grant.name}`,
@@ -67,7 +70,10 @@ export async function showLinks(main) {
 /** @param {{name: string, ref: string}} entry @param {Kind} kind */
 export async function createLink({name, ref}, kind) {
     const {title, can, details} = KINDS[kind], heading = `${title} for “${name}”`;
-    const lifetimes = make("select", {}, ...Object.entries(LIFETIMES).map(([value, text]) => make("option", {value, selected: value === "7d"}, text)));
+    await loadMe();
+    const longest = me.link_lifetime_seconds ?? 365 * DAY;
+    const lifetimes = make("select", {}, ...[...LIFETIMES.keys()].filter((seconds) => seconds < longest).concat(longest).map((seconds) =>
+        make("option", {value: `${seconds}s`, selected: seconds === Math.min(7 * DAY, longest)}, LIFETIMES.get(seconds) ?? duration(seconds))));
     /** @type {Record<string, string>} */
     const limits = kind === "upload" ? {"Total size limit (such as 500 MiB)": "1 GiB", "Maximum number of files": "1000"} : {};
     let locked = false;

@@ -88,7 +88,7 @@ export function showOverview(main) {
     let status = null;
     /** @type {Details | null} */
     let details = null;
-    let peak = 0, loading = false;
+    let peak = 0, loading = false, complete = () => {};
 
     const draw = () => {
         tiles.hidden = parts.hidden = !status;
@@ -108,7 +108,7 @@ export function showOverview(main) {
     };
     draw();
     main.replaceChildren(make("h1", {}, "Overview"), missing, tiles, charts.element, parts);
-    return {leave: charts.leave, async update(current) {
+    return {leave: charts.leave, loaded: new Promise((resolve) => complete = () => resolve(null)), async update(current) {
         status = current;
         draw();
         charts.refresh();
@@ -118,5 +118,6 @@ export function showOverview(main) {
         details = await call("GET", "overview").catch(() => null);
         loading = false;
         draw();
+        complete();
     }};
 }

@@ -32,8 +32,8 @@ function textViewer(entry, bytes) {
 }
 
 /** @param {Entry} entry @param {string} type */
-function mediaViewer({name, ref}, type) {
-    const src = `api/1/preview?path=${query(ref)}`;
+function mediaViewer({name, ref, version}, type) {
+    const src = `api/1/preview?path=${query(ref)}&v=${version}`;
     if (type === "application/pdf")
         return navigator.pdfViewerEnabled === false ? unsupported() : make("iframe", {src, title: name});
     const viewer = type.startsWith("image/") ? make("img", {src, alt: name})

@@ -3,19 +3,24 @@
 
 import {call, encode, query, shownPath, takeWarnings} from "./api.js";
 import {actionButton, item, make, showDialog, suggest} from "./dom.js";
-import {linkItem, linkTitle, sharingChanged} from "./links.js";
-import {PERMISSIONS} from "./me.js";
+import {linkItem, linkTitle, mayRevoke, sharingChanged} from "./links.js";
+import {PERMISSIONS, loadMe} from "./me.js";
+import {renew} from "./past.js";
 import {quotaLine} from "./quotas.js";
 import {size} from "./words.js";
 
 /** @typedef {{who: string, right: string, inherited_from: string | null}} Share */
 /** @typedef {{shares: Share[], private: boolean, public: boolean, public_grants: PublicGrant[], may_manage: boolean, bytes: number, quota_bytes: number, quotas: import("./quotas.js").Quota[]}} Settings */
 /** @typedef {import("./links.js").Grant} PublicGrant */
-/** @typedef {{name: string, label: string, actions: string[], reasons: {allows: boolean, text: string}[]}} Holder */
+/** @typedef {{name: string, label: string, actions: string[], deletes_contents?: boolean, reasons: {allows: boolean, text: string}[]}} Holder */
 /** @typedef {(route: string, parameters: string, method?: string, path?: string) => Promise<void>} Change */
 
 /** The actions on a folder concern either its contents or the folder itself. @type {Record<string, string>} */
-const FOLDER_ACTIONS = {read: "read its contents", add: "add items", change: "change and delete its contents", delete: "delete the folder itself", manage: "share it"};
+const FOLDER_ACTIONS = {read: "read its contents", add: "add items", change: "change its attributes", empty: "change and delete its contents", delete: "delete the folder itself", manage: "share it"};
+
+/** Older brokers do not report the contents separately. They follow the permission that changes the folder. @param {Holder} holder */
+const folderActions = ({actions, deletes_contents: empties = actions.includes("change")}) => Object.entries(FOLDER_ACTIONS)
+    .filter(([action]) => action === "empty" ? empties : actions.includes(action) && !(action === "change" && empties)).map(([, text]) => text);
 
 /** Returns a row of inputs that the Enter key submits. @param {() => void} submit @param {...(HTMLElement | null)} controls */
 const inlineForm = (submit, ...controls) => make("form", {class: "inline", onsubmit(event) {
@@ -45,7 +50,7 @@ function publicGrants({public_grants: grants}, change, reload) {
     return grants.length === 0 ? [] : [make("section", {}, make("h3", {}, "Links and public access"),
         make("ul", {class: "keys items"}, ...grants.map((grant) => grant.name ? linkItem(grant, shownPath(grant.ref), reload)
             : item("Public through S3", [grant.path, `Created by ${grant.by}`, grant.suspended && "Suspended"],
-                actionButton("End public access", () => change("public", "link=", "DELETE", query(grant.ref)))))))];
+                mayRevoke(grant) ? actionButton("End public access", () => change("public", "link=", "DELETE", query(grant.ref))) : null))))];
 }
 
 /** A failure, as with older brokers, takes the place of the list. @param {string} ref @param {boolean} isFolder @param {PublicGrant[]} grants */
@@ -53,9 +58,9 @@ async function holders(ref, isFolder, grants) {
     /** @type {{access: Holder[], notes: string[]}} */
     const {access, notes} = await call("GET", `who?path=${query(ref)}`).catch((error) => ({access: [], notes: [`The list is unavailable: ${error.message}`]}));
     return make("section", {}, make("h3", {}, "Who has access"),
-        make("ul", {class: "keys"}, ...access.map(({name, label, actions, reasons}) =>
-            item(grants.filter((grant) => grant.name === name).map((grant) => `${linkTitle(grant)} from ${grant.by}`)[0] ?? label,
-                [`Can ${actions.map((action) => isFolder && FOLDER_ACTIONS[action] || action).join(", ")}`, ...reasons.filter(({allows}) => allows).map(({text}) => text)]))),
+        make("ul", {class: "keys"}, ...access.map((holder) =>
+            item(grants.filter((grant) => grant.name === holder.name).map((grant) => `${linkTitle(grant)} from ${grant.by}`)[0] ?? holder.label,
+                [`Can ${(isFolder ? folderActions(holder) : holder.actions).join(", ")}`, ...holder.reasons.filter(({allows}) => allows).map(({text}) => text)]))),
         ...notes.map((note) => make("p", {class: "note"}, note)));
 }
 
@@ -76,6 +81,7 @@ export async function showSharing({name, ref, type}, managesParent) {
     const change = async (route, parameters, method = "POST", path = query(ref)) => {
         try {
             await call(method, `${route}?path=${path}&${parameters}`);
+            renew(ref); /* for its mark */
             await reload();
             problem.textContent = takeWarnings();
         } catch (error) { /* the dialog would cover a message on the page */
@@ -85,7 +91,7 @@ export async function showSharing({name, ref, type}, managesParent) {
         }
     };
     const reload = async () => {
-        const settings = await call("GET", `folder?path=${query(ref)}`);
+        const [settings] = await Promise.all([call("GET", `folder?path=${query(ref)}`), loadMe()]);
         const {names} = isFolder && settings.may_manage ? await call("GET", `names?path=${query(ref)}`).catch(() => ({names: []})) : {names: []};
         content.replaceChildren(...isFolder ? [...permissions(settings, change, names), quota(settings, change, managesParent)] : [],
             ...publicGrants(settings, change, reload), await holders(ref, isFolder, settings.public_grants));

@@ -38,23 +38,23 @@ export function trail(ref, base = "#/files", title = "All files") {
             make("a", {href: `${base}/${parts.slice(0, i + 1).join("/")}`, "aria-current": i === parts.length - 1 && "page"}, lastName(part))]));
 }
 
-/** The browser loads the complete file, and scales it. @param {Entry} entry */
+/** The browser loads the complete file, and scales it. A page reuses the image of an equal address, so that has the version. @param {Entry} entry */
 function picture(entry) {
     /** @type {HTMLImageElement} */
-    const image = make("img", {class: "icon", alt: "", loading: "lazy", decoding: "async", src: `api/1/preview?path=${query(entry.ref)}&passive=yes`, onerror: () => image.replaceWith(entryIcon(entry))});
+    const image = make("img", {class: "icon", alt: "", loading: "lazy", decoding: "async", src: `api/1/preview?path=${query(entry.ref)}&passive=yes&v=${entry.version}`, onerror: () => image.replaceWith(entryIcon(entry))});
     return image;
 }
 
 /** @param {Entry & {removed_later?: boolean}} entry @param {HTMLElement} link
- * @param {{box?: HTMLElement, pictured?: boolean, lines?: HTMLElement[], mark?: HTMLElement, controls?: (HTMLElement | null)[]}} [parts] */
-export function entryRow(entry, link, {box, pictured, lines = [], mark, controls = []} = {}) {
+ * @param {{box?: HTMLElement, pictured?: boolean, lines?: HTMLElement[], marks?: (HTMLElement | null)[], controls?: (HTMLElement | null)[]}} [parts] */
+export function entryRow(entry, link, {box, pictured, lines = [], marks = [], controls = []} = {}) {
     const time = timeOf(entry), when = time && `${entry.removed_later ? "after " : ""}${moment(new Date(time))}`;
     const bytes = entry.type === "directory" ? entry.below : entry.size, amount = bytes === undefined ? "" : size(bytes);
     link.title = entry.name;
     return make("tr", {class: entry.type},
         make("td", {class: "name"}, make("div", {}, box, pictured && entry.media_type?.startsWith("image/") && entry.size <= PICTURE_MAX ? picture(entry) : entryIcon(entry),
             make("span", {class: "lines"}, link, ...lines, make("small", {}, [amount, when].filter(Boolean).join(" · "))),
-            entry.encrypted ? make("span", {class: "mark encrypted"}, icon("key"), make("span", {}, "Encrypted")) : null, mark)),
+            entry.encrypted ? make("span", {class: "mark encrypted"}, icon("key"), make("span", {}, "Encrypted")) : null, ...marks)),
         make("td", {class: "size"}, amount), make("td", {class: "time"}, make("time", {datetime: time}, when)),
         make("td", {class: "do"}, make("div", {}, ...controls)));
 }

@@ -4,13 +4,13 @@
 /**
  * A name in a directory. `ref` is its path, percent-encoded byte for byte; `below` the bytes in a folder, where
  * the brokers know them. `encrypted` marks a folder that has its own key. `written_at` is the cluster's time
- * of the last write, whereas a client can set `mtime`.
+ * of the last write, whereas a client can set `mtime`. A folder has `sharing` if it has permissions of its own.
  * @typedef {{name: string, path: string, ref: string, type: string, size: number,
  *   mtime: string, version: number, target?: string, below?: number, encrypted?: boolean, media_type?: string,
- *   removed?: string | null, written_at?: string | null}} Entry
+ *   sharing?: "shared" | "private", removed?: string | null, written_at?: string | null}} Entry
  *
  * The first batch of a folder. `right` is the user's permission.
- * @typedef {{entries: any[], more: boolean, right: string, may_manage?: boolean, quotas: import("./quotas.js").Quota[], encryption?: string,
+ * @typedef {{ref: string, entries: any[], more: boolean, right: string, may_manage?: boolean, quotas: import("./quotas.js").Quota[], encryption?: string,
  *   bucket?: import("./buckets.js").Bucket, stamp?: string}} Listing
  *
  * An entry that an action has left out.
