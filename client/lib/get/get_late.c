@@ -55,9 +55,10 @@ static uint64_t queueing_time (const get_t *get, uint64_t now)
                 : 0;
 }
 
-/* How long a piece may be silent before it is LATE, and before it is asked for twice.
- */
-static void limits (const get_t *get, uint64_t now, uint64_t *late, uint64_t *twice)
+/* How long a piece may be silent before it is LATE, before it is asked for TWICE, and
+ * before it is late although its stream is FLOWING. */
+static void limits (const get_t *get, uint64_t now, uint64_t *late, uint64_t *twice,
+                    uint64_t *flowing)
 {
     bool distant = atomic_load (&get->dfs->gets->distant);
     uint64_t sorted[GET_SAMPLES];
@@ -65,12 +66,15 @@ static void limits (const get_t *get, uint64_t now, uint64_t *late, uint64_t *tw
 
     *late = distant ? DISTANT : LATE_MIN;
     *twice = distant ? DISTANT : DOUBLE_UNSURE;
+    *flowing = get->dfs->timeout_ns;
     if (n == 0 || distant)
         return;
     memcpy (sorted, get->samples, n * sizeof *sorted);
     qsort (sorted, n, sizeof *sorted, compare);
     if (sorted[n / 2] * LATE_FACTOR > *late)
         *late = limit_if_stalled (get, now, sorted[n / 2] * LATE_FACTOR);
+    if (n >= SAMPLES_SURE)
+        *flowing = sorted[n / 2] * LATE_FACTOR;
     *twice = sorted[n * 9 / 10] * DOUBLE_FACTOR;
     if (*twice < DOUBLE_MIN)
         *twice = DOUBLE_MIN;
@@ -180,14 +184,13 @@ static void ask_twice (get_t *get, uint64_t now, uint64_t limit)
 /* --- late --- */
 
 /* On a slow or crowded link, a piece can be silent for long although its stream flows.
- * It waits for the rest of a frame, or behind other pieces. Only a piece that is silent
- * for long, and for longer than QUEUED, has probably been lost. */
-static bool is_queued (get_piece_t *piece, uint64_t now, uint64_t late, uint64_t queued)
+ * It waits for the rest of a frame, or behind other pieces. After LIMIT, it has been
+ * lost, or its worker is much slower than the others. */
+static bool is_queued (get_piece_t *piece, uint64_t now, uint64_t late, uint64_t limit)
 {
     get_t *get = piece->get;
 
-    if (piece->heard_at == 0 ||
-        now - piece->heard_at >= MAX (queued, get->dfs->timeout_ns) ||
+    if (piece->heard_at == 0 || now - piece->heard_at >= limit ||
         !streams_flows (get->dfs->streams, piece->worker, late))
         return false;
     op_progress (&get->op);
@@ -211,19 +214,19 @@ void get_late (get_t *get, uint64_t now)
 {
     get_piece_t *piece, *next;
     get_file_t *file;
-    uint64_t late, twice;
+    uint64_t late, twice, flowing;
 
     if (now - get->checked_at < CHECK_NS)
         return;
     get->checked_at = now;
-    limits (get, now, &late, &twice);
+    limits (get, now, &late, &twice, &flowing);
     const uint64_t queued = queueing_time (get, now);
     const uint64_t silent = MAX (late, limit_if_stalled (get, now, queued));
     ask_twice (get, now, MAX (twice, limit_if_stalled (get, now, queued)));
     for (piece = TAILQ_FIRST (&get->pieces[PIECE_COMING]); piece; piece = next) {
         next = TAILQ_NEXT (piece, link);
         if (piece->running || piece->inbox || !is_late (piece, now, silent) ||
-            is_queued (piece, now, late, queued))
+            is_queued (piece, now, late, MAX (flowing, queued)))
             continue;
         get_cancel (piece->attempt);
         if (piece->worker != 0)
