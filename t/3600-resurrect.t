@@ -7,6 +7,7 @@ C=$PWD/c/cluster.cfg
 # What the workers know by now.
 kept () { dfs-cluster resurrect --look "${1-c}" | awk '$2 == "names" && $3 > n { n = $3 } END { print n + 0 }'; }
 keep_up_to () { test "$(kept "${2-c}")" -ge "$1"; }
+all_keep () { test "$(dfs-cluster resurrect --look c | awk '$2 == "names" && $3 > 0' | wc -l)" -eq 3; }
 set_aside () { ls e/data/w?/names.$v | head -n 1 | grep .; }
 at_work () { test "$(cat led/* | wc -l)" -gt 100; }
 version () { dfs-client stat --json "$1" | perl -ne 'print $1 if /"version": *(\d+)/'; }
@@ -14,7 +15,7 @@ version () { dfs-client stat --json "$1" | perl -ne 'print $1 if /"version": *(\
 test_expect_success 'names lie on the workers, too, soon after they are acknowledged' '
     cluster_up c --brokers 3 --workers 3 --chunk-size 64KiB && wait_until 30 health_is ok && mkdir led tree &&
     random_file tree/a 300000 1 && random_file tree/b 10 2 && dfs-client put -q -r tree / && v=$(version /tree/b) &&
-    wait_until 60 keep_up_to "$v" && dfs-client rm /tree/b
+    wait_until 60 keep_up_to "$v" && wait_until 60 all_keep && dfs-client rm /tree/b
 '
 
 test_expect_success 'while brokers are there, it takes nothing from them' '
