@@ -131,12 +131,14 @@ test_expect_success prometheus 'the dashboard lists a condition, and a mute show
     wait_until 20 has_answer "dfs_condition{muted=\"true\"} and on () dfs_cluster_state == 0" && end_job $pid
 '
 
+probe_fails () { test "$(curl -s -o /dev/null -w "%{http_code}" "$web/health")" = 503; }
+metrics_are_critical () {
+    curl -sf -H "Authorization: Bearer $(cat token)" "$web/metrics" >metrics && grep -x 'dfs_cluster_health{state="critical"} 1' metrics
+}
+# The probe expires with the last check of the workers, and the metrics with the last status, which can be newer.
 test_expect_success 'without a broker the gateway lives, and says that the cluster does not answer' '
-    dfs-cluster kill "$PWD/c" b1 KILL && curl -sf "http://$(node_metrics w1)/metrics" >/dev/null && silent () {
-        test "$(curl -s -o /dev/null -w "%{http_code}" "$web/health")" = 503
-    } && wait_until 40 silent &&
-    curl -sf -H "Authorization: Bearer $(cat token)" "$web/metrics" >metrics &&
-    grep -x "dfs_cluster_health{state=\"critical\"} 1" metrics && grep -x "dfs_cluster_state 2" metrics &&
+    dfs-cluster kill "$PWD/c" b1 KILL && curl -sf "http://$(node_metrics w1)/metrics" >/dev/null &&
+    wait_until 40 probe_fails && wait_until 40 metrics_are_critical && grep -x "dfs_cluster_state 2" metrics &&
     grep "^dfs_condition{code=.CLUSTER_UNREACHABLE" metrics &&
     grep -x "dfs_broker_leads{broker=\"b1\"} 0" metrics && test_must_fail grep "^dfs_files" metrics &&
     dfs-cluster start "$PWD/c" b1 && wait_until 40 curl -sf "$web/health"
