@@ -188,12 +188,20 @@ static void stop_s3 (void *ctx)
     self->stuck |= !server_destroy (&self->s3);
 }
 
+static void add_conditions (condition_list_t *list, const char *node)
+{
+    tls_conditions (list, node);
+    if (status_cache_lacks_workers)
+        condition_add (list, COND_GATEWAY_DOWN, node,
+                       "gateway %s reaches too few workers to serve", node);
+}
+
 static int start_reporter (void *ctx, dfs_error_t *err)
 {
     const gateway_t *g = &((daemon_t *)ctx)->gateway;
     const reporter_options_t options = {g->cluster->path, g->node->gateway.user,
                                         "gateway",        g->node->name,
-                                        tls_conditions,   g->cluster->public_address};
+                                        add_conditions,   g->cluster->public_address};
 
     return reporter_start (&options, err);
 }

@@ -293,8 +293,10 @@ X (ADDRESS_FAULT, CRITICAL, NONE, 15,
    "several.",
    "Check the units dfs-address@* or dfs-file-server on the hosts. If several hosts "
    "have the address, allow VRRP between them.")
-X (GATEWAY_DOWN, WARNING, NONE, 15, "A gateway is down, or cannot reach the leader.",
-   "Start the gateway with 'dfs-cluster start DIR NAME'. If it runs, check its log.")
+X (GATEWAY_DOWN, WARNING, NONE, 15,
+   "A gateway is down, or cannot reach the leader or enough workers.",
+   "Start the gateway with 'dfs-cluster start DIR NAME'. If it runs, check its log, "
+   "and run 'dfs-client doctor' on its host.")
 X (CERTIFICATE_EXPIRING, WARNING, NONE, 0,
    "The TLS certificate of a gateway is in the last tenth of its lifetime, and expires "
    "within 14 days.",

@@ -54,6 +54,7 @@ struct status_cache {
 
 /* These are static because the poller may outlive the cache. */
 _Atomic uint64_t status_cache_offset;
+_Atomic bool status_cache_lacks_workers;
 static atomic_ullong leader_at; /* its last reply while the workers were reachable */
 
 /* Runs after each reply of the leader. */
@@ -64,7 +65,8 @@ static void ask_time (dfs_t *dfs)
     uint64_t time;
     dfs_error_t err;
 
-    if (clock_mono () > leader_at + 3 * INTERVAL / 2 && client_reaches_workers (dfs))
+    if (clock_mono () > leader_at + 3 * INTERVAL / 2 &&
+        !(status_cache_lacks_workers = !client_reaches_workers (dfs)))
         leader_at = clock_mono ();
     const uint64_t began = clock_boot ();
     if (began < due || dfs_cluster_time (dfs, &time, &err) < 0 ||

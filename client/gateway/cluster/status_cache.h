@@ -38,6 +38,8 @@ typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
 /* Returns true if the leader and enough workers have responded recently. */
 bool status_cache_can_serve (void);
+/* True if the last probe of the workers has failed. */
+extern _Atomic bool status_cache_lacks_workers;
 /* The time of the cluster minus the boot clock, or 0. */
 extern _Atomic uint64_t status_cache_offset;
 /* Returns the time of the cluster in ns since 1970, or that of this host until a broker
