@@ -15,13 +15,17 @@ put () { # HOST FILE [OPTION [OBJECT]]
         -u "$(json id key):$(json secret key)" -T "$2" "http://10.88.0.$1:9080/bucket/${4:-file}"
 }
 is_clear () { client status --check; }
-through () { echo "http://127.0.0.1:$(gateway_port c "$1" s3)/bucket/$2"; } # GATEWAY OBJECT
+through () { echo "http://127.0.0.1:$(gateway_port c "$1" s3)/${3:-bucket}/$2"; } # GATEWAY OBJECT [BUCKET]
 gives_up () { s3_curl -m 1 -H Expect: "$@"; test $? = 28; }
 refusals () { grep -c "s3_failed.*this change was delayed" "$1"; } # LOG
 is_decided () { test "$(refusals c/logs/g1.log)" -ge "$1" || ! "$2"; } # REFUSALS CHECK
-are_later () { for name in put copy delete; do dfs-client cat /bucket/$name | cmp - later || return; done; }
+are_later () { for name in put copy delete; do dfs-client cat /bucket/$name | cmp - later || return; done && dfs-client stat /bucket/kept; }
 deleted="gone copied pruned/a/gone renewed/gone folder/"
-are_gone () { for name in $deleted; do test "$(s3_status "$(through g2 $name)")" = 404 || return; done; }
+are_gone () { for name in $deleted; do test "$(s3_status "$(through g2 $name)")" = 404 || return; done && ! dfs-client stat /again/gone; }
+policy='{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::again/*"}]}'
+lifecycle="<LifecycleConfiguration><Rule><Filter/><Status>Enabled</Status><Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>"
+put_settings () { s3_curl -X PUT -d "$policy" "$(through "$1" "?policy=" again)" && s3_curl -X PUT -d "$lifecycle" "$(through "$1" "?lifecycle=" again)"; }
+has_no_settings () { for name in policy lifecycle; do test "$(s3_status "$(through g2 "?$name=" again)")" = 404 || return; done; }
 # Prints the PUT request of curl with the content "early". It can be sent again while its signature is valid.
 record () { "$@" 2>&1 | sed -n "s/^> //p" && cat early; }
 # Sends its input to ADDRESS:PORT, and closes that direction. It exits at once if the file SIGNAL is named, but
@@ -32,7 +36,8 @@ sender='use IO::Socket::INET; my ($to, $signal) = @ARGV; my $s = IO::Socket::INE
 half_close () { perl -e "$sender" "127.0.0.1:$(gateway_port c g1 s3)" <request | grep "^HTTP/1.1 200"; }
 
 test_expect_success 'a broker without a quorum does not satisfy the probe' '
-    cluster_up c --brokers 3 --workers 1 --replicas 1 --gateways 2 && wait_until 60 probe_is 200 &&
+    cluster_make c --brokers 3 --workers 1 --replicas 1 --gateways 2 &&
+    sed -i "s/^\( *\)g[12]\$/&\n\1    s3-public = yes/" c/cluster.cfg && patient && dfs-cluster start c && wait_until 60 probe_is 200 &&
     dfs-cluster kill c b1 && dfs-cluster kill c b2 && wait_until 120 probe_is 503 &&
     dfs-cluster start c && wait_until 120 probe_is 200
 '
@@ -41,16 +46,17 @@ test_expect_success 'a gateway that was frozen does not undo what its clients ha
     echo early >early && echo later >later && dfs-client mkdir /bucket && s3_key test &&
     wait_until 60 s3_curl -T early "$(through g1 source)" && frozen=$(cluster_pid c g1) && kill -STOP $frozen &&
     gives_up -T early "$(through g1 put)" && gives_up -X DELETE "$(through g1 delete)" &&
-    gives_up -X PUT -H "x-amz-copy-source: /bucket/source" "$(through g1 copy)" &&
+    gives_up -X PUT -H "x-amz-copy-source: /bucket/source" "$(through g1 copy)" && gives_up -X DELETE "$(through g1 kept/)" &&
     for name in put copy delete; do wait_until 60 s3_curl -T later "$(through g2 $name)" || return 1; done &&
-    kill -CONT $frozen && wait_until 60 is_decided 3 are_later && s3_curl -T early "$(through g1 source)" &&
+    s3_curl -X PUT -H "Content-Length: 0" "$(through g2 kept/)" &&
+    kill -CONT $frozen && wait_until 60 is_decided 4 are_later && s3_curl -T early "$(through g1 source)" &&
     dfs-cluster stop c g1 && are_later
 '
 
 # Within the last second or two, a deletion counts as concurrent. The last requests let that time pass.
 test_expect_success 'nor does it recreate what they have deleted, but it stores the other objects' '
     dfs-cluster start c && wait_until 60 s3_curl -T early "$(through g1 gone)" && before=$(refusals c/logs/g1.log) &&
-    frozen=$(cluster_pid c g1) && kill -STOP $frozen &&
+    dfs-client mkdir /again && frozen=$(cluster_pid c g1) && kill -STOP $frozen && gives_up -T early "$(through g1 gone again)" &&
     for name in gone pruned/a/gone renewed/gone; do gives_up -T early "$(through g1 $name)" || return 1; done &&
     gives_up -X PUT -H "Content-Length: 0" "$(through g1 folder/)" &&
     gives_up -X PUT -H "x-amz-copy-source: /bucket/source" "$(through g1 copied)" &&
@@ -58,8 +64,20 @@ test_expect_success 'nor does it recreate what they have deleted, but it stores 
     for name in $deleted; do
         s3_curl -X PUT -H "Content-Length: 0" "$(through g2 $name)" && s3_curl -X DELETE "$(through g2 $name)" || return 1
     done &&
+    s3_curl -T later "$(through g2 gone again)" && dfs-client rm -r /again && dfs-client mkdir /again &&
     s3_curl -T later "$(through g2 renewed/other)" && kill -CONT $frozen &&
-    wait_until 60 is_decided $((before + 5)) are_gone && wait_until 60 dfs-client stat /bucket/new && are_gone
+    wait_until 60 is_decided $((before + 6)) are_gone && wait_until 60 dfs-client stat /bucket/new && are_gone
+'
+
+# The two reads let the second of the delayed requests pass.
+test_expect_success 'nor does it publish a bucket or change its settings after a later request' '
+    s3_key manager --manage && dfs-client share /again s3-user --manage && before=$(refusals c/logs/g1.log) &&
+    s3_curl -X DELETE "$(through g1 "?policy=" again)" && kill -STOP $frozen &&
+    gives_up -X PUT -d "$policy" "$(through g1 "?policy=" again)" &&
+    gives_up -X PUT -d "$lifecycle" "$(through g1 "?lifecycle=" again)" &&
+    gives_up "$(through g1 source)" && gives_up "$(through g1 source)" && put_settings g2 &&
+    s3_curl -X DELETE "$(through g2 "?policy=" again)" && s3_curl -X DELETE "$(through g2 "?lifecycle=" again)" &&
+    kill -CONT $frozen && wait_until 60 is_decided $((before + 2)) has_no_settings && has_no_settings && put_settings g1
 '
 
 test_expect_success 'a client that half-closes its connection replaces and recreates an object' '
@@ -97,11 +115,12 @@ test_expect_success HOSTS 'TCP delivers an abandoned upload after a later one, w
     client cat /bucket/file | cmp - later
 '
 
-test_expect_success HOSTS,NFTABLES 'a gateway that reaches the leader but not the worker fails its probe' '
+test_expect_success HOSTS,NFTABLES 'a gateway that reaches the leader but not the worker fails its probe, and the health names it' '
     wait_until 60 get 9081/health &&
     host_run 2 nft "table ip fault { chain o { type filter hook output priority 0; tcp dport 9010 drop; }; }" &&
     wait_until 120 eval "! get 9081/health" && on 3 curl -fsS http://10.88.0.1:9081/health &&
-    host_run 2 nft delete table ip fault && wait_until 120 get 9081/health
+    wait_until 120 eval "client status | grep \"GATEWAY_DOWN.*g2 reaches too few workers\"" &&
+    host_run 2 nft delete table ip fault && wait_until 120 get 9081/health && wait_until 120 is_clear
 '
 
 test_expect_success HOSTS 'it passes without any worker, like all other gateways' '

@@ -87,8 +87,8 @@ int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
 
     if (rc < 0 || at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         return rc < 0 ? rc : refuse (err, DFS_ENOTDIR);
-    if (!request->policy)
-        return acl_unpublish (op, at.inode, err);
+    if ((rc = acl_note_request (op, at.inode, err)) < 0 || !request->policy)
+        return rc < 0 ? rc : acl_unpublish (op, at.inode, err);
     if (at.inode == ROOT_INODE)
         return fail_reason (err, DFS_EINVAL, REASON_PUBLIC_ROOT);
     if (request->author && !principal_is_admin (catalog, op->user))

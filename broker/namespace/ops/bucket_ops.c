@@ -169,7 +169,7 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
                                     err);
     if (rc == 0)
         rc = restore_gate_history (op, err);
-    if (rc < 0 ||
+    if (rc < 0 || (rc = acl_note_request (op, at.inode, err)) < 0 ||
         (rc = bucket_read (op->view, op->scratch, at.inode, &bucket, err)) < 0)
         return rc;
     const Dfs__BucketSettings *old = bucket.dir ? bucket.rec->settings : &untracked;

@@ -68,8 +68,8 @@ static int find_data_file (op_t *op, const where_t *key, place_t *out, dfs_error
                : rc;
 }
 
-/* Keeps a late change from recreating the object KEY at the free place AT. A deletion
- * leaves that name in the history, or that of an implicit directory above it. */
+/* Keeps a late change from recreating the object at the path KEY, whose place AT is
+ * free. A deletion leaves that name in the history, or that of a directory above it. */
 static int check_deleted (op_t *op, where_t key, place_t at, dfs_error_t *err)
 {
     uint8_t name[KEY_MAX];
@@ -97,7 +97,7 @@ int object_walk (op_t *op, const where_t *where, bool creates, place_t *out,
     if (rc == 0)
         rc = find_data_file (op, &key, out, err);
     if (rc == 0 && creates && op->late && !out->inode)
-        rc = check_deleted (op, key, *out, err);
+        rc = check_deleted (op, *where, *out, err);
     return rc < 0 ? rc : walk_confirm (op->view, where, out, err);
 }
 
@@ -328,7 +328,7 @@ int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
     if (rc == 0)
         rc = walk_key (op, &key, &at, err);
     if (rc == 0 && op->late && at.rest_len > 0)
-        rc = check_deleted (op, key, at, err);
+        rc = check_deleted (op, *WHERE (mkdir), at, err);
     version_change_t change = {.hint = WHERE (mkdir)};
     if (rc == 0)
         rc = version_prepare (op, &at, &change, err);
@@ -395,6 +395,11 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
                    ? refuse (err, DFS_ENOENT)
                    : version_mark_missing (op, &data_file, WHERE (rmdir), err);
     if (has_data && (rc = check_inside (op, &key, ACCESS_REMOVE, true, err)) < 0)
+        return rc;
+    Dfs__RecInode *saved = rec;
+    if (has_data && op->late)
+        rc = inode_must (op->view, op->scratch, data_file.inode, &saved, err);
+    if (rc < 0 || (rc = check_stale (op, saved, false, 0, err)) < 0)
         return rc;
     const int keep = must_keep (op, key, dir, rec, err);
     if (keep < 0)

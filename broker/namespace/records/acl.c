@@ -4,6 +4,7 @@
 #include "broker/namespace/records/acl.h"
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/time_index.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "common/map.h"
@@ -79,6 +80,22 @@ int acl_unpublish (op_t *op, uint64_t dir, dfs_error_t *err)
     if (rc == 0)
         rc = table_del (op, T_PUBLIC, key, key_id (key, dir), err);
     return rc < 0 ? rc : acl_update_totals (op, 0, true, err);
+}
+
+int acl_note_request (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    uint64_t sent = 0;
+    Dfs__RecAcl acl;
+    int rc = acl_read (op, dir, &acl, err);
+
+    if (rc >= 0 && op->late)
+        rc = time_index_find (op->view, op->late->time_ns, op->index, &sent, err);
+    if (rc < 0 || op->view->level < FEATURE_LOCK_FENCING)
+        return rc < 0 ? rc : 0;
+    if (op->late && acl.lost > sent)
+        return fail_reason (err, DFS_ESTALE, REASON_FILE_SAVED_AGAIN);
+    set_field (&acl, lost, op->index);
+    return put_row (op, dir, &acl, err);
 }
 
 int acl_update_totals (op_t *op, int by, bool lost, dfs_error_t *err)

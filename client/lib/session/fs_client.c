@@ -189,10 +189,12 @@ fence_t fence_new (const dfs_t *dfs)
 static uint64_t request_time (const call_t *call, const Dfs__Op *op)
 {
     const requester_t *from = call ? call->requester : NULL;
-    const bool replaces = op->op_case == DFS__OP__OP_COMMIT ||
-                          op->op_case == DFS__OP__OP_CLONE ||
-                          (op->op_case == DFS__OP__OP_MKDIR && op->mkdir->object) ||
-                          (op->op_case == DFS__OP__OP_UNLINK && op->unlink->object);
+    const bool replaces =
+        op->op_case == DFS__OP__OP_COMMIT || op->op_case == DFS__OP__OP_CLONE ||
+        op->op_case == DFS__OP__OP_BUCKET || op->op_case == DFS__OP__OP_PUBLISH ||
+        (op->op_case == DFS__OP__OP_MKDIR && op->mkdir->object) ||
+        (op->op_case == DFS__OP__OP_RMDIR && op->rmdir->object) ||
+        (op->op_case == DFS__OP__OP_UNLINK && op->unlink->object);
 
     if (!replaces || !from || !from->log_offset)
         return 0;
