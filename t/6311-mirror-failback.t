@@ -264,6 +264,77 @@ test_expect_success 'a key is disabled if it reaches a directory that its copy i
     away dfs-client admin user enable there && away may_read there /grant/there2
 '
 
+test_expect_success 'a key that is revoked only in the new primary ends in its own cluster' '
+    away store old /leak/f && for key in removed renewed blocked ending valid; do away dfs-client key add --s3 $key --dir /leak || return 1; done &&
+    mirror /leak && dfs-client mirror promote --lost /leak && away dfs-client key add --s3 later --dir /leak &&
+    dfs-client key remove removed@away && dfs-client key renew renewed@away && dfs-client admin user disable blocked@away &&
+    dfs-client key set ending@away --expires 2099-01-01 && fail_back /leak && round away /leak &&
+    for key in removed renewed blocked; do ! away may_read $key /leak || return 1; done &&
+    for key in ending valid later; do away may_read $key /leak || return 1; done && away dfs-client key list | grep "^ending .*2099"
+'
+
+test_expect_success 'a key or a member that only the old primary has revoked ends in the new one' '
+    away store old /split/f && away dfs-client key add --s3 early --dir /split && away dfs-client key add --s3 stays --dir /split &&
+    away dfs-client admin group add team anna carl && away dfs-client share /split team && mirror /split && dfs-client mirror promote --lost /split &&
+    may_read anna@away /split && away dfs-client key remove early && away dfs-client admin group remove team anna && fail_back /split &&
+    grep "removed early@away" out && grep "removed members of team@away" out && ! may_read early@away /split && ! may_read anna@away /split &&
+    may_read stays@away /split
+'
+
+test_expect_success 'a deleted file stays deleted if the other side has renamed its directory' '
+    for path in here/gone here/sub/gone here/kept here/edited here/used/gone there/gone there/sub/gone there/kept there/edited both/gone both/kept; do
+        away store old /cross/$path || return 1
+    done && mirror /cross && dfs-client mirror promote --lost /cross &&
+    dfs-client mv /cross/here /cross/here2 && store new /cross/here2/edited && store new /cross/here2/used/new &&
+    away dfs-client rm -r /cross/here/gone /cross/here/sub /cross/here/edited /cross/here/used /cross/both/gone &&
+    away dfs-client mv /cross/there /cross/there2 && away store new /cross/there2/edited &&
+    dfs-client rm -r /cross/there/gone /cross/there/sub /cross/there/edited &&
+    dfs-client mv /cross/both /cross/both2 && away dfs-client mv /cross/both /cross/both2 &&
+    fail_back /cross && grep "^deleted /cross/here2/gone " out && dfs-client get -q -r /cross cross &&
+    (cd cross && find * | sed "s/-[0-9]*//" | LC_ALL=C sort) >found &&
+    printf "%s\n" both2 both2/kept here2 here2/edited here2/kept here2/used here2/used/new there2 there2/kept there2/unplaced there2/unplaced/edited | diff - found
+'
+
+test_expect_success 'a file that the new primary has moved or kept is as closed as the old primary has left it' '
+    for path in shut/f dir/f dir/g mode private/f; do away store $path /twin/$path || return 1; done && mirror /twin &&
+    dfs-client mirror promote --lost /twin && dfs-client share /twin ben && dfs-client mv /twin/shut/f /twin/f && dfs-client mv /twin/dir /twin/dir2 &&
+    dfs-client chmod 664 /twin/mode && away dfs-client chmod 700 /twin/shut && away dfs-client share --private /twin/private &&
+    away dfs-client mv /twin/dir/g /twin/mode /twin/private && fail_back /twin && grep "/twin/f gets the mode 0600" out && lacks /twin/dir2/g &&
+    grep "/twin/mode moves into the private" out && lacks /twin/mode && holds mode /twin/private/mode && may_read ben /twin/dir2/f
+'
+
+revoke_blindly () { # PATH [SUFFIX]
+    away dfs-client unshare "$1/dir$2" anna && away dfs-client chmod 700 "$1/mode$2" && away dfs-client chmod 600 "$1/file$2"
+}
+blind_tree () { # PATH
+    for path in dir/f mode/f file open/f; do away store "$path" "$1/$path" || return; done &&
+    away dfs-client share "$1/dir" anna && away dfs-client share "$1/open" anna && mirror "$1" &&
+    dfs-client mirror promote --lost "$1" && dfs-client share "$1" ben
+}
+# Checks that only the untouched file is readable, and that no content is lost.
+is_closed () { # PATH
+    rm -rf blind && dfs-client sync -a ":$1/" blind/ && test "$(grep -rh . blind | sort -u | xargs)" = "dir/f file mode/f open/f" &&
+    (cd blind && find . -type f ! -path "./open/*" | cut -c3-) >paths && may_read anna@away "$1/open/f" && may_read ben "$1/open/f" &&
+    while read -r path; do ! may_read ben "$1/$path" && ! may_read anna@away "$1/$path" || return; done <paths
+}
+
+test_expect_success 'without its history, the old primary also closes the entries that it may have renamed' '
+    blind_tree /forgot && for name in dir mode file; do away dfs-client mv /forgot/$name /forgot/${name}2 || return 1; done &&
+    revoke_blindly /forgot 2 && away dfs-client admin history prune /forgot && fail_back /forgot --dry-run && may_read anna@away /forgot/dir &&
+    fail_back /forgot && grep "/forgot/dir/ is no longer shared with anna@away" out && grep "/forgot/mode gets the mode 0700" out && is_closed /forgot
+'
+
+test_expect_success 'so it does for the entries that a new primary without history may have renamed' '
+    blind_tree /expired && for name in dir mode file; do dfs-client mv /expired/$name /expired/${name}2 || return 1; done &&
+    revoke_blindly /expired && dfs-client admin history prune /expired && fail_back /expired && is_closed /expired
+'
+
+test_expect_success 'these entries stay open if the old primary has closed nothing' '
+    away store old /calm/dir/f && away dfs-client share --private /calm/dir && away dfs-client share /calm/dir anna && mirror /calm &&
+    dfs-client mirror promote --lost /calm && dfs-client mv /calm/dir /calm/dir2 && dfs-client admin history prune /calm &&
+    away store new /calm/dir/new && fail_back /calm && may_read anna@away /calm/dir2/f
+'
+
 test_expect_success 'a permission that is given on an old primary is not its own' '
     away store old /fenced/own/f && away store old /fenced/dir/f && away dfs-client share /fenced/own everyone && mirror /fenced &&
     dfs-client mirror promote --lost /fenced && round home /fenced && away dfs-client mirror list | grep "^/fenced .*old primary" &&

@@ -53,6 +53,8 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/remote/mirror_fallback.c client/cli/remote/mirror_fallback.h \
 	client/cli/remote/mirror_routing.c client/cli/remote/mirror_routing.h \
 	client/cli/remote/adoption.c client/cli/remote/adoption.h \
+	client/cli/remote/merge_access.c client/cli/remote/merge_access.h \
+	client/cli/remote/merge_access_private.h client/cli/remote/merge_leftovers.c \
 	client/cli/remote/mirror_settings.c client/cli/remote/mirror_settings.h \
 	client/cli/remote/mirror_status.c client/cli/remote/mirror_status.h \
 	client/cli/remote/spread.c client/cli/remote/spread.h \

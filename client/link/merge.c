@@ -411,7 +411,8 @@ static int merge_step (const tree_step_t *my, void *arg, dfs_error_t *err)
     const char *path = my->to.path;
     tree_step_t their = {0}, kept = {0};
 
-    if (tree_step_deletes (my) && self->keeps)
+    if (tree_step_deletes (my) ? self->keeps
+                               : spool_get (self->trees->gone, path, NULL))
         return 0;
     if (tree_step_deletes (my)) {
         self->deletion = my;

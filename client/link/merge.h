@@ -21,7 +21,8 @@ typedef struct link_merge {
      * lack, and for a file either their path TO.PATH that keeps it protected, or a path
      * FIRST in a directory that I lack, which is created as a private one. */
     const spool_t *closed;
-    uint64_t version; /* of the base, where a later file replaces an erased one */
+    const spool_t *gone; /* my paths of unchanged entries that they have deleted */
+    uint64_t version;    /* of the base, where a later file replaces an erased one */
 } link_merge_t;
 
 /* Returns the protections of MY directory that THEIR entry lacks, apart from keys.

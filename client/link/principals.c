@@ -144,17 +144,30 @@ static int record_secret (dfs_t *remote, const keypair_t *pair, const json_t *ol
 
 /* --- following the primary --- */
 
-static int end_key (dfs_t *local, const json_t *list, const json_t *key, bool removes,
+/* These are the values of HOW that are not a time of expiry. */
+enum { KEY_REMOVE, KEY_DISABLE };
+
+static int end_named_key (dfs_t *local, const char *name, uint64_t how,
+                          dfs_error_t *err)
+{
+    if (how == KEY_REMOVE)
+        return dfs_program_remove (local, name, err);
+    const int rc =
+        how == KEY_DISABLE ? DFS_EINVAL : dfs_program_set (local, name, NULL, how, err);
+    /* The brokers refuse a time that has passed. */
+    return rc == DFS_EINVAL ? dfs_user_disable (local, name, true, err) : rc;
+}
+
+static int end_key (dfs_t *local, const json_t *list, const json_t *key, uint64_t how,
                     dfs_error_t *err)
 {
     const json_t *owner = credentials_find (list, credentials_number (key, "owner"));
     char *name = memory_printf ("%s/%s", credentials_text (owner, "name"),
                                 credentials_text (key, "name"));
-    int rc = removes ? dfs_program_remove (local, name, err)
-                     : dfs_user_disable (local, name, true, err);
+    int rc = end_named_key (local, name, how, err);
 
-    if (rc == DFS_ENOENT && !removes) /* only a shared name includes the owner */
-        rc = dfs_user_disable (local, credentials_text (key, "name"), true, err);
+    if (rc == DFS_ENOENT && how != KEY_REMOVE) /* only a shared name has the owner */
+        rc = end_named_key (local, credentials_text (key, "name"), how, err);
     free (name);
     return rc;
 }
@@ -175,7 +188,7 @@ static int revoke_entry (dfs_t *local, const char *cluster, const json_t *list,
         (!owner || json_object_get (owner, "disabled") ||
          json_object_get (original, "disabled") ||
          (json_object_get (original, "id") && !agree (original, entry, "id"))))
-        rc = end_key (local, list, entry, true, err);
+        rc = end_key (local, list, entry, KEY_REMOVE, err);
     if (members && !original)
         rc = dfs_group_edit (local, name, NULL, 0, true, err);
     for (size_t i = 0; rc == 0 && original && i < json_array_size (members); i++) {
@@ -209,19 +222,22 @@ int link_principals_revoke (dfs_t *local, const char *cluster, const char *excep
     return rc;
 }
 
-/* Returns 1 if no grant among OTHERS has the directory of GRANT, below the top of TREE.
- * Grants have no history, so a directory that has moved since VERSION must wait. */
+/* Returns 1 if no grant among OTHERS has the directory and the policy of GRANT. Grants
+ * have no history, so a directory that has moved since VERSION must wait. */
 static int is_surplus (const json_t *grant, const json_t *others,
                        const tree_root_t *tree, uint64_t version, dfs_error_t *err)
 {
     tree_entry_t then = {0}, now = {0};
 
     for (size_t i = 0; i < json_array_size (others); i++)
-        if (agree (grant, json_array_get (others, i), "dir"))
+        if (agree (grant, json_array_get (others, i), "dir") &&
+            strcmp (credentials_text (grant, "s3"),
+                    credentials_text (json_array_get (others, i), "s3")) == 0)
             return 0;
     char *dir = credentials_unescape (memory_strdup (credentials_text (grant, "dir")));
     dfs_read_at (tree->dfs, version);
-    int rc = dir[1] ? tree_stat (tree, dir + 1, 0, &then, err) : 0;
+    int rc = dir[1] ? tree_stat (tree, dir + 1, 0, &then, err)
+                    : json_object_get (grant, "s3") != NULL;
     dfs_read_at (tree->dfs, 0);
     if (then.inode && (rc = tree_stat (tree, dir + 1, 0, &now, err)) == 0)
         rc = now.inode == then.inode;
@@ -231,43 +247,77 @@ static int is_surplus (const json_t *grant, const json_t *others,
     return rc;
 }
 
-/* A grant follows its directory through a rename, but not into a copy. It cannot be
- * changed, so a key that reaches more than its copy among THEIRS is disabled. */
-static int limit_keys (const tree_root_t *local, const tree_root_t *remote,
-                       json_t *theirs, uint64_t version, dfs_error_t *err)
+/* Returns true if the primary has revoked the copy of a key that its takeover has
+ * ADOPTED. A new secret ends the origin of the COPY, which is NULL after a removal. */
+static bool is_revoked (const json_t *adopted, const json_t *copy)
 {
-    json_t *ours, *key, *grant;
+    return adopted &&
+           (!agree (adopted, copy, "origin") || !agree (adopted, copy, "owner") ||
+            json_object_get (copy, "disabled"));
+}
+
+/* Disables each key whose copy among THEIRS is revoked, or reaches less at VERSION. A
+ * grant follows its directory through a rename, but not into a copy, and cannot be
+ * changed. ADOPTED is the primary's LINK_KEYS. */
+static int limit_keys (const tree_root_t *local, const tree_root_t *remote,
+                       json_t *theirs, json_t *adopted, uint64_t version,
+                       dfs_error_t *err)
+{
+    json_t *ours, *key;
     int rc = link_principals_list (local->dfs, local->path, &ours, err);
     const char *id;
-    size_t i;
 
     json_object_foreach (ours, id, key)
-        json_array_foreach (json_object_get (key, "grants"), i, grant)
     {
         const json_t *copy = link_key_find (theirs, key),
-                     *others = json_object_get (copy, "grants");
+                     *was = link_key_find (adopted, key),
+                     *others = json_object_get (copy, "grants"), *grant;
+        const uint64_t expiry = (uint64_t)credentials_number (copy, "expires_ns"),
+                       own = (uint64_t)credentials_number (key, "expires_ns");
 
-        if (rc == 0 && others && json_object_get (copy, "origin") &&
-            !json_object_get (key, "disabled") &&
-            (rc = is_surplus (grant, others, remote, version, err)) > 0 &&
-            (rc = end_key (local->dfs, ours, key, false, err)) == 0)
+        if (rc != 0 || json_object_get (key, "disabled"))
+            continue;
+        rc = is_revoked (was, copy);
+        for (size_t i = 0;
+             rc == 0 && version && others && json_object_get (copy, "origin") &&
+             (grant = json_array_get (json_object_get (key, "grants"), i));
+             i++)
+            rc = is_surplus (grant, others, remote, version, err);
+        if (rc > 0 && (rc = end_key (local->dfs, ours, key, KEY_DISABLE, err)) == 0)
             log_warn ("key_disabled", "key=%s", credentials_text (key, "name"));
+        else if (rc == 0 && was && expiry && !agree (was, copy, "expires_ns") &&
+                 (!own || expiry < own))
+            rc = end_key (local->dfs, ours, key, expiry, err);
     }
     json_decref (ours);
     return rc;
+}
+
+/* Loads the primary's LINK_ADOPTED, unless its takeover is incomplete. The repetition
+ * of that takeover removes the keys for a moment. */
+static int load_adopted (dfs_t *remote, const char *path, json_t **out,
+                         dfs_error_t *err)
+{
+    json_t *pending;
+    int rc = link_record_load (remote, path, LINK_PRINCIPALS, &pending, err);
+
+    if (rc == 0 && json_object_size (pending) == 0)
+        rc = link_record_load (remote, path, LINK_ADOPTED, out, err);
+    json_decref (pending);
+    return rc == DFS_EPERM ? 0 : rc;
 }
 
 int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
                              const mirror_record_t *tree, uint64_t version,
                              dfs_error_t *err)
 {
-    json_t *old = NULL, *now, *entry;
+    json_t *old = NULL, *now = NULL, *adopted = NULL, *entry;
     keypair_t pair;
     const bool encrypts = load_invitation_key (config, tree->cluster, &pair);
     const char *id;
-    int rc = link_principals_list (remote, tree->source, &now, err);
+    int rc = tree->demoted ? load_adopted (remote, tree->source, &adopted, err) : 0;
 
-    if (rc >= 0)
+    if (rc == 0 && (rc = link_principals_list (remote, tree->source, &now, err)) >= 0)
         rc = link_record_load (local, tree->path, LINK_PRINCIPALS, &old, err);
     json_object_foreach (now, id, entry)
     {
@@ -287,11 +337,13 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
         (rc = link_principals_revoke (local, tree->cluster, tree->id ? tree->id : "",
                                       now, err)) >= 0)
         rc = link_record_save (local, tree->path, LINK_PRINCIPALS, now, err);
-    if (rc == 0 && version && tree->demoted)
+    if (rc == 0 && tree->demoted)
         rc = limit_keys (&(tree_root_t){local, tree->path},
-                         &(tree_root_t){remote, tree->source}, now, version, err);
+                         &(tree_root_t){remote, tree->source}, now,
+                         json_object_get (adopted, LINK_KEYS), version, err);
     rc = rc < 0 ? rc : (int)json_object_size (now);
     explicit_bzero (&pair, sizeof pair);
+    json_decref (adopted);
     json_decref (old);
     json_decref (now);
     return rc;
@@ -320,16 +372,17 @@ static int withdraw_key (dfs_t *local, const mirror_record_t *tree, const json_t
         if (link_grant_is_in (json_array_get (grants, i), tree))
             json_array_remove (grants, i);
     if (json_array_size (grants) == 0)
-        return end_key (local, list, key, true, err);
+        return end_key (local, list, key, KEY_REMOVE, err);
     int rc = json_array_size (grants) == n
                  ? 1
                  : credentials_list (local, "/", &id, &secrets, err);
     json_object_set (key, "secret",
                      json_object_get (credentials_find (secrets, id), "secret"));
     if (rc == 0)
-        rc = credentials_detach_key (list, key)
-                 ? end_key (local, list, credentials_find (secrets, id), true, err)
-                 : credentials_import_one (local, key, err);
+        rc =
+            credentials_detach_key (list, key)
+                ? end_key (local, list, credentials_find (secrets, id), KEY_REMOVE, err)
+                : credentials_import_one (local, key, err);
     json_decref (secrets);
     return rc < 0 ? rc : 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The record is kept in memory as a JSON object. It has entries only for directories
- * that have a quota or permissions, or that are unreadable. */
+ * that have a quota, permissions or a protection, or that are unreadable. */
 #include "client/link/settings.h"
 
 #include <jansson.h>
@@ -216,8 +216,9 @@ static int fetch_shares (const tree_root_t *from, const char *path, json_t *entr
 int link_settings_note (link_settings_t *self, const tree_root_t *from,
                         const char *path, const tree_entry_t *extra, dfs_error_t *err)
 {
-    const bool plain =
-        !extra->denied && !extra->shares && !extra->quota_bytes && !extra->quota_files;
+    const bool plain = !extra->denied && !extra->shares && !extra->quota_bytes &&
+                       !extra->quota_files && !extra->is_private &&
+                       !extra->enforces_modes;
     int rc = 0;
 
     if (plain && json_object_size (self->directories) == 0)
@@ -227,10 +228,11 @@ int link_settings_note (link_settings_t *self, const tree_root_t *from,
     if (plain)
         self->changed |= json_object_del (self->directories, key) == 0;
     else {
-        json_t *entry = json_pack ("{s:b, s:I, s:I, s:I}", "omitted", extra->denied,
-                                   "quota_bytes", (json_int_t)extra->quota_bytes,
-                                   "quota_files", (json_int_t)extra->quota_files,
-                                   "hash", (json_int_t)extra->shares);
+        json_t *entry = json_pack (
+            "{s:b, s:b, s:b, s:I, s:I, s:I}", "omitted", extra->denied, "private",
+            extra->is_private, "enforces_modes", extra->enforces_modes, "quota_bytes",
+            (json_int_t)extra->quota_bytes, "quota_files",
+            (json_int_t)extra->quota_files, "hash", (json_int_t)extra->shares);
         /* The hash covers the author of public grants, but not their content. */
         if (extra->shares && number (old, "hash") == extra->shares &&
             !json_object_get (old, "public") &&
@@ -457,13 +459,16 @@ void link_settings_each (const link_settings_t *self,
         char *path = memory_zalloc (strlen (key) / 2 + 1);
         link_share_t *shares =
             memory_zalloc ((json_object_size (list) + 1) * sizeof *shares);
-        link_setting_t setting = {path,
-                                  json_is_true (json_object_get (entry, "omitted")),
-                                  number (entry, "quota_bytes"),
-                                  number (entry, "quota_files"),
-                                  shares,
-                                  0,
-                                  parse_public (json_object_get (entry, "public"))};
+        link_setting_t setting = {
+            path,
+            json_is_true (json_object_get (entry, "omitted")),
+            number (entry, "quota_bytes"),
+            number (entry, "quota_files"),
+            shares,
+            0,
+            parse_public (json_object_get (entry, "public")),
+            json_is_true (json_object_get (entry, "private")),
+            json_is_true (json_object_get (entry, "enforces_modes"))};
         json_object_foreach (list, who, right)
         {
             const json_int_t value = json_integer_value (right);

@@ -22,6 +22,7 @@
 #define LINK_PUBLIC  ":public"
 #define LINK_QUOTA   ":quota"
 #define LINK_HOLDERS ":holders"
+#define LINK_KEYS    ":keys" /* the imported keys, as credentials_list showed them */
 int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,
                       dfs_error_t *err);
 int link_record_save (dfs_t *dfs, const char *path, const char *kind,
@@ -80,6 +81,7 @@ typedef struct link_setting {
     const link_share_t *shares;
     size_t n_shares;
     dfs_public_t public_grants; /* the document is NULL if there are none */
+    bool is_private, enforces_modes;
 } link_setting_t;
 
 void link_settings_each (const link_settings_t *self,

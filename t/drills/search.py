@@ -34,7 +34,10 @@ class Search:
         self.draw, self.count = random.Random(seed), 0
         self.admitted: set[str] = set()  # the readers whom the latest changes may have added
         self.renamed = False  # those changes have renamed a directory
-        self.moved: set[bytes] = set()  # the content that they have moved to another parent
+        self.deleted: set[bytes] = set()  # the content that they have deleted
+        self.touched: set[bytes] = set()  # the content of the files that they have moved or given a mode
+        self.revoked: set[str] = set()  # the keys whose copies the primary has revoked since the last round
+        self.disabled: set[str] = set()  # all keys that were revoked in that way
         self.copied = False  # a renamed directory may have been copied, and no grant of a key follows a copy
         self.given = False  # the mirror has permissions that were given there
         self.primary, self.mirror = Site("office", seed, ["anna", "ben"]), Site("annex", seed, ["carl", "dora"])
@@ -62,9 +65,10 @@ class Search:
         print(f"{site.name}: write {path}")
         site.store(path, self.fresh("content ").encode())
 
-    def remove(self, site: Site) -> None:
-        for path in self.draw.sample([path for path in site.paths("file") if BULK not in path], 1):
-            self.do(site, "rm", path)
+    def remove(self, site: Site, path: str = "") -> None:
+        path = path or self.draw.sample([path for path in site.paths("file") if BULK not in path], 1)[0]
+        self.deleted |= site.content(path)
+        self.do(site, "rm", path)
         self.write(site, TOP)
 
     def mkdir(self, site: Site) -> None:
@@ -87,14 +91,15 @@ class Search:
         if parents:
             parent = self.draw.choice(parents)
             self.renamed = True
-            self.moved |= {content for name, content in site.files().items() if f"{name}/".startswith(path + "/")}
+            self.touched |= site.content(path)
             self.admitted |= site.readers(parent)
             self.do(site, "mv", path, f"{parent}/{self.fresh(os.path.basename(path)[0])}")
 
-    def chmod(self, site: Site, apart: bool) -> None:
+    def chmod(self, site: Site, apart: bool, path: str = "") -> None:
         """Changes a mode or an ACL. While the sites are apart, it admits no further user."""
-        if (path := self.entry(site)) == TOP:
+        if (path := path or self.entry(site)) == TOP:
             return
+        self.touched |= site.content(path)
         entry = site.admin.stat(path)
         full = 5 if entry.type == "directory" else 4
         if self.draw.random() < 0.5:
@@ -162,6 +167,26 @@ class Search:
             site.keys.remove(key)
             site.keys.insert(0, key)
 
+    def revoke_copy(self) -> None:
+        """Revokes a key of the other site only in the primary."""
+        listed = self.primary.run("key", "list")
+        keys = [key for key in self.mirror.keys if f"{key}@{self.mirror.name} " in listed]
+        if keys and not PLAIN and self.draw.random() < 0.5:
+            self.mirror.keys.remove(key := self.draw.choice(keys))
+            self.revoked.add(key)
+            self.disabled.add(key)
+            words, copy = self.draw.choice([["key", "remove"], ["key", "renew"], ["admin", "user", "disable"]]), f"{key}@{self.mirror.name}"
+            self.do(self.primary, *(words if self.primary.is_valid(copy) else ["key", "remove"]), copy)  # a key without access gets no new secret
+
+    def cross(self, site: Site, path: str, renames: bool) -> None:
+        """One side renames the directory of the file PATH, and the other side deletes or closes that file or directory."""
+        if path and renames:
+            self.rename(site, os.path.dirname(path))
+        elif path and self.draw.random() < 0.5:
+            self.remove(site, path)
+        elif path:
+            self.chmod(site, True, self.draw.choice([path, os.path.dirname(path)]))
+
     def patch(self, site: Site) -> None:
         """Changes a file that ends in a part of a chunk, and keeps its size and time."""
         os.environ["DFS_CONFIG"] = site.config
@@ -173,7 +198,7 @@ class Search:
             os.utime(f"{top}{TOP}/patched", (1e9, 1e9))
 
     def change(self, site: Site, apart: bool = False) -> None:
-        """While the sites are apart, the changes concern no accounts, because neither site could follow them."""
+        """While the sites are apart, the changes add no keys or members, because the other site could not follow them."""
         changes: list[Callable[[Site], None]] = [self.write, self.write, self.remove, self.mkdir, self.rename, self.protect, self.share, self.unshare, self.publish]
         for change in self.draw.sample(changes + [self.quota, self.people, self.add_key, self.change_key] * (not apart), 4):
             try:
@@ -218,6 +243,9 @@ class Search:
             exempt = BULK in path or (self.given and self.mirror.is_shared_with_everyone(path))
             surplus = not exempt and self.mirror.readers(path) - self.primary.readers(path)
             require(not surplus, "the mirror allows what the primary denies", self.mirror.name, path, surplus)
+        for key in self.revoked:
+            require(not self.mirror.is_valid(key), "a revoked key works in its own cluster", key)
+        self.revoked.clear()
         wanted, found = self.primary.exposure(), self.mirror.exposure()
         require(PLAIN or wanted == found, "the modes differ", [(path, wanted.get(path), names) for path, names in found.items() if wanted.get(path) != names])
 
@@ -246,7 +274,7 @@ class Search:
         before = self.primary
         readers = {path: before.readers(path) for path in before.paths("directory")}
         closed = set(re.findall(r"key (\S+) is disabled here, or has lost its directory", self.mirror.warnings("mirror", "promote", "--dry-run", TOP)))
-        require(self.copied or not closed, "a key is closed without a cause", closed)
+        require(self.copied or closed <= self.disabled, "a key is closed without a cause", closed)
         self.promote()
         for path, names in readers.items():
             require(names - closed <= self.primary.readers(path) <= names, "a takeover changes the access", path, names, self.primary.readers(path))
@@ -268,23 +296,27 @@ class Search:
         base, exposed_base = set(new.files().values()), new.exposed_content()
         self.share_mirror()
         revoked = {content: old.readers(path) for path, content in old.files().items() if BULK not in path}
-        self.renamed, self.moved = False, set()
+        self.renamed, self.deleted, self.touched = False, set(), set()
+        nested = [path for path in old.paths("file") if BULK not in path and os.path.dirname(path) != TOP]
+        crossed, renamer = (self.draw.choice(nested), self.draw.choice([old, new])) if nested and not PLAIN else ("", old)
+        self.cross(old, crossed, renamer is old)
         self.protect(old)
         self.unshare(old)
         self.change(old, apart=True)
+        ended = [key for key in old.keys[:1] if not PLAIN and old.is_valid(key) and self.draw.random() < 0.3]
+        for key in ended:
+            self.do(old, "key", "remove", key)
         revoked = {content: revoked[content] - old.readers(path) for path, content in old.files().items() if content in revoked}
-        anonymous = self.renamed and expired  # nothing pairs a renamed entry, so the new primary's own copy misses a revocation
         self.copied |= self.renamed
         self.promote("--lost")
         self.admitted = {*old.keys, *new.keys}
-        left, self.renamed, self.moved = self.moved, False, set()
+        self.renamed = False
+        self.cross(new, crossed, renamer is new)
         self.change(new, apart=True)
+        self.revoke_copy()
         if forgotten := not PLAIN and self.draw.random() < 0.2:
             self.do(new, "admin", "history", "prune", TOP)
-            anonymous |= self.renamed
         self.copied |= self.renamed and (expired or forgotten)
-        # The new primary's own place for a file stays, even if the old one has closed or left the former place.
-        placed = self.moved | (left if self.renamed else set())
         if expired:
             self.do(old, "admin", "history", "prune", TOP)
         mine, before = old.files(), new.files()
@@ -297,19 +329,21 @@ class Search:
             new.start_link()
             wait_until("the fence", lambda: old.record().get("late"))
         self.rejoin()
+        require(not any(new.is_valid(f"{key}@{old.name}") for key in ended), "the merge undoes the revocation of a key", ended)
         merged = new.files()
         kept = {content for content in theirs if expired or content in mine.values() or (mass and BULK.encode() in content)}
         lost = ({*mine.values(), *theirs} - base | kept) - {*merged.values()}
         require(not lost, "the merge loses content", len(lost), sorted(lost)[:5])
+        returned = self.deleted - self.touched & {*merged.values()}  # a change wins over a deletion
+        require(PLAIN or mass or expired or forgotten or not returned, "a deleted file returns", returned)
         exposed = [path for path, content in merged.items() if content in secrets and not new.is_protected(path) and (path, content) not in opened]
         require(not exposed, "the merge exposes content", exposed)
         for path, content in merged.items():
-            back = not (anonymous and before.get(path) == content) and revoked.get(content) and revoked[content] & new.readers(path) - self.admitted
+            back = revoked.get(content) and revoked[content] & new.readers(path) - self.admitted
             require(not back, "the merge undoes a revocation", path, back)
         for content, names in new.exposed_content().items():
             for site, side in zip((old, new), sides):
                 denied = exposed_base.get(content, OUTSIDERS) - side.get(content, OUTSIDERS)
-                denied -= sides[1].get(content, set()) if site is old and (anonymous or content in placed) else set()
                 require(not names & denied, "the merge opens a mode", content, site.name, names & denied)
         if not PLAIN and self.draw.random() < 0.5:
             self.share_mirror()  # before the first round
@@ -348,6 +382,7 @@ class Search:
             self.switch()
             self.share_mirror()
             self.unshare(self.primary)
+            self.revoke_copy()
             self.settle()
             self.change(self.primary)
             self.settle()

@@ -101,7 +101,7 @@ class Site:
             return {}
 
     def version(self) -> int:
-        return dfs.Client(config=self.config, user="admin", at="0s").at or 0
+        return dfs.Client(config=self.config, user="admin", timeout=120, at="0s").at or 0
 
     def store(self, path: str, content: bytes) -> None:
         with self.admin.open(path, "wb") as file:
@@ -113,6 +113,13 @@ class Site:
     def files(self) -> dict[str, bytes]:
         """The name of a bulk file stands for its content."""
         return {path: os.path.basename(path).encode() if BULK in path else read(self.admin, path) for path in self.paths("file")}
+
+    def content(self, path: str) -> set[bytes]:
+        """Returns the content of PATH if it is a file."""
+        return {read(self.admin, path)} if self.admin.stat(path).type == "file" else set()
+
+    def is_valid(self, key: str) -> bool:
+        return any(holder["name"].split("/")[-1] == key for path in [TOP, *self.paths("directory")] for holder in self.admin.who(path)["access"])
 
     def is_shared_with_everyone(self, path: str) -> bool:
         return any(holder["name"] == self.visitor for holder in self.admin.who(path)["access"])

@@ -183,11 +183,18 @@ bool adoption_provide (adoption_t *self, const char *who, uint32_t id)
 int adoption_save (adoption_t *self, dfs_error_t *err)
 {
     json_t *names = json_object (), *holders = json_pack ("{s:o}", "names", names),
-           *entry;
+           *keys = json_object (), *entry;
     const char *id;
 
     json_decref (self->ours); /* it lacks the IDs of the new accounts */
-    const int rc = link_principals_list (self->dfs, NULL, &self->ours, err);
+    const int rc = link_principals_list (self->dfs, self->tree->path, &self->ours, err);
+    json_object_foreach (self->ours, id, entry)
+    {
+        if (link_principal_is_from (entry, self->tree->cluster) &&
+            json_array_size (json_object_get (entry, "grants")) > 0)
+            json_object_set (keys, id, entry);
+    }
+    json_object_set_new (self->adopted, LINK_KEYS, keys);
     json_object_foreach (self->theirs, id, entry)
     {
         json_t *same = json_object_get (entry, "provided");

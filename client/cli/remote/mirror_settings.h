@@ -12,25 +12,6 @@
 int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies,
                            dfs_error_t *err);
 
-typedef struct settings_merge {
-    tree_root_t mine, theirs; /* the old and the new primary */
-    dfs_t *planned;           /* their cluster, at the version of the merge's plan */
-    bool dry_run;
-    link_settings_t *base; /* this and the next members start zeroed */
-    json_t *holders;
-    const mirror_record_t *primary;
-    bool blind; /* their history lacks the former place of an entry */
-    spool_t my_paths, their_paths, directories, closed, strays; /* the caller's */
-    dfs_error_t err;
-} settings_merge_t;
-
-/* Repeats my revocations since the takeover that their record PRIMARY describes. */
-int mirror_settings_merge (settings_merge_t *self, const mirror_record_t *primary,
-                           dfs_error_t *err);
-/* If STEP copies a directory that I have renamed, creates the copy with the settings of
- * their directory. */
-int mirror_settings_carry (const settings_merge_t *self, const tree_step_t *step,
-                           dfs_error_t *err);
 /* Prints the directories that the mirror TREE omits. */
 void mirror_settings_print_omitted (dfs_t *dfs, const mirror_record_t *tree);
 /* Copies the directories that the new primary THEIRS could never read from the old

@@ -2,6 +2,7 @@
 /* The command coordinates with dfs-link by polling the mirror's record and its lock. */
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/copy_remote.h"
+#include "client/cli/remote/merge_access.h"
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/remote/takeover.h"
 #include "client/lib/dfs_fs.h"
@@ -314,12 +315,12 @@ static void report_step (const link_buckets_t *buckets, const tree_step_t *step)
 static int check_step (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
     const link_buckets_t *buckets = arg;
-    const settings_merge_t *settings = buckets->arg;
+    const merge_access_t *settings = buckets->arg;
     const int rc = precondition_check (settings->planned, buckets->to, step, err);
 
     if (rc >= 0)
         report_step (buckets, step);
-    return rc == 0 ? mirror_settings_carry (settings, step, err) : rc;
+    return rc == 0 ? merge_access_carry (settings, step, err) : rc;
 }
 
 /* An obstacle that has appeared since the plan was made is a conflict. */
@@ -347,7 +348,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
                       mine = {dfs, path};
     const tree_root_t theirs = {remote, remote_record->path},
                       known = {planned, remote_record->path};
-    settings_merge_t settings = {mine, theirs, planned, .dry_run = dry_run};
+    merge_access_t settings = {mine, theirs, planned, .dry_run = dry_run};
     link_bucket_set_t set = {0};
     link_buckets_t buckets = {.set = remote_buckets_supported (remote) ? &set : NULL,
                               .arg = &settings,
@@ -365,14 +366,16 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     dfs_moment_t now = {0};
 
     merge.closed = &settings.closed;
+    merge.gone = &settings.gone;
     merge.version = remote_record->version;
     dfs_read_at (then, merge.version);
-    int rc = mirror_settings_merge (&settings, remote_record, err);
+    int rc = merge_access_prepare (&settings, remote_record, err);
     if (rc == 0)
         rc = dfs_moment (remote, "0s", &now, err);
     dfs_read_at (planned, now.version);
-    if (rc == 0)
-        rc = link_merge (&merge, job, err);
+    if (rc == 0 && (rc = link_merge (&merge, job, err)) == 0)
+        rc = merge_access_finish (&settings, job, merge.base.dfs && !merge.withheld,
+                                  err);
     if (rc == 0 && dry_run)
         rc = copy_remote_preview (job, theirs.path, false, err);
     else if (rc == 0)
@@ -393,9 +396,9 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
         tool_say (
             "the history has no common state of both directories, so the merge "
             "deletes nothing, and keeps both versions of each file that differs\n");
-    if (rc == 0 && (settings.blind || settings.strays.count))
-        tool_say ("an old entry arrives private if the history does not show its "
-                  "place; repeat each 'unshare' and 'chmod' of a renamed entry\n");
+    if (rc == 0 && (settings.unplaced || settings.hidden.count))
+        tool_say ("an old entry becomes private if the history does not show its "
+                  "counterpart; check each one before you share or move it\n");
     const uint64_t files = tree_result (job)->progress.files + buckets.totals.copied;
     if (rc == 0 && !dry_run)
         tool_say ("sent %" PRIu64
@@ -409,11 +412,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     tree_job_destroy (&job);
     free (name);
     link_bucket_set_clear (&set);
-    spool_clear (&settings.closed);
-    spool_clear (&settings.strays);
-    spool_clear (&settings.directories);
-    spool_clear (&settings.my_paths);
-    spool_clear (&settings.their_paths);
+    merge_access_clear (&settings);
     dfs_close (&then);
     return rc;
 }

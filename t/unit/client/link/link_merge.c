@@ -133,7 +133,8 @@ static size_t plan_return (dfs_t *base, const dfs_t *mine, const dfs_t *theirs,
                           options.to,
                           "a",
                           .buckets = &(link_buckets_t){0},
-                          .closed = &(spool_t){.failure = &(dfs_error_t){0}}};
+                          .closed = &(spool_t){.failure = &(dfs_error_t){0}},
+                          .gone = &(spool_t){.failure = &(dfs_error_t){0}}};
 
     *out = tree_job_new (&options);
     assert_int_equal (link_merge (&merge, *out, &(dfs_error_t){0}), 0);

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The keys and names that merge_access.c and merge_leftovers.c share. The macros write
+ * to a local array, char key[KEY_SIZE]. */
+#ifndef CLIENT_CLI_REMOTE_MERGE_ACCESS_PRIVATE_H
+#define CLIENT_CLI_REMOTE_MERGE_ACCESS_PRIVATE_H
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "client/cli/remote/merge_access.h"
+
+#define KEY_OF(entry) (snprintf (key, sizeof key, "/%" PRIx64, (entry)->inode), key)
+/* The two copies of a file keep their size and time through any rename. */
+#define CONTENT_OF(entry)                                                              \
+    (snprintf (key, sizeof key, "/%" PRIx64 "/%" PRIx64, (entry)->size,                \
+               (entry)->mtime_ns),                                                     \
+     key)
+#define KEY_SIZE 36
+#define BOX      "unplaced-%" PRIu64
+
+/* Gives DIR, whose entry is OWN, the protections of OTHER. */
+int merge_protect (const tree_root_t *dir, const tree_entry_t *own,
+                   const tree_entry_t *other, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Deletes or closes the entries of the new primary that a merge by name leaves behind,
+ * because one side has renamed them. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/remote/merge_access_private.h"
+#include "client/tool/tool.h"
+#include "common/memory.h"
+
+static int note_deleted (const tree_step_t *step, void *settled, dfs_error_t *err)
+{
+    (void)err;
+    if (tree_step_deletes (step))
+        spool_put (settled, step->to.path, NULL);
+    return 0;
+}
+
+/* Returns 1 if THEIR entry may be the counterpart of one that I may have closed. */
+static int is_suspect (merge_access_t *self, const tree_entry_t *their,
+                       dfs_error_t *err)
+{
+    tree_step_t known = {0};
+    tree_entry_t my = {0};
+    char key[KEY_SIZE];
+    const bool sure = spool_get (&self->their_paths, KEY_OF (their), &known);
+    int rc = 0;
+
+    if (their->type == DFS_DIRECTORY)
+        rc = self->lost_directory && (!sure || self->forgot) &&
+             their->version <= self->primary->local_version &&
+             spool_get (&self->their_directories, their->path, &known) && !known.first;
+    else if (their->type == DFS_FILE &&
+             spool_get (&self->exposed, CONTENT_OF (their), NULL) &&
+             (rc = tree_stat (&self->mine, sure ? known.to.path : their->path, 0, &my,
+                              err)) == 0)
+        rc = my.type != DFS_FILE || my.size != their->size ||
+             my.mtime_ns != their->mtime_ns;
+    tree_entry_clear (&my);
+    tree_step_clear (&known);
+    return rc;
+}
+
+/* Creates the private directory BOX. A user may have stored a symlink under its name.
+ */
+static int make_box (dfs_t *dfs, const char *box, dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    int rc = dfs_mkdir (dfs, box, 0700, false, err);
+
+    if (rc == DFS_EEXIST && (rc = dfs_stat (dfs, box, false, &st, err)) == 0 &&
+        st.type != DFS_DIRECTORY)
+        rc = fail (
+            err, DFS_EEXIST,
+            "the merge needs the path %.300s; rename that entry in the new primary",
+            box);
+    dfs_stat_clear (&st);
+    return rc < 0 ? rc : dfs_share_private (dfs, box, true, err);
+}
+
+/* A file cannot be private itself, so it moves into a private directory next to it. */
+static int hide_file (merge_access_t *self, const char *path, uint64_t inode)
+{
+    char *parent = tree_parent (path), *shown = tool_shown (path),
+         *box = memory_printf ("%s/" BOX, parent, self->primary->local_version),
+         *dest = memory_printf ("%s/%s", box, basename (path)),
+         *other = memory_printf ("%s/%" PRIu64, box, inode);
+    const bool done =
+        strcmp (basename (parent), basename (box)) == 0; /* by an earlier merge */
+    dfs_t *dfs = self->theirs.dfs;
+    int rc = 0;
+
+    if (!done && !self->dry_run && (rc = make_box (dfs, box, &self->err)) == 0 &&
+        (rc = dfs_rename (dfs, path, dest, true, &self->err)) == DFS_EEXIST)
+        rc = dfs_rename (dfs, path, other, true, &self->err);
+    if (!done && rc == 0)
+        tool_say ("%s moves into the private directory %s, because it may have been "
+                  "closed here\n",
+                  shown, basename (box));
+    free (other);
+    free (dest);
+    free (box);
+    free (shown);
+    free (parent);
+    return rc;
+}
+
+static int list_holder (const dfs_grant_t *grant, void *holders)
+{
+    return json_object_set_new (holders, grant->who, json_null ());
+}
+
+/* Names each permission that it removes, so that an administrator can give it again. */
+static int unshare_all (merge_access_t *self, const tree_root_t *dir, const char *shown)
+{
+    json_t *holders = json_object (), *value;
+    dfs_rights_t rights = {0};
+    const char *who;
+    int rc = dfs_rights (dir->dfs, dir->path, NULL, &rights, list_holder, holders,
+                         &self->err);
+
+    if (rights.is_public)
+        json_object_set_new (holders, LINK_PUBLIC, json_null ());
+    json_object_foreach (holders, who, value)
+    {
+        if (rc == 0 && !self->dry_run)
+            rc = link_settings_lower (dir->dfs, dir->path, who, DFS_RIGHT_NONE,
+                                      &self->err);
+        if (rc == 0)
+            tool_say ("%s/ is no longer shared with %s, because that access may have "
+                      "been revoked here\n",
+                      shown, strcmp (who, LINK_PUBLIC) ? who : "the public");
+    }
+    json_decref (holders);
+    return rc;
+}
+
+static int close_entry (const tree_entry_t *their, void *arg)
+{
+    merge_access_t *self = arg;
+    const bool directory = their->type == DFS_DIRECTORY;
+    tree_step_t need = {0};
+
+    if (!*their->path || spool_covers (&self->settled, their->path))
+        return 0;
+    spool_get (&self->exposed, their->path, &need);
+    dfs_error_t why = {0};
+    const int suspect = is_suspect (self, their, &why);
+    const bool hidden = suspect > 0 && spool_covers (&self->hidden, their->path);
+    char *path = tree_join (self->theirs.path, their->path), *shown = tool_shown (path);
+    const tree_root_t at = {self->theirs.dfs, path};
+
+    if (suspect > 0 && !hidden) {
+        need = (tree_step_t){.set = KEEP_PRIVATE, .to.mode = directory ? 0077 : 0};
+        spool_put (&self->hidden, their->path, NULL);
+    }
+    /* A table reports its failure in ERR. */
+    int rc = suspect < 0 ? fail_from (&self->err, suspect, &why) : self->err.code;
+    const unsigned mode = their->mode & ~need.to.mode & 07777;
+    if (rc == 0 && their->mode & need.to.mode) {
+        tool_say ("%s gets the mode %04o, because its attributes %s changed here\n",
+                  shown, mode, suspect ? "may have" : "have");
+        rc = self->dry_run ? 0
+                           : dfs_setattr (at.dfs, path, mode, UINT64_MAX, &self->err);
+    }
+    if (rc == 0 && need.set && !directory && !their->in_bucket)
+        rc = hide_file (self, path, their->inode);
+    if (rc == 0 && need.set && directory && !their->is_private)
+        tool_say ("%s/ becomes private in the new primary\n", shown);
+    if (rc == 0 && need.set && directory && !self->dry_run)
+        rc = merge_protect (
+            &at, their,
+            &(tree_entry_t){.is_private = true,
+                            .enforces_modes = need.set & KEEP_ENFORCED_MODES},
+            &self->err);
+    if (rc == 0 && suspect && their->shares)
+        rc = unshare_all (self, &at, shown);
+    free (shown);
+    free (path);
+    if (rc == DFS_ENOENT || rc == DFS_ENOTDIR) /* a user has moved it since the plan */
+        rc = DFS_ECONFLICT;
+    self->err.code = rc;
+    return rc < 0;
+}
+
+int merge_access_finish (merge_access_t *self, tree_job_t *plan, bool deletes,
+                         dfs_error_t *err)
+{
+    tree_step_t step = {0};
+
+    if (self->denied)
+        return 0;
+    int rc =
+        tree_steps (plan, TREE_REPLACE, TREE_DELETE, note_deleted, &self->settled, err);
+    for (uint64_t at = 0; deletes && spool_read (&self->carried, &at, &step);)
+        if (!spool_get (&self->pinned, step.to.path, NULL) &&
+            !spool_covers (&self->settled, step.to.path)) {
+            tree_add (plan, &step);
+            spool_put (&self->settled, step.to.path, NULL);
+        }
+    if (rc == 0 && !self->err.code && (self->exposed.count || self->lost_directory))
+        rc = tree_each (&(tree_root_t){self->planned, self->theirs.path}, "",
+                        close_entry, self, err);
+    return self->err.code ? fail_from (err, self->err.code, &self->err) : rc;
+}
