@@ -80,6 +80,24 @@ test_expect_success 'nor does it publish a bucket or change its settings after a
     kill -CONT $frozen && wait_until 60 is_decided $((before + 2)) has_no_settings && has_no_settings && put_settings g1
 '
 
+put_attributes () { # COMMAND GATEWAY TAG ACL HOLD
+    "$1" -X PUT -d "<Tagging><TagSet><Tag><Key>k</Key><Value>$3</Value></Tag></TagSet></Tagging>" "$(through "$2" "tagged?tagging=" held)" &&
+        "$1" -X PUT -H "Content-Length: 0" -H "x-amz-acl: $4" "$(through "$2" "open?acl=" held)" &&
+        "$1" -X PUT -d "<LegalHold><Status>$5</Status></LegalHold>" "$(through "$2" "locked?legal-hold=" held)"
+}
+has_later_attributes () {
+    s3_curl "$(through g2 "tagged?tagging=" held)" | grep later && s3_curl "$(through g2 "locked?legal-hold=" held)" | grep ">ON<" &&
+        s3_curl "$(through g2 "open?acl=" held)" >acl && ! grep AllUsers acl
+}
+test_expect_success 'nor does it restore earlier tags, publish an object or lift a legal hold' '
+    s3_curl -X PUT -H "Content-Length: 0" -H "x-amz-bucket-object-lock-enabled: true" "$(through g2 "" held)" &&
+    for name in tagged open locked; do s3_curl -T early "$(through g2 $name held)" || return 1; done &&
+    put_attributes s3_curl g1 first public-read ON && before=$(refusals c/logs/g1.log) && kill -STOP $frozen &&
+    put_attributes gives_up g1 early public-read OFF && gives_up "$(through g1 source)" && gives_up "$(through g1 source)" &&
+    put_attributes s3_curl g2 later private ON && kill -CONT $frozen &&
+    wait_until 60 is_decided $((before + 3)) has_later_attributes && has_later_attributes
+'
+
 test_expect_success 'a client that half-closes its connection replaces and recreates an object' '
     record s3_curl -v -H Expect: -T early "$(through g1 half)" >request && half_close && half_close &&
     s3_curl -T later "$(through g2 half)" && half_close && dfs-client cat /bucket/half | cmp - early &&

@@ -53,8 +53,11 @@ const char *fence_enable (dfs_t *dfs);
 typedef struct requester {
     int socket;
     uint64_t log_offset; /* the log time minus clock_boot, or 0 */
+    /* The request only changes an attribute. In other requests, such a change would
+     * take the request's own earlier changes for later ones. */
+    bool amends;
 } requester_t;
-extern _Thread_local const requester_t *client_requester;
+extern _Thread_local requester_t *client_requester;
 
 file_state_t file_state (dfs_file_t *file);
 /* Returns the size of FILE without its buffered appends, whose offsets are not final.

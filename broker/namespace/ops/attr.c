@@ -241,6 +241,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
     Dfs__RecInode *rec;
     int rc = find_target (op, setattr, &at, &rec, err);
     if (rc == 0)
+        rc = check_overtaken (op, rec, err);
+    if (rc == 0)
         rc = check_ids (op, setattr, rec, err);
     if (rc == 0 && changes_import_record (op, setattr))
         rc = check_import_record (op, at.inode, rec, err);

@@ -74,6 +74,8 @@ int op_object_lock (op_t *op, const Dfs__OpObjectLock *request, dfs_error_t *err
     int rc = find_version (op, request, &key, &version, err);
 
     if (rc == 0)
+        rc = check_overtaken (op, version.rec, err);
+    if (rc == 0)
         rc = check_date (op, &key, request, err);
     if (rc == 0)
         rc = version_may_manage (op, &key, err);
@@ -90,6 +92,8 @@ int op_object_lock (op_t *op, const Dfs__OpObjectLock *request, dfs_error_t *err
         rc = open_files_end_draft (op, draft, version.inode, err);
     if (rc < 0)
         return rc;
+    if (op->view->level >= FEATURE_LOCK_FENCING)
+        inode_stamp (op, version.rec, false);
     answer (op, version.inode, version.rec);
     op->result->object = version_describe (op->scratch, version.rec);
     return inode_amend (op, version.inode, version.rec, err);

@@ -46,6 +46,14 @@ int check_stale (const op_t *op, const Dfs__RecInode *rec, bool asked, uint64_t 
     return fail_reason (err, DFS_ESTALE, REASON_FILE_SAVED_AGAIN);
 }
 
+int check_overtaken (const op_t *op, const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    return op->late && !op->late->version && rec->ctime_ns > op->late->time_ns &&
+                   rec->ctime_ns <= op->time
+               ? fail_reason (err, DFS_ESTALE, REASON_FILE_SAVED_AGAIN)
+               : 0;
+}
+
 int inherited_policy (op_t *op, place_t *at, uint32_t *policy, dfs_error_t *err)
 {
     int rc = 0;

@@ -74,6 +74,8 @@ int check_version (const Dfs__RecInode *rec, bool asked, uint64_t version,
 /* Works like check_version, but also keeps a late change from undoing a later save. */
 int check_stale (const op_t *op, const Dfs__RecInode *rec, bool asked, uint64_t version,
                  dfs_error_t *err);
+/* Keeps a gateway's late change of an attribute from undoing a later change of REC. */
+int check_overtaken (const op_t *op, const Dfs__RecInode *rec, dfs_error_t *err);
 /* Prepares REC, in memory, for new content: it calls object_headers_renew, and applies
  * the operation's SET, which may be NULL. */
 int renew_attributes (op_t *op, const Dfs__OpSetattr *set, bool appends,

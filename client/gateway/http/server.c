@@ -59,8 +59,9 @@ static void run_request (void *task, void *arg)
     server_t *self = arg;
     request_t *request = task;
     const server_options_t *options = &self->options;
-    const requester_t requester = {request->socket,
-                                   options->log_offset ? *options->log_offset : 0};
+    requester_t requester = {.socket = request->socket,
+                             .log_offset =
+                                 options->log_offset ? *options->log_offset : 0};
     client_requester = &requester;
     if (request->queued_ns) {
         pthread_mutex_lock (&self->lock);

@@ -19,7 +19,7 @@
 #include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
 
-_Thread_local const requester_t *client_requester;
+_Thread_local requester_t *client_requester;
 static _Thread_local local_user_t caller;
 static _Thread_local local_groups_t groups;
 static _Thread_local unsigned exposed;
@@ -192,6 +192,8 @@ static uint64_t request_time (const call_t *call, const Dfs__Op *op)
     const bool replaces =
         op->op_case == DFS__OP__OP_COMMIT || op->op_case == DFS__OP__OP_CLONE ||
         op->op_case == DFS__OP__OP_BUCKET || op->op_case == DFS__OP__OP_PUBLISH ||
+        op->op_case == DFS__OP__OP_OBJECT_LOCK ||
+        (op->op_case == DFS__OP__OP_SETATTR && from && from->amends) ||
         (op->op_case == DFS__OP__OP_MKDIR && op->mkdir->object) ||
         (op->op_case == DFS__OP__OP_RMDIR && op->rmdir->object) ||
         (op->op_case == DFS__OP__OP_UNLINK && op->unlink->object);

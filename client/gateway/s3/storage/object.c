@@ -9,9 +9,11 @@
 #include <sys/stat.h>
 
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/versions.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/writers.h"
 #include "client/tool/folders.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
@@ -402,6 +404,8 @@ const failure_t *object_set_xattr (const s3_t *self, const char *name, const cha
     dfs_error_t err = {0};
     const failure_t *failure = object_read_subject (self, &object);
 
+    /* Encryption follows a change of the directory, and no request can undo it. */
+    client_requester->amends = strcmp (name, ENCRYPTION_XATTR) != 0;
     if (!failure && set_xattr (self->dfs, &object, name, text, &err) < 0)
         failure =
             failure_from_error (&err, self->key ? &FAILURE_NO_KEY : &FAILURE_NO_BUCKET);
