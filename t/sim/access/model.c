@@ -291,6 +291,18 @@ static set_t publishers (const state_t *s, const name_t *name, enum public_verb 
 
 /* --- names --- */
 
+/* Returns the subjects that may delete another user's file in the directory NAME. */
+static set_t content_removers (const state_t *s, const name_t *name)
+{
+    const node_t *dir = &s->nodes[name->inode];
+    const set_t passes = dir->enters & mode_in (s, dir, dir, W | X);
+    const set_t writes =
+        model_holders (s, dir, CAN_WRITE) & dir->verbs[DELETES] & passes;
+
+    return writes |
+           (publishers (s, name, ANYONE_DELETES) & writes ? BIT (PUBLIC) & passes : 0);
+}
+
 static void derive_name (state_t *s, name_t *name)
 {
     static const unsigned public_verbs[2][ACTIONS] = {
@@ -341,8 +353,10 @@ static void derive_name (state_t *s, name_t *name)
         node->may[action] |= name->may[action];
         node->shared[action] |= shared[action];
     }
-    if (is_dir && name->path)
+    if (is_dir && name->path) {
         name->may[REMOVE] &= tree_removers (s, name->inode, parent);
+        node->empties = content_removers (s, name);
+    }
     node->sets_mode |=
         name->may[CHANGE] & (dir->enforced ? model_owners (s, node) : ALL);
     node->keeps |= model_holders (s, dir, CAN_READ) & modes[READ];

@@ -84,7 +84,7 @@ typedef struct principal {
         const char *prefix; /* one name, or NULL */
         const char *s3;     /* the requests of a policy, or NULL */
     } grants[GRANTS_MAX];
-    unsigned file; /* of a link; it lies in the directory of the first grant */
+    unsigned file;   /* of a link; it lies in the directory of the first grant */
     unsigned folder; /* of a folder link or an upload link, which has no grant */
     bool uploads, has_terms;
     bool foreign; /* another user has put FILE in the place of the linked one */
@@ -128,6 +128,7 @@ typedef struct node {
     set_t may[ACTIONS];               /* through any name */
     set_t shared[ACTIONS];            /* the same without modes */
     set_t sets_mode;
+    set_t empties;  /* may delete files in this directory, apart from the sticky bit */
     set_t keeps;    /* these subjects keep access to its history */
     set_t removers; /* the keys whose policy may delete this directory itself */
 } node_t;
@@ -146,8 +147,8 @@ typedef struct state {
     set_t family[DAN + 1]; /* a person, with all credentials */
     set_t active, linkers;
     unsigned mapped[GUEST + 1]; /* the person who has the UID of each caller, or 0 */
-    node_t *nodes; /* by inode number */
-    name_t *names; /* parents come first */
+    node_t *nodes;              /* by inode number */
+    name_t *names;              /* parents come first */
     unsigned n_nodes, n_names;
 } state_t;
 

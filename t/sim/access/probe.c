@@ -274,7 +274,7 @@ static void check_who (world_t *w, const name_t *name)
 {
     const node_t *node = &w->now->nodes[name->inode];
     Dfs__Rights request = {.explain = true};
-    set_t reported[ACTIONS] = {0};
+    set_t reported[ACTIONS + 1] = {0}; /* the last one is MAY_REMOVE_INSIDE */
     Dfs__RightsReply reply;
     dfs_error_t err;
 
@@ -283,14 +283,16 @@ static void check_who (world_t *w, const name_t *name)
         assert_ok (namespace_who (w->fx.ns, &request, ADMIN, w->fx.time, w->fx.arena,
                                   &reply, &err));
         for (size_t i = 0; i < reply.n_access; i++)
-            EACH (action, reply.access[i]->actions & (BIT (ACTIONS) - 1))
+            EACH (action, reply.access[i]->actions)
                 reported[action] |= BIT (reply.access[i]->holder == HOLDER_PUBLIC
                                              ? PUBLIC
                                              : reply.access[i]->id);
     } while ((request.after = reply.next));
     w->tally->reports++;
-    for (int action = 0; action < ACTIONS; action++) {
-        const set_t model = action == REMOVE ? name->may[action] : node->may[action];
+    for (int action = 0; action <= ACTIONS; action++) {
+        const set_t model = action == ACTIONS  ? node->empties
+                            : action == REMOVE ? name->may[action]
+                                               : node->may[action];
         /* For a directory, the public's row also stands for single keys below it. */
         const set_t vague = is_escaped (name) || reply.partial ? BIT (PUBLIC)
                             : node->kind == DIRECTORY ? reported[action] & BIT (PUBLIC)

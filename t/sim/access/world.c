@@ -14,8 +14,8 @@
 
 #define START (20000 * (24 * HOUR))
 
-const char *const action_names[ACTIONS] = {"read", "add to", "change", "remove",
-                                           "manage"};
+const char *const action_names[ACTIONS + 1] = {
+    "read", "add to", "change", "remove", "manage", "delete the contents of"};
 
 static Dfs__Op *wrap_body (arena_t *arena, void *body)
 {

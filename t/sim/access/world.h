@@ -69,7 +69,7 @@ typedef struct world {
     char failure[512];         /* the first one; later entries are not applied */
 } world_t;
 
-extern const char *const action_names[ACTIONS];
+extern const char *const action_names[ACTIONS + 1];
 
 /* --- world.c: applies and records entries --- */
 
