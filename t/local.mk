@@ -147,11 +147,8 @@ check-long:
 check-full-counts:
 	command -v mmdebstrap >/dev/null || $(top_srcdir)/quickstart deps package
 	@$(fresh_seed); DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check-all
-# In a test that injects faults, a failing command may be the first to reveal one.
 check-refusals:
-	DFS_TEST_REFUSALS=1 $(MAKE) $(AM_MAKEFLAGS) check TEST_SUITE_LOG=refusals.log TESTS="$$(cd $(top_srcdir) && \
-		echo $$(grep -LiE 'kill|fault[^ ]|preload|flip_bits|hosts|baddisk| stop |restart|damage|set_clock' \
-		$$(grep -lE 'test_must_fail|test_expect_code' $(QUICK_TESTS) $(EXTENDED_TESTS))))"
+	DFS_TEST_REFUSALS=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$$(extended_tests) $$(QUICK_TESTS)' EXTENDED_SIMULATIONS= TEST_SUITE_LOG=refusals.log
 # The fault search and the soak have time limits, so they run only beside each other.
 EXTRA_DIST += t/faults
 check-faults:

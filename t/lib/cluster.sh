@@ -101,7 +101,7 @@ silence () { # TIME [CONFIG]: that a worker may be silent for
 # cluster_down NAME: stops it; every daemon must have ended by itself, with nothing for a
 # sanitizer to complain about in any log.
 cluster_down () {
-    dfs-cluster stop "$PWD/$1" && cluster_clean "$1"
+    refusals_judge "$PWD/$1" && dfs-cluster stop "$PWD/$1" && cluster_clean "$1"
 }
 cluster_clean () {
     for cluster_log in "$PWD/$1"/logs/*.log; do

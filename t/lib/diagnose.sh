@@ -27,6 +27,13 @@ test_eval_ () {
 }
 # The log shows the duration of each case.
 test_ok_ () {
+    refusals_none_left </dev/null || {
+        # The case itself has succeeded, so the later ones keep their time to wait.
+        diagnose_patience=${wait_no_more-}
+        test_failure_ "$*" "this case has left a condition that t/health/provoked does not list"
+        wait_no_more=$diagnose_patience
+        return
+    }
     test_success=$((test_success + 1))
     say_color "" "ok $test_count - $*"
     diagnose_duration

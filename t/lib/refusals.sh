@@ -1,51 +1,60 @@
 # SPDX-License-Identifier: MPL-2.0
-# Checks that a refused command leaves a healthy cluster healthy. Sourced by cluster.sh.
+# Checks that refused requests leave a healthy cluster healthy. Sourced by cluster.sh.
+# It judges the clusters after each case and in cluster_down, so the interface that refused does not matter.
 # shellcheck shell=sh
 
-# check_refusals: from now on, test_must_fail and test_expect_code make that check.
+# check_refusals: enables the check for the rest of this file.
 check_refusals () {
     refusals_checked=t
 }
-
-# The administrator asks, because the test may act as another user.
-refusal_healthy () (
-    { set +x; } 4>/dev/null
-    refusal_status=$(dfs-client status --user admin --timeout 5 2>&1 </dev/null)
-    printf '%s\n' "$refusal_status"
-    printf '%s\n' "$refusal_status" | grep -q "^cluster .*: ok"
-)
-
-# stays_healthy COMMAND…: returns the exit status of the command, or 127 if the cluster was healthy only before it.
-stays_healthy () {
-    if test -z "${refusals_checked-}" || test ! -d "${DFS_CONFIG:+${DFS_CONFIG%/*}/run}" || ! refusal_healthy >/dev/null; then
-        "$@"
-        return
-    fi
-    "$@"
-    set -- $? "$*"
-    test "$1" -eq 0 || wait_until 5 refusal_healthy 2>&4 || {
-        echo "the cluster is no longer healthy after: $2" >&4
-        return 127
-    }
-    return "$1"
-}
-
-# These replace the functions of sharness, and accept the same exit statuses.
-test_must_fail () {
-    stays_healthy "$@"
-    exit_code=$?
-    test $exit_code -ne 0 && test $exit_code -ne 127 && { test $exit_code -le 129 || test $exit_code -gt 192; } && return
-    echo "test_must_fail: the exit status is $exit_code: $*" >&2
-    return 1
-}
-test_expect_code () {
-    want_code=$1
-    shift
-    stays_healthy "$@"
-    exit_code=$?
-    test $exit_code = "$want_code" && return
-    echo "test_expect_code: command exited with $exit_code, we wanted $want_code $*" >&2
-    return 1
-}
-
 test -z "${DFS_TEST_REFUSALS-}" || check_refusals
+
+# refusals_complete DIR: all brokers and workers of this cluster run on the loopback interface of this host.
+refusals_complete () {
+    nodes=$(awk '/^[a-z]/ { section = $1 } section ~ /^(brokers|workers)$/ && /^    [^ #]/ { print $1 }
+        $1 == "host" && $3 !~ /^"?(127\.|localhost|::1)/ { exit 1 }' "$1/cluster.cfg") && test -n "$nodes" || return
+    for node in $nodes; do
+        pid=$(sed -n 's/^pid //p' "$1/run/$node.ready")
+        test "/proc/${pid:-0}/ns/net" -ef /proc/self/ns/net && ! grep -q "^State:.T" "/proc/$pid/status" || return
+    done
+} 2>/dev/null
+
+# refusals_unexplained DIR: prints the conditions that t/health/provoked does not list for this test
+# file, and that no earlier case has left.
+refusals_unexplained () {
+    env -i "$builddir/client/dfs-client" status --config "$1/cluster.cfg" --user admin --timeout 30 2>&1 |
+        awk -v test="${0##*/}" -v known="$(cat "$refusals_left.earlier" 2>/dev/null)" '
+            FILENAME != "-" { if ($1 == "*" || $1 == test) known = known " " $0; next }
+            function report(code, text) { if (known " " !~ " " code "[ :,]") print text }
+            /^cluster .*: / { answered = 1 }
+            /^(warning|critical|unknown) [A-Z_]+[ :,]/ { sub(/[:,]/, "", $2); report($2, $0) }
+            END { if (!answered) report("NO_STATUS", "unknown NO_STATUS " $0) }' "$srcdir/t/health/provoked" -
+}
+refusals_settled () {
+    ! refusals_complete "$1" || ! refusals_unexplained "$1" | grep . >"$refusals_left.now"
+}
+
+# refusals_judge DIR…: adds to the file $refusals_left each unexplained condition that these clusters keep.
+refusals_left=$SHARNESS_TEST_DIRECTORY/left
+refusals_judge () {
+    test -n "${refusals_checked-}" || return 0
+    (
+        { set +x; } 4>/dev/null
+        for dir; do
+            test -d "$dir/logs" && refusals_complete "$dir" || continue
+            echo "# checked the health of $(basename "$dir")" >&5
+            wait_until 5 refusals_settled "$dir" 2>/dev/null ||
+                tee -a "$refusals_left.earlier" <"$refusals_left.now" >>"$refusals_left"
+        done
+    )
+}
+
+# refusals_none_left: ends a case. Fails, and prints the conditions, if the case has left any.
+refusals_none_left () {
+    test -n "${refusals_checked-}" || return 0
+    refusals_judge "$SHARNESS_TRASH_DIRECTORY"/*/ "$SHARNESS_TRASH_DIRECTORY"/*/*/
+    test -s "$refusals_left" || return 0
+    sed 's/^/# left behind: /' "$refusals_left"
+    rm "$refusals_left"
+    return 1
+}
