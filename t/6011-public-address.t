@@ -90,6 +90,7 @@ has_later_attributes () {
         s3_curl "$(through g2 "open?acl=" held)" >acl && ! grep AllUsers acl
 }
 test_expect_success 'nor does it restore earlier tags, publish an object or lift a legal hold' '
+    dfs-client share / s3-user --manage &&
     s3_curl -X PUT -H "Content-Length: 0" -H "x-amz-bucket-object-lock-enabled: true" "$(through g2 "" held)" &&
     for name in tagged open locked; do s3_curl -T early "$(through g2 $name held)" || return 1; done &&
     put_attributes s3_curl g1 first public-read ON && before=$(refusals c/logs/g1.log) && kill -STOP $frozen &&
