@@ -13,6 +13,7 @@
 typedef struct checker {
     link_buckets_t buckets; /* must be the first member */
     bool has_versions;      /* the destination supports them */
+    unsigned top_ignored;
     link_differs_f *on_difference;
     void *arg;
     link_check_result_t *result;
@@ -75,6 +76,7 @@ static int compare (const tree_root_t *from, const tree_root_t *to, checker_t *s
         .to = to,
         .omitted = &self->result->omitted};
     options.requested |= KEEP_LINKS;
+    options.top_ignored = self->top_ignored;
     options.visit = visit;
     options.drop = link_buckets_drop;
     options.arg = self;
@@ -123,11 +125,14 @@ int link_count_extra_versions (const tree_root_t *from, const tree_root_t *to,
     return rc;
 }
 
-int link_check (const tree_root_t *from, const tree_root_t *to,
+int link_check (const tree_root_t *from, const tree_root_t *to, unsigned top_ignored,
                 link_differs_f *on_difference, void *arg, link_check_result_t *result,
                 dfs_error_t *err)
 {
-    checker_t self = {.on_difference = on_difference, .arg = arg, .result = result};
+    checker_t self = {.top_ignored = top_ignored,
+                      .on_difference = on_difference,
+                      .arg = arg,
+                      .result = result};
 
     *result = (link_check_result_t){0};
     return compare (from, to, &self, &(version_counts_t){0}, err);

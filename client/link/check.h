@@ -27,7 +27,7 @@ typedef struct link_check_result {
  * ON_DIFFERENCE with the relative path of each difference, and with the ID if that is a
  * version in a bucket. The times and modes of
  * directories are ignored, because a read of the history does not return them. */
-int link_check (const tree_root_t *from, const tree_root_t *to,
+int link_check (const tree_root_t *from, const tree_root_t *to, unsigned top_ignored,
                 link_differs_f *on_difference, void *arg, link_check_result_t *result,
                 dfs_error_t *err);
 

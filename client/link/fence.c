@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_fs.h"
 #include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
 #include "client/link/settings.h"
@@ -37,6 +38,7 @@ int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tr
     old->seen_ns = old->omitted = old->inode = old->local_version = 0;
     old->incarnation = old->max_inode = 0;
     old->demoted = true;
+    old->closed = tree->closed;
     old->fenced = version == 0;
     old->kept = rc == 0 && old->fenced &&
                 link_settings_keep (&(tree_root_t){remote, tree->source}, err) == 0;
@@ -100,4 +102,18 @@ void fence_old_primary (dfs_t *local, const mirror_record_t *record, const char 
         log_info ("old_home_knows", "path=%s cluster=%s",
                   log_quote (path, sizeof path, record->path), record->cluster);
     dfs_close (&remote);
+}
+
+/* A dfs-link holds a write lock on its mirror. Other users may test only a read lock.
+ */
+bool fence_is_locked (dfs_t *dfs, const char *path)
+{
+    dfs_lock_t lock = {.type = DFS_LOCK_READ, .owner = 2, .flock = true};
+    dfs_stat_t st = {0};
+    const bool locked =
+        dfs_stat (dfs, path, false, &st, NULL) == 0 &&
+        dfs_lock (dfs, st.inode, &lock, false, true, NULL) == DFS_EINUSE;
+
+    dfs_stat_clear (&st);
+    return locked;
 }

@@ -18,5 +18,7 @@ void fence_old_primary (dfs_t *local, const mirror_record_t *record,
  */
 int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tree,
                   const char *config, uint64_t version, dfs_error_t *err);
+/* Returns true if a dfs-link updates the mirror at PATH. */
+bool fence_is_locked (dfs_t *dfs, const char *path);
 
 #endif

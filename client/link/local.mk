@@ -17,6 +17,7 @@ client_link_liblink_a_SOURCES = \
 	client/link/merge.c client/link/merge.h \
 	client/link/mirror_record.c client/link/mirror_record.h \
 	client/link/precondition.c client/link/precondition.h \
+	client/link/protection.c client/link/protection.h \
 	client/link/remote_clusters.c client/link/remote_clusters.h \
 	client/link/principals.c client/link/principals.h \
 	client/link/remote_users.c client/link/remote_users.h \
@@ -45,10 +46,11 @@ t_unit_client_link_link_change_tracker_LDFLAGS = $(link_model_flags)
 t_unit_client_link_link_compare_LDADD = $(client_dfs_link_LDADD) $(CMOCKA_LIBS)
 bin_PROGRAMS += client/dfs-link
 client_dfs_link_SOURCES = client/link/main.c client/link/mirror_sync.c client/link/mirror_sync.h \
-	client/link/mirror_sync_private.h client/link/mirror_sync_round.c \
+	client/link/mirror_sync_private.h client/link/mirror_sync_directory.c client/link/mirror_sync_round.c \
 	client/link/broker_refresh.c client/link/broker_refresh.h
 client_dfs_link_LDADD = client/link/liblink.a client/tool/libdfstool.a \
 	$(libdfs_libs) $(JANSSON_LIBS) -lm
 check_PROGRAMS += t/sweep/mirror_steps
-t_sweep_mirror_steps_SOURCES = t/sweep/mirror_steps.c client/link/mirror_sync.c client/link/mirror_sync_round.c
+t_sweep_mirror_steps_SOURCES = t/sweep/mirror_steps.c client/link/mirror_sync.c client/link/mirror_sync_directory.c \
+	client/link/mirror_sync_round.c
 t_sweep_mirror_steps_LDADD = $(client_dfs_link_LDADD)

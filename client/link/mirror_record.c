@@ -51,6 +51,7 @@ static const struct {
     NUMBER ("deletions", deletions),
     NUMBER ("inode", inode),
     NUMBER ("locked", locked),
+    NUMBER ("closed", closed),
     NUMBER ("incarnation", incarnation),
     NUMBER ("max_inode", max_inode),
 };

@@ -28,6 +28,9 @@ typedef struct mirror_record {
     bool must_fence;
     /* The primary took over from this cluster, or from a lost one of the same name. */
     bool demoted, rebuilt;
+    /* The protections (protection.h) that the primary's top has had since its takeover.
+     * A demoted directory does not copy them. */
+    uint64_t closed;
     /* The remote cluster took over while this cluster was unreachable. The directory
      * accepts no changes, and its changes since the takeover have yet to be merged. */
     bool fenced;

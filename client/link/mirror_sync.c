@@ -133,8 +133,12 @@ static int activate (mirror_sync_t *self, dfs_error_t *err)
         change_tracker_invalidate (self->tracker);
     self->principals_version = 0;
     link_settings_destroy (&self->settings);
+    json_decref (self->stored);
+    self->stored = NULL;
     if (rc == 0 &&
-        !(self->settings = link_settings_load (self->local, self->path, err))) {
+        (link_record_load (self->local, self->path, LINK_PROTECTED, &self->stored,
+                           err) < 0 ||
+         !(self->settings = link_settings_load (self->local, self->path, err)))) {
         self->active = false;
         rc = err->code;
     }
@@ -291,6 +295,9 @@ static void *run (void *arg)
         sleep_unless_stopped (self, pause);
     }
     link_settings_destroy (&self->settings);
+    json_decref (self->stored);
+    json_decref (self->noted);
+    spool_clear (&self->opened);
     close_remote (self);
     dfs_close (&self->local);
     atomic_store (&self->ended, true);

@@ -11,6 +11,7 @@
 #include "client/link/change_tracker.h"
 #include "client/link/mirror_record.h"
 #include "client/link/mirror_sync.h"
+#include "client/link/renames.h"
 #include "client/link/settings.h"
 #include "client/link/throttle.h"
 #include "common/units.h"
@@ -44,7 +45,12 @@ struct mirror_sync {
     uint64_t incarnation;  /* of the primary when the round began */
     uint64_t source_inode; /* the inode that the source path led to */
     bool source_encrypted;
-    bool source_private;      /* the source lies in a private directory */
+    bool source_private;         /* the source lies in a private directory */
+    unsigned source_protections; /* as link_protections_of returns them */
+    json_t *stored, *noted; /* LINK_PROTECTED as stored, and after this comparison */
+    spool_t opened;         /* the directories whose protection has ended */
+    dfs_error_t opened_failure;
+    bool over_quota;          /* a quota has stopped the last round */
     uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */
     uint64_t served_check;    /* check_ns when the last full comparison began */
     bool partial;             /* the last plan was incomplete */
@@ -56,10 +62,12 @@ struct mirror_sync {
     uint64_t local_version; /* the local version at which it matched */
     uint64_t
         earlier; /* the previous version; a late event may concern a change since */
-    uint64_t compare_ns;    /* the duration of the last comparison */
-    bool obsolete;          /* the record was removed, or no longer needs this thread */
-    uint64_t deletions;     /* those that stopped the last round, or 0 */
-    char last_error[400];   /* the error that was logged last */
+    uint64_t local_earlier;        /* the local version that matched it */
+    const link_renames_t *renames; /* of the running comparison */
+    uint64_t compare_ns;           /* the duration of the last comparison */
+    bool obsolete;        /* the record was removed, or no longer needs this thread */
+    uint64_t deletions;   /* those that stopped the last round, or 0 */
+    char last_error[400]; /* the error that was logged last */
 };
 
 typedef struct sync_report {
@@ -84,5 +92,21 @@ uint64_t mirror_sync_step (mirror_sync_t *self);
 int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err);
 /* Logs those LOST properties (enum tree_keep) that a mirror normally keeps. */
 void mirror_sync_log_losses (const mirror_sync_t *self, unsigned lost);
+
+/* --- mirror_sync_directory.c --- */
+
+/* The change feed reveals neither changes above the source nor that its path now leads
+ * to another directory. These two functions force a full comparison after them. */
+int mirror_sync_check_parents (mirror_sync_t *self, dfs_error_t *err);
+int mirror_sync_check_source (mirror_sync_t *self, dfs_error_t *err);
+/* Returns the protections of the source's top that they have found. */
+uint64_t mirror_sync_top (const mirror_sync_t *self);
+/* A comparison passes each pair of directories between the other two calls. */
+void mirror_sync_begin_notes (mirror_sync_t *self, bool full);
+int mirror_sync_note_directory (mirror_sync_t *self, const tree_entry_t *from,
+                                const tree_entry_t *to, dfs_error_t *err);
+int mirror_sync_save_notes (mirror_sync_t *self, dfs_error_t *err);
+/* Ends the protections that an earlier comparison has added to OPENED. */
+int mirror_sync_open (mirror_sync_t *self, const spool_t *opened, dfs_error_t *err);
 
 #endif

@@ -11,7 +11,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
 #include "client/link/mirror_sync_private.h"
-#include "client/link/renames.h"
+#include "client/link/protection.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -40,6 +40,8 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
         record->incarnation = report->self->incarnation;
         record->max_inode = *change_tracker_max_inode (report->self->tracker);
         record->remove_max = 0;
+        if (report->self->source_inode)
+            record->closed &= mirror_sync_top (report->self);
         record->omitted = link_settings_omitted (report->self->settings);
         if (report->self->served_check == record->check_ns)
             record->check_ns = 0;
@@ -212,20 +214,19 @@ static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg
     uint64_t *max_inode = change_tracker_max_inode (self->tracker);
 
     *max_inode = from->inode > *max_inode ? from->inode : *max_inode;
+    const bool known =
+        from->type != DFS_DIRECTORY ||
+        change_tracker_note_directory (from->path, from->inode, self->tracker);
+    const int replaced =
+        known ? 0 : link_renames_is_replaced (self->renames, from, to, err);
+    if (replaced)
+        return replaced < 0 ? replaced : TREE_RENEW;
     link_buckets_visit (from, to, arg, err);
     if (from->type != DFS_DIRECTORY)
         return 0;
-    if (link_settings_note (self->settings, ((link_buckets_t *)arg)->from, from->path,
-                            from, err) < 0 ||
-        (self->record.demoted && (to->shares || !*to->path) &&
-         link_settings_limit (self->settings, self->local, &self->record, to,
-                              self->holders, 0, err) < 0))
-        return wrap (err,
-                     "cannot read the permissions of the source directory '%.300s'",
-                     *from->path ? from->path : ".");
-    return change_tracker_note_directory (from->path, from->inode, self->tracker)
-               ? 0
-               : TREE_DESCEND;
+    if (mirror_sync_note_directory (self, from, to, err) < 0)
+        return err->code;
+    return known ? 0 : TREE_DESCEND;
 }
 
 static void note_omitted (const link_setting_t *setting, void *paths)
@@ -253,9 +254,13 @@ static void note_locked (mirror_sync_t *self, const link_buckets_t *buckets)
 
 static tree_job_t *new_job (link_buckets_t *buckets, const tree_scope_t *dirs, size_t n)
 {
+    const mirror_sync_t *self = mirror_of (buckets);
+
     return tree_job_new (&(tree_options_t){
         *buckets->from, *buckets->to, .requested = KEEP_FOR_MIRROR, .exact = true,
-        .mirror = true, .top_private = mirror_of (buckets)->source_private,
+        .mirror = true, .top_private = self->source_private,
+        .top_ignored =
+            link_protections_ignored (self->record.closed, mirror_sync_top (self)),
         .compare = true, .delete_extra = true, .scopes = dirs, .n_scopes = n,
         .visit = on_entry, .drop = link_buckets_drop, .before = link_buckets_before,
         .recover = link_buckets_recover, .progress = on_progress, .pace = on_fetch,
@@ -268,20 +273,28 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
                        tree_job_t **job, dfs_error_t *err)
 {
     mirror_sync_t *self = mirror_of (round);
-    link_renames_t renames = {*round, dirs, n, .earlier = dirs ? self->earlier : 0};
+    link_renames_t renames = {*round,
+                              dirs,
+                              n,
+                              &self->record,
+                              self->holders,
+                              .earlier = dirs ? self->earlier : 0,
+                              .to_earlier = self->local_earlier};
     mirror_record_t primary = {0};
     int rc;
 
     renames.from_version = went_back (self, round->version) ? 0 : self->record.version;
     renames.to_version = self->record.local_version;
     renames.max_inode = dirs ? *change_tracker_max_inode (self->tracker) : UINT64_MAX;
-    if (!self->record.version &&
+    if (!self->record.local_version && self->record.demoted &&
         mirror_record_load (self->remote, self->record.source, &primary,
                             &(dfs_error_t){0}) == 0 &&
         primary.is_primary) {
-        renames.from_version = primary.local_version;
-        renames.to_version = primary.version;
+        if (!self->record.version)
+            renames.from_version = primary.local_version;
+        renames.to_version = self->record.rebuilt ? 0 : primary.version;
     }
+    self->renames = &renames;
     mirror_record_clear (&primary);
     do {
         tree_job_destroy (job);
@@ -290,6 +303,7 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
             (rc = link_renames_apply (&renames, *job, err)) > 0)
             link_settings_end (self->settings, *job, false); /* of former paths */
     } while (rc > 0);
+    self->renames = NULL;
     spool_clear (&renames.origins);
     spool_clear (&renames.moved);
     return rc;
@@ -318,13 +332,15 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
         link_settings_begin (self->settings, self->record.demoted);
         link_bucket_set_clear (&self->buckets);
     }
+    mirror_sync_begin_notes (self, !dirs);
     self->requested = self->fetched = 0;
     int rc = plan_round (&buckets, dirs, n, &job, err);
     self->compare_ns = clock_mono () - began;
     self->partial = tree_result (job)->again; /* hard links need the whole tree */
     if (self->buckets.n > 0)
         link_settings_each (self->settings, note_omitted, &omitted);
-    if (rc == 0 && !self->partial && (rc = check_plan (self, job, version, err)) == 0 &&
+    if (rc == 0 && !self->partial && (rc = mirror_sync_save_notes (self, err)) == 0 &&
+        (rc = check_plan (self, job, version, err)) == 0 &&
         (rc = link_buckets_apply (&buckets, job, err)) == 0) {
         const dfs_progress_t done = link_buckets_progress (&buckets);
         self->partial = buckets.again;
@@ -345,40 +361,10 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                           buckets.totals.deleted,
                       buckets.compared);
     }
+    self->over_quota = rc == DFS_EQUOTA;
     link_paths_clear (&omitted);
     tree_job_destroy (&job);
     return rc;
-}
-
-/* The change feed does not cover the parents of the source. */
-static int check_parents (mirror_sync_t *self, dfs_error_t *err)
-{
-    const int rc = link_has_private_parent (self->remote, self->record.source, err);
-
-    if (rc > 0 && !self->source_private)
-        change_tracker_invalidate (self->tracker);
-    self->source_private = rc > 0;
-    return rc < 0 ? rc : 0;
-}
-
-/* A mirror follows a path. The change feed does not reveal that the path now leads to
- * another directory, so this function checks its inode. */
-static int check_source (mirror_sync_t *self, dfs_error_t *err)
-{
-    dfs_stat_t st = {0};
-    tree_entry_t extra = {0};
-    dfs_error_t cause;
-    int code, rc = stat_with_extra (self->remote, &(const char *){self->record.source},
-                                    1, false, &st, &extra, &code, &cause);
-
-    self->source_encrypted = extra.key_id != 0;
-    if (st.inode != self->source_inode)
-        change_tracker_invalidate (self->tracker);
-    self->source_inode = st.inode;
-    dfs_stat_clear (&st);
-    return rc < 0 ? fail (err, rc, "%.64s:%.200s: %.200s", self->cluster,
-                          self->record.source, cause.text)
-                  : 0;
 }
 
 /* Updates the mirror to the current state of the primary, and sets *VERSION to the
@@ -392,13 +378,13 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
     if (self->last_error[0] || self->partial || self->record.check_ns ||
         clock_mono () > self->full_compare_at + FULL_COMPARE_INTERVAL)
         change_tracker_invalidate (self->tracker);
-    int rc = check_source (self, err);
+    int rc = mirror_sync_check_source (self, err);
     if (rc == 0)
-        rc = check_parents (self, err);
+        rc = mirror_sync_check_parents (self, err);
     int incremental =
         rc < 0 ? rc : change_tracker_collect (self->tracker, version, &dirs, &n, err);
     const uint64_t source_inode = self->source_inode;
-    rc = incremental < 0 ? incremental : check_source (self, err);
+    rc = incremental < 0 ? incremental : mirror_sync_check_source (self, err);
     /* the source directory has just been replaced */
     if (rc == 0 && source_inode != self->source_inode)
         self->partial = true;
@@ -424,6 +410,21 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
     if (rc < 0)
         change_tracker_invalidate (self->tracker);
     link_dirs_free (dirs, n);
+    return rc;
+}
+
+/* Copies a second version if the first one has shown the end of a protection. */
+static int synchronize_and_open (mirror_sync_t *self, uint64_t *version,
+                                 dfs_error_t *err)
+{
+    int rc = synchronize (self, version, err);
+    spool_t opened = self->opened;
+
+    self->opened = (spool_t){0};
+    if (rc == 0 && !self->partial && opened.count &&
+        (rc = synchronize (self, version, err)) == 0 && !self->partial)
+        rc = mirror_sync_open (self, &opened, err);
+    spool_clear (&opened);
     return rc;
 }
 
@@ -458,10 +459,10 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
         check_levels (self) ||
         (self->locked && clock_mono () - self->reported_at >= REPORT_INTERVAL) ||
         moment.version != self->record.version || self->last_error[0] ||
-        self->partial || self->record.check_ns ||
+        self->partial || self->record.check_ns || self->opened.count ||
         change_tracker_has_late_events (self->tracker);
     if (changed) {
-        rc = synchronize (self, &moment.version, err);
+        rc = synchronize_and_open (self, &moment.version, err);
         if ((rc < 0 || self->partial) && rc != DFS_ECANCELED && rc != DFS_EUNAVAIL &&
             rc != DFS_ETIMEOUT)
             mirror_sync_principals (self, 0, &(dfs_error_t){0});
@@ -482,8 +483,10 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
     if (!is_due)
         return 0;
     self->local_version = local.version;
-    if (moment.version != self->record.version)
+    if (moment.version != self->record.version) {
+        self->local_earlier = self->record.local_version;
         self->earlier = went_back (self, moment.version) ? 0 : self->record.version;
+    }
     mirror_sync_report (self,
                         &(sync_report_t){.self = self, .version = moment.version});
     return changed;

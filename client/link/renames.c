@@ -11,6 +11,7 @@
 
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
+#include "client/link/protection.h"
 #include "common/memory.h"
 #include "msgs/path.h"
 
@@ -98,6 +99,9 @@ static int move (link_renames_t *self, const char *former, const char *path,
                  ? check_way (to, at, path,
                               KEEP_PROTECTION & ~tree_properties_of (&now), err)
                  : DFS_ENOENT;
+    if (rc == 0 && self->record->demoted && /* it may enter a private directory */
+        (rc = check_way (to, path, at, KEEP_PRIVATE, err)) == DFS_EXDEV)
+        rc = link_end_unpaired (to, at, self->holders, self->record->rebuilt, err);
     if (rc == 0 && (rc = dfs_rename (to->dfs, source, dest, true, err)) == 0) {
         spool_put (&self->moved, former, &(tree_step_t){.to.path = path});
         spool_put (&self->tried, at, NULL); /* another directory may take that path */
@@ -143,6 +147,66 @@ static int add_step (const tree_step_t *step, void *arg, dfs_error_t *err)
             step->to.type == DFS_NONE && step->from.inode <= self->max_inode;
     }
     return 0;
+}
+
+/* Sets *INODE to the entry that had the name of PATH at VERSION, or to 0 if that is
+ * unknown. The parent may have been renamed since, and the top replaced. NOW is the
+ * version of the handle. */
+static int find_former (const tree_root_t *tree, const char *path, uint64_t version,
+                        uint64_t now, uint64_t *inode, dfs_error_t *err)
+{
+    char *parent = tree_parent (path), *full = tree_join (tree->path, path);
+    tree_entry_t dir = {0};
+    dfs_attr_t attr = {0};
+    int rc = *parent ? tree_stat (tree, parent, 0, &dir, err) : 0;
+
+    dfs_read_at (tree->dfs, version);
+    if (rc == 0)
+        rc = dfs_at_stat (tree->dfs,
+                          (dfs_at_t){dir.inode, dir.inode ? basename (path) : full},
+                          false, &attr, err);
+    dfs_read_at (tree->dfs, now);
+    *inode = rc == 0 ? attr.inode : 0;
+    tree_entry_clear (&dir);
+    free (parent);
+    free (full);
+    return rc == DFS_EPRUNED || rc == DFS_ENOENT || rc == DFS_ENOTDIR ||
+                   rc == DFS_EPERM || rc == DFS_ESTALE || rc == DFS_EVERSION
+               ? 0
+               : rc;
+}
+
+static int is_replaced_since (const link_renames_t *self, const tree_entry_t *from,
+                              const tree_entry_t *to, uint64_t from_version,
+                              uint64_t to_version, dfs_error_t *err)
+{
+    const link_buckets_t *round = &self->round;
+    uint64_t was = 0;
+
+    if (!from_version || from_version == round->version)
+        return 0;
+    int rc = find_former (round->to, to->path, to_version, 0, &was, err);
+    if (rc < 0 || was != to->inode) /* a round has put it there since */
+        return rc;
+    rc = find_former (round->from, from->path, from_version, round->version, &was, err);
+    return rc < 0 ? rc : was && was != from->inode;
+}
+
+/* An equal time saves the requests, unless permissions are at stake. The directories of
+ * a bucket follow its versions. */
+int link_renames_is_replaced (const link_renames_t *self, const tree_entry_t *from,
+                              const tree_entry_t *to, dfs_error_t *err)
+{
+    if (!*to->path || to->type != DFS_DIRECTORY ||
+        link_bucket_set_find (self->round.set, to->path) ||
+        (!to->shares && (from->mtime_ns == to->mtime_ns || to->is_mirrored_bucket ||
+                         !self->to_version)))
+        return 0;
+    const int rc =
+        is_replaced_since (self, from, to, self->from_version, self->to_version, err);
+    return rc ? rc
+              : is_replaced_since (self, from, to, self->to_earlier ? self->earlier : 0,
+                                   self->to_earlier, err);
 }
 
 /* The pass is no mirror's job, which would delete a directory with the wrong key. */

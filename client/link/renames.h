@@ -6,14 +6,18 @@
 #define CLIENT_LINK_RENAMES_H
 
 #include "client/link/buckets/buckets.h"
+#include "client/link/settings.h"
 
 typedef struct link_renames {
     link_buckets_t round; /* first, because its PROGRESS receives this struct */
     const tree_scope_t *scopes;
     size_t n_scopes;
+    const mirror_record_t *record;
+    const json_t *holders;             /* as in link_end_unpaired */
     uint64_t from_version, to_version; /* when both trees last matched; 0: unknown */
     uint64_t max_inode;                /* of the source at that time */
-    uint64_t earlier; /* if not 0, the trees may lack a rename since this version */
+    /* If not 0, the trees may lack a rename since they matched at these versions. */
+    uint64_t earlier, to_earlier;
     /* The other members start zeroed. The caller clears the first two. */
     spool_t origins, moved; /* the former paths by inode, and the new ones by those */
     spool_t tried;          /* the paths that this pass leaves to the next one */
@@ -25,5 +29,9 @@ typedef struct link_renames {
 /* Renames those directories that PLAN would create under a new name. Returns 1 if PLAN
  * is outdated. The caller must then make a new one, and call the function again. */
 int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_t *err);
+/* Returns 1 if the source's directory FROM has taken the name of another directory,
+ * whose copy is TO. The settings of TO must not apply to the content of FROM. */
+int link_renames_is_replaced (const link_renames_t *self, const tree_entry_t *from,
+                              const tree_entry_t *to, dfs_error_t *err);
 
 #endif

@@ -22,7 +22,7 @@
 struct link_settings {
     char *path;
     json_t *directories, *kept;
-    json_t *visited; /* the keys that the running full comparison has visited */
+    json_t *visited; /* the keys that the running comparison has visited */
     bool changed;
 };
 
@@ -141,7 +141,8 @@ int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
 
 int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    const char *kinds[] = {LINK_PRINCIPALS, LINK_ADOPTED, LINK_KEPT, LINK_DIRECTORIES};
+    const char *kinds[] = {LINK_PRINCIPALS, LINK_ADOPTED, LINK_KEPT, LINK_PROTECTED,
+                           LINK_DIRECTORIES};
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < sizeof kinds / sizeof *kinds; i++)
@@ -279,12 +280,11 @@ void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full
         tree_steps (plan, TREE_REPLACE, TREE_DELETE, note_removed, removed, NULL);
     json_object_foreach_safe (self->directories, next, key, entry)
     {
-        if ((full && !json_object_get (self->visited, key)) ||
-            is_removed (removed, key)) {
-            json_object_del (self->directories, key);
-            self->changed = true;
-        }
+        if (!json_object_get (self->visited, key) &&
+            (full || is_removed (removed, key)))
+            self->changed |= json_object_del (self->directories, key) == 0;
     }
+    json_object_clear (self->visited);
     json_decref (removed);
 }
 

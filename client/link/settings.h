@@ -18,6 +18,7 @@
 #define LINK_PRINCIPALS  ".principals"
 #define LINK_ADOPTED     ".adopted" /* the settings that the last takeover has added */
 #define LINK_KEPT        ".kept"    /* by inode, the access that a demotion has left */
+#define LINK_PROTECTED   ".protected" /* the protections that came from the primary */
 /* These members of LINK_ADOPTED cannot be names of users. */
 #define LINK_PUBLIC  ":public"
 #define LINK_QUOTA   ":quota"

@@ -125,6 +125,24 @@ class Search:
         self.do(site, "share", "--private", path)
         self.write(site, path)
 
+    def unprotect(self, site: Site) -> None:
+        for path in [path for path in site.paths("directory") if site.admin.is_private(path)][-1:]:
+            self.do(site, "unshare", "--private", path)
+
+    def reuse(self) -> None:
+        """Within one round, a directory takes the name of one that is shared on the mirror."""
+        site, (name, other) = self.primary, (f"{TOP}/{self.fresh('d')}" for _ in range(2))
+        self.do(site, "mkdir", name, other)
+        self.do(site, "share", "--private", name)
+        self.write(site, other)
+        self.catch_up()
+        self.do(self.mirror, "share", name, "everyone")
+        self.mirror.stop_link()
+        self.do(site, "rm", "-r", name)
+        self.do(site, "mv", other, name)
+        self.settle()
+        require(self.given or not self.mirror.is_shared_with_everyone(name), "a permission passes to another directory", name)
+
     def share(self, site: Site) -> None:
         holder = self.holder(site)
         self.admitted |= set(site.users) if holder == site.group else {holder.split("@")[0]}
@@ -378,7 +396,12 @@ class Search:
             require(not lost and not gained, "a drill changes a cluster", site.name, "lost", lost, "gained", gained)
 
     def drill(self) -> None:
+        if not PLAIN:
+            self.protect(self.primary)
+            self.settle()
         for _ in range(2):
+            if not PLAIN:
+                self.unprotect(self.primary)
             self.switch()
             self.share_mirror()
             self.unshare(self.primary)
@@ -413,6 +436,8 @@ class Search:
     def change_in_place(self) -> None:
         self.patch(self.primary)
         self.settle()
+        if not PLAIN:
+            self.reuse()
         self.mirror.stop_link()  # a round would see the other size
         self.patch(self.primary)
 
@@ -443,6 +468,10 @@ class Search:
     def rebuilt(self) -> None:
         """Follows the manual after the destruction of the primary."""
         old, new, settings = self.primary, self.mirror, os.path.abspath(self.fresh(os.path.basename(self.primary.dir) + ".settings"))
+        if renamed := "" if PLAIN else f"{TOP}/{self.fresh('d')}":  # after the export
+            self.do(old, "mkdir", renamed)
+            self.do(old, "share", renamed, old.users[0])
+            self.settle()
         files, readers = old.files(), {path: old.readers(path) for path in old.paths("directory")}
         self.do(old, "admin", "settings", "export", "--secrets", settings)
         old.stop_link()
@@ -459,6 +488,8 @@ class Search:
         self.do(new, "remote", "remove", old.name)
         for path, names in readers.items():
             require(new.readers(path) == names, "the permissions do not return", path, names, new.readers(path))
+        if renamed:
+            self.rename(new, renamed)
         new.connect()
         old.connect("--users")
         self.rejoin()

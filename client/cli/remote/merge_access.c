@@ -352,7 +352,7 @@ static int merge_directory (merge_access_t *self, const pair_t *pair)
 
     if (!self->dry_run && (rc = merge_protect (&pair->theirs, &pair->their.from,
                                                pair->my, &self->err)) == 0)
-        rc = merge_protect (&pair->mine, pair->my, &pair->their.from, &self->err);
+        rc = merge_protect_mine (self, &pair->mine, pair->my, &pair->their.from);
     if (rc == 0)
         rc = link_settings_merge (self->base, pair->was, &pair->mine, &pair->theirs,
                                   applies ? self->holders : NULL, &self->err);
@@ -449,6 +449,7 @@ int merge_access_prepare (merge_access_t *self, const mirror_record_t *primary,
                                &adopted, err);
 
     self->primary = primary;
+    self->paired = json_object_get (adopted, LINK_HOLDERS);
     self->holders = json_object ();
     json_object_foreach (json_object_get (adopted, LINK_HOLDERS), my, id)
     {

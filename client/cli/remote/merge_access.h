@@ -15,7 +15,7 @@ typedef struct merge_access {
     /* The other members start zeroed. */
     const mirror_record_t *primary;
     link_settings_t *base;
-    json_t *holders;
+    json_t *holders, *paired; /* their IDs to mine, and their LINK_HOLDERS */
     bool forgot, blind;  /* my history, or theirs, lacks the former place of an entry */
     bool lost_directory; /* I may have closed a directory that has no pair */
     bool denied;         /* the tables are incomplete, so absence proves nothing */

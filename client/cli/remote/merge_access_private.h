@@ -21,5 +21,9 @@
 /* Gives DIR, whose entry is OWN, the protections of OTHER. */
 int merge_protect (const tree_root_t *dir, const tree_entry_t *own,
                    const tree_entry_t *other, dfs_error_t *err);
+/* Does the same for MY directory, and ends the permissions that THEIR side cannot see.
+ */
+int merge_protect_mine (merge_access_t *self, const tree_root_t *dir,
+                        const tree_entry_t *my, const tree_entry_t *their);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/cli/remote/merge_access_private.h"
+#include "client/link/protection.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
 
@@ -182,4 +183,16 @@ int merge_access_finish (merge_access_t *self, tree_job_t *plan, bool deletes,
         rc = tree_each (&(tree_root_t){self->planned, self->theirs.path}, "",
                         close_entry, self, err);
     return self->err.code ? fail_from (err, self->err.code, &self->err) : rc;
+}
+
+/* The first round protects the top, because it knows which protections to ignore. */
+int merge_protect_mine (merge_access_t *self, const tree_root_t *dir,
+                        const tree_entry_t *my, const tree_entry_t *their)
+{
+    if (!*my->path && self->primary->id)
+        return 0;
+    if (self->primary->id && their->is_private && !my->is_private &&
+        link_end_unpaired (&self->mine, my->path, self->paired, false, &self->err) < 0)
+        return self->err.code;
+    return merge_protect (dir, my, their, &self->err);
 }

@@ -71,19 +71,21 @@ int mirror_admin_ensure_user (dfs_t *dfs, dfs_error_t *err)
     return rc == DFS_EINVAL ? 0 : rc;
 }
 
-static bool is_empty (dfs_t *dfs, const char *path)
+/* The DIRECTORIES may not count, because an import of settings creates them. */
+static bool is_empty (dfs_t *dfs, const char *path, bool directories)
 {
     dfs_usage_t usage = {0};
     int rc = dfs_usage (dfs, (dfs_at_t){0, path}, &usage, NULL);
 
     return rc == DFS_ENOENT ||
-           (rc == 0 && usage.files + usage.directories + usage.others == 0);
+           (rc == 0 &&
+            usage.files + (directories ? usage.directories : 0) + usage.others == 0);
 }
 
 /* Fails if mirroring SOURCE would delete or overwrite existing data at PATH. Sets
- * *INODE to the value for the record. */
+ * the inode of its record TREE. */
 static int check_destination (dfs_t *dfs, const char *name, const char *source,
-                              const char *path, bool dry_run, uint64_t *inode,
+                              const char *path, bool dry_run, mirror_record_t *tree,
                               dfs_error_t *err)
 {
     const tree_root_t to = {dfs, path};
@@ -91,21 +93,22 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
     const tree_options_t options = link_comparison (&from, &to);
     tree_job_t *job = tree_job_new (&options);
     dfs_stat_t st = {0};
-    uint64_t lost = 0;
+    uint64_t lost = 0, *inode = &tree->inode;
 
     int rc = dfs_stat (from.dfs, source, false, &st, err);
     if (rc == 0 && st.type != DFS_DIRECTORY)
         rc = fail (err, DFS_ENOTDIR, "%s:%s is not a directory", name, source);
     dfs_stat_clear (&st);
     *inode = MIRROR_NO_INODE;
-    if (rc == 0 && !is_empty (dfs, path)) { /* an empty PATH needs no slow comparison */
+    if (rc == 0 &&
+        !is_empty (dfs, path, true)) { /* an empty PATH needs no slow comparison */
         if ((rc = dfs_stat (dfs, path, false, &st, err)) == 0)
             *inode = st.inode;
         dfs_stat_clear (&st);
         if (rc == 0 || rc == DFS_ENOENT)
             rc = tree_plan (job, err);
     }
-    if (rc == 0)
+    if (rc == 0 && !(tree->rebuilt && is_empty (dfs, path, false)))
         rc = link_count_losses (job, &lost, err);
     if (rc == 0 && dry_run)
         rc = copy_remote_preview (job, path, false, err);
@@ -159,8 +162,7 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
                        "cluster instead",
                        path);
         else if (rc == 0)
-            rc = check_destination (dfs, name, source, path, args->dry_run, &tree.inode,
-                                    err);
+            rc = check_destination (dfs, name, source, path, args->dry_run, &tree, err);
         if (rc >= 0 && tree.demoted && !tree.kept && !args->dry_run)
             rc = link_settings_keep (&(tree_root_t){dfs, path}, err);
         tree.is_primary = tree.must_fence = tree.fenced = tree.kept = false;

@@ -12,6 +12,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
 #include "client/link/mirror_record.h"
+#include "client/link/protection.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
@@ -55,6 +56,8 @@ static int compare (const mirror_record_t *tree, link_check_result_t *checked,
 {
     dfs_t *local = tool_open_now (), *remote = clusters_open (tree->cluster);
     const tree_root_t from = {remote, tree->source}, to = {local, tree->path};
+    uint64_t top = 0;
+    int rc = tree->closed ? link_protections_find (&from, &top, err) : 0;
 
     dfs_read_at (local, tree->local_version);
     dfs_read_at (remote, tree->version);
@@ -62,7 +65,9 @@ static int compare (const mirror_record_t *tree, link_check_result_t *checked,
                          tool_common.json ? json_array () : NULL};
     printer_t omitted = {tree->path, "omitted", tool_common.json ? json_array () : NULL,
                          NULL};
-    int rc = link_check (&from, &to, show, &differs, checked, err);
+    if (rc == 0)
+        rc = link_check (&from, &to, link_protections_ignored (tree->closed, top), show,
+                         &differs, checked, err);
     for (size_t i = 0; i < checked->omitted.n; i++)
         show (checked->omitted.paths[i], NULL, &omitted);
     if (tool_common.json)

@@ -14,6 +14,7 @@
 #include "client/link/mirror_record.h"
 #include "client/link/precondition.h"
 #include "client/link/principals.h"
+#include "client/link/protection.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
@@ -40,11 +41,12 @@
 
 static int become_primary (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
-    const bool *lost = arg;
+    const mirror_record_t *wanted = arg;
 
     (void)err;
     tree->is_primary = true;
-    tree->must_fence = *lost;
+    tree->must_fence = wanted->must_fence;
+    tree->closed = wanted->closed;
     mirror_record_set_text (&tree->error, NULL);
     return 0;
 }
@@ -73,10 +75,11 @@ static int await_unlock (dfs_t *dfs, const char *path, dfs_error_t *err)
 static int promote (dfs_t *dfs, const mirror_record_t *tree, bool lost,
                     dfs_error_t *err)
 {
+    mirror_record_t wanted = {.must_fence = lost, .closed = tree->closed};
     int rc = remote_path_set_primary (dfs, tree->path, "being taken over", err);
 
     if (rc == 0)
-        rc = mirror_record_update (dfs, tree->path, become_primary, &lost, err);
+        rc = mirror_record_update (dfs, tree->path, become_primary, &wanted, err);
     if (rc == 0)
         rc = await_unlock (dfs, tree->path, err);
     if (rc == 0) /* before users can write */
@@ -134,20 +137,6 @@ static int catch_up (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
     return rc;
 }
 
-/* A dfs-link holds a write lock on its mirror. Other users may test only a read lock.
- */
-static bool is_locked (dfs_t *dfs, const char *path)
-{
-    dfs_lock_t lock = {.type = DFS_LOCK_READ, .owner = 2, .flock = true};
-    dfs_stat_t st = {0};
-    const bool locked =
-        dfs_stat (dfs, path, false, &st, NULL) == 0 &&
-        dfs_lock (dfs, st.inode, &lock, false, true, NULL) == DFS_EINUSE;
-
-    dfs_stat_clear (&st);
-    return locked;
-}
-
 /* Waits until a dfs-link reports on the mirror at PATH. Messages call the cluster
  * NAME. */
 static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error_t *err)
@@ -155,7 +144,7 @@ static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error
     for (uint64_t until = clock_mono () + STARTUP_TIMEOUT;; usleep (POLL_US)) {
         mirror_record_t now;
         int rc = mirror_record_load (dfs, path, &now, err);
-        const bool runs = rc == 0 && now.seen_ns && is_locked (dfs, path);
+        const bool runs = rc == 0 && now.seen_ns && fence_is_locked (dfs, path);
         const bool stuck = rc == 0 && now.error && !now.locked;
         const bool waits = rc == 0 && (!runs || stuck) && clock_mono () < until;
         if (rc == 0 && !runs)
@@ -281,6 +270,8 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
         mirror_record_clear (&tree);
         return rc == DFS_EPERM ? 0 : rc; /* only administrators see the settings */
     }
+    if (rc == 0)
+        rc = link_protections_find (&(tree_root_t){dfs, path}, &tree.closed, err);
     if (rc == 0 && !lost && (rc = hand_over (dfs, &tree, err)) == 0)
         tree.local_version = UINT64_MAX; /* it has completed a round */
     if (rc == 0)
@@ -449,6 +440,14 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
 
     tree->rebuilt = taken && !same && strcmp (remote_record.cluster, own_name) == 0;
     tree->demoted = same || tree->rebuilt;
+    /* A rebuilt cluster may lack a protection that came from the lost one. */
+    tree->closed = ours ? remote_record.closed
+                   : tree->rebuilt
+                       ? remote_record.closed & (LINK_PRIVATE_ABOVE | LINK_MODES_ABOVE)
+                       : 0;
+    if (tree->rebuilt && !dry_run)
+        rc = link_limit_everyone (&(tree_root_t){dfs, path},
+                                  &(tree_root_t){remote, source}, err);
     free (own_name);
     if (rc == 0 && unite && !ours) { /* a record without a version means no base */
         mirror_record_clear (&remote_record);

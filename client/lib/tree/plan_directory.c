@@ -144,6 +144,8 @@ static unsigned missing_settings (tree_job_t *self, tree_dir_t *dir)
     if (from->denied &&
         *from->path) /* it stays empty, unless a later run can read it */
         missing &= self->dest ? KEEP_PRIVATE : 0;
+    if (!*from->path)
+        missing &= ~self->options.top_ignored;
     return missing & (self->kept | ~(unsigned)KEEP_USER);
 }
 

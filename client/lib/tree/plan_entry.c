@@ -258,6 +258,14 @@ static bool plan_pair (tree_job_t *self, const tree_entry_t *from,
         fail_from (&self->fatal, verdict, &err);
     if (verdict < 0 || verdict == TREE_SKIP)
         return false;
+    if (verdict == TREE_RENEW) {
+        if (!plan_replacement (self, from, to))
+            return false;
+        if (self->depth > 1)
+            return plan_pair (self, from, NULL);
+        spool_put (&self->deferred, from->path, &(tree_step_t){.to = missing});
+        return false; /* its scope may name only some of the entries */
+    }
     if (from->type == DFS_DIRECTORY ? to == &missing : plan_leaf (self, from, to))
         modify_parent (self);
     if (from->type != DFS_DIRECTORY)

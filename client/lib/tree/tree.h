@@ -128,7 +128,7 @@ typedef struct tree_scope {
     size_t n;
 } tree_scope_t;
 
-enum { TREE_SKIP = 1, TREE_RETRY, TREE_DESCEND }; /* results of callbacks */
+enum { TREE_SKIP = 1, TREE_RETRY, TREE_DESCEND, TREE_RENEW }; /* results of callbacks */
 
 /* Only FROM and TO need a value. */
 typedef struct tree_options {
@@ -146,8 +146,9 @@ typedef struct tree_options {
     bool exact;       /* the default ACLs of a destination in a cluster do not apply */
     bool mirror;      /* also replace a directory that has the wrong key */
     bool top_private; /* the source's top counts as private */
-    bool no_replace;  /* an existing file fails with DFS_EEXIST */
-    bool guarded;     /* a file replaces only the version in its step */
+    unsigned top_ignored; /* the settings of that top that are not copied */
+    bool no_replace;      /* an existing file fails with DFS_EEXIST */
+    bool guarded;         /* a file replaces only the version in its step */
     bool dry_run, one_file_system;
 
     /* COMPARE lists the destination too, and skips the entries that are equal. The
@@ -175,7 +176,8 @@ typedef struct tree_options {
      * below. */
     bool (*exclude) (const tree_entry_t *entry, void *arg);
     /* Receives each entry that is about to be planned. It may return TREE_SKIP to omit
-     * the subtree, or an error to end the job. */
+     * the subtree, TREE_RENEW to replace a directory below the top, or an error to end
+     * the job. */
     int (*visit) (const tree_entry_t *from, const tree_entry_t *to, void *arg,
                   dfs_error_t *err);
     /* Returns true to leave STEP out of the plan. */

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A takeover does not copy the permissions of "everyone" or of unknown users, so an
+ * administrator of the new primary can neither see nor revoke them. */
+#include "client/link/protection.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/link/check.h"
+#include "client/tool/credentials.h"
+#include "msgs/auth/keys.h"
+
+/* --- the top --- */
+
+unsigned link_protections_of (const tree_entry_t *dir)
+{
+    return (dir->is_private ? LINK_PRIVATE : 0) | (dir->enforces_modes ? LINK_MODES
+                                                   : dir->modes_apply ? LINK_MODES_ABOVE
+                                                                      : 0);
+}
+
+int link_protections_find (const tree_root_t *tree, uint64_t *found, dfs_error_t *err)
+{
+    tree_entry_t top;
+    int rc = tree_stat (tree, "", 0, &top, err);
+
+    if (rc == 0 && top.type != DFS_NONE)
+        rc = link_has_private_parent (tree->dfs, tree->path, err);
+    *found = link_protections_of (&top) | (rc > 0 ? LINK_PRIVATE_ABOVE : 0);
+    tree_entry_clear (&top);
+    return rc < 0 ? rc : 0;
+}
+
+unsigned link_protections_ignored (uint64_t then, uint64_t now)
+{
+    const uint64_t gained = now & ~then, closed = LINK_PRIVATE | LINK_PRIVATE_ABOVE;
+
+    return (now & closed && !(gained & closed) ? KEEP_PRIVATE : 0) |
+           (now & ~closed && !(gained & ~closed) ? KEEP_ENFORCED_MODES : 0);
+}
+
+/* --- permissions without a counterpart --- */
+
+typedef struct limiter {
+    const tree_root_t *tree;
+    const json_t *holders;
+    bool by_name;
+    spool_t *everyone; /* the recorded permission by path, or NULL to use HOLDERS */
+    int allowed;       /* on the current directory */
+    json_t *surplus;   /* the names that have more there */
+    dfs_error_t err;
+} limiter_t;
+
+static int note_surplus (const dfs_grant_t *grant, void *arg)
+{
+    const limiter_t *self = arg;
+    const json_t *same =
+        self->by_name
+            ? json_object_get (json_object_get (self->holders, "names"), grant->who)
+            : credentials_find (self->holders, grant_holder_id (grant));
+
+    if ((int)grant->right > self->allowed &&
+        (strcmp (grant->who, KEYS_EVERYONE) == 0 ||
+         (!self->everyone && !json_is_integer (same))))
+        json_array_append_new (self->surplus, json_string (grant->who));
+    return 0;
+}
+
+static int limit_directory (const tree_entry_t *dir, void *arg)
+{
+    limiter_t *self = arg;
+    tree_step_t recorded = {0};
+
+    if (!dir->shares)
+        return 0;
+    char *path = tree_join (self->tree->path, dir->path);
+    if (self->everyone)
+        spool_get (self->everyone, dir->path, &recorded);
+    self->allowed = (int)recorded.set;
+    self->surplus = json_array ();
+    int rc = dfs_rights (self->tree->dfs, path, NULL, &(dfs_rights_t){0}, note_surplus,
+                         self, &self->err);
+    for (size_t i = 0; rc == 0 && i < json_array_size (self->surplus); i++)
+        rc = dfs_share (self->tree->dfs, path,
+                        json_string_value (json_array_get (self->surplus, i)),
+                        (enum dfs_right)self->allowed, &self->err);
+    json_decref (self->surplus);
+    tree_step_clear (&recorded);
+    free (path);
+    return rc < 0;
+}
+
+static int limit_tree (limiter_t *self, const char *path, dfs_error_t *err)
+{
+    const int rc = tree_each (self->tree, path, limit_directory, self, err);
+
+    return self->err.code     ? fail_from (err, self->err.code, &self->err)
+           : rc == DFS_ENOENT ? 0
+                              : rc;
+}
+
+int link_end_unpaired (const tree_root_t *tree, const char *path, const json_t *holders,
+                       bool by_name, dfs_error_t *err)
+{
+    return limit_tree (&(limiter_t){tree, holders, .by_name = by_name}, path, err);
+}
+
+static void note_everyone (const link_setting_t *setting, void *everyone)
+{
+    for (size_t i = 0; i < setting->n_shares; i++)
+        if (strcmp (setting->shares[i].who, KEYS_EVERYONE) == 0)
+            spool_put (everyone, setting->path,
+                       &(tree_step_t){.set = setting->shares[i].right});
+}
+
+int link_limit_everyone (const tree_root_t *rebuilt, const tree_root_t *primary,
+                         dfs_error_t *err)
+{
+    link_settings_t *record = link_settings_load (primary->dfs, primary->path, err);
+    limiter_t self = {.tree = rebuilt};
+    spool_t everyone = {.failure = &self.err};
+
+    if (!record && err->code != DFS_EPERM) /* an unreadable record allows nothing */
+        return err->code;
+    if (record)
+        link_settings_each (record, note_everyone, &everyone);
+    self.everyone = &everyone;
+    const int rc = limit_tree (&self, "", err);
+    spool_clear (&everyone);
+    link_settings_destroy (&record);
+    return rc;
+}

@@ -1,0 +1,143 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="the settings of a mirror's directories stay with their content, and end with those of the primary"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/two_clusters.sh"
+
+has () {
+    dfs-client stat "$@" >/dev/null
+}
+# Runs one round of a mirror in the cluster CLUSTER, as a dfs-link does after its start.
+round () { # CLUSTER PATH
+    echo | "$builddir/t/sweep/mirror_steps" "$PWD/$1/cluster.cfg" "$2"
+}
+store () { # TEXT PATH
+    echo "$1" | dfs-client put -p - "$2"
+}
+mirror () { # PATH
+    dfs-client mirror create "away:$1" "$1" && round home "$1"
+}
+take_over () { # PATH
+    mirror "$1" && dfs-client mirror promote --lost "$1"
+}
+fail_back () { # PATH
+    away dfs-client mirror create "home:$1" "$1" && round away "$1"
+}
+reads () { # USER PATH
+    dfs-client --user "$1" cat "$2"
+}
+is_denied () { # USER PATH
+    has "$2" && test_expect_code 5 reads "$1" "$2"
+}
+is_private () { # PATH
+    dfs-client share --json "$1" >share.json && test "$(json private share.json)" = true
+}
+quota_is () { # BYTES PATH
+    dfs-client quota --json "$2" >quota.json && test "$(json 0.quota_bytes quota.json)" = "$1"
+}
+connect () {
+    away dfs-client remote invite --admin home >card && dfs-client remote add card &&
+    dfs-client remote invite --admin away >card && away dfs-client remote add card
+}
+
+test_expect_success 'two clusters know each other' '
+    cluster_up away --workers 1 --replicas 1 --base-port $away_port && cluster_up home --workers 1 --replicas 1 && connect &&
+    away dfs-client admin user add anna --here && away dfs-client admin user add ben --here && dfs-client admin user add carl --here
+'
+
+test_expect_success 'a directory does not get the permissions of the one whose name it takes' '
+    for dir in a hr p/a p/hr x y; do away store old /reuse/$dir/f || return 1; done && mirror /reuse &&
+    for dir in a p/a x; do dfs-client share /reuse/$dir carl || return 1; done && away dfs-client share /reuse/hr anna &&
+    away dfs-client rm -r /reuse/a /reuse/p/a && away dfs-client mv /reuse/hr /reuse/a && away dfs-client mv /reuse/p /reuse/q &&
+    away dfs-client mv /reuse/q/hr /reuse/q/a && away dfs-client mv /reuse/x /reuse/t && away dfs-client mv /reuse/y /reuse/x &&
+    away dfs-client mv /reuse/t /reuse/y && round home /reuse && dfs-client mirror check /reuse &&
+    for dir in a q/a x; do is_denied carl /reuse/$dir/f || return 1; done
+'
+
+step () { # PATH
+    echo >&7 && read -r reply <&8 && has "$1"
+}
+# Runs the dfs-link that compares only the changes, until it has received all events.
+next_round () {
+    away store text /live/mark$((marks += 1)) && wait_until 60 step /live/mark$marks
+}
+
+test_expect_success 'a running dfs-link also replaces it, and records its settings' '
+    for dir in a hr; do away store old /live/$dir/f || return 1; done && away dfs-client quota /live/hr 1MiB && mirror /live &&
+    mkfifo requests replies && { "$builddir/t/sweep/mirror_steps" "$PWD/home/cluster.cfg" /live <requests >replies & } &&
+    exec 7>requests 8<replies && next_round && dfs-client share /live/a carl &&
+    away dfs-client rm -r /live/a && away dfs-client mv /live/hr /live/a && next_round && is_denied carl /live/a/f &&
+    away dfs-client share --private /live/a && next_round && is_private /live/a &&
+    away dfs-client unshare --private /live/a && next_round && next_round && ! is_private /live/a &&
+    exec 7>&- 8<&- && wait $! && dfs-client mirror promote --lost /live && quota_is 1048576 /live/a
+'
+
+test_expect_success 'so does the first round of an old primary' '
+    for dir in a hr; do away store old /name/$dir/f || return 1; done && away dfs-client share /name/a everyone && take_over /name &&
+    dfs-client rm -r /name/a && dfs-client mv /name/hr /name/a && fail_back /name && away is_denied ben /name/a/f
+'
+
+test_expect_success 'a protection ends with that of the primary, unless the mirror had it first' '
+    for dir in a m own; do away store old /open/top/$dir/f || return 1; done && away dfs-client share --private /open &&
+    away dfs-client share --private /open/top/a && away dfs-client share --enforce-modes /open/top/m && away dfs-client admin id set home 0:0 &&
+    away dfs-client chmod 600 /open/top/m/f && mirror /open/top && dfs-client share /open carl && dfs-client share --private /open/top/own &&
+    away dfs-client share --private /open/top/own && round home /open/top && is_denied carl /open/top/a/f &&
+    for dir in "" /top/a /top/own; do away dfs-client unshare --private /open$dir || return 1; done && away dfs-client mv /open/top/a /open/top/b &&
+    away dfs-client unshare --enforce-modes /open/top/m && round home /open/top &&
+    reads carl /open/top/b/f && reads carl /open/top/m/f && is_denied carl /open/top/own/f
+'
+
+test_expect_success 'a failback does not make a tree private because it lies in a private directory' '
+    away store old /dept/docs/f && away dfs-client share --private /dept anna && take_over /dept/docs && is_private /dept/docs &&
+    fail_back /dept/docs && away reads anna /dept/docs/f && away dfs-client mirror check /dept/docs
+'
+
+test_expect_success 'it does if the new primary has gained the protection since the takeover' '
+    away store old /gain/docs/f && away dfs-client share /gain anna && take_over /gain/docs && fail_back /gain/docs &&
+    dfs-client share --private /gain && round away /gain/docs && away is_denied anna /gain/docs/f &&
+    dfs-client unshare --private /gain && round away /gain/docs && away reads anna /gain/docs/f
+'
+
+test_expect_success 'permissions that the takeover has not copied end where the new primary makes a directory private' '
+    for dir in early late/sub moved open; do away store old /all/$dir/f && away dfs-client share /all/$dir everyone ben || return 1; done &&
+    take_over /all && dfs-client share --private /all/early && fail_back /all && away is_denied ben /all/early/f &&
+    dfs-client share --private /all/late && dfs-client mv /all/moved /all/early && round away /all &&
+    away is_denied ben /all/late/sub/f && away is_denied ben /all/early/moved/f && away reads anna /all/open/f
+'
+
+test_expect_success 'the quotas of an old primary follow those of the new one' '
+    head -c 3M /dev/urandom >three && for dir in more none; do away dfs-client mkdir -p /quota/$dir && away dfs-client quota /quota/$dir 1MiB || return 1; done &&
+    take_over /quota && dfs-client quota /quota/more 4MiB && dfs-client quota /quota/none none && dfs-client put three /quota/more/ &&
+    dfs-client put three /quota/none/ && fail_back /quota && away dfs-client mirror check /quota && away quota_is 4194304 /quota/more
+'
+
+test_expect_success 'they do not stop a round that adds a file before it removes another' '
+    dfs-client mv /quota/more/three /quota/more/other && printf "\n\n" | "$builddir/t/sweep/mirror_steps" "$PWD/away/cluster.cfg" /quota &&
+    away has /quota/more/other && away dfs-client mirror promote --lost /quota && away quota_is 4194304 /quota/more
+'
+
+test_expect_success 'a planned drill keeps the access to trees below private directories' '
+    away store old /plain/docs/f && away dfs-client share /plain anna && dfs-client mkdir /plain && dfs-client share --private /plain carl &&
+    dfs-client share --enforce-modes /plain && away dfs-client chmod 600 /plain/docs/f && dfs-client admin id set away 0:0 &&
+    away store old /team/docs/f && away dfs-client share --private /team anna && mirror /plain/docs && mirror /team/docs && link_up && back_up &&
+    for top in /plain/docs /team/docs; do
+        dfs-client mirror promote $top && away dfs-client mirror promote $top && away reads anna $top/f || return 1
+    done &&
+    kill $link $back && wait $link $back && ! is_private /plain/docs
+'
+
+test_expect_success 'a rebuilt cluster follows renames since its export, and does not undo the revocation of everyone' '
+    for dir in old gone open revoked; do away store old /new/$dir/f && away dfs-client share /new/$dir everyone || return 1; done &&
+    away dfs-client admin settings export --secrets settings.json && away dfs-client unshare /new/revoked everyone && take_over /new &&
+    dfs-client mv /new/old /new/renamed && dfs-client rm -r /new/gone && away cluster_down away && rm -r away &&
+    cluster_up away --workers 1 --replicas 1 --base-port $away_port && away dfs-client admin settings import settings.json &&
+    away dfs-client admin user add dora --here && export DFS_CONFIG=$PWD/home/cluster.cfg && dfs-client remote remove away && connect &&
+    fail_back /new && away dfs-client mirror check /new && away reads dora /new/open/f && away reads dora /new/renamed/f &&
+    away is_denied dora /new/revoked/f
+'
+
+test_expect_success 'the clusters stop cleanly' '
+    cluster_down home && away cluster_down away
+'
+
+test_done
