@@ -6,13 +6,13 @@ import {colleague} from "./colleague.mjs";
 import {content} from "./content.mjs";
 import {folder, people} from "./everyday.mjs";
 import {failure} from "./failure.mjs";
-import {changes, large, pages, permissions, places} from "./lists.mjs";
+import {changes, large, pages, permissions, places, steady} from "./lists.mjs";
 import {again, relogin} from "./uploads.mjs";
 
 const browser = await launch();
 const long = process.env.DFS_LONG ? [[colleague, 1200], [failure, 375]] : [];
 const sets = {everyday: [[people, 1200], [again, 1200], [relogin, 375], [folder, 375]],
-    lists: [[places, 375], ...process.env.DFS_LONG ? [[places, 1200]] : [], [large, 1200]],
+    lists: [[places, 375], ...process.env.DFS_LONG ? [[places, 1200]] : [], [steady, 375], [large, 1200]],
     sharing: [[permissions, 1200], [changes, 375], [pages, 375]]};
 for (const [journey, width] of sets[process.argv[2]] ?? [[colleague, 375], [content, 1200], [failure, 1200], ...long]) {
     const title = `${journey.name} ${width}`;

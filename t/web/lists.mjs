@@ -240,6 +240,26 @@ export async function changes({page, button, see}) {
     await see(/^2 items$/);
 }
 
+/** The rows of a scrolled list stay still while the health line above them grows and shrinks. @param {Tab} tab */
+export async function steady({page, see}) {
+    mkdirSync("steady");
+    for (let i = 0; i < 60; i++)
+        writeFileSync(`steady/${i}`, "");
+    run("dfs-client put -q -r steady /");
+    await logIn(page, "admin");
+    await open(page, "#/files/steady");
+    await see(/^60 items$/);
+    await see("Healthy");
+    await scrollToPart(page, 0.4);
+    const top = () => page.locator("tbody").evaluate((rows) => rows.getBoundingClientRect().top), before = await top();
+    await page.route("**/api/1/status*", (route) => route.fulfill({status: 503, json: {text: "a long reason ".repeat(20)}}));
+    await see(/^Unknown: .*a long reason/);
+    assert.ok(Math.abs(await top() - before) < 5, "the rows have moved down");
+    await page.unrouteAll();
+    await see("Healthy");
+    assert.ok(Math.abs(await top() - before) < 5, "the rows have moved up");
+}
+
 /** Back and a reload return to the same place in the views that list no files. @param {Tab} tab */
 export async function pages({page, button, type, check}) {
     run(`dfs-client put - /paged </dev/null && for i in $(seq 14); do dfs-client admin user add -q user$i --here && dfs-client admin group add group$i user$i || exit; done`);

@@ -13,7 +13,7 @@ import {showLinks} from "./links.js";
 import {invitationPanel, loginPanel} from "./login.js";
 import {loadMe, me} from "./me.js";
 import {showOverview} from "./overview.js";
-import {enterPlace, leavePlace} from "./place.js";
+import {enterPlace, holdPlace, leavePlace} from "./place.js";
 import {expandHealth, showHealth, showUnknown} from "./safety.js";
 import {showServers} from "./servers.js";
 import {showSnapshots} from "./snapshots.js";
@@ -57,7 +57,7 @@ function showLogin(panel) {
 }
 
 function dropStatus(reason = "The gateway has not sent a current status.") {
-    showUnknown(reason);
+    holdPlace(() => showUnknown(reason));
     view.update?.(null);
 }
 
@@ -73,10 +73,12 @@ async function refresh() {
         receivedAt = Date.now();
         clearTimeout(expiry);
         expiry = setTimeout(dropStatus, STALE_MS);
-        top.hidden = false;
-        if (status)
-            need("cluster").textContent = document.title = status.cluster;
-        showHealth(reply, status?.lost_files ?? []);
+        holdPlace(() => {
+            top.hidden = false;
+            if (status)
+                need("cluster").textContent = document.title = status.cluster;
+            showHealth(reply, status?.lost_files ?? []);
+        });
         view.update?.(status);
     } catch (error) {
         if (login !== logins)

@@ -4,6 +4,8 @@
 
 /** The key of the history entry whose view is on the screen, or "" between two views. */
 let shown = "";
+/** The position to which this module has scrolled. Any other position is the user's choice. */
+let reached = 0;
 history.scrollRestoration = "manual";
 
 /** The address of a link's page has only parameters. */
@@ -16,7 +18,17 @@ function address() {
 export const parameter = (name) => address().parameters.get(name) ?? "";
 
 /** Positions count from the rows, because messages and the health above them come and go. */
-const rowsTop = () => (document.querySelector("main tbody") ?? document.body).getBoundingClientRect().top;
+const rowsTop = () => (document.querySelector("main tbody") ?? document.querySelector("main") ?? document.body).getBoundingClientRect().top;
+
+/** Runs CHANGE, which resizes the header, and keeps the rows of a scrolled page still. @param {() => void} change */
+export function holdPlace(change) {
+    const before = rowsTop(), untouched = scrollY === reached;
+    change();
+    if (before < 0)
+        scrollBy(0, rowsTop() - before);
+    if (untouched)
+        reached = scrollY;
+}
 
 export function leavePlace() {
     if (shown)
@@ -52,9 +64,9 @@ export async function enterPlace(loaded) {
     const scroll = () => {
         dispatchEvent(new Event("resize")); /* a list can measure its rows only in the page */
         scrollTo(0, top ? scrollY + rowsTop() - Number(top) : 0);
-        return scrollY;
+        reached = scrollY;
     };
-    const reached = scroll();
+    scroll();
     await loaded;
     if (top && entry === shown && scrollY === reached)
         scroll();
