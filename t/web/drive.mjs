@@ -29,7 +29,7 @@ async function step(name, what) {
         assert.deepEqual(errors, []);
     } catch (error) {
         await page.screenshot({path: "failed.png"}).catch(() => {});
-        console.log(`not ok - ${name}\n${error.stack}\n${await page.locator("body").innerText().catch(() => "")}`);
+        console.log(`${await page.locator("body").innerText().catch(() => "")}\nnot ok - ${name}\n${error.stack}`);
         process.exit(1);
     }
     console.log(`ok - ${name} (${process.uptime().toFixed(1)} s)`);
@@ -230,8 +230,10 @@ await step("who goes on before a folder is there sees where they went", async ()
     await page.evaluate(() => new Promise((then) => setTimeout(then, 300))); /* it makes something of that */
     assert.equal(await row("here").count(), 1);
     await page.unroute(slow);
-    run("dfs-client", "rm", "-r", "/slow", "/quick");
+    /* The page polls its open folder, and the browser logs an error if that is gone. */
     await page.getByRole("link", {name: "All files"}).click();
+    await row("quick").waitFor();
+    run("dfs-client", "rm", "-r", "/slow", "/quick");
 });
 await step("a folder with a thousand names can be used at once", async () => {
     const last = "z\\last"; /* with a backslash that is a part of the name */
@@ -251,8 +253,10 @@ await step("a folder with a thousand names can be used at once", async () => {
     await page.getByText(/^\d,001 items$/).waitFor();
     await page.locator("#view").press("End");
     await entry(last).waitFor();
-    run("dfs-client", "rm", "-r", "/many");
     await page.locator(".trail a").first().click();
+    await entry("many").waitFor();
+    run("dfs-client", "rm", "-r", "/many");
+    await entry("many").waitFor({state: "detached"});
 });
 await step("a deleted folder comes back whole, by keyboard alone", async () => {
     const name = path.basename(tree);
