@@ -288,6 +288,11 @@ t_unit_client_lib_lib_job_batch_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_streams
 t_unit_client_lib_lib_streams_SOURCES = t/unit/client/lib/lib_streams.c
 t_unit_client_lib_lib_streams_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_get_late
+t_unit_client_lib_lib_get_late_SOURCES = t/unit/client/lib/lib_get_late.c
+t_unit_client_lib_lib_get_late_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=streams_rate,--wrap=streams_flows,--wrap=op_progress,--wrap=get_cancel,--wrap=get_piece_again
+t_unit_client_lib_lib_get_late_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_parts
 t_unit_client_lib_lib_parts_SOURCES = t/unit/client/lib/lib_parts.c \
 	t/unit/client/lib/lib_lookups.c t/unit/client/lib/lib_lookups.h
