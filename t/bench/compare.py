@@ -67,9 +67,12 @@ def three_servers(system: System, rows: list[str], percent: int) -> dict[str, fl
 def scale_out(system: System, rows: list[str], percent: int) -> dict[str, float]:
     results = {}
     for workers in map(int, rows):
-        output = system.run("rack/scale-out", workers, report_tables.link_mbit(workers), max(1, 80 * percent // 100), system.kind)
+        mbit, mb = (50, 80) if workers <= 6 else (20, 80) if workers <= 12 else (12, 40)  # Two cores can fill these links.
+        output = system.run("rack/scale-out", workers, mbit, max(1, mb * percent // 100), system.kind)
         put, get, sent = find(output, ".* put #, get # of .* byte read: #")
         values = {"Upload": put, "Download": get, "Bytes sent for each byte read": sent}
+        if ": repair" in output:
+            values["Repair"] = find(output, ".*: repair # of")[0]
         if "plain TCP" in output:
             values["Plain TCP"] = find(output, ".* plain TCP # of")[0]
         results.update({f"{title}, {workers} workers": value for title, value in values.items()})

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Measures the results of the performance page, and writes its tables, its chart and the table in the README.
 
-The run needs root, an idle machine and about 45 minutes. It first names the programs and the disk space that are missing.
+The run needs root, an idle machine and about 70 minutes. It first names the programs and the disk space that are missing.
 
 The output of each part is kept below BUILD/report, so a second run repeats only the parts that failed or were interrupted. An
 output is reused only with the same command, the same programs, and on the same machine since its last boot. Remove that
@@ -44,7 +44,7 @@ def commands(build: Path, percent: int) -> dict[str, list[str]]:
         "office": f"{compare} three-servers tar write read read-tree append save --systems dfs,moosefs --rounds {part(3)}",
         "remedies": f"{compare} three-servers tar append --systems replicated,ssd --rounds {part(3)}",
         "faults": f"rack/bad-network {' '.join(report_tables.FAULTS)}",
-        "scale-out": f"{compare} scale-out 12 --rounds 1",
+        "scale-out": f"{compare} scale-out 12 24 --rounds {part(3)}",
         "files": f"run BUILD {part(512)} {part(2000)} {part(3)}",
         "commits": f"commits BUILD {part(50)} {part(5)}",
         "repair": f"repair BUILD {part(1024)} 0 {part(3)} first",

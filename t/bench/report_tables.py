@@ -94,11 +94,6 @@ def medians(results: Results) -> str:
                  [[title, *(cell(rows[title]) if title in rows else "–" for rows in results.values())] for title in titles])
 
 
-def link_mbit(workers: int) -> int:
-    """Returns a rate at which two cores can fill the links of scale-out."""
-    return 50 if workers <= 6 else 20
-
-
 def last_json(output: str) -> Any:
     return json.loads(re.findall(r"^[{].*", output, re.M)[-1])
 
