@@ -147,7 +147,7 @@ def millions(output: str) -> str:
 
 def machine(setup: Setup) -> str:
     peers = [f"{name} {version}" for name, version in setup.peers.items()]
-    return (f"One run in {time.strftime('%B %Y')} measured dfs {setup.version} on a {'virtual ' * setup.virtual}machine with Linux {setup.kernel} and\n"
+    return (f"Runs in {time.strftime('%B %Y')} measured dfs {setup.version} on a {'virtual ' * setup.virtual}machine with Linux {setup.kernel} and\n"
             f"{setup.processor}, {'with' if setup.sha else 'without'} SHA instructions.\n"
             f"The other systems were {', '.join(peers[:-1])} and {peers[-1]}.")
 
