@@ -13,7 +13,7 @@
 #include "client/gateway/s3/storage/versions.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_people.h"
-#include "client/lib/writers.h"
+#include "client/lib/internal.h"
 #include "client/tool/folders.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
