@@ -276,8 +276,9 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
     link_renames_t renames = {*round,
                               dirs,
                               n,
-                              &self->record,
-                              self->holders,
+                              .demoted = self->record.demoted,
+                              .rebuilt = self->record.rebuilt,
+                              .holders = self->holders,
                               .earlier = dirs ? self->earlier : 0,
                               .to_earlier = self->local_earlier};
     mirror_record_t primary = {0};

@@ -99,9 +99,9 @@ static int move (link_renames_t *self, const char *former, const char *path,
                  ? check_way (to, at, path,
                               KEEP_PROTECTION & ~tree_properties_of (&now), err)
                  : DFS_ENOENT;
-    if (rc == 0 && self->record->demoted && /* it may enter a private directory */
+    if (rc == 0 && self->demoted && /* it may enter a private directory */
         (rc = check_way (to, path, at, KEEP_PRIVATE, err)) == DFS_EXDEV)
-        rc = link_end_unpaired (to, at, self->holders, self->record->rebuilt, err);
+        rc = link_end_unpaired (to, at, self->holders, self->rebuilt, err);
     if (rc == 0 && (rc = dfs_rename (to->dfs, source, dest, true, err)) == 0) {
         spool_put (&self->moved, former, &(tree_step_t){.to.path = path});
         spool_put (&self->tried, at, NULL); /* another directory may take that path */

@@ -12,7 +12,7 @@ typedef struct link_renames {
     link_buckets_t round; /* first, because its PROGRESS receives this struct */
     const tree_scope_t *scopes;
     size_t n_scopes;
-    const mirror_record_t *record;
+    bool demoted, rebuilt;             /* as in the mirror's record */
     const json_t *holders;             /* as in link_end_unpaired */
     uint64_t from_version, to_version; /* when both trees last matched; 0: unknown */
     uint64_t max_inode;                /* of the source at that time */
