@@ -20,75 +20,6 @@
 /* A periodic full comparison finds any difference that the change feed has missed. */
 #define FULL_COMPARE_INTERVAL (7 * 24 * 3600 * SEC)
 
-/* --- the record --- */
-
-static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
-{
-    const sync_report_t *report = arg;
-    const dfs_progress_t *done = report->done;
-
-    if (record->is_primary)
-        return fail (err, DFS_ENOENT, "this cluster is now the primary");
-    throttle_set (&report->self->throttle, record->bandwidth, record->hours);
-    record->seen_ns = clock_wall ();
-    record->files_left = done ? done->files_total - done->files : 0;
-    record->bytes_left = done ? done->bytes_total - done->bytes : 0;
-    record->rate = report->rate;
-    record->copies_versions = report->self->copies_versions;
-    if (report->version) {
-        record->version = report->version;
-        record->incarnation = report->self->incarnation;
-        record->max_inode = *change_tracker_max_inode (report->self->tracker);
-        record->remove_max = 0;
-        if (report->self->source_inode)
-            record->closed &= mirror_sync_top (report->self);
-        record->omitted = link_settings_omitted (report->self->settings);
-        if (report->self->served_check == record->check_ns)
-            record->check_ns = 0;
-    }
-    if (report->self->as_of)
-        record->time_ns = report->self->as_of;
-    if (report->self->local_version)
-        record->local_version = report->self->local_version;
-    if (done) /* only the end of a round shows whether an error is resolved */
-        return 0;
-    record->locked = report->error ? 0 : report->self->locked;
-    mirror_record_set_text (&record->error, record->locked ? report->self->refusal.text
-                                                           : report->error);
-    record->deletions = report->error ? report->self->deletions : 0;
-    return 0;
-}
-
-void mirror_sync_report (mirror_sync_t *self, const sync_report_t *report)
-{
-    dfs_error_t err = {0};
-
-    self->reported_at = clock_mono ();
-    int rc = mirror_record_update (self->local, self->path, apply_report,
-                                   (void *)(uintptr_t)report, &err);
-    self->obsolete |= rc == DFS_ENOENT;
-    if (rc < 0 && !self->obsolete)
-        log_warn ("not_told", "path=%s err=\"%s\"", self->quoted_path, err.text);
-}
-
-void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err)
-{
-    const sync_report_t report = {.self = self, .error = err->text};
-    bool repeated =
-        strncmp (self->last_error, err->text, sizeof self->last_error - 11) == 0;
-
-    if (repeated && self->record.error && !self->record.locked &&
-        clock_mono () - self->reported_at < REPORT_INTERVAL)
-        return;
-    if (!repeated)
-        log_warn ("trouble", "path=%s err=\"%s\"", self->quoted_path, err->text);
-    snprintf (self->last_error, sizeof self->last_error, "%.390s", err->text);
-    if (self->local)
-        mirror_sync_report (self, &report);
-}
-
-/* --- a round --- */
-
 /* The callbacks of the engine receive the buckets of the round. */
 static mirror_sync_t *mirror_of (void *buckets)
 {
@@ -99,22 +30,6 @@ static void on_fetch (uint64_t bytes, const atomic_bool *cancel, void *arg)
 {
     throttle_wait (&mirror_of (arg)->throttle, bytes, cancel);
     mirror_of (arg)->requested += bytes;
-}
-
-/* A daemon that was unreachable for a while can lose its lock to another daemon without
- * any notification, so it requests the lock regularly. */
-int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err)
-{
-    dfs_lock_t lock = {.type = DFS_LOCK_WRITE, .owner = 1, .flock = true};
-    int rc = dfs_lock (self->local, self->inode, &lock, false, false, err);
-
-    if (rc == 0)
-        self->locked_at = clock_mono ();
-    if (rc == DFS_EINUSE && self->active)
-        log_warn ("replaced", "path=%s", self->quoted_path);
-    if (rc == 0 || rc == DFS_EINUSE)
-        self->active = rc == 0;
-    return rc;
 }
 
 static int on_progress (const dfs_progress_t *done, void *arg)
