@@ -107,6 +107,44 @@ test_expect_success 'it follows that primary after a confirmation' '
     dfs-client mirror confirm-deletes /docs && round && lacks /docs/newer && dfs-client mirror check /docs
 '
 
+is_past () { # SECOND
+    test "$(date +%s)" -gt "$1"
+}
+# The second form puts back the disk that the first has saved, like the snapshot of a virtual machine.
+# A version has its time only to the second.
+disk () { # save | roll_back
+    dfs-cluster stop away b1 && if test $1 = save; then rm -rf saved && cp -a away/data/b1 saved; else
+        rm -r away/data/b1 && cp -a saved away/data/b1 && wait_until 60 is_past "$(date +%s)"
+    fi && dfs-cluster start away b1 && wait_until 60 away has /docs
+}
+# Writes in the primary until it has assigned the mirror's version again.
+overtake () {
+    dfs-client mirror list --json >list.json && version=$(json 0.version list.json) &&
+    until away has --at "$version" / 2>/dev/null; do away dfs-client put text /tick || return 1; done
+}
+is_stopped () {
+    round && { dfs-client mirror list >out || :; } && grep "gone back" out
+}
+
+test_expect_success 'the mirror stays stopped when a primary that was rolled back reaches its version again' '
+    disk save && away dfs-client mkdir /docs/only && for i in 1 2 3 4 5 6 7 8 9; do away dfs-client put text /docs/only/$i || return 1; done &&
+    round && disk roll_back && is_stopped && overtake && is_stopped && has /docs/only/9 &&
+    dfs-client mirror confirm-deletes /docs && round && lacks /docs/only && away dfs-client rm /docs/changed && round && lacks /docs/changed
+'
+
+test_expect_success 'it also stops if it has not seen the rollback' '
+    disk save && away dfs-client put text /docs/before && round && disk roll_back &&
+    away dfs-client put text /docs/after && overtake && is_stopped && has /docs/before &&
+    dfs-client mirror confirm-deletes /docs && round && lacks /docs/before
+'
+
+test_expect_success 'a failback keeps the files of both sides if the primary returns from an older disk' '
+    dfs-client remote invite --admin away >card && away dfs-client remote add card &&
+    disk save && for i in 1 2 3 4 5 6 7 8 9; do away dfs-client put text /docs/before$i || return 1; done && round &&
+    dfs-client mirror promote --lost /docs && disk roll_back && away dfs-client put card /docs/later && overtake &&
+    away dfs-client mirror create home:/docs /docs && has /docs/before9 && dfs-client cat /docs/later | cmp - card
+'
+
 test_expect_success 'the clusters stop cleanly' '
     cluster_down home && away cluster_down away
 '

@@ -4,15 +4,19 @@
 #include "client/link/mirror_record.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_fs.h"
+#include "client/lib/dfs_past.h"
 #include "common/clock.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
+#include "msgs/backup/backup.h"
 
 #define RECORD_MAX (64 * 1024)
 
@@ -54,6 +58,7 @@ static const struct {
     NUMBER ("closed", closed),
     NUMBER ("incarnation", incarnation),
     NUMBER ("max_inode", max_inode),
+    NUMBER ("version_ns", version_ns),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)
 
@@ -70,6 +75,7 @@ static const struct {
     FLAG ("people", syncs_users),       FLAG ("summarized", summarized),
     FLAG ("versions", copies_versions), FLAG ("rebuilt", rebuilt),
     FLAG ("demoted", demoted),          FLAG ("kept", kept),
+    FLAG ("went_back", went_back),
 };
 #define N_FLAGS (sizeof flags / sizeof *flags)
 
@@ -388,4 +394,58 @@ int mirror_records_taken_from (dfs_t *dfs, const char *cluster, const char *exce
                  strcmp (records.all[i].id, except) != 0;
     mirror_records_clear (&records);
     return rc < 0 ? rc : found;
+}
+
+/* --- the history of the primary --- */
+
+int mirror_version_time (dfs_t *dfs, uint64_t version, uint64_t *time_ns,
+                         dfs_error_t *err)
+{
+    dfs_moment_t moment = {0};
+    char text[24];
+
+    snprintf (text, sizeof text, "%" PRIu64, version);
+    const int rc = dfs_moment (dfs, text, &moment, err);
+    *time_ns = moment.time_ns;
+    return rc;
+}
+
+/* A cluster whose disks were rolled back assigns the lost versions again, at a later
+ * time. An earlier time proves nothing, because the brokers round old times down. */
+static int is_rolled_back (const mirror_record_t *record, dfs_t *primary,
+                           dfs_error_t *err)
+{
+    uint64_t time_ns = 0;
+    const int rc = mirror_version_time (primary, record->version, &time_ns, err);
+
+    return rc < 0 && rc != DFS_EINVAL
+               ? rc
+               : rc < 0 || (record->version_ns && time_ns > record->version_ns);
+}
+
+/* Two restores of one backup use the same versions, but in different incarnations. */
+int mirror_record_went_back (const mirror_record_t *record, dfs_t *primary,
+                             dfs_error_t *err)
+{
+    if (!record->version)
+        return 0;
+    const int rc = record->went_back ? 1 : is_rolled_back (record, primary, err);
+    return rc != 0 ? rc
+                   : record->incarnation &&
+                         record->incarnation != dfs_inode_epoch (primary);
+}
+
+/* The first restore skips the lost versions, which then read as the backup. Any other
+ * way back reuses them. */
+int mirror_record_check_base (mirror_record_t *record, dfs_t *primary, dfs_error_t *err)
+{
+    const int rc = record->version ? is_rolled_back (record, primary, err) : 0;
+    const bool same = record->incarnation == dfs_inode_epoch (primary);
+
+    if (rc > 0 || (same ? record->went_back
+                        : record->incarnation && record->version >= BACKUP_INDEX_JUMP))
+        record->version = record->incarnation = 0;
+    if (!same || !record->version)
+        record->max_inode = 0;
+    return rc < 0 ? rc : 0;
 }

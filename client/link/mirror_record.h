@@ -43,6 +43,8 @@ typedef struct mirror_record {
     uint64_t version, time_ns;
     uint64_t incarnation; /* of the remote cluster at VERSION; 0 if unknown */
     uint64_t max_inode;   /* of the primary's tree at VERSION; 0 if unknown */
+    uint64_t version_ns;  /* the remote cluster's time of VERSION; 0 if unknown */
+    bool went_back;       /* dfs-link has seen the remote cluster without VERSION */
     /* the local version at which PATH matched VERSION; 0 if unknown */
     uint64_t local_version;
     uint64_t bandwidth;  /* bytes per second; 0: no limit */
@@ -94,6 +96,18 @@ int mirror_record_update (dfs_t *dfs, const char *path,
                           int (*update) (mirror_record_t *record, void *arg,
                                          dfs_error_t *err),
                           void *arg, dfs_error_t *err);
+
+/* Sets *TIME_NS to the time of VERSION in DFS, or to 0 if that is unknown. Returns
+ * DFS_EINVAL if DFS has not reached VERSION. */
+int mirror_version_time (dfs_t *dfs, uint64_t version, uint64_t *time_ns,
+                         dfs_error_t *err);
+/* Returns 1 if PRIMARY was restored or rolled back since the version of RECORD. */
+int mirror_record_went_back (const mirror_record_t *record, dfs_t *primary,
+                             dfs_error_t *err);
+/* Clears the members of RECORD that no longer refer to the history of its old PRIMARY,
+ * so that a merge does not rely on them. */
+int mirror_record_check_base (mirror_record_t *record, dfs_t *primary,
+                              dfs_error_t *err);
 
 #define MIRROR_STALE_AFTER (60 * SEC) /* dfs-link counts as absent after this time */
 /* Returns true if RECORD needs a dfs-link, but none has reported recently. */

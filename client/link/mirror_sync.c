@@ -41,8 +41,10 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
     record->bytes_left = done ? done->bytes_total - done->bytes : 0;
     record->rate = report->rate;
     record->copies_versions = report->self->copies_versions;
+    record->went_back = !report->version && report->self->record.went_back;
     if (report->version) {
         record->version = report->version;
+        record->version_ns = report->self->version_ns;
         record->incarnation = report->self->incarnation;
         record->max_inode = *change_tracker_max_inode (report->self->tracker);
         record->remove_max = 0;
@@ -91,6 +93,19 @@ void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err)
     snprintf (self->last_error, sizeof self->last_error, "%.390s", err->text);
     if (self->local)
         mirror_sync_report (self, &report);
+}
+
+int mirror_sync_check_history (mirror_sync_t *self, dfs_error_t *err)
+{
+    const int rc = mirror_record_went_back (&self->record, self->remote, err);
+
+    if (rc > 0 && !self->record.went_back) {
+        self->record.went_back = true;
+        self->principals_version = self->principals_due = 0;
+        mirror_sync_report (self,
+                            &(sync_report_t){.self = self, .done = &(dfs_progress_t){0}});
+    }
+    return rc < 0 ? rc : 0;
 }
 
 /* --- connections and the lock --- */
@@ -276,6 +291,8 @@ static uint64_t sync_users (mirror_sync_t *self)
 
 int mirror_sync_principals (mirror_sync_t *self, uint64_t version, dfs_error_t *err)
 {
+    if (!version && mirror_sync_check_history (self, err) < 0) /* during the round */
+        return err->code;
     if ((version && version == self->principals_version) ||
         clock_mono () < self->principals_due)
         return 0;

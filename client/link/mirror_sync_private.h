@@ -43,6 +43,7 @@ struct mirror_sync {
     uint64_t locked;       /* versions that a lock has kept from changing */
     dfs_error_t refusal;   /* describes them */
     uint64_t incarnation;  /* of the primary when the round began */
+    uint64_t version_ns;   /* the primary's time of the round's version */
     uint64_t source_inode; /* the inode that the source path led to */
     bool source_encrypted;
     bool source_private;         /* the source lies in a private directory */
@@ -83,6 +84,8 @@ void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err);
 /* Takes or renews the lock of the mirror. Returns DFS_EINUSE if another dfs-link has
  * it. */
 int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err);
+/* Records that the primary has gone back in time, if it has. */
+int mirror_sync_check_history (mirror_sync_t *self, dfs_error_t *err);
 /* Records the primary's principals if that is due. VERSION is the one that the mirror
  * has just reached, or 0 while it lags. */
 int mirror_sync_principals (mirror_sync_t *self, uint64_t version, dfs_error_t *err);

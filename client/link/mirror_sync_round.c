@@ -77,15 +77,13 @@ static bool in_bucket (const char *path, void *buckets)
     return link_bucket_set_find (((link_buckets_t *)buckets)->set, path) != NULL;
 }
 
-/* Returns true if the primary at VERSION may lack changes that the mirror has. Two
- * restores of one backup use the same versions, but in different incarnations. */
+/* Returns true if the primary at VERSION may lack changes that the mirror has. */
 static bool went_back (const mirror_sync_t *self, uint64_t version)
 {
     const mirror_record_t *last = &self->record;
 
-    return last->version &&
-           (!backup_supersedes (version, last->version) ||
-            (last->incarnation && last->incarnation != self->incarnation));
+    return last->went_back ||
+           (last->version && !backup_supersedes (version, last->version));
 }
 
 /* Checks the deletions of JOB against the limit. If the primary has gone back in time,
@@ -301,6 +299,8 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
         rc < 0 ? rc : change_tracker_collect (self->tracker, version, &dirs, &n, err);
     const uint64_t source_inode = self->source_inode;
     rc = incremental < 0 ? incremental : mirror_sync_check_source (self, err);
+    if (rc == 0)
+        rc = mirror_version_time (self->remote, *version, &self->version_ns, err);
     /* the source directory has just been replaced */
     if (rc == 0 && source_inode != self->source_inode)
         self->partial = true;
@@ -370,6 +370,9 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
     if (rc < 0)
         return rc;
     self->incarnation = dfs_inode_epoch (self->remote);
+    self->version_ns = moment.time_ns;
+    if ((rc = mirror_sync_check_history (self, err)) < 0)
+        return rc;
     self->partial |= went_back (self, moment.version); /* compare the whole tree */
     bool changed =
         check_levels (self) ||

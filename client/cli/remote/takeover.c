@@ -22,7 +22,6 @@
 #include "common/error.h"
 #include "common/memory.h"
 #include "common/units.h"
-#include "msgs/backup/backup.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -111,7 +110,8 @@ static int catch_up (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
     while (rc == 0) {
         mirror_record_t now;
         rc = mirror_record_load (dfs, tree->path, &now, err);
-        bool done = rc == 0 && now.version >= last->version;
+        bool done = rc == 0 && now.version >= last->version &&
+                    mirror_record_went_back (&now, remote, err) == 0;
         /* A large file can take long, and dfs-link reports when it is stuck, so each
          * report without an error extends the deadline. An earlier error stays until
          * the round ends, so arriving data also counts. */
@@ -454,12 +454,8 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
         mirror_record_set_text (&remote_record.path, source);
         ours = true;
     }
-    /* A restore reuses inode numbers, and another restore also the versions. */
-    if (remote_record.incarnation != dfs_inode_epoch (dfs)) {
-        remote_record.max_inode = 0;
-        if (remote_record.incarnation && remote_record.version >= BACKUP_INDEX_JUMP)
-            remote_record.version = 0;
-    }
+    if (ours && (rc = mirror_record_check_base (&remote_record, dfs, err)) < 0)
+        ours = false;
     if (ours)
         planned = clusters_open (name);
     if (ours && dry_run)
