@@ -371,6 +371,17 @@ test_expect_success 'so it does after a second restore from the same backup' '
     round away /twice && away holds newer /twice/new && away holds later /twice/later
 '
 
+test_expect_success 'two primaries are merged as advised, after one was restored to a time before its demotion' '
+    away store old /rivals/old && mirror /rivals && dfs-client mirror promote --lost /rivals && fail_back /rivals && round away /rivals &&
+    test_expect_code 4 dfs-client mirror create --merge away:/rivals /rivals &&
+    away dfs-client mirror promote --lost /rivals && dfs-client mirror create away:/rivals /rivals && round home /rivals && round away /rivals &&
+    rm -f backup && away dfs-client admin backup create backup &&
+    dfs-client mirror promote --lost /rivals && fail_back /rivals && round home /rivals && store here /rivals/here &&
+    restore_away && away store there /rivals/there && { dfs-client mirror list >out || :; } &&
+    advice=$(sed -n "s|^/rivals: .*run this there: ||p" out) && away ${advice:-false} && round away /rivals &&
+    holds there /rivals/there && away holds here /rivals/here && away dfs-client mirror check /rivals
+'
+
 test_expect_success 'the clusters stop cleanly' '
     cluster_down home && away cluster_down away
 '

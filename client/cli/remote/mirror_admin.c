@@ -154,12 +154,12 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
         rc = clusters_check_id (name, tree.id, err);
     if (rc == DFS_ENOENT || (rc == 0 && (late || (tree.is_primary && !other)))) {
         tree.inode = 0;
-        rc = takeover_rejoin (dfs, name, source, path, &tree,
-                              args->merge && !tree.is_primary, args->dry_run, err);
+        rc = takeover_rejoin (dfs, name, source, path, &tree, args->merge,
+                              args->dry_run, err);
         if (rc == 0 && tree.is_primary)
             rc = fail (err, DFS_EEXIST,
                        "%s is the primary; run 'mirror create' on the other "
-                       "cluster instead",
+                       "cluster instead, or add --merge if both are primaries",
                        path);
         else if (rc == 0)
             rc = check_destination (dfs, name, source, path, args->dry_run, &tree, err);

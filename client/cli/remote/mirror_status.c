@@ -183,11 +183,12 @@ static json_t *as_json (const row_t *row)
 /* Prints TEXT about the path SHOWN, and the command that makes SOURCE a mirror of
  * PRIMARY. */
 static void print_follow_hint (const char *shown, const char *text, const char *primary,
-                               const char *source)
+                               const char *source, bool merge)
 {
     char *from = tool_quoted (primary), *to = tool_quoted (source);
 
-    printf ("%s: %s: dfs-client mirror create %s %s\n", shown, text, from, to);
+    printf ("%s: %s: dfs-client mirror create %s%s %s\n", shown, text,
+            merge ? "--merge " : "", from, to);
     free (from);
     free (to);
 }
@@ -204,7 +205,8 @@ static void print_not_mirrored (const row_t *row, const char *path)
         "cluster %s is not mirroring this directory, and accepts %s. To "
         "merge its changes and make it a mirror, run this there",
         tree->cluster, row->mirror.fenced ? "no changes" : "changes of its own");
-    print_follow_hint (path, text, primary, tree->source);
+    print_follow_hint (path, text, primary, tree->source,
+                       !tree->must_fence && !row->mirror.fenced);
     free (text);
     free (primary);
     free (own);
@@ -220,7 +222,7 @@ static void print_old_primary (const mirror_record_t *tree, const char *path)
         "cluster %s became the primary while this cluster was unreachable. "
         "To merge the local changes and become its mirror, run this here",
         tree->cluster);
-    print_follow_hint (path, text, primary, tree->path);
+    print_follow_hint (path, text, primary, tree->path, false);
     free (text);
     free (primary);
 }

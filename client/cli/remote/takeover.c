@@ -449,6 +449,7 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
         rc = link_limit_everyone (&(tree_root_t){dfs, path},
                                   &(tree_root_t){remote, source}, err);
     free (own_name);
+    unite &= !tree->is_primary || remote_record.is_primary;
     if (rc == 0 && unite && !ours) { /* a record without a version means no base */
         mirror_record_clear (&remote_record);
         mirror_record_set_text (&remote_record.path, source);
