@@ -48,7 +48,22 @@ test_expect_success 'a failback does not repeat the mass deletion that the mirro
     fail_back /mass && grep "deletion of 1002 entries" out && holds new /mass/new && test "$(dfs-client ls /mass/many | wc -l)" = 1001
 '
 
-test_expect_success 'it names each path that it deletes' '
+test_expect_success 'a mirror stops a mass deletion that spans several rounds, but not the replacement of as many files' '
+    mkdir -p slow/a slow/b && (cd slow/a && seq 600 | xargs touch) && cp -a slow/a/. slow/b && away dfs-client put -r slow / && mirror /slow &&
+    away dfs-client rm -r /slow/a && round home /slow && lacks /slow/a &&
+    away dfs-client put -r slow/a /slow/ && away dfs-client rm -r /slow/b && round home /slow && lacks /slow/b &&
+    away dfs-client put -r slow/b /slow/ && round home /slow && away dfs-client rm -r /slow/a && round home /slow && lacks /slow/a &&
+    away dfs-client rm -r /slow/b && round home /slow && round home /slow && has /slow/b/600 &&
+    { dfs-client mirror list >out || :; } && grep "^/slow: 601 of .* after 601 other deletions" out
+'
+
+test_expect_success 'a confirmation ends that stop, and a failback does not' '
+    dfs-client mirror confirm-deletes /slow && round home /slow && lacks /slow/b && away dfs-client put -r slow / && round home /slow &&
+    away dfs-client rm -r /slow/a && round home /slow && lacks /slow/a && away dfs-client rm -r /slow/b && round home /slow &&
+    dfs-client mirror promote --lost /slow && fail_back /slow && grep "deletion of 601 entries" out && has /slow/b/600
+'
+
+test_expect_success 'a failback names each path that it deletes' '
     away store one /few/file && away store two /few/dir/file && mirror /few && dfs-client mirror promote --lost /few &&
     away dfs-client rm -r /few/file /few/dir && fail_back /few && grep "^deleted /few/file " out && grep "^deleted /few/dir/ " out &&
     lacks /few/dir

@@ -221,7 +221,9 @@ static const tool_verb_t mirror_commands[] = {
      .description =
          "Allow the mirror PATH to apply a mass deletion. dfs-link waits "
          "for this confirmation when more than 1000 entries, and more than "
-         "a third of all entries, were deleted on the primary. Versions "
+         "a third of all entries, were deleted on the primary. That "
+         "applies to each round, and to the number by which the tree shrinks within an "
+         "hour. Versions "
          "that a lifecycle rule of a mirrored bucket has expired do not count. It also "
          "waits "
          "if the primary was restored to an earlier state, and the mirror would lose "

@@ -36,7 +36,7 @@ int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tr
     mirror_record_set_text (&old->error, NULL);
     old->is_primary = old->must_fence = old->rebuilt = old->went_back = false;
     old->seen_ns = old->omitted = old->inode = old->local_version = 0;
-    old->incarnation = old->max_inode = old->version_ns = 0;
+    old->incarnation = old->max_inode = old->version_ns = old->removed = 0;
     old->demoted = true;
     old->closed = tree->closed;
     old->fenced = version == 0;

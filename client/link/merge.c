@@ -473,9 +473,9 @@ int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err)
     if (rc == 0 && changes->dest_entries == 0)
         rc = fail (err, merge->base.dfs ? DFS_EPRUNED : DFS_ENOENT,
                    "%.300s does not exist", merge->theirs.path);
-    const bool mass = changes->deletions > tree_deletion_limit (changes->dest_entries);
-    merge->withheld = mass && merge->base.dfs ? changes->deletions : 0;
-    self.keeps = mass || !merge->base.dfs;
+    const uint64_t limit = tree_deletion_limit (changes->dest_entries + merge->removed);
+    self.keeps = !merge->base.dfs || changes->deletions + merge->removed > limit;
+    merge->withheld = self.keeps && merge->base.dfs ? changes->deletions : 0;
     merge->buckets->send_all |= !merge->base.dfs;
     tree_confirm_deletions (out, self.keeps ? 0 : changes->deletions);
     if (rc == 0)

@@ -23,6 +23,7 @@ typedef struct link_merge {
     const spool_t *closed;
     const spool_t *gone; /* my paths of unchanged entries that they have deleted */
     uint64_t version;    /* of the base, where a later file replaces an erased one */
+    uint64_t removed;    /* my deletions shortly before the base, which count as well */
 } link_merge_t;
 
 /* Returns the protections of MY directory that THEIR entry lacks, apart from keys.

@@ -18,7 +18,8 @@
 #include "common/memory.h"
 #include "msgs/backup/backup.h"
 
-#define RECORD_MAX (64 * 1024)
+#define RECORD_MAX     (64 * 1024)
+#define REMOVAL_WINDOW (3600 * SEC)
 
 /* --- JSON --- */
 
@@ -59,6 +60,8 @@ static const struct {
     NUMBER ("incarnation", incarnation),
     NUMBER ("max_inode", max_inode),
     NUMBER ("version_ns", version_ns),
+    NUMBER ("removed", removed),
+    NUMBER ("removed_ns", removed_ns),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)
 
@@ -397,6 +400,14 @@ int mirror_records_taken_from (dfs_t *dfs, const char *cluster, const char *exce
 }
 
 /* --- the history of the primary --- */
+
+/* The time of a stuck mirror stands still, so waiting confirms nothing. */
+uint64_t mirror_record_removed (const mirror_record_t *record)
+{
+    return record->remove_max || record->time_ns > record->removed_ns + REMOVAL_WINDOW
+               ? 0
+               : record->removed;
+}
 
 int mirror_version_time (dfs_t *dfs, uint64_t version, uint64_t *time_ns,
                          dfs_error_t *err)

@@ -47,6 +47,9 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
         record->version_ns = report->self->version_ns;
         record->incarnation = report->self->incarnation;
         record->max_inode = *change_tracker_max_inode (report->self->tracker);
+        if (!mirror_record_removed (record))
+            record->removed_ns = record->seen_ns;
+        record->removed = report->self->removed;
         record->remove_max = 0;
         if (report->self->source_inode)
             record->closed &= mirror_sync_top (report->self);
@@ -102,8 +105,8 @@ int mirror_sync_check_history (mirror_sync_t *self, dfs_error_t *err)
     if (rc > 0 && !self->record.went_back) {
         self->record.went_back = true;
         self->principals_version = self->principals_due = 0;
-        mirror_sync_report (self,
-                            &(sync_report_t){.self = self, .done = &(dfs_progress_t){0}});
+        mirror_sync_report (
+            self, &(sync_report_t){.self = self, .done = &(dfs_progress_t){0}});
     }
     return rc < 0 ? rc : 0;
 }

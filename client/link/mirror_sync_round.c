@@ -19,6 +19,9 @@
 
 /* A periodic full comparison finds any difference that the change feed has missed. */
 #define FULL_COMPARE_INTERVAL (7 * 24 * 3600 * SEC)
+#define CONFIRM_ADVICE                                                                 \
+    "to delete them from the mirror too, run: dfs-client mirror confirm-deletes "      \
+    "%.200s"
 
 /* The callbacks of the engine receive the buckets of the round. */
 static mirror_sync_t *mirror_of (void *buckets)
@@ -63,12 +66,10 @@ static int check_removal (uint64_t n, uint64_t total, void *arg, dfs_error_t *er
         return 0;
     self->deletions = n > self->deletions ? n : self->deletions;
     /* The dfs-client of release 3 reads the number from the start of this text. */
-    return fail (
-        err, DFS_ECONFLICT,
-        "%" PRIu64 " of %" PRIu64 " entries no longer exist on the primary; "
-        "to delete them from the mirror too, run: dfs-client mirror confirm-deletes "
-        "%.200s",
-        n, total ? total : n, self->path);
+    return fail (err, DFS_ECONFLICT,
+                 "%" PRIu64 " of %" PRIu64
+                 " entries no longer exist on the primary; " CONFIRM_ADVICE,
+                 n, total ? total : n, self->path);
 }
 
 /* The versions of the files in a bucket are counted separately. */
@@ -84,6 +85,35 @@ static bool went_back (const mirror_sync_t *self, uint64_t version)
 
     return last->went_back ||
            (last->version && !backup_supersedes (version, last->version));
+}
+
+static int count_new (const tree_step_t *step, void *count, dfs_error_t *err)
+{
+    (void)err;
+    *(uint64_t *)count += step->to.type == DFS_NONE;
+    return 0;
+}
+
+/* A slow deletion spans many rounds, so the limit also applies to their sum. New names
+ * offset it, because a busy tree replaces many of its files without shrinking. */
+static int check_shrinkage (mirror_sync_t *self, const tree_job_t *job,
+                            dfs_error_t *err)
+{
+    const uint64_t n = tree_result (job)->deletions, earlier = self->removed,
+                   total = tree_result (job)->dest_entries;
+    uint64_t added = 0;
+
+    if (self->record.remove_max || earlier + n == 0)
+        return 0;
+    if (tree_steps (job, TREE_DIRECTORY, TREE_LINK, count_new, &added, err) < 0)
+        return err->code;
+    self->removed = earlier + n > added ? earlier + n - added : 0;
+    if (n <= added || self->removed <= tree_deletion_limit (total + earlier))
+        return 0;
+    return fail (err, DFS_ECONFLICT,
+                 "%" PRIu64 " of %" PRIu64 " entries no longer exist on the primary, "
+                 "after %" PRIu64 " other deletions within an hour; " CONFIRM_ADVICE,
+                 self->deletions = n, total, earlier, self->path);
 }
 
 /* Checks the deletions of JOB against the limit. If the primary has gone back in time,
@@ -104,8 +134,9 @@ static int check_plan (mirror_sync_t *self, tree_job_t *job, uint64_t version,
                      "promote --lost %.200s' to keep them, or 'mirror confirm-deletes'",
                      self->deletions = lost, result->dest_entries, self->path);
     tree_confirm_deletions (job, self->record.remove_max);
-    return rc < 0 ? rc
-                  : check_removal (result->deletions, result->dest_entries, self, err);
+    if (rc == 0)
+        rc = check_removal (result->deletions, result->dest_entries, self, err);
+    return rc < 0 ? rc : check_shrinkage (self, job, err);
 }
 
 /* Returns how many of the N directories must be listed, because their changed names are
@@ -218,6 +249,7 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
             link_settings_end (self->settings, *job, false); /* of former paths */
     } while (rc > 0);
     self->renames = NULL;
+    self->removed -= renames.created < self->removed ? renames.created : self->removed;
     spool_clear (&renames.origins);
     spool_clear (&renames.moved);
     return rc;
@@ -371,6 +403,7 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
         return rc;
     self->incarnation = dfs_inode_epoch (self->remote);
     self->version_ns = moment.time_ns;
+    self->removed = mirror_record_removed (&self->record);
     if ((rc = mirror_sync_check_history (self, err)) < 0)
         return rc;
     self->partial |= went_back (self, moment.version); /* compare the whole tree */

@@ -123,8 +123,10 @@ static int before_step (const tree_step_t *step, void *arg, dfs_error_t *err)
     if (self->failure.code || spool_covers (&self->tried, step->to.path))
         return TREE_SKIP;
     if (step->to.type != DFS_NONE ||
-        !spool_get (&self->origins, KEY_OF (&step->from, key), &origin))
+        !spool_get (&self->origins, KEY_OF (&step->from, key), &origin)) {
+        self->created += step->to.type == DFS_NONE;
         return 0;
+    }
     const int rc = move (self, origin.to.path, step->to.path, err);
     if (dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL))
         self->failure = *err;

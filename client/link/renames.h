@@ -22,6 +22,7 @@ typedef struct link_renames {
     spool_t origins, moved; /* the former paths by inode, and the new ones by those */
     spool_t tried;          /* the paths that this pass leaves to the next one */
     tree_job_t *pass;
+    uint64_t created; /* the new directories, which the next plan lacks */
     bool wanted, done;
     dfs_error_t failure;
 } link_renames_t;

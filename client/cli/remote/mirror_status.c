@@ -22,7 +22,7 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define QUERY_TIMEOUT_MS 3000       /* for the reply of the other cluster */
+#define QUERY_TIMEOUT_MS 3000 /* for the reply of the other cluster */
 
 /* --- querying the mirror of a primary --- */
 

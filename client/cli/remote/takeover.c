@@ -359,6 +359,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     merge.closed = &settings.closed;
     merge.gone = &settings.gone;
     merge.version = remote_record->version;
+    merge.removed = mirror_record_removed (remote_record);
     dfs_read_at (then, merge.version);
     int rc = merge_access_prepare (&settings, remote_record, err);
     if (rc == 0)
