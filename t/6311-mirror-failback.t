@@ -386,6 +386,16 @@ test_expect_success 'so it does after a second restore from the same backup' '
     round away /twice && away holds newer /twice/new && away holds later /twice/later
 '
 
+test_expect_success 'a user whom a restored primary adds does not get the permissions of the lost user with that ID' '
+    away dfs-client admin user add stays --here && away dfs-client admin user add leaves --here && away dfs-client admin group add crew stays leaves &&
+    away store secret /reused/hr/pay && away dfs-client share --private /reused/hr crew &&
+    rm -f backup && away dfs-client admin backup create backup && away dfs-client admin user add hilda --here &&
+    away dfs-client share /reused/hr hilda && away store newer /reused/newer && mirror /reused && restore_away &&
+    away dfs-client admin user add intern --here && away dfs-client admin group remove crew leaves && round home /reused &&
+    dfs-client remote add --users away && dfs-client mirror promote --lost /reused && may_read stays@away /reused/hr &&
+    ! grep -e intern -e leaves holders && dfs-client admin user list | grep intern@away
+'
+
 test_expect_success 'two primaries are merged as advised, after one was restored to a time before its demotion' '
     away store old /rivals/old && mirror /rivals && dfs-client mirror promote --lost /rivals && fail_back /rivals && round away /rivals &&
     test_expect_code 4 dfs-client mirror create --merge away:/rivals /rivals &&

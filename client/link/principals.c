@@ -307,6 +307,38 @@ static int load_adopted (dfs_t *remote, const char *path, json_t **out,
     return rc == DFS_EPERM ? 0 : rc;
 }
 
+/* Returns the OLD record without the access that the list NOW lacks. A primary that has
+ * gone back in time gives the recorded IDs to other users, groups and keys. */
+static json_t *keep_common (const json_t *old, const json_t *now)
+{
+    static const char *const identity[] = {"name", "origin", "admin",     "owner",
+                                           "id",   "tag",    "expires_ns"};
+    json_t *common = json_deep_copy (old), *entry;
+    const char *id;
+    void *next;
+
+    json_object_foreach_safe (common, next, id, entry)
+    {
+        const json_t *other = json_object_get (now, id);
+        json_t *members = json_object_get (entry, "members");
+        bool same = true;
+
+        for (size_t i = json_array_size (members); i-- > 0;)
+            if (!link_group_includes (other,
+                                      json_integer_value (json_array_get (members, i))))
+                json_array_remove (members, i);
+        if (json_object_get (other, "disabled"))
+            json_object_set_new (entry, "disabled", json_true ());
+        for (size_t i = 0; i < sizeof identity / sizeof *identity; i++)
+            same &= json_object_get (entry, identity[i])
+                        ? agree (entry, other, identity[i])
+                        : !json_object_get (other, identity[i]);
+        if (!same)
+            json_object_del (common, id);
+    }
+    return common;
+}
+
 int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
                              const mirror_record_t *tree, uint64_t version,
                              dfs_error_t *err)
@@ -333,10 +365,13 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
             json_object_get (entry, "id") && !json_object_get (entry, "origin"))
             rc = record_secret (remote, &pair, before, entry, err);
     }
-    if (rc == 0 && !json_equal (old, now) &&
+    json_t *record =
+        tree->went_back && !version ? keep_common (old, now) : json_incref (now);
+    if (rc == 0 && !json_equal (old, record) &&
         (rc = link_principals_revoke (local, tree->cluster, tree->id ? tree->id : "",
-                                      now, err)) >= 0)
-        rc = link_record_save (local, tree->path, LINK_PRINCIPALS, now, err);
+                                      record, err)) >= 0)
+        rc = link_record_save (local, tree->path, LINK_PRINCIPALS, record, err);
+    json_decref (record);
     if (rc == 0 && tree->demoted)
         rc = limit_keys (&(tree_root_t){local, tree->path},
                          &(tree_root_t){remote, tree->source}, now,

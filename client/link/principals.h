@@ -14,7 +14,8 @@ int link_principals_list (dfs_t *dfs, const char *dir, json_t **out, dfs_error_t
 /* Updates the record of TREE, which has reached VERSION, and returns the number of
  * principals. While the mirror lags, VERSION is 0 and the grants stay as they are,
  * because they must match its paths. A demoted TREE disables the local keys whose
- * copies the primary has revoked or narrowed. */
+ * copies the primary has revoked or narrowed. If the primary has gone back in time,
+ * the record follows only its revocations until a round completes. */
 int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
                              const mirror_record_t *tree, uint64_t version,
                              dfs_error_t *err);

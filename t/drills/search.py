@@ -442,26 +442,36 @@ class Search:
         self.patch(self.primary)
 
     def restored(self) -> None:
-        """The primary returns to a backup. After the second time, it repeats the version numbers of the first."""
+        """The primary returns to a backup or to an older disk. It repeats version numbers, except after its first restore."""
         backup = f"{self.primary.dir}/{self.fresh('backup')}"
-        self.do(self.primary, "admin", "backup", "create", backup)
-        if self.draw.random() < 0.7:
+        if disk := not PLAIN and self.draw.random() < 0.5:
+            self.mirror.stop_link()
+            self.primary.stop_link()
+            self.primary.restart(["cp", "-a", self.primary.dir + "/data/b1", backup])
+        else:
+            self.do(self.primary, "admin", "backup", "create", backup)
+        if not disk and self.draw.random() < 0.7:
             self.mirror.stop_link()
             self.primary.stop_link()
             self.primary.restore(backup)
         self.mkdir(self.primary)
+        self.do(self.primary, "admin", "user", "add", lost := self.fresh("user"), "--here")
+        self.do(self.primary, "share", shared := self.directory(self.primary), lost)
         self.settle()
         self.primary.stop_link()
         self.mirror.stop_link()
         newer, version = set(self.mirror.files().values()), self.primary.version()
         self.primary.restore(backup)
+        self.do(self.primary, "admin", "user", "add", heir := self.fresh("user"), "--here")  # with the same ID
         self.mkdir(self.primary)
         while self.primary.version() <= version:
             self.primary.store("/tick", b"")
         newer |= set(self.primary.files().values())
         self.mirror.start_link()
         require(not self.catch_up(), "the mirror follows its primary back in time")
+        self.do(self.mirror, "remote", "add", "--users", self.primary.name)
         self.promote("--lost")
+        require(heir + "@" not in self.primary.run("share", shared), "a new user inherits a permission", heir, shared)
         self.rejoin()
         require(newer <= set(self.primary.files().values()), "the merge loses content")
 

@@ -63,9 +63,16 @@ class Site:
         subprocess.run(["dfs-cluster", "-q", "stop", self.dir], check=False)
 
     def restore(self, backup: str) -> None:
-        """Replaces the metadata."""
-        for words in (["dfs-cluster", "kill", self.dir, "b1", "KILL"], ["rm", "-r", self.dir + "/data/b1"], ["dfs-cluster", "label", "--new", self.dir, "b1"],
-                      ["dfs-broker", "--config", self.config, "--node", "b1", "--restore", backup], ["dfs-cluster", "start", self.dir, "b1"]):
+        """Replaces the metadata with a backup, or with a copy of the broker's directory."""
+        data = self.dir + "/data/b1"
+        if os.path.isdir(backup):  # a version has its time only to the second
+            self.restart(["rm", "-r", data], ["cp", "-a", backup, data], ["sleep", "1"])
+        else:
+            self.restart(["rm", "-r", data], ["dfs-cluster", "label", "--new", self.dir, "b1"], ["dfs-broker", "--config", self.config, "--node", "b1", "--restore", backup])
+
+    def restart(self, *commands: list[str]) -> None:
+        """Runs the COMMANDS while the broker is down."""
+        for words in ["dfs-cluster", "kill", self.dir, "b1", "KILL"], *commands, ["dfs-cluster", "start", self.dir, "b1"]:
             subprocess.run(words, check=True)
         with open(self.dir + "/run/b1.ready") as ready:  # the broker has new ports
             port = next(line.split()[1] for line in ready if line.startswith("ports "))
