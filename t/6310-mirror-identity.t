@@ -142,7 +142,8 @@ test_expect_success 'a failback keeps the files of both sides if the primary ret
     dfs-client remote invite --admin away >card && away dfs-client remote add card &&
     disk save && for i in 1 2 3 4 5 6 7 8 9; do away dfs-client put text /docs/before$i || return 1; done && round &&
     dfs-client mirror promote --lost /docs && disk roll_back && away dfs-client put card /docs/later && overtake &&
-    away dfs-client mirror create home:/docs /docs && has /docs/before9 && dfs-client cat /docs/later | cmp - card
+    away dfs-client mirror create home:/docs /docs && has /docs/before9 && lacks /docs/later &&
+    dfs-client cat "/docs/$(dfs-client ls /docs | grep -o "^unplaced-[0-9]*")/later" | cmp - card # it may come from the private /docs/older
 '
 
 test_expect_success 'the clusters stop cleanly' '

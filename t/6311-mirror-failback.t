@@ -223,7 +223,8 @@ test_expect_success 'a directory stays protected if either side moves it, also b
     for path in one/sub/f two/f taken/f; do away store old /apart/$path || return 1; done && mirror /apart && dfs-client mirror promote --lost /apart &&
     dfs-client share /apart ben && dfs-client share --private /apart/one && dfs-client share /apart/two ben && away dfs-client share --private /apart/two &&
     dfs-client mv /apart/taken /apart/one && away store new /apart/taken/new && away dfs-client mv /apart/one/sub /apart/two &&
-    fail_back /apart && may_read ben /apart/two/f && ! may_read ben /apart/two/sub/f && holds new /apart/taken/new && ! may_read ben /apart/taken/new
+    fail_back /apart && ! may_read ben /apart/two/f && dfs-client share /apart/two ben &&
+    may_read ben /apart/two/f && ! may_read ben /apart/two/sub/f && holds new /apart/taken/new && ! may_read ben /apart/taken/new
 '
 
 test_expect_success ACL 'a merge without a base intersects the ACLs too' '
@@ -316,6 +317,34 @@ test_expect_success 'a file that the new primary has moved or kept is as closed 
     dfs-client chmod 664 /twin/mode && away dfs-client chmod 700 /twin/shut && away dfs-client share --private /twin/private &&
     away dfs-client mv /twin/dir/g /twin/mode /twin/private && fail_back /twin && grep "/twin/f gets the mode 0600" out && lacks /twin/dir2/g &&
     grep "/twin/mode moves into the private" out && lacks /twin/mode && holds mode /twin/private/mode && may_read ben /twin/dir2/f
+'
+
+test_expect_success 'the permissions of the new primary do not open a directory that the old one has made private' '
+    for dir in bare shared deep/sub hr source own; do away store old /seal/$dir/old || return 1; done &&
+    away dfs-client share /seal/shared anna && away dfs-client share --private /seal/hr && mirror /seal && dfs-client mirror promote --lost /seal &&
+    dirs="bare shared deep/sub both hr/both hr/moved" && away dfs-client mv /seal/source /seal/hr/moved &&
+    for dir in $dirs; do away store secret /seal/$dir/pay && dfs-client mkdir -p /seal/$dir && dfs-client share /seal/$dir ben || return 1; done &&
+    for dir in bare shared deep both; do away dfs-client share --private /seal/$dir || return 1; done &&
+    dfs-client share /seal/bare everyone && dfs-client share --private /seal/both && dfs-client share --private /seal/own ben &&
+    fail_back /seal --dry-run && grep "^/seal/bare/ is private here" out && may_read ben /seal/bare && fail_back /seal &&
+    for dir in $dirs; do holds secret /seal/$dir/pay && test_must_fail dfs-client --user ben cat /seal/$dir/pay || return 1; done &&
+    may_read anna@away /seal/shared/pay && may_read ben /seal/own/old
+'
+
+test_expect_success 'a repeated merge knows which directories the first attempt has made private' '
+    away store old /retry/a/f && away store old /retry/z/f && mirror /retry && dfs-client mirror promote --lost /retry &&
+    dfs-client share --private /retry/a ben && away store more /retry/z/new && dfs-client quota /retry 1 &&
+    test_must_fail fail_back /retry && away dfs-client share /retry/a | grep -i private &&
+    dfs-client quota /retry 1GiB && fail_back /retry && may_read ben /retry/a/f
+'
+
+test_expect_success 'a merge without a takeover exposes no file of either side' '
+    for path in pay sub/f key closed/mine; do away store secret /copy/$path || return 1; done && away dfs-client share --private /copy/closed &&
+    for path in hr/pay hr/sub/f key closed/theirs open; do store newer /copy/$path || return 1; done && away store newer /copy/open &&
+    dfs-client share /copy ben && dfs-client share /copy/closed ben && dfs-client share --private /copy/hr && dfs-client chmod 600 /copy/key &&
+    fail_back /copy --merge && lacks /copy/pay && may_read ben /copy/open && ! may_read ben /copy/closed &&
+    for path in unplaced-0/pay sub/f closed/unplaced-0/mine; do holds secret /copy/$path && ! may_read ben /copy/$path || return 1; done &&
+    dfs-client sync -a :/copy/ copy/ && test "$(stat -c %a copy/key* | xargs)" = "600 600"
 '
 
 revoke_blindly () { # PATH [SUFFIX]

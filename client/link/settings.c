@@ -328,7 +328,8 @@ static int limit (const json_t *theirs, const tree_root_t *dir, const json_t *ho
                 right = credentials_number (json_object_get (theirs, "shares"), name);
         }
         if (rc == 0 &&
-            (same ? json_is_integer (same) : !holders || (flags & LINK_STRICT && id)) &&
+            (flags & LINK_ALL || (same ? json_is_integer (same)
+                                       : !holders || (flags & LINK_STRICT && id))) &&
             right < json_integer_value (had) && ++more && !(flags & LINK_DRY_RUN))
             rc = link_settings_lower (dir->dfs, dir->path, who, (int)right, err);
     }
@@ -398,16 +399,17 @@ int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_
 
 int link_settings_merge (const link_settings_t *base, const char *path,
                          const tree_root_t *mine, const tree_root_t *theirs,
-                         const json_t *holders, dfs_error_t *err)
+                         const json_t *holders, int flags, dfs_error_t *err)
 {
     char *key = key_of (path);
-    json_t *was = json_object_get (base->directories, key), *now = json_deep_copy (was);
+    json_t *was = json_object_get (base ? base->directories : NULL, key),
+           *now = was ? json_deep_copy (was) : json_object ();
     json_object_del (now, "public");
-    int rc = number (was, "hash") ? fetch_shares (mine, "", now, err) : 0;
-    const bool changed = number (now, "hash") && !json_equal (was, now);
+    int rc = flags || number (was, "hash") ? fetch_shares (mine, "", now, err) : 0;
+    const bool changed = flags || (number (now, "hash") && !json_equal (was, now));
 
     if (rc == 0 && changed && holders)
-        rc = limit (now, theirs, holders, 0, err);
+        rc = limit (now, theirs, holders, flags, err);
     json_decref (now);
     free (key);
     return rc < 0 ? rc : changed;
@@ -415,8 +417,7 @@ int link_settings_merge (const link_settings_t *base, const char *path,
 
 /* --- reading --- */
 
-/* Reverses key_of. The caller frees the result, which is empty if VALUE is malformed.
- */
+/* Reverses key_of. The caller frees the result, which is empty for a bad VALUE. */
 static char *text_of (const json_t *value)
 {
     const size_t len = json_string_length (value) / 2;

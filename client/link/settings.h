@@ -51,8 +51,14 @@ void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full
 /* Writes LINK_KEPT for TREE, before that primary becomes a mirror. */
 int link_settings_keep (const tree_root_t *tree, dfs_error_t *err);
 /* LINK_RESET also ends all access that was given on the mirror. LINK_STRICT ends the
- * access of the users whom HOLDERS lacks. */
-enum { LINK_RESET = 1, LINK_DRY_RUN = 2, LINK_STRICT = 4, LINK_BY_NAME = 8 };
+ * access of the users whom HOLDERS lacks, and LINK_ALL also that of "everyone". */
+enum {
+    LINK_RESET = 1,
+    LINK_DRY_RUN = 2,
+    LINK_STRICT = 4,
+    LINK_BY_NAME = 8,
+    LINK_ALL = 16
+};
 /* Lowers the access to DIR in the mirror TREE to that in the record. The result is
  * positive if DIR had more. HOLDERS is the member LINK_HOLDERS of the new primary's
  * LINK_ADOPTED, or NULL for that of an earlier call. */
@@ -61,10 +67,10 @@ int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_
                          dfs_error_t *err);
 /* Returns 1 if the access to the directory MINE differs from that to PATH in BASE. Then
  * lowers the access to THEIRS to mine, unless HOLDERS, which maps their IDs to mine, is
- * NULL. */
+ * NULL. If FLAGS is LINK_ALL instead of 0, the access always counts as different. */
 int link_settings_merge (const link_settings_t *base, const char *path,
                          const tree_root_t *mine, const tree_root_t *theirs,
-                         const json_t *holders, dfs_error_t *err);
+                         const json_t *holders, int flags, dfs_error_t *err);
 /* Works like dfs_share, but can also remove LINK_PUBLIC or LINK_QUOTA. */
 int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int right,
                          dfs_error_t *err);

@@ -120,10 +120,11 @@ class Search:
             self.given = True
             self.do(self.mirror, "share", self.directory(self.mirror), "everyone", self.holder(self.mirror))
 
-    def protect(self, site: Site) -> None:
+    def protect(self, site: Site) -> str:
         path = self.directory(site)
         self.do(site, "share", "--private", path)
         self.write(site, path)
+        return path
 
     def unprotect(self, site: Site) -> None:
         for path in [path for path in site.paths("directory") if site.admin.is_private(path)][-1:]:
@@ -143,10 +144,10 @@ class Search:
         self.settle()
         require(self.given or not self.mirror.is_shared_with_everyone(name), "a permission passes to another directory", name)
 
-    def share(self, site: Site) -> None:
+    def share(self, site: Site, path: str = "") -> None:
         holder = self.holder(site)
         self.admitted |= set(site.users) if holder == site.group else {holder.split("@")[0]}
-        self.do(site, "share", self.directory(site), holder, *self.draw.choice([(), ("--write",)]))
+        self.do(site, "share", path or self.directory(site), holder, *self.draw.choice([(), ("--write",)]))
 
     def unshare(self, site: Site) -> None:
         directories = site.settings()["directories"]
@@ -217,7 +218,7 @@ class Search:
 
     def change(self, site: Site, apart: bool = False) -> None:
         """While the sites are apart, the changes add no keys or members, because the other site could not follow them."""
-        changes: list[Callable[[Site], None]] = [self.write, self.write, self.remove, self.mkdir, self.rename, self.protect, self.share, self.unshare, self.publish]
+        changes: list[Callable[[Site], object]] = [self.write, self.write, self.remove, self.mkdir, self.rename, self.protect, self.share, self.unshare, self.publish]
         for change in self.draw.sample(changes + [self.quota, self.people, self.add_key, self.change_key] * (not apart), 4):
             try:
                 change(site)
@@ -317,14 +318,17 @@ class Search:
         self.renamed, self.deleted, self.touched = False, set(), set()
         nested = [path for path in old.paths("file") if BULK not in path and os.path.dirname(path) != TOP]
         crossed, renamer = (self.draw.choice(nested), self.draw.choice([old, new])) if nested and not PLAIN else ("", old)
+        private = old.private_directories()
         self.cross(old, crossed, renamer is old)
-        self.protect(old)
+        closed = self.protect(old)
         self.unshare(old)
         self.change(old, apart=True)
         ended = [key for key in old.keys[:1] if not PLAIN and old.is_valid(key) and self.draw.random() < 0.3]
         for key in ended:
             self.do(old, "key", "remove", key)
         revoked = {content: revoked[content] - old.readers(path) for path, content in old.files().items() if content in revoked}
+        sealed = tuple(path + "/" for inode, path in old.private_directories().items() if inode not in private)
+        allowed = {(path, content): old.readers(path) for path, content in old.files().items() if content not in base and path.startswith(sealed)}
         self.copied |= self.renamed
         self.promote("--lost")
         self.admitted = {*old.keys, *new.keys}
@@ -332,6 +336,8 @@ class Search:
         self.cross(new, crossed, renamer is new)
         self.change(new, apart=True)
         self.revoke_copy()
+        if not PLAIN and closed in new.paths("directory"):
+            self.share(new, closed)
         if forgotten := not PLAIN and self.draw.random() < 0.2:
             self.do(new, "admin", "history", "prune", TOP)
         self.copied |= self.renamed and (expired or forgotten)
@@ -359,6 +365,8 @@ class Search:
         for path, content in merged.items():
             back = revoked.get(content) and revoked[content] & new.readers(path) - self.admitted
             require(not back, "the merge undoes a revocation", path, back)
+            gained = (path, content) in allowed and new.readers(path) - allowed[path, content] - {*old.keys, *new.keys}
+            require(PLAIN or not gained, "the merge opens a private directory", path, gained)
         for content, names in new.exposed_content().items():
             for site, side in zip((old, new), sides):
                 denied = exposed_base.get(content, OUTSIDERS) - side.get(content, OUTSIDERS)

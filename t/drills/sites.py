@@ -170,6 +170,9 @@ class Site:
     def is_protected(self, path: str) -> bool:
         return any(self.admin.is_private(path[:end]) for end in range(1, len(path)) if path[end] == "/")
 
+    def private_directories(self) -> dict[int, str]:
+        return {json.loads(self.run("stat", "--json", path))["inode"]: path for path in self.paths("directory") if self.admin.is_private(path)}
+
     def readers(self, path: str) -> set[str]:
         """Returns the users, keys and public grants that can read PATH, by the names that they have in their own cluster."""
         people = {*self.users, *self.other.users, *self.keys, *self.other.keys}

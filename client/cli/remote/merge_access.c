@@ -78,6 +78,10 @@ static int note_current (const tree_entry_t *entry, void *arg)
 
     step.unsure = !spool_get (&self->their_paths, KEY_OF (entry), &former);
     self->blind |= step.unsure && entry->version <= version;
+    /* Without a common state, any protected entry may be one of mine, or enclose it. */
+    self->blind |= !self->primary->version && *entry->path &&
+                   (entry->is_private || entry->enforces_modes || entry->shares ||
+                    entry->xattrs_hash || ~entry->mode & 0044);
     step.to = step.unsure ? (tree_entry_t){.mode = 0777, .gid = entry->gid} : former.to;
     if (!step.unsure || !spool_get (&self->their_paths, entry->path, NULL))
         spool_put (&self->their_paths, step.unsure ? entry->path : step.to.path, &step);
@@ -101,18 +105,6 @@ static int find_former (const tree_root_t *tree, uint64_t version, spool_t *path
     const int rc = tree_each (tree, "", note_former, paths, err);
     dfs_read_at (tree->dfs, 0);
     return rc == DFS_EPRUNED || rc == DFS_ENOENT ? 0 : rc;
-}
-
-int merge_protect (const tree_root_t *dir, const tree_entry_t *own,
-                   const tree_entry_t *other, dfs_error_t *err)
-{
-    const int rc = other->is_private > own->is_private
-                       ? dfs_share_private (dir->dfs, dir->path, true, err)
-                       : 0;
-
-    return rc == 0 && other->enforces_modes > own->enforces_modes
-               ? dfs_enforce_modes (dir->dfs, dir->path, true, err)
-               : rc;
 }
 
 int merge_access_carry (const merge_access_t *self, const tree_step_t *step,
@@ -255,7 +247,7 @@ static int may_be_closed (merge_access_t *self, const pair_t *pair)
     tree_step_clear (&then);
     return protected ? 1
                      : link_settings_merge (self->base, pair->was, &pair->mine, NULL,
-                                            NULL, &self->err);
+                                            NULL, 0, &self->err);
 }
 
 /* Notes my directory, and the entry that has no pair although I may have closed it. A
@@ -355,7 +347,7 @@ static int merge_directory (merge_access_t *self, const pair_t *pair)
         rc = merge_protect_mine (self, &pair->mine, pair->my, &pair->their.from);
     if (rc == 0)
         rc = link_settings_merge (self->base, pair->was, &pair->mine, &pair->theirs,
-                                  applies ? self->holders : NULL, &self->err);
+                                  applies ? self->holders : NULL, 0, &self->err);
     if (rc > 0)
         tool_say ("%s the permissions of %s in the new primary to the local ones\n",
                   applies         ? "limited"
@@ -390,8 +382,11 @@ static int merge_entry (const tree_entry_t *my, void *arg)
             pin (self, kept.to.path);
     }
     int rc = place (self, &pair);
+    if (rc == 0 && my->type == DFS_DIRECTORY)
+        rc =
+            merge_seal (self, my, former.to.path, pair.found ? &pair.their.from : NULL);
     if (rc == 0 && (rc = self->err.code) == 0 && pair.found &&
-        my->type == DFS_DIRECTORY)
+        my->type == DFS_DIRECTORY && self->primary->id)
         rc = merge_directory (self, &pair);
     self->err.code = rc;
     free (pair.shown);
@@ -435,21 +430,21 @@ static int revoke_copies (const merge_access_t *self, dfs_error_t *err)
         &self->closed, &self->carried, &self->pinned, &self->my_paths,                 \
             &self->their_paths, &self->my_directories, &self->their_directories,       \
             &self->strays, &self->exposed, &self->settled, &self->hidden, &self->gone, \
-            NULL                                                                       \
+            &self->guarded, &self->sealed, NULL                                        \
     }
 
 int merge_access_prepare (merge_access_t *self, const mirror_record_t *primary,
                           dfs_error_t *err)
 {
     spool_t *tables[] = TABLES (self);
-    json_t *adopted, *id;
+    json_t *adopted = NULL, *id;
     const char *my;
     char their[24];
-    int rc = link_record_load (self->theirs.dfs, self->theirs.path, LINK_ADOPTED,
-                               &adopted, err);
+    int rc = primary->id ? link_record_load (self->theirs.dfs, self->theirs.path,
+                                             LINK_ADOPTED, &adopted, err)
+                         : 0;
 
     self->primary = primary;
-    self->paired = json_object_get (adopted, LINK_HOLDERS);
     self->holders = json_object ();
     json_object_foreach (json_object_get (adopted, LINK_HOLDERS), my, id)
     {
@@ -458,17 +453,18 @@ int merge_access_prepare (merge_access_t *self, const mirror_record_t *primary,
                              json_is_integer (id) ? json_integer (atoll (my))
                                                   : json_false ());
     }
-    if (rc == 0 &&
+    self->adopted = adopted;
+    if (rc == 0 && primary->id &&
         !(self->base = link_settings_load (self->theirs.dfs, self->theirs.path, err)))
         rc = err->code;
     for (spool_t **table = tables; *table; table++)
         (*table)->failure = &self->err;
-    if (rc == 0)
+    if (self->base)
         link_settings_each (self->base, note_protection, &self->my_paths);
-    if (rc == 0 && primary->id &&
+    if (rc == 0 &&
         (rc = find_former (&self->mine, primary->version, &self->my_paths, err)) == 0 &&
-        (rc = find_former (&self->theirs, primary->local_version, &self->their_paths,
-                           err)) == 0 &&
+        (!primary->id || (rc = find_former (&self->theirs, primary->local_version,
+                                            &self->their_paths, err)) == 0) &&
         (rc = tree_each (&self->theirs, "", note_current, self, err)) == 0 &&
         (rc = tree_each (&self->mine, "", merge_entry, self, err)) > 0)
         rc = fail_from (err, self->err.code, &self->err);

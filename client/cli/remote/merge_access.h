@@ -14,8 +14,9 @@ typedef struct merge_access {
     bool dry_run;
     /* The other members start zeroed. */
     const mirror_record_t *primary;
-    link_settings_t *base;
-    json_t *holders, *paired; /* their IDs to mine, and their LINK_HOLDERS */
+    json_t *adopted;       /* their LINK_ADOPTED */
+    link_settings_t *base; /* both are NULL unless they have taken over my tree */
+    json_t *holders;
     bool forgot, blind;  /* my history, or theirs, lacks the former place of an entry */
     bool lost_directory; /* I may have closed a directory that has no pair */
     bool denied;         /* the tables are incomplete, so absence proves nothing */
@@ -29,7 +30,8 @@ typedef struct merge_access {
     spool_t my_paths, their_paths;
     /* By the current path: the current and the former entry, and the pair as FIRST. */
     spool_t my_directories, their_directories;
-    spool_t strays; /* my paths that arrive private */
+    spool_t strays;          /* my paths that arrive private */
+    spool_t guarded, sealed; /* my private directories, and the newly private ones */
     spool_t
         exposed; /* the protections that their entries need, by path or by content */
     spool_t settled,

@@ -18,6 +18,11 @@
 #define KEY_SIZE 36
 #define BOX      "unplaced-%" PRIu64
 
+/* Ends their permissions that would reach the content of MY private directory, although
+ * they were given without knowledge of it. WAS is its path in my history, and THEIR its
+ * counterpart. Both may be NULL. Call it for a parent before its children. */
+int merge_seal (merge_access_t *self, const tree_entry_t *my, const char *was,
+                const tree_entry_t *their);
 /* Gives DIR, whose entry is OWN, the protections of OTHER. */
 int merge_protect (const tree_root_t *dir, const tree_entry_t *own,
                    const tree_entry_t *other, dfs_error_t *err);

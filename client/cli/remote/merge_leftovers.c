@@ -1,13 +1,102 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Deletes or closes the entries of the new primary that a merge by name leaves behind,
- * because one side has renamed them. */
+ * because one side has renamed them, and those that would expose my private files. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/remote/merge_access_private.h"
+#include "client/link/check.h"
 #include "client/link/protection.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
+
+int merge_protect (const tree_root_t *dir, const tree_entry_t *own,
+                   const tree_entry_t *other, dfs_error_t *err)
+{
+    const int rc = other->is_private > own->is_private
+                       ? dfs_share_private (dir->dfs, dir->path, true, err)
+                       : 0;
+
+    return rc == 0 && other->enforces_modes > own->enforces_modes
+               ? dfs_enforce_modes (dir->dfs, dir->path, true, err)
+               : rc;
+}
+
+/* Leaves THEIR directory only the permissions that MY directory also has. */
+static int limit_all (merge_access_t *self, const tree_entry_t *my,
+                      const tree_entry_t *their)
+{
+    if (!my->shares && !their->shares)
+        return 0;
+    char *mine = tree_join (self->mine.path, my->path),
+         *theirs = tree_join (self->theirs.path, their->path),
+         *shown = tool_shown (theirs);
+    const int rc = link_settings_merge (NULL, "", &(tree_root_t){self->mine.dfs, mine},
+                                        &(tree_root_t){self->theirs.dfs, theirs},
+                                        self->dry_run ? NULL : self->holders, LINK_ALL,
+                                        &self->err);
+
+    if (rc > 0)
+        tool_say ("%s/ is private here, so it keeps only the permissions that both "
+                  "sides have given\n",
+                  shown);
+    free (shown);
+    free (theirs);
+    free (mine);
+    return rc < 0 ? rc : 0;
+}
+
+/* Returns 1 if MY directory is private, and not because of an earlier attempt of this
+ * merge. Records the directory if this attempt makes it as private as THEIR one. */
+static int is_private_here (merge_access_t *self, const tree_entry_t *my,
+                            const tree_entry_t *their)
+{
+    char key[KEY_SIZE];
+    const bool copied = json_object_get (self->adopted, KEY_OF (my));
+
+    if (self->adopted && !self->dry_run && !copied && their &&
+        their->is_private > my->is_private) {
+        json_object_set_new (self->adopted, key, json_true ());
+        if (link_record_save (self->theirs.dfs, self->theirs.path, LINK_ADOPTED,
+                              self->adopted, &self->err) < 0)
+            return self->err.code;
+    }
+    if (my->is_private && !copied)
+        return 1;
+    return *my->path
+               ? 0
+               : link_has_private_parent (self->mine.dfs, self->mine.path, &self->err);
+}
+
+int merge_seal (merge_access_t *self, const tree_entry_t *my, const char *was,
+                const tree_entry_t *their)
+{
+    const mirror_record_t *primary = self->primary;
+    const bool created = !was && primary->max_inode && my->inode > primary->max_inode;
+    tree_step_t then = {0}, namesake = {0};
+
+    /* An older release has not recorded which directories were private. */
+    if (primary->id && !json_object_get (self->adopted, LINK_HOLDERS))
+        return 0;
+    int rc = is_private_here (self, my, their);
+    if (!created)
+        spool_get (&self->my_paths, was ? was : my->path, &then);
+    if (rc > 0)
+        spool_put (&self->guarded, my->path, NULL);
+    if (rc > 0 && !(primary->id ? then.to.is_private : their && their->is_private))
+        spool_put (&self->sealed, my->path, NULL);
+    if (rc >= 0 && their &&
+        spool_covers (created ? &self->guarded : &self->sealed, my->path))
+        rc = limit_all (self, my, their);
+    /* The merge works by name, so another directory of theirs may receive my files. */
+    if (rc >= 0 && !(their && strcmp (their->path, my->path) == 0) &&
+        spool_covers (&self->guarded, my->path) &&
+        spool_get (&self->their_directories, my->path, &namesake))
+        rc = limit_all (self, my, &namesake.from);
+    tree_step_clear (&namesake);
+    tree_step_clear (&then);
+    return rc < 0 ? rc : 0;
+}
 
 static int note_deleted (const tree_step_t *step, void *settled, dfs_error_t *err)
 {
@@ -189,10 +278,12 @@ int merge_access_finish (merge_access_t *self, tree_job_t *plan, bool deletes,
 int merge_protect_mine (merge_access_t *self, const tree_root_t *dir,
                         const tree_entry_t *my, const tree_entry_t *their)
 {
-    if (!*my->path && self->primary->id)
+    if (!*my->path)
         return 0;
-    if (self->primary->id && their->is_private && !my->is_private &&
-        link_end_unpaired (&self->mine, my->path, self->paired, false, &self->err) < 0)
+    if (their->is_private && !my->is_private &&
+        link_end_unpaired (&self->mine, my->path,
+                           json_object_get (self->adopted, LINK_HOLDERS), false,
+                           &self->err) < 0)
         return self->err.code;
     return merge_protect (dir, my, their, &self->err);
 }
