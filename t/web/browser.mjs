@@ -20,6 +20,11 @@ export const launch = (address = "127.0.0.1") => require("playwright-core").chro
     args: ["--disable-gpu", `--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${address}`, "--disable-software-rasterizer",
         "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,InitialWebUI,SpareRendererForSitePerProcess"]});
 
+/** Waits until the page has been drawn. Until then, a key scrolls within the previous height. @param {import("playwright-core").Page} page */
+export const drawn = (page) => page.evaluate(() => new Promise((resolve) => {
+    requestAnimationFrame(() => requestAnimationFrame(resolve));
+}));
+
 /** @param {import("playwright-core").Browser} browser @param {string} role @param {number} width */
 export async function openTab(browser, role, width) {
     const height = width < 600 ? 667 : 800;

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import {execFileSync} from "node:child_process";
 import {mkdirSync, readFileSync, readdirSync, writeFileSync} from "node:fs";
 import path from "node:path";
-import {launch} from "./browser.mjs";
+import {drawn, launch} from "./browser.mjs";
 
 const [cluster = "", tree = ""] = process.argv.slice(2);
 const run = (...command) => execFileSync(command[0], command.slice(1), {encoding: "utf8"}).trim();
@@ -251,6 +251,7 @@ await step("a folder with a thousand names can be used at once", async () => {
     await entry("999").waitFor();
     await page.getByRole("searchbox").fill("");
     await page.getByText(/^\d,001 items$/).waitFor();
+    await drawn(page);
     await page.locator("#view").press("End");
     await entry(last).waitFor();
     await page.locator(".trail a").first().click();

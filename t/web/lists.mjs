@@ -2,7 +2,7 @@
 // Checks the list of files: its order, its selection, its place after Back, and a large folder.
 import assert from "node:assert/strict";
 import {mkdirSync, writeFileSync} from "node:fs";
-import {run} from "./browser.mjs";
+import {drawn, run} from "./browser.mjs";
 
 /** @typedef {import("./browser.mjs").Tab} Tab */
 /** @typedef {import("playwright-core").Page} Page */
@@ -19,10 +19,8 @@ const expectRows = (page, expected) => page.evaluate(`void (window.onScreen = ${
 
 /** Scrolls to a FRACTION of the page, and returns the rows on the screen. @param {Page} page @param {number} fraction @returns {Promise<string>} */
 async function scrollToPart(page, fraction) {
-    await page.evaluate((part) => new Promise((drawn) => {
-        scrollTo(0, part * document.documentElement.scrollHeight);
-        requestAnimationFrame(() => requestAnimationFrame(drawn));
-    }), fraction);
+    await page.evaluate((part) => scrollTo(0, part * document.documentElement.scrollHeight), fraction);
+    await drawn(page);
     return page.evaluate(onScreen);
 }
 
@@ -241,7 +239,7 @@ export async function changes({page, button, see}) {
 }
 
 /** The rows of a scrolled list stay still while the health line above them grows and shrinks. @param {Tab} tab */
-export async function steady({page, see}) {
+export async function steady({page, see, check}) {
     mkdirSync("steady");
     for (let i = 0; i < 60; i++)
         writeFileSync(`steady/${i}`, "");
@@ -252,12 +250,19 @@ export async function steady({page, see}) {
     await see("Healthy");
     await scrollToPart(page, 0.4);
     const top = () => page.locator("tbody").evaluate((rows) => rows.getBoundingClientRect().top), before = await top();
+    await page.evaluate(() => {
+        const scroll = scrollBy.bind(window);
+        window.scrollBy = (x, y) => y ? scroll(x, y) : console.error("a scroll by 0 would interrupt the user's scrolling");
+    });
+    await page.waitForResponse(/api\/1\/status/);
     await page.route("**/api/1/status*", (route) => route.fulfill({status: 503, json: {text: "a long reason ".repeat(20)}}));
     await see(/^Unknown: .*a long reason/);
     assert.ok(Math.abs(await top() - before) < 5, "the rows have moved down");
     await page.unrouteAll();
     await see("Healthy");
     assert.ok(Math.abs(await top() - before) < 5, "the rows have moved up");
+    await scrollToPart(page, 0);
+    await check("steady");
 }
 
 /** Back and a reload return to the same place in the views that list no files. @param {Tab} tab */
@@ -319,6 +324,7 @@ export async function large({page, see, link, button, type}) {
     await page.evaluate(() => location.hash = "#/links");
     await see("There are no links.");
     await timed("back", () => page.goBack().then(() => expectRows(page, rows)));
+    await drawn(page);
     await page.keyboard.press("End");
     await link(`scan ${total - 1}`).waitFor();
     await scrollToPart(page, 0);

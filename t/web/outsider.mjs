@@ -2,7 +2,7 @@
 // Creates each kind of link in its dialog, and uses it without an account: outsider.mjs LOGIN-LINK
 import assert from "node:assert/strict";
 import {readFileSync} from "node:fs";
-import {launch, openTab, run} from "./browser.mjs";
+import {drawn, launch, openTab, run} from "./browser.mjs";
 
 const PASSWORD = "zwölf unrelated words", ODD = "<b> #1 & 100%+";
 const browser = await launch();
@@ -41,6 +41,7 @@ async function browse(tab, url) {
     await check("subfolder");
     await link("photos").click();
     await see(/^1,101 items$/);
+    await drawn(page);
     await page.keyboard.press("End");
     await link("IMG 1100.jpg").waitFor();
     await page.goBack();

@@ -24,7 +24,7 @@ const rowsTop = () => (document.querySelector("main tbody") ?? document.querySel
 export function holdPlace(change) {
     const before = rowsTop(), untouched = scrollY === reached;
     change();
-    if (before < 0)
+    if (before < 0 && rowsTop() !== before) /* even a scroll by 0 stops the animation of a key */
         scrollBy(0, rowsTop() - before);
     if (untouched)
         reached = scrollY;
