@@ -34,25 +34,38 @@ refusals_settled () {
     ! refusals_complete "$1" || ! refusals_unexplained "$1" | grep . >"$refusals_left.now"
 }
 
-# refusals_judge DIR…: adds to the file $refusals_left each unexplained condition that these clusters keep.
+# refusals_judge DIR: adds to the file $refusals_left each unexplained condition that this cluster keeps.
 refusals_left=$SHARNESS_TEST_DIRECTORY/left
 refusals_judge () {
     test -n "${refusals_checked-}" || return 0
     (
         { set +x; } 4>/dev/null
-        for dir; do
-            test -d "$dir/logs" && refusals_complete "$dir" || continue
-            echo "# checked the health of $(basename "$dir")" >&5
-            wait_until 5 refusals_settled "$dir" 2>/dev/null ||
-                tee -a "$refusals_left.earlier" <"$refusals_left.now" >>"$refusals_left"
-        done
+        test -d "$1/logs" && refusals_complete "$1" || exit 0
+        echo "# checked the health of ${1##*/}" >&5
+        wait_until 5 refusals_settled "$1" 2>/dev/null ||
+            tee -a "$refusals_left.earlier" <"$refusals_left.now" >>"$refusals_left"
     )
 }
+
+# refusals_judge_below DIR [deeper]: judges the clusters in DIR, and with "deeper" those in its subdirectories.
+# It touches no file system that a process serves, because the test may have blocked that process.
+refusals_judge_below () (
+    served=$(sed -En 's/\\040/ /g; / - (fuse|nfs|cifs)/p' /proc/self/mountinfo)
+    for dir in "$1"/*; do
+        case $served in *" $dir "*) continue ;; esac
+        test ! -L "$dir" && test -d "$dir" || continue
+        if test -f "$dir/cluster.cfg"; then
+            refusals_judge "$dir"
+        elif test -n "${2-}"; then
+            refusals_judge_below "$dir"
+        fi
+    done
+)
 
 # refusals_none_left: ends a case. Fails, and prints the conditions, if the case has left any.
 refusals_none_left () {
     test -n "${refusals_checked-}" || return 0
-    refusals_judge "$SHARNESS_TRASH_DIRECTORY"/*/ "$SHARNESS_TRASH_DIRECTORY"/*/*/
+    refusals_judge_below "$(cd "$SHARNESS_TRASH_DIRECTORY" && pwd -P)" deeper
     test -s "$refusals_left" || return 0
     sed 's/^/# left behind: /' "$refusals_left"
     rm "$refusals_left"
