@@ -87,8 +87,12 @@ int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
 
     if (rc < 0 || at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         return rc < 0 ? rc : refuse (err, DFS_ENOTDIR);
-    if ((rc = acl_note_request (op, at.inode, err)) < 0 || !request->policy)
-        return rc < 0 ? rc : acl_unpublish (op, at.inode, err);
+    if ((rc = acl_check_request (op, at.inode, err)) < 0)
+        return rc;
+    if (!request->policy)
+        return (rc = acl_note_request (op, at.inode, err)) < 0
+                   ? rc
+                   : acl_unpublish (op, at.inode, err);
     if (at.inode == ROOT_INODE)
         return fail_reason (err, DFS_EINVAL, REASON_PUBLIC_ROOT);
     if (request->author && !principal_is_admin (catalog, op->user))
@@ -99,8 +103,9 @@ int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
     if (!owner) /* a broker has no key */
         return refuse (err, DFS_EINVAL);
     uint32_t anonymous;
-    if ((rc = acl_read (op, at.inode, &acl, err)) < 0 ||
-        (rc = public_ensure_key (op, owner, &anonymous, err)) < 0)
+    if ((rc = public_ensure_key (op, owner, &anonymous, err)) < 0 ||
+        (rc = acl_note_request (op, at.inode, err)) < 0 ||
+        (rc = acl_read (op, at.inode, &acl, err)) < 0)
         return rc;
     if (op->view->level >= FEATURE_PUBLIC_RECORDS) {
         if (acl.anonymous == anonymous &&

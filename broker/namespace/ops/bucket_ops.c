@@ -169,7 +169,7 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
                                     err);
     if (rc == 0)
         rc = restore_gate_history (op, err);
-    if (rc < 0 || (rc = acl_note_request (op, at.inode, err)) < 0 ||
+    if (rc < 0 || (rc = acl_check_request (op, at.inode, err)) < 0 ||
         (rc = bucket_read (op->view, op->scratch, at.inode, &bucket, err)) < 0)
         return rc;
     const Dfs__BucketSettings *old = bucket.dir ? bucket.rec->settings : &untracked;
@@ -192,11 +192,12 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
     if (rc < 0)
         return rc;
     set_field (op->result, inode, at.inode);
-    if (!bucket.dir && !is_tracked (&settings))
-        return 0;
-    if (request->lifecycle)
-        expiry_note_rescan (op, at.inode);
-    return store_settings (op, at.inode, row, &settings, err);
+    if (bucket.dir || is_tracked (&settings)) {
+        if (request->lifecycle)
+            expiry_note_rescan (op, at.inode);
+        rc = store_settings (op, at.inode, row, &settings, err);
+    }
+    return rc < 0 ? rc : acl_note_request (op, at.inode, err);
 }
 
 /* --- the rules for directories --- */

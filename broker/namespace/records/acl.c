@@ -82,18 +82,27 @@ int acl_unpublish (op_t *op, uint64_t dir, dfs_error_t *err)
     return rc < 0 ? rc : acl_update_totals (op, 0, true, err);
 }
 
-int acl_note_request (op_t *op, uint64_t dir, dfs_error_t *err)
+int acl_check_request (op_t *op, uint64_t dir, dfs_error_t *err)
 {
     uint64_t sent = 0;
     Dfs__RecAcl acl;
-    int rc = acl_read (op, dir, &acl, err);
+    int rc;
 
-    if (rc >= 0 && op->late)
-        rc = time_index_find (op->view, op->late->time_ns, op->index, &sent, err);
+    if (!op->late || op->view->level < FEATURE_LOCK_FENCING)
+        return 0;
+    if ((rc = acl_read (op, dir, &acl, err)) < 0 ||
+        (rc = time_index_find (op->view, op->late->time_ns, op->index, &sent, err)) < 0)
+        return rc;
+    return acl.lost > sent ? fail_reason (err, DFS_ESTALE, REASON_FILE_SAVED_AGAIN) : 0;
+}
+
+int acl_note_request (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecAcl acl;
+    const int rc = acl_read (op, dir, &acl, err);
+
     if (rc < 0 || op->view->level < FEATURE_LOCK_FENCING)
         return rc < 0 ? rc : 0;
-    if (op->late && acl.lost > sent)
-        return fail_reason (err, DFS_ESTALE, REASON_FILE_SAVED_AGAIN);
     set_field (&acl, lost, op->index);
     return put_row (op, dir, &acl, err);
 }

@@ -15,8 +15,10 @@ int acl_delete (op_t *op, uint64_t dir, dfs_error_t *err);
 /* Removes the public grants of DIR, if it has any. */
 int acl_unpublish (op_t *op, uint64_t dir, dfs_error_t *err);
 /* Records a request for the public grants or bucket settings of DIR, even if it changes
- * nothing. Refuses a late OP that another such request has overtaken. */
+ * nothing. It writes, so it must follow all refusals. */
 int acl_note_request (op_t *op, uint64_t dir, dfs_error_t *err);
+/* Refuses a late OP that another such request has overtaken. */
+int acl_check_request (op_t *op, uint64_t dir, dfs_error_t *err);
 /* Updates the totals in row 0. BY is the change in the number of private directories.
  * If LOST is true, records that a user has lost a permission in this entry. */
 int acl_update_totals (op_t *op, int by, bool lost, dfs_error_t *err);
