@@ -11,7 +11,7 @@ test_expect_success 'each declared condition has a row, and each row has a uniqu
 
 for row in WORKER_DEAD NO_QUORUM DISK_MISSING MASTER_KEY_IN_MEMORY GATEWAY_DOWN BROKER_DISK_LOW; do
     test_expect_success "$row appears in each interface, and its remedy clears it" '
-        { HEALTH_ROW=$row HEALTH_BUSY=1 builddir=$builddir bash "$srcdir/t/health/row.t" >out 2>&1 || ! sed "s/^/# /" out >&5; }
+        { DFS_TEST_REFUSALS= HEALTH_ROW=$row HEALTH_BUSY=1 builddir=$builddir bash "$srcdir/t/health/row.t" >out 2>&1 || ! sed "s/^/# /" out >&5; }
     '
 done
 
