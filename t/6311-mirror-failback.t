@@ -58,9 +58,28 @@ test_expect_success 'a mirror stops a mass deletion that spans several rounds, b
 '
 
 test_expect_success 'a confirmation ends that stop, and a failback does not' '
-    dfs-client mirror confirm-deletes /slow && round home /slow && lacks /slow/b && away dfs-client put -r slow / && round home /slow &&
-    away dfs-client rm -r /slow/a && round home /slow && lacks /slow/a && away dfs-client rm -r /slow/b && round home /slow &&
-    dfs-client mirror promote --lost /slow && fail_back /slow && grep "deletion of 601 entries" out && has /slow/b/600
+    dfs-client mirror confirm-deletes /slow && round home /slow && lacks /slow/b && away dfs-client put -r slow /halved && mirror /halved &&
+    away dfs-client rm -r /halved/a && round home /halved && lacks /halved/a && away dfs-client rm -r /halved/b && round home /halved &&
+    dfs-client mirror promote --lost /halved && fail_back /halved && grep "deletion of 601 entries" out && has /halved/b/600
+'
+
+test_expect_success 'files that come and go within an hour do not stop a mirror' '
+    away dfs-client put -r slow /slow/jobs && round home /slow && has /slow/jobs/b/600 &&
+    away dfs-client rm -r /slow/jobs/a && round home /slow && away dfs-client rm -r /slow/jobs/b && round home /slow && lacks /slow/jobs/b
+'
+
+test_expect_success 'a large directory can replace one with the same names, without its permissions' '
+    away dfs-client put -r -p slow /www/site && mirror /www && dfs-client share /www/site ben && may_read ben /www/site &&
+    away dfs-client put -r slow /staging && away store new /staging/news &&
+    away dfs-client mv /www/site /retired && away dfs-client mv /staging /www/site && round home /www &&
+    holds new /www/site/news && has /www/site/b/600 && ! may_read ben /www/site
+'
+
+test_expect_success 'a replacement with as many other names stops the mirror until a confirmation' '
+    away dfs-client mv /retired/a /retired/c && away dfs-client mv /retired/b /retired/d && away store newer /retired/news &&
+    away dfs-client mv /www/site /staging && away dfs-client mv /retired /www/site && round home /www && has /www/site/b/600 &&
+    { dfs-client mirror list >out || :; } && grep "^/www: 1202 of " out &&
+    dfs-client mirror confirm-deletes /www && round home /www && lacks /www/site/b && holds newer /www/site/news
 '
 
 test_expect_success 'a failback names each path that it deletes' '

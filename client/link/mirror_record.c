@@ -402,7 +402,7 @@ int mirror_records_taken_from (dfs_t *dfs, const char *cluster, const char *exce
 /* --- the history of the primary --- */
 
 /* The time of a stuck mirror stands still, so waiting confirms nothing. */
-uint64_t mirror_record_removed (const mirror_record_t *record)
+int64_t mirror_record_removed (const mirror_record_t *record)
 {
     return record->remove_max || record->time_ns > record->removed_ns + REMOVAL_WINDOW
                ? 0

@@ -50,8 +50,10 @@ typedef struct mirror_record {
     uint64_t bandwidth;  /* bytes per second; 0: no limit */
     char *hours;         /* when the limit applies, as in "08:00-18:00"; NULL: always */
     uint64_t remove_max; /* names that one round may remove; 0: the default limit */
-    /* Rounds have removed this many more names than they added, since that time. */
-    uint64_t removed, removed_ns;
+    /* Rounds have removed this many more names than they added, since that time. The
+     * number is negative if the tree has grown. */
+    int64_t removed;
+    uint64_t removed_ns;
     uint64_t check_ns; /* when a full comparison was requested; 0 if none is pending */
     /* The following members hold the last report of dfs-link. */
     uint64_t seen_ns;     /* the time of that report; 0 if there was none */
@@ -100,7 +102,7 @@ int mirror_record_update (dfs_t *dfs, const char *path,
                           void *arg, dfs_error_t *err);
 
 /* Returns the earlier removals that count toward the limit of the next round. */
-uint64_t mirror_record_removed (const mirror_record_t *record);
+int64_t mirror_record_removed (const mirror_record_t *record);
 /* Sets *TIME_NS to the time of VERSION in DFS, or to 0 if that is unknown. Returns
  * DFS_EINVAL if DFS has not reached VERSION. */
 int mirror_version_time (dfs_t *dfs, uint64_t version, uint64_t *time_ns,

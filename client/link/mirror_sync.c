@@ -47,7 +47,8 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
         record->version_ns = report->self->version_ns;
         record->incarnation = report->self->incarnation;
         record->max_inode = *change_tracker_max_inode (report->self->tracker);
-        if (!mirror_record_removed (record))
+        const int64_t earlier = mirror_record_removed (record);
+        if (!earlier || (earlier < 0 && report->self->removed > 0)) /* a new hour */
             record->removed_ns = record->seen_ns;
         record->removed = report->self->removed;
         record->remove_max = 0;

@@ -68,7 +68,7 @@ struct mirror_sync {
     uint64_t compare_ns;           /* the duration of the last comparison */
     bool obsolete;        /* the record was removed, or no longer needs this thread */
     uint64_t deletions;   /* those that stopped the last round, or 0 */
-    uint64_t removed;     /* for the record, if the round completes */
+    int64_t removed;      /* for the record, if the round completes */
     char last_error[400]; /* the error that was logged last */
 };
 

@@ -87,28 +87,51 @@ static bool went_back (const mirror_sync_t *self, uint64_t version)
            (last->version && !backup_supersedes (version, last->version));
 }
 
-static int count_new (const tree_step_t *step, void *count, dfs_error_t *err)
+typedef struct census {
+    link_buckets_t *round;
+    uint64_t added, kept; /* a replaced directory has the KEPT names again */
+    spool_t dirs;         /* the directories among those names */
+} census_t;
+
+static int count_step (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
-    (void)err;
-    *(uint64_t *)count += step->to.type == DFS_NONE;
-    return 0;
+    census_t *self = arg;
+    const char *path = step->to.path;
+    bool kept = step->phase == TREE_REPLACE && step->from.type == DFS_DIRECTORY &&
+                step->to.type == DFS_DIRECTORY;
+    char *parent = tree_parent (path);
+    tree_entry_t old = {0};
+    int rc = 0;
+
+    self->added += step->to.type == DFS_NONE;
+    if (step->to.type == DFS_NONE && spool_get (&self->dirs, parent, NULL)) {
+        rc = on_progress (&(dfs_progress_t){0}, self->round)
+                 ? fail (err, DFS_ECANCELED, "canceled")
+                 : tree_stat (self->round->to, path, 0, &old, err);
+        kept = rc == 0 && old.type == step->from.type;
+    }
+    self->kept += kept;
+    if (kept && step->from.type == DFS_DIRECTORY)
+        spool_put (&self->dirs, path, NULL);
+    tree_entry_clear (&old);
+    free (parent);
+    return rc;
 }
 
 /* A slow deletion spans many rounds, so the limit also applies to their sum. New names
- * offset it, because a busy tree replaces many of its files without shrinking. */
-static int check_shrinkage (mirror_sync_t *self, const tree_job_t *job,
-                            dfs_error_t *err)
+ * offset it, because the temporary files of a busy tree come and go. This round deletes
+ * N of TOTAL names, and creates ADDED. */
+static int check_shrinkage (mirror_sync_t *self, uint64_t n, uint64_t added,
+                            uint64_t total, dfs_error_t *err)
 {
-    const uint64_t n = tree_result (job)->deletions, earlier = self->removed,
-                   total = tree_result (job)->dest_entries;
-    uint64_t added = 0;
+    const uint64_t earlier = self->removed > 0 ? (uint64_t)self->removed : 0;
 
-    if (self->record.remove_max || earlier + n == 0)
+    if (self->record.remove_max)
         return 0;
-    if (tree_steps (job, TREE_DIRECTORY, TREE_LINK, count_new, &added, err) < 0)
-        return err->code;
-    self->removed = earlier + n > added ? earlier + n - added : 0;
-    if (n <= added || self->removed <= tree_deletion_limit (total + earlier))
+    self->removed += (int64_t)n - (int64_t)added;
+    if (self->removed < 0 && !self->record.version) /* a first copy offsets nothing */
+        self->removed = 0;
+    if (n <= added || self->removed <= (int64_t)tree_deletion_limit (total + earlier))
         return 0;
     return fail (err, DFS_ECONFLICT,
                  "%" PRIu64 " of %" PRIu64 " entries no longer exist on the primary, "
@@ -118,14 +141,16 @@ static int check_shrinkage (mirror_sync_t *self, const tree_job_t *job,
 
 /* Checks the deletions of JOB against the limit. If the primary has gone back in time,
  * the mirror may have the only copy of any entry, and of any version in a bucket. */
-static int check_plan (mirror_sync_t *self, tree_job_t *job, uint64_t version,
-                       dfs_error_t *err)
+static int check_plan (link_buckets_t *round, tree_job_t *job, dfs_error_t *err)
 {
+    mirror_sync_t *self = mirror_of (round);
+    dfs_error_t failure = {0}; /* fewer names count as kept, which is safe */
+    census_t names = {round, .dirs.failure = &failure};
     const tree_result_t *result = tree_result (job);
     uint64_t lost = 0;
     int rc = tree_count_deletions (job, self->copies_versions ? in_bucket : NULL, err);
 
-    if (rc == 0 && went_back (self, version) &&
+    if (rc == 0 && went_back (self, round->version) &&
         (rc = link_count_losses (job, &lost, err)) == 0 &&
         (lost += self->buckets.n) > self->record.remove_max)
         return fail (err, DFS_ECONFLICT,
@@ -133,10 +158,17 @@ static int check_plan (mirror_sync_t *self, tree_job_t *job, uint64_t version,
                      "primary, which has gone back in time; run 'dfs-client mirror "
                      "promote --lost %.200s' to keep them, or 'mirror confirm-deletes'",
                      self->deletions = lost, result->dest_entries, self->path);
-    tree_confirm_deletions (job, self->record.remove_max);
     if (rc == 0)
-        rc = check_removal (result->deletions, result->dest_entries, self, err);
-    return rc < 0 ? rc : check_shrinkage (self, job, err);
+        rc = tree_steps (job, TREE_REPLACE, TREE_LINK, count_step, &names, err);
+    spool_clear (&names.dirs);
+    const uint64_t kept =
+                       names.kept < result->deletions ? names.kept : result->deletions,
+                   n = result->deletions - kept, total = result->dest_entries;
+    if (rc < 0 || (rc = check_removal (n, total, self, err)) < 0)
+        return rc;
+    tree_confirm_deletions (job, result->deletions);
+    return check_shrinkage (self, n, names.added > kept ? names.added - kept : 0, total,
+                            err);
 }
 
 /* Returns how many of the N directories must be listed, because their changed names are
@@ -249,7 +281,7 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
             link_settings_end (self->settings, *job, false); /* of former paths */
     } while (rc > 0);
     self->renames = NULL;
-    self->removed -= renames.created < self->removed ? renames.created : self->removed;
+    self->removed -= (int64_t)renames.created;
     spool_clear (&renames.origins);
     spool_clear (&renames.moved);
     return rc;
@@ -286,7 +318,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
     if (self->buckets.n > 0)
         link_settings_each (self->settings, note_omitted, &omitted);
     if (rc == 0 && !self->partial && (rc = mirror_sync_save_notes (self, err)) == 0 &&
-        (rc = check_plan (self, job, version, err)) == 0 &&
+        (rc = check_plan (&buckets, job, err)) == 0 &&
         (rc = link_buckets_apply (&buckets, job, err)) == 0) {
         const dfs_progress_t done = link_buckets_progress (&buckets);
         self->partial = buckets.again;

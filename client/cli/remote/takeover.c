@@ -359,7 +359,8 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     merge.closed = &settings.closed;
     merge.gone = &settings.gone;
     merge.version = remote_record->version;
-    merge.removed = mirror_record_removed (remote_record);
+    const int64_t removed = mirror_record_removed (remote_record);
+    merge.removed = removed > 0 ? (uint64_t)removed : 0;
     dfs_read_at (then, merge.version);
     int rc = merge_access_prepare (&settings, remote_record, err);
     if (rc == 0)
