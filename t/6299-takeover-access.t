@@ -113,6 +113,26 @@ test_expect_success 'a key that reaches two trees loses only the demoted one' '
     wait_until 60 gets carls 403 /docs3/f && gets carls 200 /docs/f && test "$(readers /docs/hr)" = ben@away && dfs-client mirror remove /docs3
 '
 
+# Prints a policy that reads the buckets one and two, except for the objects PATTERN.
+policy_without () { # PATTERN
+    printf '{"Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":["arn:aws:s3:::one/*","arn:aws:s3:::two/*"]},
+        {"Effect":"Deny","Action":"s3:GetObject","Resource":"arn:aws:s3:::%s"}]}' "$1"
+}
+is_disabled () { # KEY
+    grep "key_disabled.*key=$1" away/logs/l1.log
+}
+
+test_expect_success 'a policy for two trees holds in each one alone, and its change reaches the old primary' '
+    for path in one/f one/secret two/f two/secret; do away dfs-client put -p file /$path || return 1; done &&
+    policy_without "*/secret" >policy && chosen_key both --policy policy &&
+    for top in /one /two; do dfs-client mirror create away:$top && wait_until 60 dfs-client mirror check $top || return 1; done &&
+    dfs-client mirror promote /two && wait_until 60 gets both 200 /two/f && gets both 403 /two/secret && gets both 403 /one/f &&
+    dfs-client mirror promote /one && wait_until 60 gets both 200 /one/f && test "$(dfs-client key list | grep -c ^both@away)" = 1 &&
+    away dfs-client mirror promote /two && wait_until 60 gets both 403 /two/f && gets both 200 /one/f && gets both 403 /one/secret &&
+    ! is_disabled both && policy_without "one/f" >policy && dfs-client key set both@away --policy policy && wait_until 60 is_disabled both &&
+    dfs-client mirror remove /one && dfs-client mirror remove /two
+'
+
 test_expect_success 'removing the other cluster removes its groups and keys, but not from a live primary' '
     end_job $link && end_job $back && dfs-client remote remove --dry-run away >out && ! grep revoke out &&
     dfs-client remote remove away 2>err && grep "users, groups and keys stay" err && test "$(readers /docs/hr)" = ben@away && gets late 200 /docs/f &&

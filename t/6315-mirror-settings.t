@@ -116,6 +116,35 @@ test_expect_success 'they do not stop a round that adds a file before it removes
     away has /quota/more/other && away dfs-client mirror promote --lost /quota && away quota_is 4194304 /quota/more
 '
 
+# Starts a dfs-link for one mirror, which keeps its lock between the steps.
+hold () { # CLUSTER PATH
+    { "$builddir/t/sweep/mirror_steps" "$PWD/$1/cluster.cfg" "$2" <requests >replies & } && holder=$! && exec 7>requests 8<replies && step /
+}
+let_go () {
+    exec 7>&- 8<&- && wait $holder
+}
+is_demoted () { # PATH
+    step / && { away dfs-client mirror list >out || :; } && grep "^$1 " out
+}
+may_read () { # KEY PATH
+    dfs-client share --who "$2" >holders && grep "^$1 " holders
+}
+
+test_expect_success 'a key for two trees stays valid in the old primary while the second takeover waits for the lock' '
+    away store old /one/a/f && away store old /two/a/f && away dfs-client key add --s3 both --grant read:/one/a --grant read:/two/a &&
+    take_over /one && dfs-client mirror create away:/two /two && hold home /two &&
+    { dfs-client mirror promote /two 7>&- 8<&- & } && takeover=$! && wait_until 60 is_demoted /two && round away /two &&
+    let_go && hold away /two && wait $takeover && step / && let_go && away may_read both /two/a &&
+    dfs-client key remove both@away && round away /two && ! away may_read both /two/a && away dfs-client key remove both
+'
+
+test_expect_success 'a key gets no second tree under a policy that has changed since the first takeover' '
+    policy="{\"Statement\":{\"Effect\":\"Allow\",\"Action\":\"s3:GetObject\",\"Resource\":[\"arn:aws:s3:::first/*\",\"arn:aws:s3:::second/*\"]}}" &&
+    away store old /first/f && away store old /second/f && echo "$policy" >policy && away dfs-client key add ruled --policy policy &&
+    take_over /first && sed -i s/GetObject/PutObject/ policy && away dfs-client key set ruled --policy policy &&
+    take_over /second 2>err && grep "key ruled not copied.*another policy" err
+'
+
 test_expect_success 'a planned drill keeps the access to trees below private directories' '
     away store old /plain/docs/f && away dfs-client share /plain anna && dfs-client mkdir /plain && dfs-client share --private /plain carl &&
     dfs-client share --enforce-modes /plain && away dfs-client chmod 600 /plain/docs/f && dfs-client admin id set away 0:0 &&

@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "msgs/auth/access_secret.h"
+#include "msgs/auth/key_grant.h"
 #include "msgs/config/cluster.h"
 #include "msgs/path.h"
 
@@ -294,17 +295,21 @@ static int limit_keys (const tree_root_t *local, const tree_root_t *remote,
 }
 
 /* Loads the primary's LINK_ADOPTED, unless its takeover is incomplete. The repetition
- * of that takeover removes the keys for a moment. */
+ * of that takeover removes the keys for a moment. Returns 1 while the takeover may
+ * still import grants. Its record of principals predates the demotion. */
 static int load_adopted (dfs_t *remote, const char *path, json_t **out,
                          dfs_error_t *err)
 {
+    dfs_rights_t rights = {0};
     json_t *pending;
     int rc = link_record_load (remote, path, LINK_PRINCIPALS, &pending, err);
 
     if (rc == 0 && json_object_size (pending) == 0)
         rc = link_record_load (remote, path, LINK_ADOPTED, out, err);
+    else if (rc == 0)
+        rc = dfs_rights (remote, path, NULL, &rights, NULL, NULL, err);
     json_decref (pending);
-    return rc == DFS_EPERM ? 0 : rc;
+    return rc < 0 && rc != DFS_EPERM ? rc : rights.in_mirror != 0;
 }
 
 /* Returns the OLD record without the access that the list NOW lacks. A primary that has
@@ -348,8 +353,9 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
     const bool encrypts = load_invitation_key (config, tree->cluster, &pair);
     const char *id;
     int rc = tree->demoted ? load_adopted (remote, tree->source, &adopted, err) : 0;
+    const uint64_t compared = rc == 0 ? version : 0;
 
-    if (rc == 0 && (rc = link_principals_list (remote, tree->source, &now, err)) >= 0)
+    if (rc >= 0 && (rc = link_principals_list (remote, tree->source, &now, err)) >= 0)
         rc = link_record_load (local, tree->path, LINK_PRINCIPALS, &old, err);
     json_object_foreach (now, id, entry)
     {
@@ -375,7 +381,7 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
     if (rc == 0 && tree->demoted)
         rc = limit_keys (&(tree_root_t){local, tree->path},
                          &(tree_root_t){remote, tree->source}, now,
-                         json_object_get (adopted, LINK_KEYS), version, err);
+                         json_object_get (adopted, LINK_KEYS), compared, err);
     rc = rc < 0 ? rc : (int)json_object_size (now);
     explicit_bzero (&pair, sizeof pair);
     json_decref (adopted);
@@ -395,12 +401,23 @@ bool link_grant_is_in (const json_t *grant, const mirror_record_t *tree)
     return inside;
 }
 
-/* A KEY that also reaches another tree is imported again with those grants. */
+const char *link_key_statements (const json_t *key)
+{
+    const char *text =
+        credentials_text (json_array_get (json_object_get (key, "grants"), 0), "s3");
+
+    return key_policy_is_text (text) ? text : "";
+}
+
+/* A KEY that also reaches another tree is imported again with those grants. The
+ * statements of its policy move to the first of them. */
 static int withdraw_key (dfs_t *local, const mirror_record_t *tree, const json_t *list,
                          json_t *key, dfs_error_t *err)
 {
     const uint32_t id = (uint32_t)credentials_number (key, "number");
     json_t *grants = json_object_get (key, "grants"), *secrets = NULL;
+    json_auto_t *first = json_incref (json_array_get (grants, 0));
+    const bool has_statements = *link_key_statements (key);
     const size_t n = json_array_size (grants);
 
     for (size_t i = n; i-- > 0;)
@@ -411,6 +428,13 @@ static int withdraw_key (dfs_t *local, const mirror_record_t *tree, const json_t
     int rc = json_array_size (grants) == n
                  ? 1
                  : credentials_list (local, "/", &id, &secrets, err);
+    if (has_statements && !*link_key_statements (key)) {
+        json_t *moved = json_copy (json_array_get (grants, 0));
+
+        json_object_set_new (moved, "permission", json_string ("list"));
+        json_object_set (moved, "s3", json_object_get (first, "s3"));
+        json_array_insert_new (grants, 0, moved);
+    }
     json_object_set (key, "secret",
                      json_object_get (credentials_find (secrets, id), "secret"));
     if (rc == 0)

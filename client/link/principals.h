@@ -33,6 +33,8 @@ int link_principals_withdraw (dfs_t *local, const mirror_record_t *tree,
                               dfs_error_t *err);
 /* Returns true if the GRANT of a local key lies in TREE. */
 bool link_grant_is_in (const json_t *grant, const mirror_record_t *tree);
+/* Returns the statements of the policy of KEY, or an empty text. */
+const char *link_key_statements (const json_t *key);
 /* Returns the access key in LIST that has the ID of KEY, or NULL. */
 const json_t *link_key_find (json_t *list, const json_t *key);
 /* Returns true if ENTRY is a remote user, group or key from CLUSTER. */

@@ -109,6 +109,24 @@ static int add_grant (const listing_t *self, Dfs__KeyGrant stored, Dfs__User *ke
     return rc < 0 ? rc : 0;
 }
 
+/* The statements of a policy govern all grants, but are stored with the directory of
+ * the first one. If KEY lacks them, they get the directory of its own first grant. */
+static void add_statements (const listing_t *self, const Dfs__User *stored,
+                            Dfs__User *key)
+{
+    if (!key->n_grants || !stored->n_grants ||
+        key_policy_is_text (key->grants[0]->s3) ||
+        !key_policy_is_text (stored->grants[0]->s3))
+        return;
+    Dfs__KeyGrant *grant =
+        message_add (self->arena, key, grants, message_new (self->arena, key_grant));
+    *grant = *key->grants[0];
+    grant->actions = KEY_LIST;
+    grant->s3 = stored->grants[0]->s3;
+    memmove (key->grants + 1, key->grants, (key->n_grants - 1) * sizeof *key->grants);
+    key->grants[0] = grant;
+}
+
 /* Adds STORED to OUT. With HMAC, the record has its secrets. */
 static int add_principal (const listing_t *self, const Dfs__User *stored,
                           const uint8_t *hmac, Dfs__UsersReply *out)
@@ -125,6 +143,7 @@ static int add_principal (const listing_t *self, const Dfs__User *stored,
         if (rc < 0)
             return rc;
     }
+    add_statements (self, stored, &user);
     web.password = hmac && stored->web ? stored->web->password : NULL;
     user.web = web.password ? &web : NULL;
     if (user.access) /* a stored secret begins with its nonce */

@@ -326,6 +326,8 @@ static int import_key (adoption_t *self, const json_t *original, json_t *key,
                        dfs_error_t *err)
 {
     const json_t *grants = json_object_get (original, "grants");
+    const char *statements = link_key_statements (original);
+    const bool extends = json_array_size (json_object_get (key, "grants")) > 0;
     char *config = clusters_config (NULL), *owner = NULL;
     int rc = 0;
 
@@ -334,6 +336,9 @@ static int import_key (adoption_t *self, const json_t *original, json_t *key,
                    self->tree->cluster);
     else if (!self->imports)
         rc = fail (err, DFS_EVERSION, "this cluster needs format level 5");
+    else if (extends && strcmp (statements, link_key_statements (key)) != 0)
+        rc =
+            fail (err, DFS_EEXIST, "its copy from another takeover has another policy");
     else if (json_object_set_new (
                  key, "secret",
                  link_principals_secret (config, self->tree->cluster, original)) < 0)
@@ -344,7 +349,9 @@ static int import_key (adoption_t *self, const json_t *original, json_t *key,
     if (rc == 0)
         rc = provide_owner (self, original, &owner, err);
     json_object_set_new (key, "owner", json_string (owner));
-    for (size_t i = 0; rc == 0 && i < json_array_size (grants); i++)
+    /* Only the first grant of a key holds statements. */
+    for (size_t i = extends && *statements; rc == 0 && i < json_array_size (grants);
+         i++)
         rc = adopt_grant (self, json_array_get (grants, i), key, err);
     free (config);
     free (owner);
