@@ -9,6 +9,8 @@
 
 #include "client/lib/dfs_fs.h"
 #include "client/lib/internal.h"
+#include "client/link/check.h"
+#include "client/link/principals.h"
 #include "client/link/remote_clusters.h"
 #include "client/link/settings.h"
 #include "common/clock.h"
@@ -16,6 +18,7 @@
 #include "common/hash/digest.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
 
 int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tree,
@@ -116,4 +119,153 @@ bool fence_is_locked (dfs_t *dfs, const char *path)
 
     dfs_stat_clear (&st);
     return locked;
+}
+
+/* --- a demotion by release 5 --- */
+
+typedef struct demotion {
+    tree_root_t tree;
+    const char *cluster; /* the primary's name for this cluster */
+    json_t *adopted, *ours, *theirs, *kept, *holders;
+    int rc;
+    dfs_error_t *err;
+} demotion_t;
+
+static bool is_adopted (const demotion_t *self, const char *who)
+{
+    char *name = memory_printf ("%s@%s", who, self->cluster);
+    const bool found = json_object_get (self->adopted, name);
+
+    free (name);
+    return found;
+}
+
+/* Adds the local HOLDER of SHARE to the holders, if the takeover has copied it. The ID
+ * -1 stands for a copy that the primary has removed since. */
+static void pair_holder (demotion_t *self, const link_share_t *share,
+                         const json_t *holder)
+{
+    const bool copied = is_adopted (self, share->who) ||
+                        is_adopted (self, credentials_text (holder, "name"));
+    json_int_t number = -1;
+    const json_t *entry;
+    const char *key;
+    char id[24];
+
+    json_object_foreach (self->theirs, key, entry)
+    {
+        if (link_principal_is_from (entry, self->cluster) &&
+            credentials_number (entry, "origin") == share->id)
+            number = credentials_number (entry, "number");
+    }
+    snprintf (id, sizeof id, "%u", share->id);
+    json_object_set_new (self->holders, id,
+                         copied ? json_integer (number) : json_false ());
+}
+
+/* The primary may have made the directory private since its takeover, which ends the
+ * permission of "everyone". Remote users get theirs back from the primary. */
+static void keep_directory (const link_setting_t *setting, void *arg)
+{
+    demotion_t *self = arg;
+    tree_entry_t dir = {0};
+    char id[24];
+
+    if (self->rc < 0 || !setting->n_shares)
+        return;
+    char *path = tree_join (self->tree.path, setting->path);
+    json_t *shares = json_object (), *ids = json_object ();
+    int rc = tree_stat (&self->tree, setting->path, 0, &dir, self->err);
+
+    if (rc == 0 && dir.shares)
+        rc = dir.is_private ? 1
+                            : link_has_private_parent (self->tree.dfs, path, self->err);
+    for (size_t i = 0; i < setting->n_shares; i++) {
+        const link_share_t *share = &setting->shares[i];
+        const json_t *holder = credentials_find (self->ours, share->id);
+
+        if (strcmp (share->who, KEYS_EVERYONE) == 0
+                ? rc != 0
+                : !holder || json_object_get (holder, "origin"))
+            continue;
+        json_object_set_new (shares, share->who, json_integer (share->right));
+        json_object_set_new (ids, share->who, json_integer (share->id));
+        if (holder)
+            pair_holder (self, share, holder);
+    }
+    snprintf (id, sizeof id, "%llx", (unsigned long long)dir.inode);
+    json_object_set_new (self->kept, id,
+                         json_pack ("{s:o, s:o}", "shares", shares, "ids", ids));
+    self->rc = rc < 0 && rc != DFS_ENOENT && rc != DFS_ENOTDIR ? rc : 0;
+    tree_entry_clear (&dir);
+    free (path);
+}
+
+static int set_demoted (mirror_record_t *record, void *primary, dfs_error_t *err)
+{
+    (void)err;
+    record->demoted = true;
+    record->closed = ((const mirror_record_t *)primary)->closed;
+    return 0;
+}
+
+/* The PRIMARY still has its record of the permissions that TREE had at the takeover. */
+static int complete_demotion (dfs_t *local, dfs_t *remote, mirror_record_t *tree,
+                              mirror_record_t *primary, dfs_error_t *err)
+{
+    demotion_t self = {{local, tree->path},
+                       primary->cluster,
+                       .kept = json_object (),
+                       .holders = json_object (),
+                       .err = err};
+    link_settings_t *base = link_settings_load (remote, tree->source, err);
+    int rc =
+        base ? link_record_load (remote, tree->source, LINK_ADOPTED, &self.adopted, err)
+             : err->code;
+
+    if (rc == 0 && (rc = link_principals_list (local, "/", &self.ours, err)) >= 0 &&
+        (rc = link_principals_list (remote, tree->source, &self.theirs, err)) >= 0) {
+        link_settings_each (base, keep_directory, &self);
+        rc = self.rc;
+    }
+    if (rc == 0 && !json_object_get (self.adopted, LINK_HOLDERS)) {
+        json_object_set (self.adopted, LINK_HOLDERS, self.holders);
+        rc = link_record_save (remote, tree->source, LINK_ADOPTED, self.adopted, err);
+    }
+    json_object_set (self.kept, LINK_HOLDERS,
+                     json_object_get (self.adopted, LINK_HOLDERS));
+    if (rc == 0 &&
+        (rc = link_record_save (local, tree->path, LINK_KEPT, self.kept, err)) == 0 &&
+        (rc = mirror_record_update (local, tree->path, set_demoted, primary, err)) == 0)
+        set_demoted (tree, primary, err);
+    link_settings_destroy (&base);
+    json_decref (self.adopted);
+    json_decref (self.ours);
+    json_decref (self.theirs);
+    json_decref (self.kept);
+    json_decref (self.holders);
+    return rc;
+}
+
+bool fence_find_demotion (dfs_t *local, dfs_t *remote, mirror_record_t *tree,
+                          const char *config)
+{
+    mirror_record_t primary = {0};
+    dfs_rights_t rights = {0};
+    dfs_error_t err = {0};
+    cluster_t *own = cluster_load_client (config, &err);
+    int rc = own ? mirror_record_load (remote, tree->source, &primary, &err) : err.code;
+    char id[33] = "";
+
+    if (own)
+        digest_hex (own->id, 16, id);
+    if (rc == 0 && primary.id && strcmp (primary.id, id) == 0 &&
+        strcmp (primary.source, tree->path) == 0 &&
+        (rc = dfs_rights (remote, tree->source, NULL, &rights, NULL, NULL, &err)) == 0)
+        rc = primary.is_primary && !rights.in_mirror
+                 ? complete_demotion (local, remote, tree, &primary, &err)
+                 : DFS_EINUSE; /* the takeover has not finished */
+    mirror_record_clear (&primary);
+    cluster_destroy (&own);
+    return rc == 0 || rc == DFS_ENOENT || rc == DFS_EPERM;
 }

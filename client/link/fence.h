@@ -18,6 +18,12 @@ void fence_old_primary (dfs_t *local, const mirror_record_t *record,
  */
 int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tree,
                   const char *config, uint64_t version, dfs_error_t *err);
+/* Release 5 did not record a demotion. If REMOTE has taken over from the mirror TREE,
+ * writes LINK_KEPT and the primary's LINK_HOLDERS, and marks TREE as demoted. Returns
+ * false if that is still unknown.
+ */
+bool fence_find_demotion (dfs_t *local, dfs_t *remote, mirror_record_t *tree,
+                          const char *config);
 /* Returns true if a dfs-link updates the mirror at PATH. */
 bool fence_is_locked (dfs_t *dfs, const char *path);
 

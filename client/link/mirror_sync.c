@@ -319,6 +319,14 @@ static int follow_demotion (mirror_sync_t *self, dfs_error_t *err)
     json_t *adopted = NULL;
     int rc = 0;
 
+    if (!tree->demoted && !self->demotion_known) {
+        self->demotion_known = fence_find_demotion (self->local, self->remote,
+                                                    &self->record, self->config);
+        if (tree->demoted && activate (self, err) < 0) { /* loads LINK_KEPT */
+            self->inode = 0;
+            return err->code;
+        }
+    }
     if (tree->demoted && !self->holders &&
         (rc = dfs_rights (self->remote, tree->source, NULL, &rights, NULL, NULL,
                           err)) == 0 &&

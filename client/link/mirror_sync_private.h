@@ -35,6 +35,7 @@ struct mirror_sync {
     change_tracker_t *tracker; /* the changes at the primary */
     link_settings_t *settings;
     uint64_t principals_version, principals_due; /* of their last and next update */
+    bool demotion_known;                         /* fence_find_demotion has succeeded */
     json_t *holders; /* of the takeover that has demoted this directory, or NULL */
     bool withdrawn;  /* the access that this directory had adopted */
     link_bucket_set_t buckets;

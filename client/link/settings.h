@@ -22,6 +22,7 @@
 /* These members of LINK_ADOPTED cannot be names of users. */
 #define LINK_PUBLIC  ":public"
 #define LINK_QUOTA   ":quota"
+#define LINK_UNNOTED ":private" /* by inode, if LINK_DIRECTORIES lacks that setting */
 #define LINK_HOLDERS ":holders"
 #define LINK_KEYS    ":keys" /* the imported keys, as credentials_list showed them */
 int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,

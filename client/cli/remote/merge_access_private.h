@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The keys and names that merge_access.c and merge_leftovers.c share. The macros write
- * to a local array, char key[KEY_SIZE]. */
+/* The keys and names that the files of a merge and of a takeover share. The macros
+ * write to a local array, char key[KEY_SIZE]. */
 #ifndef CLIENT_CLI_REMOTE_MERGE_ACCESS_PRIVATE_H
 #define CLIENT_CLI_REMOTE_MERGE_ACCESS_PRIVATE_H
 

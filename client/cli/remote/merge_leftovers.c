@@ -74,6 +74,7 @@ int merge_seal (merge_access_t *self, const tree_entry_t *my, const char *was,
     const mirror_record_t *primary = self->primary;
     const bool created = !was && primary->max_inode && my->inode > primary->max_inode;
     tree_step_t then = {0}, namesake = {0};
+    char key[KEY_SIZE];
 
     /* An older release has not recorded which directories were private. */
     if (primary->id && !json_object_get (self->adopted, LINK_HOLDERS))
@@ -81,6 +82,9 @@ int merge_seal (merge_access_t *self, const tree_entry_t *my, const char *was,
     int rc = is_private_here (self, my, their);
     if (!created)
         spool_get (&self->my_paths, was ? was : my->path, &then);
+    if (!created && their &&
+        json_object_get (json_object_get (self->adopted, LINK_UNNOTED), KEY_OF (their)))
+        then.to.is_private = true;
     if (rc > 0)
         spool_put (&self->guarded, my->path, NULL);
     if (rc > 0 && !(primary->id ? then.to.is_private : their && their->is_private))

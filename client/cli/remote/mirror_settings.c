@@ -2,6 +2,7 @@
 /* Iterates over the record of settings that dfs-link keeps for each mirror. */
 #include "client/cli/remote/adoption.h"
 #include "client/cli/remote/clusters.h"
+#include "client/cli/remote/merge_access_private.h"
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/remote/clusters_users.h"
 #include "client/tool/progress.h"
@@ -111,7 +112,11 @@ static void adopt (const link_setting_t *setting, void *arg)
 static int drop_access (const tree_entry_t *entry, void *arg)
 {
     adoption_t *self = arg;
+    json_t *unnoted = json_object_get (self->adopted, LINK_UNNOTED);
+    char key[KEY_SIZE];
 
+    if (unnoted && entry->is_private)
+        json_object_set_new (unnoted, KEY_OF (entry), json_true ());
     if (!entry->shares)
         return 0;
     const int rc = link_settings_limit (
@@ -138,7 +143,14 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
     const bool early = tree->demoted && !tree->local_version,
                pending =
                    !early && (!tree->is_primary || json_object_size (self.theirs) > 0);
+    json_t *noted = NULL;
 
+    /* Release 5 has copied the private setting, but has not recorded it. */
+    if (rc == 0 &&
+        (rc = link_record_load (dfs, tree->path, LINK_PROTECTED, &noted, err)) == 0 &&
+        json_object_size (noted) == 0)
+        json_object_set_new (self.adopted, LINK_UNNOTED, json_object ());
+    json_decref (noted);
     if (rc == 0 && pending && applies)
         rc = link_principals_withdraw (dfs, tree, err);
     if (rc == 0 && (pending || early) &&
