@@ -366,6 +366,18 @@ test_expect_success 'a merge without a takeover exposes no file of either side' 
     dfs-client sync -a :/copy/ copy/ && test "$(stat -c %a copy/key* | xargs)" = "600 600"
 '
 
+merge_again () { # NAME
+    away dfs-client mirror remove /sorted && away store secret "/sorted/$1" && fail_back /sorted --merge
+}
+
+test_expect_success 'a later merge avoids the directory of an earlier one that has been shared' '
+    away store secret /sorted/first && store newer /sorted/hr/f && dfs-client share /sorted ben && dfs-client share --private /sorted/hr &&
+    fail_back /sorted --merge && merge_again same && holds secret /sorted/unplaced-0/same &&
+    dfs-client share /sorted/unplaced-0 ben && merge_again shared && lacks /sorted/unplaced-0/shared && ! may_read ben /sorted/unplaced-1/shared &&
+    dfs-client key add --s3 sorter --dir /sorted/unplaced-1 && merge_again granted && lacks /sorted/unplaced-1/granted &&
+    dfs-client unshare --private /sorted/unplaced-2 && merge_again open && holds secret /sorted/unplaced-3/open && may_read ben /sorted/unplaced-2/granted
+'
+
 revoke_blindly () { # PATH [SUFFIX]
     away dfs-client unshare "$1/dir$2" anna && away dfs-client chmod 700 "$1/mode$2" && away dfs-client chmod 600 "$1/file$2"
 }

@@ -87,6 +87,8 @@ static int note_current (const tree_entry_t *entry, void *arg)
         spool_put (&self->their_paths, step.unsure ? entry->path : step.to.path, &step);
     if (entry->type == DFS_DIRECTORY)
         spool_put (&self->their_directories, entry->path, &step);
+    if (entry->type == DFS_DIRECTORY && (entry->shares || !entry->is_private))
+        merge_note_opened (self, entry->path);
     if (is_unchanged (entry, &step.to, version) &&
         strcmp (entry->path, step.to.path) != 0 &&
         is_in_place (&self->their_directories, entry->path, step.to.path))
@@ -313,7 +315,7 @@ static int place (merge_access_t *self, const pair_t *pair)
         pin (self, dest);
     } else if (stray && !my->in_bucket && !spool_covers (&self->strays, my->path)) {
         enclosed = memory_printf ("%.*s" BOX "/%s", (int)(name - my->path), my->path,
-                                  self->primary->local_version, name);
+                                  self->box, name);
         note = (tree_step_t){.set = KEEP_PRIVATE, .to.mode = 0077, .first = enclosed};
         spool_put (&self->strays, my->path, NULL);
     }
@@ -430,7 +432,7 @@ static int revoke_copies (const merge_access_t *self, dfs_error_t *err)
         &self->closed, &self->carried, &self->pinned, &self->my_paths,                 \
             &self->their_paths, &self->my_directories, &self->their_directories,       \
             &self->strays, &self->exposed, &self->settled, &self->hidden, &self->gone, \
-            &self->guarded, &self->sealed, NULL                                        \
+            &self->guarded, &self->sealed, &self->opened_boxes, NULL                   \
     }
 
 int merge_access_prepare (merge_access_t *self, const mirror_record_t *primary,
@@ -466,6 +468,7 @@ int merge_access_prepare (merge_access_t *self, const mirror_record_t *primary,
         (!primary->id || (rc = find_former (&self->theirs, primary->local_version,
                                             &self->their_paths, err)) == 0) &&
         (rc = tree_each (&self->theirs, "", note_current, self, err)) == 0 &&
+        (rc = merge_choose_box (self, err)) == 0 &&
         (rc = tree_each (&self->mine, "", merge_entry, self, err)) > 0)
         rc = fail_from (err, self->err.code, &self->err);
     /* After a restore, this cluster lacks accounts that nobody has revoked. */

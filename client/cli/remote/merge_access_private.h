@@ -15,8 +15,14 @@
     (snprintf (key, sizeof key, "/%" PRIx64 "/%" PRIx64, (entry)->size,                \
                (entry)->mtime_ns),                                                     \
      key)
-#define KEY_SIZE 36
-#define BOX      "unplaced-%" PRIu64
+#define KEY_SIZE   36
+#define BOX_PREFIX "unplaced-"
+#define BOX        BOX_PREFIX "%" PRIu64
+
+/* Notes that users may have access to their directory PATH. */
+void merge_note_opened (merge_access_t *self, const char *path);
+/* Then sets BOX to a number whose directories no user or key has been given. */
+int merge_choose_box (merge_access_t *self, dfs_error_t *err);
 
 /* Ends their permissions that would reach the content of MY private directory, although
  * they were given without knowledge of it. WAS is its path in my history, and THEIR its

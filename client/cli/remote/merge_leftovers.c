@@ -6,6 +6,7 @@
 
 #include "client/cli/remote/merge_access_private.h"
 #include "client/link/check.h"
+#include "client/link/principals.h"
 #include "client/link/protection.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -135,6 +136,35 @@ static int is_suspect (merge_access_t *self, const tree_entry_t *their,
     return rc;
 }
 
+void merge_note_opened (merge_access_t *self, const char *path)
+{
+    if (strncmp (basename (path), BOX_PREFIX, strlen (BOX_PREFIX)) == 0)
+        spool_put (&self->opened_boxes, basename (path), NULL);
+}
+
+/* A repeated merge finds the same number, so it does not send its files twice. */
+int merge_choose_box (merge_access_t *self, dfs_error_t *err)
+{
+    json_t *keys, *key, *grant;
+    const int rc =
+        link_principals_list (self->theirs.dfs, self->theirs.path, &keys, err);
+    char name[KEY_SIZE];
+    const char *id;
+    size_t i;
+
+    json_object_foreach (keys, id, key)
+    {
+        json_array_foreach (json_object_get (key, "grants"), i, grant)
+            merge_note_opened (self, credentials_text (grant, "dir"));
+    }
+    json_decref (keys);
+    for (self->box = self->primary->local_version;; self->box++) {
+        snprintf (name, sizeof name, BOX, self->box);
+        if (!spool_get (&self->opened_boxes, name, NULL))
+            return rc < 0 && rc != DFS_EPERM ? rc : 0;
+    }
+}
+
 /* Creates the private directory BOX. A user may have stored a symlink under its name.
  */
 static int make_box (dfs_t *dfs, const char *box, dfs_error_t *err)
@@ -156,7 +186,7 @@ static int make_box (dfs_t *dfs, const char *box, dfs_error_t *err)
 static int hide_file (merge_access_t *self, const char *path, uint64_t inode)
 {
     char *parent = tree_parent (path), *shown = tool_shown (path),
-         *box = memory_printf ("%s/" BOX, parent, self->primary->local_version),
+         *box = memory_printf ("%s/" BOX, parent, self->box),
          *dest = memory_printf ("%s/%s", box, basename (path)),
          *other = memory_printf ("%s/%" PRIu64, box, inode);
     const bool done =
