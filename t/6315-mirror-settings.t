@@ -77,6 +77,50 @@ test_expect_success 'so does the first round of an old primary' '
     dfs-client rm -r /name/a && dfs-client mv /name/hr /name/a && fail_back /name && away is_denied ben /name/a/f
 '
 
+# Gives three directories in the old primary access that no takeover copies.
+share_locally () { # PATH
+    for dir in all key same hr1 hr2; do away store old "$1/$dir/f" || return 1; done &&
+    away dfs-client share "$1/all" everyone ben && away dfs-client share "$1/same" everyone &&
+    away dfs-client key add --dir "$1/key" "${1#/}-key" && away dfs-client key add --dir "$1/same" "${1#/}-same"
+}
+reuse_names () { # PATH
+    dfs-client rm -r "$1/all" "$1/key" && dfs-client mv "$1/hr1" "$1/all" && dfs-client mv "$1/hr2" "$1/key"
+}
+only_same_is_shared () { # PATH [SUFFIX]
+    away dfs-client mirror check "$1" && away is_denied ben "$1/all$2/f" && away test_must_fail reads "${1#/}-key" "$1/key$2/f" &&
+    away reads anna "$1/same/f" && away reads "${1#/}-same" "$1/same/f" && away dfs-client key remove "${1#/}-key"
+}
+
+test_expect_success 'an old primary needs no history of the new one to keep its access from other content' '
+    share_locally /new-gone && take_over /new-gone && reuse_names /new-gone && dfs-client admin history prune /new-gone &&
+    fail_back /new-gone && only_same_is_shared /new-gone
+'
+
+test_expect_success 'it needs no history of its own, and keeps a permission that is given again' '
+    share_locally /old-gone && take_over /old-gone && fail_back /old-gone && reuse_names /old-gone &&
+    away store text /tick && away dfs-client admin history prune /old-gone && dfs-client admin history prune /old-gone && round away /old-gone &&
+    only_same_is_shared /old-gone && away dfs-client share /old-gone/all ben && round away /old-gone && away reads ben /old-gone/all/f
+'
+
+test_expect_success 'the same holds in a bucket with versions' '
+    away dfs-client mkdir /bucket && away dfs-client bucket set -q --versioning enabled /bucket &&
+    share_locally /bucket && take_over /bucket && fail_back /bucket && reuse_names /bucket && round away /bucket && only_same_is_shared /bucket
+'
+
+test_expect_success 'it also holds after a rename in a round that has not completed' '
+    share_locally /half && take_over /half && fail_back /half && away dfs-client quota / 1 && store more /half/more &&
+    for dir in all key; do dfs-client mv /half/$dir /half/$dir.2 || return 1; done && round away /half &&
+    away has /half/all.2 && ! away has /half/more && dfs-client rm -r /half/all.2 /half/key.2 && dfs-client mv /half/hr1 /half/all.2 &&
+    dfs-client mv /half/hr2 /half/key.2 && away dfs-client quota / none && round away /half &&
+    only_same_is_shared /half .2
+'
+
+test_expect_success 'access that was given after the last round stays if the history shows the same directory' '
+    away store old /late/same/f && take_over /late && away dfs-client share /late/same everyone && away dfs-client key add --dir /late/same late &&
+    dfs-client mv /late/same /late/moved && fail_back /late && store more /late/moved/more && dfs-client admin history prune /late &&
+    round away /late && away reads anna /late/moved/more && away reads late /late/moved/more
+'
+
 test_expect_success 'a protection ends with that of the primary, unless the mirror had it first' '
     for dir in a m own; do away store old /open/top/$dir/f || return 1; done && away dfs-client share --private /open &&
     away dfs-client share --private /open/top/a && away dfs-client share --enforce-modes /open/top/m && away dfs-client admin id set home 0:0 &&

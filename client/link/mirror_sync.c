@@ -152,7 +152,9 @@ static void close_remote (mirror_sync_t *self)
     link_bucket_set_clear (&self->buckets);
     self->level_checked_at = 0;
     json_decref (self->holders);
-    self->holders = NULL;
+    json_decref (self->copies);
+    json_decref (self->places);
+    self->holders = self->copies = self->places = NULL;
     dfs_close (&self->remote);
 }
 
@@ -331,7 +333,8 @@ static int follow_demotion (mirror_sync_t *self, dfs_error_t *err)
         (rc = dfs_rights (self->remote, tree->source, NULL, &rights, NULL, NULL,
                           err)) == 0 &&
         (rc = link_record_load (self->remote, tree->source, LINK_ADOPTED, &adopted,
-                                err)) == 0) {
+                                err)) == 0 &&
+        (rc = mirror_sync_load_pairs (self, adopted, err)) == 0) {
         self->holders = json_incref (json_object_get (adopted, LINK_HOLDERS));
         if (!self->holders && !rights.in_mirror) /* the takeover has copied nothing */
             self->holders = json_object ();

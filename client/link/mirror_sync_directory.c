@@ -10,9 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/lib/dfs_past.h"
 #include "client/link/check.h"
 #include "client/link/mirror_sync_private.h"
 #include "client/link/protection.h"
+#include "client/tool/credentials.h"
+#include "common/log.h"
+#include "common/memory.h"
 
 #define KEY_OF(entry, key) (snprintf (key, sizeof key, "%" PRIx64, (entry)->inode), key)
 #define COMPLETE           ":complete" /* the member that a full comparison adds */
@@ -55,6 +59,75 @@ int mirror_sync_check_source (mirror_sync_t *self, dfs_error_t *err)
 uint64_t mirror_sync_top (const mirror_sync_t *self)
 {
     return self->source_protections | (self->source_private ? LINK_PRIVATE_ABOVE : 0);
+}
+
+/* --- the pairs of a demoted directory --- */
+
+int mirror_sync_load_pairs (mirror_sync_t *self, const json_t *adopted,
+                            dfs_error_t *err)
+{
+    json_t *copies = json_object_get (adopted, LINK_COPIES);
+    mirror_record_t primary = {0};
+
+    if (!copies ||
+        self->copies) /* the takeover is incomplete, or of an older release */
+        return 0;
+    int rc = mirror_record_load (self->remote, self->record.source, &primary, err);
+    self->taken_version = primary.local_version;
+    mirror_record_clear (&primary);
+    json_decref (self->places);
+    self->places = NULL;
+    if (rc == 0 || rc == DFS_ENOENT)
+        rc =
+            link_record_load (self->local, self->path, LINK_PLACES, &self->places, err);
+    self->copies = rc == 0 ? json_incref (copies) : NULL;
+    return rc;
+}
+
+/* Sets *INODE to the primary's directory at PLACE during its takeover, or to 0. Only
+ * the history has a directory that was shared after the last round. */
+static int find_copy (const mirror_sync_t *self, const char *place, uint64_t *inode,
+                      dfs_error_t *err)
+{
+    tree_entry_t then = {0};
+
+    *inode = (uint64_t)credentials_number (self->copies, place);
+    if (*inode || !self->taken_version)
+        return 0;
+    char *path = credentials_unescape (memory_strdup (place));
+    dfs_read_at (self->remote, self->taken_version);
+    const int rc = tree_stat (&(tree_root_t){self->remote, self->record.source},
+                              path + (*path == '/'), 0, &then, err);
+    dfs_read_at (self->remote, self->renames->round.version);
+    *inode = then.inode;
+    tree_entry_clear (&then);
+    free (path);
+    return dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL) ? rc : 0;
+}
+
+/* Ends the access that only this cluster has given to TO, unless FROM is known to be
+ * the directory for which it was given. */
+static int check_pair (mirror_sync_t *self, const tree_entry_t *from,
+                       const tree_entry_t *to, dfs_error_t *err)
+{
+    char key[17], quoted[300];
+    const json_t *place = json_object_get (self->places, KEY_OF (to, key));
+    uint64_t copy = (uint64_t)json_integer_value (place);
+
+    if (!place || !*to->path || copy == from->inode)
+        return 0;
+    if (json_is_string (place) &&
+        find_copy (self, json_string_value (place), &copy, err) < 0)
+        return err->code;
+    self->places_changed = true;
+    if (copy == from->inode)
+        return json_object_set_new (self->places, key, json_integer ((json_int_t)copy));
+    if (link_end_place (&(tree_root_t){self->local, self->path}, to, self->holders,
+                        self->record.rebuilt, err) < 0)
+        return err->code;
+    log_quote (quoted, sizeof quoted, to->path);
+    log_warn ("directory_unpaired", "path=%s directory=%s", self->quoted_path, quoted);
+    return json_object_del (self->places, key);
 }
 
 /* --- a comparison --- */
@@ -122,6 +195,8 @@ int mirror_sync_note_directory (mirror_sync_t *self, const tree_entry_t *from,
                      *from->path ? from->path : ".");
     if (!tree->demoted || to->type == DFS_NONE)
         return 0;
+    if (check_pair (self, from, to, err) < 0)
+        return err->code;
     if (from->is_private && !to->is_private && !(ignored & KEEP_PRIVATE) &&
         link_end_unpaired (&(tree_root_t){self->local, self->path}, to->path,
                            self->holders, tree->rebuilt, err) < 0)
@@ -138,6 +213,10 @@ void mirror_sync_begin_notes (mirror_sync_t *self, bool full)
 
 int mirror_sync_save_notes (mirror_sync_t *self, dfs_error_t *err)
 {
+    if (self->places_changed && self->places &&
+        link_record_save (self->local, self->path, LINK_PLACES, self->places, err) < 0)
+        return err->code;
+    self->places_changed = false;
     if (json_equal (self->noted, self->stored))
         return 0;
     if (link_record_save (self->local, self->path, LINK_PROTECTED, self->noted, err) <

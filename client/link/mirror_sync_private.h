@@ -37,7 +37,10 @@ struct mirror_sync {
     uint64_t principals_version, principals_due; /* of their last and next update */
     bool demotion_known;                         /* fence_find_demotion has succeeded */
     json_t *holders; /* of the takeover that has demoted this directory, or NULL */
-    bool withdrawn;  /* the access that this directory had adopted */
+    json_t *copies, *places; /* with HOLDERS: the pairs of protection.h */
+    uint64_t taken_version;  /* of the primary, when it last matched as a mirror */
+    bool places_changed;
+    bool withdrawn; /* the access that this directory had adopted */
     link_bucket_set_t buckets;
     bool copies_versions; /* both clusters have the format level for them */
     uint64_t level_checked_at;
@@ -106,6 +109,9 @@ int mirror_sync_check_parents (mirror_sync_t *self, dfs_error_t *err);
 int mirror_sync_check_source (mirror_sync_t *self, dfs_error_t *err);
 /* Returns the protections of the source's top that they have found. */
 uint64_t mirror_sync_top (const mirror_sync_t *self);
+/* Loads the pairs of a demoted directory. ADOPTED is the primary's LINK_ADOPTED. */
+int mirror_sync_load_pairs (mirror_sync_t *self, const json_t *adopted,
+                            dfs_error_t *err);
 /* A comparison passes each pair of directories between the other two calls. */
 void mirror_sync_begin_notes (mirror_sync_t *self, bool full);
 int mirror_sync_note_directory (mirror_sync_t *self, const tree_entry_t *from,

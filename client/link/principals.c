@@ -9,7 +9,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
-#include "client/link/settings.h"
+#include "client/link/protection.h"
 #include "common/hash/digest.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -169,8 +169,28 @@ static int end_key (dfs_t *local, const json_t *list, const json_t *key, uint64_
 
     if (rc == DFS_ENOENT && how != KEY_REMOVE) /* only a shared name has the owner */
         rc = end_named_key (local, credentials_text (key, "name"), how, err);
+    if (rc == 0 && how == KEY_DISABLE)
+        log_warn ("key_disabled", "key=%s", credentials_text (key, "name"));
     free (name);
     return rc;
+}
+
+int link_keys_disable (const tree_root_t *tree, const json_t *dir, dfs_error_t *err)
+{
+    json_t *list, *key, *grant;
+    int rc = link_principals_list (tree->dfs, tree->path, &list, err);
+    const char *id;
+    size_t i;
+
+    json_object_foreach (list, id, key)
+    {
+        json_array_foreach (json_object_get (key, "grants"), i,
+                            grant) if (rc == 0 && !json_object_get (key, "disabled") &&
+                                       json_equal (dir, json_object_get (grant, "dir")))
+            rc = end_key (tree->dfs, list, key, KEY_DISABLE, err);
+    }
+    json_decref (list);
+    return rc < 0 ? rc : 0;
 }
 
 static int revoke_entry (dfs_t *local, const char *cluster, const json_t *list,
@@ -284,8 +304,8 @@ static int limit_keys (const tree_root_t *local, const tree_root_t *remote,
              (grant = json_array_get (json_object_get (key, "grants"), i));
              i++)
             rc = is_surplus (grant, others, remote, version, err);
-        if (rc > 0 && (rc = end_key (local->dfs, ours, key, KEY_DISABLE, err)) == 0)
-            log_warn ("key_disabled", "key=%s", credentials_text (key, "name"));
+        if (rc > 0)
+            rc = end_key (local->dfs, ours, key, KEY_DISABLE, err);
         else if (rc == 0 && was && expiry && !agree (was, copy, "expires_ns") &&
                  (!own || expiry < own))
             rc = end_key (local->dfs, ours, key, expiry, err);

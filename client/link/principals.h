@@ -5,6 +5,7 @@
 #ifndef CLIENT_LINK_PRINCIPALS_H
 #define CLIENT_LINK_PRINCIPALS_H
 
+#include "client/lib/tree/tree.h"
 #include "client/link/mirror_record.h"
 #include "client/tool/credentials.h"
 
@@ -31,6 +32,8 @@ int link_principals_revoke (dfs_t *local, const char *cluster, const char *excep
  * added, and the access of the primary's keys to TREE. */
 int link_principals_withdraw (dfs_t *local, const mirror_record_t *tree,
                               dfs_error_t *err);
+/* Disables the local keys that have a grant whose "dir" in TREE is DIR. */
+int link_keys_disable (const tree_root_t *tree, const json_t *dir, dfs_error_t *err);
 /* Returns true if the GRANT of a local key lies in TREE. */
 bool link_grant_is_in (const json_t *grant, const mirror_record_t *tree);
 /* Returns the statements of the policy of KEY, or an empty text. */

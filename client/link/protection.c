@@ -3,11 +3,15 @@
  * administrator of the new primary can neither see nor revoke them. */
 #include "client/link/protection.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/link/check.h"
-#include "client/tool/credentials.h"
+#include "client/link/principals.h"
+#include "client/tool/output.h"
+#include "common/memory.h"
 #include "msgs/auth/keys.h"
 
 /* --- the top --- */
@@ -40,6 +44,18 @@ unsigned link_protections_ignored (uint64_t then, uint64_t now)
 }
 
 /* --- permissions without a counterpart --- */
+
+int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int right,
+                         dfs_error_t *err)
+{
+    const int rc = strcmp (who, LINK_PUBLIC) == 0
+                       ? dfs_public_set (dfs, path, NULL, err)
+                   : strcmp (who, LINK_QUOTA) == 0
+                       ? dfs_quota_set (dfs, (dfs_at_t){0, path}, 0, 0, err)
+                       : dfs_share (dfs, path, who, (enum dfs_right)right, err);
+
+    return credentials_is_refusal (rc) ? 0 : rc;
+}
 
 typedef struct limiter {
     const tree_root_t *tree;
@@ -128,5 +144,108 @@ int link_limit_everyone (const tree_root_t *rebuilt, const tree_root_t *primary,
     const int rc = limit_tree (&self, "", err);
     spool_clear (&everyone);
     link_settings_destroy (&record);
+    return rc;
+}
+
+/* --- pairs of directories --- */
+
+static json_t *place_of (const char *path)
+{
+    char *full = memory_printf ("/%s", path);
+    json_t *place = out_text (full);
+
+    free (full);
+    return place;
+}
+
+static void note_shared (const link_setting_t *setting, void *inodes)
+{
+    json_t *place = place_of (setting->path);
+
+    if (setting->n_shares)
+        json_object_set_new (inodes, json_string_value (place), json_null ());
+    json_decref (place);
+}
+
+/* Adds the directories of the keys among PRINCIPALS to INODES, and gives each of its
+ * paths the inode in TREE, or 0. */
+static int find_inodes (const tree_root_t *tree, json_t *principals, json_t *inodes,
+                        dfs_error_t *err)
+{
+    const char *name;
+    json_t *value, *grant;
+    size_t i;
+    int rc = 0;
+
+    json_object_foreach (principals, name, value)
+    {
+        json_array_foreach (json_object_get (value, "grants"), i, grant)
+            json_object_set_new (inodes, credentials_text (grant, "dir"), json_null ());
+    }
+    json_object_foreach (inodes, name, value)
+    {
+        char *path = credentials_unescape (memory_strdup (name));
+        tree_entry_t dir = {0};
+
+        if (rc == 0)
+            rc = tree_stat (tree, path + (*path == '/'), 0, &dir, err);
+        rc = rc == DFS_EPERM || credentials_is_refusal (rc) ? 0 : rc;
+        json_object_set_new (inodes, name, json_integer ((json_int_t)dir.inode));
+        tree_entry_clear (&dir);
+        free (path);
+    }
+    return rc;
+}
+
+int link_copies_find (const tree_root_t *tree, const link_settings_t *settings,
+                      json_t *principals, json_t **out, dfs_error_t *err)
+{
+    *out = json_object ();
+    link_settings_each (settings, note_shared, *out);
+    return find_inodes (tree, principals, *out, err);
+}
+
+static void set_place (json_t *places, uint64_t inode, json_t *place)
+{
+    char key[17];
+
+    snprintf (key, sizeof key, "%" PRIx64, inode);
+    json_object_set_new (places, key, place);
+}
+
+void link_places_add (json_t *places, const tree_entry_t *dir)
+{
+    set_place (places, dir->inode, place_of (dir->path));
+}
+
+int link_places_save (const tree_root_t *tree, json_t *places, dfs_error_t *err)
+{
+    json_t *keys, *inodes = json_object (), *inode;
+    const char *place;
+    int rc = link_principals_list (tree->dfs, tree->path, &keys, err);
+
+    rc = rc == DFS_ENOENT ? 0 : rc < 0 ? rc : find_inodes (tree, keys, inodes, err);
+    json_object_foreach (inodes, place, inode)
+    {
+        if (json_integer_value (inode))
+            set_place (places, (uint64_t)json_integer_value (inode),
+                       json_string (place));
+    }
+    json_decref (inodes);
+    json_decref (keys);
+    return rc < 0 ? rc
+                  : link_record_save (tree->dfs, tree->path, LINK_PLACES, places, err);
+}
+
+int link_end_place (const tree_root_t *tree, const tree_entry_t *dir,
+                    const json_t *holders, bool by_name, dfs_error_t *err)
+{
+    limiter_t self = {tree, holders, .by_name = by_name};
+    json_t *place = place_of (dir->path);
+    const int rc = limit_directory (dir, &self)
+                       ? fail_from (err, self.err.code, &self.err)
+                       : link_keys_disable (tree, place, err);
+
+    json_decref (place);
     return rc;
 }

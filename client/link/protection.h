@@ -22,6 +22,9 @@ int link_protections_find (const tree_root_t *tree, uint64_t *found, dfs_error_t
  * had the protections THEN at the takeover, and has those of NOW. */
 unsigned link_protections_ignored (uint64_t then, uint64_t now);
 
+/* Works like dfs_share, but can also remove LINK_PUBLIC or LINK_QUOTA. */
+int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int right,
+                         dfs_error_t *err);
 /* Ends the permissions at and below PATH of the users and groups to whom HOLDERS, the
  * LINK_HOLDERS of the new primary, gives no counterpart. That includes "everyone". */
 int link_end_unpaired (const tree_root_t *tree, const char *path, const json_t *holders,
@@ -30,5 +33,21 @@ int link_end_unpaired (const tree_root_t *tree, const char *path, const json_t *
  * cluster had, as its new PRIMARY has recorded them. */
 int link_limit_everyone (const tree_root_t *rebuilt, const tree_root_t *primary,
                          dfs_error_t *err);
+
+/* Two tables pair the directories that have permissions or grants of keys. LINK_COPIES
+ * of the new primary maps their paths at the takeover to its inodes. LINK_PLACES of the
+ * old primary maps its inodes to their paths at the demotion, until dfs-link replaces
+ * each path with the new primary's inode. A path has the form of a grant's "dir". */
+
+/* Returns the LINK_COPIES of TREE in *OUT, which the caller owns even after a failure.
+ * SETTINGS and PRINCIPALS are its records of the old primary. */
+int link_copies_find (const tree_root_t *tree, const link_settings_t *settings,
+                      json_t *principals, json_t **out, dfs_error_t *err);
+void link_places_add (json_t *places, const tree_entry_t *dir);
+/* Adds the directories of the local keys to PLACES, and stores it. */
+int link_places_save (const tree_root_t *tree, json_t *places, dfs_error_t *err);
+/* Works like link_end_unpaired for DIR alone, and disables its keys. */
+int link_end_place (const tree_root_t *tree, const tree_entry_t *dir,
+                    const json_t *holders, bool by_name, dfs_error_t *err);
 
 #endif

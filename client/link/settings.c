@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "client/lib/internal.h"
+#include "client/link/protection.h"
 #include "client/tool/credentials.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
@@ -141,8 +142,8 @@ int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
 
 int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    const char *kinds[] = {LINK_PRINCIPALS, LINK_ADOPTED, LINK_KEPT, LINK_PROTECTED,
-                           LINK_DIRECTORIES};
+    const char *kinds[] = {LINK_PRINCIPALS, LINK_ADOPTED, LINK_KEPT,
+                           LINK_PROTECTED,  LINK_PLACES,  LINK_DIRECTORIES};
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < sizeof kinds / sizeof *kinds; i++)
@@ -290,18 +291,6 @@ void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full
 
 /* --- limiting the mirror's access --- */
 
-int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int right,
-                         dfs_error_t *err)
-{
-    const int rc = strcmp (who, LINK_PUBLIC) == 0
-                       ? dfs_public_set (dfs, path, NULL, err)
-                   : strcmp (who, LINK_QUOTA) == 0
-                       ? dfs_quota_set (dfs, (dfs_at_t){0, path}, 0, 0, err)
-                       : dfs_share (dfs, path, who, (enum dfs_right)right, err);
-
-    return credentials_is_refusal (rc) ? 0 : rc;
-}
-
 /* Lowers the access to DIR to that in the entry THEIRS. HOLDERS maps the local IDs, or
  * the names with LINK_BY_NAME, to their IDs. Without it, THEIRS has the local IDs. */
 static int limit (const json_t *theirs, const tree_root_t *dir, const json_t *holders,
@@ -342,7 +331,7 @@ static int limit (const json_t *theirs, const tree_root_t *dir, const json_t *ho
 
 typedef struct keeper {
     const tree_root_t *tree;
-    json_t *kept;
+    json_t *kept, *places;
     dfs_error_t *err;
 } keeper_t;
 
@@ -355,17 +344,21 @@ static int keep_access (const tree_entry_t *entry, void *arg)
         return 0;
     snprintf (id, sizeof id, "%llx", (unsigned long long)entry->inode);
     json_object_set_new (self->kept, id, json_object ());
+    link_places_add (self->places, entry);
     return fetch_shares (self->tree, entry->path, json_object_get (self->kept, id),
                          self->err);
 }
 
 int link_settings_keep (const tree_root_t *tree, dfs_error_t *err)
 {
-    keeper_t self = {tree, json_object (), err};
+    keeper_t self = {tree, json_object (), json_object (), err};
     int rc = tree_each (tree, "", keep_access, &self, err);
 
     if (rc == 0 || rc == DFS_ENOENT)
+        rc = link_places_save (tree, self.places, err);
+    if (rc == 0)
         rc = link_record_save (tree->dfs, tree->path, LINK_KEPT, self.kept, err);
+    json_decref (self.places);
     json_decref (self.kept);
     return rc;
 }

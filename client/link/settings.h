@@ -19,12 +19,14 @@
 #define LINK_ADOPTED     ".adopted" /* the settings that the last takeover has added */
 #define LINK_KEPT        ".kept"    /* by inode, the access that a demotion has left */
 #define LINK_PROTECTED   ".protected" /* the protections that came from the primary */
+#define LINK_PLACES      ".places"    /* see protection.h */
 /* These members of LINK_ADOPTED cannot be names of users. */
 #define LINK_PUBLIC  ":public"
 #define LINK_QUOTA   ":quota"
 #define LINK_UNNOTED ":private" /* by inode, if LINK_DIRECTORIES lacks that setting */
 #define LINK_HOLDERS ":holders"
-#define LINK_KEYS    ":keys" /* the imported keys, as credentials_list showed them */
+#define LINK_COPIES  ":copies" /* see protection.h */
+#define LINK_KEYS    ":keys"   /* the imported keys, as credentials_list showed them */
 int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,
                       dfs_error_t *err);
 int link_record_save (dfs_t *dfs, const char *path, const char *kind,
@@ -49,7 +51,7 @@ int link_settings_note (link_settings_t *self, const tree_root_t *from,
  * completely, and all directories that were not visited are dropped too. */
 void link_settings_end (link_settings_t *self, const tree_job_t *plan, bool full);
 
-/* Writes LINK_KEPT for TREE, before that primary becomes a mirror. */
+/* Writes LINK_KEPT and LINK_PLACES for TREE, before that primary becomes a mirror. */
 int link_settings_keep (const tree_root_t *tree, dfs_error_t *err);
 /* LINK_RESET also ends all access that was given on the mirror. LINK_STRICT ends the
  * access of the users whom HOLDERS lacks, and LINK_ALL also that of "everyone". */
@@ -72,9 +74,6 @@ int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_
 int link_settings_merge (const link_settings_t *base, const char *path,
                          const tree_root_t *mine, const tree_root_t *theirs,
                          const json_t *holders, int flags, dfs_error_t *err);
-/* Works like dfs_share, but can also remove LINK_PUBLIC or LINK_QUOTA. */
-int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int right,
-                         dfs_error_t *err);
 
 typedef struct link_share {
     const char *who;

@@ -9,7 +9,7 @@
 
 #include "client/cli/remote/clusters.h"
 #include "client/lib/internal.h"
-#include "client/link/settings.h"
+#include "client/link/protection.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -183,11 +183,15 @@ bool adoption_provide (adoption_t *self, const char *who, uint32_t id)
 int adoption_save (adoption_t *self, dfs_error_t *err)
 {
     json_t *names = json_object (), *holders = json_pack ("{s:o}", "names", names),
-           *keys = json_object (), *entry;
+           *keys = json_object (), *copies = NULL, *entry;
     const char *id;
 
     json_decref (self->ours); /* it lacks the IDs of the new accounts */
-    const int rc = link_principals_list (self->dfs, self->tree->path, &self->ours, err);
+    int rc = link_principals_list (self->dfs, self->tree->path, &self->ours, err);
+    if (rc >= 0)
+        rc = link_copies_find (&(tree_root_t){self->dfs, self->tree->path},
+                               self->settings, self->theirs, &copies, err);
+    json_object_set_new (self->adopted, LINK_COPIES, copies);
     json_object_foreach (self->ours, id, entry)
     {
         if (link_principal_is_from (entry, self->tree->cluster) &&
