@@ -199,6 +199,19 @@ test_expect_success 'a planned drill keeps the access to trees below private dir
     kill $link $back && wait $link $back && ! is_private /plain/docs
 '
 
+has_rival () {
+    { dfs-client status >out || :; } && grep "MIRROR_STUCK .*/both: cluster away accepts changes" out
+}
+has_no_rival () {
+    ! has_rival && grep "^cluster home" out
+}
+
+test_expect_success 'the health shows that both clusters are primaries, until they are merged' '
+    away store old /both/f && take_over /both && fail_back /both && round home /both && away dfs-client mirror remove /both &&
+    link_up && wait_until 300 has_rival && ! grep "cluster home: ok" out && kill $link && wait $link &&
+    away dfs-client mirror create --merge home:/both /both && link_up && wait_until 300 has_no_rival && kill $link && wait $link
+'
+
 test_expect_success 'a rebuilt cluster follows renames since its export, and does not undo the revocation of everyone' '
     for dir in old gone open revoked; do away store old /new/$dir/f && away dfs-client share /new/$dir everyone || return 1; done &&
     away dfs-client admin settings export --secrets settings.json && away dfs-client unshare /new/revoked everyone && take_over /new &&

@@ -8,8 +8,8 @@
 #include <stdatomic.h>
 
 /* Contacts each remote cluster of the local cluster.cfg CONFIG once a minute, until
- * *STOP is set. An unreachable cluster blocks the call for seconds, so the call needs
- * its own thread. */
-void broker_refresh_run (const char *config, const atomic_bool *stop);
+ * *STOP is set. It also runs fence_check on the local records, as USER. An unreachable
+ * cluster blocks the call for seconds, so the call needs its own thread. */
+void broker_refresh_run (const char *config, const char *user, const atomic_bool *stop);
 
 #endif

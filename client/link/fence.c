@@ -107,6 +107,31 @@ void fence_old_primary (dfs_t *local, const mirror_record_t *record, const char 
     dfs_close (&remote);
 }
 
+/* A demotion changes RECORD before the other side accepts changes, so an outdated
+ * result is not saved. After any failure, the next call tries again. */
+void fence_check (dfs_t *local, dfs_t *remote, mirror_record_t *record,
+                  const char *config)
+{
+    dfs_rights_t rights = {0};
+    dfs_error_t err = {0};
+    char message[300];
+
+    if (!record->is_primary || record->must_fence || record->spread ||
+        remote_clusters_check_id (config, record->cluster, record->id, &err) < 0)
+        return;
+    const int rc = dfs_rights (remote, record->source, NULL, &rights, NULL, NULL, &err);
+    const bool both = rc == 0 && !rights.in_mirror;
+    if ((rc < 0 && rc != DFS_ENOENT) || both == (record->error != NULL))
+        return;
+    snprintf (message, sizeof message,
+              "cluster %.64s accepts changes to this tree too; run 'dfs-client mirror "
+              "create --merge' in the cluster that is to become the mirror, or 'mirror "
+              "remove' here to keep both",
+              record->cluster);
+    mirror_record_set_text (&record->error, both ? message : NULL);
+    mirror_record_save (local, record, &err);
+}
+
 /* A dfs-link holds a write lock on its mirror. Other users may test only a read lock.
  */
 bool fence_is_locked (dfs_t *dfs, const char *path)

@@ -2,7 +2,7 @@
 /* Fences an old primary that was unreachable during a takeover. When its cluster is
  * reachable again, the new primary makes the directory there read-only and points it at
  * itself. The directory stays fenced until the changes that it accepted meanwhile have
- * been merged. The thread of the mirror's record calls this function. */
+ * been merged. Any thread may call these functions. */
 #ifndef CLIENT_LINK_FENCE_H
 #define CLIENT_LINK_FENCE_H
 
@@ -13,6 +13,10 @@
  * cluster.cfg. */
 void fence_old_primary (dfs_t *local, const mirror_record_t *record,
                         const char *config);
+/* If RECORD is a primary that has nothing left to fence, records as its error whether
+ * the directory in REMOTE accepts changes too. */
+void fence_check (dfs_t *local, dfs_t *remote, mirror_record_t *record,
+                  const char *config);
 /* Makes the old primary of TREE a mirror that has the local VERSION, and saves its
  * record OLD. VERSION 0 fences it, so that no dfs-link overwrites its unmerged changes.
  */

@@ -174,7 +174,7 @@ static void *refresh (void *arg)
 {
     supervisor_t *self = arg;
 
-    broker_refresh_run (self->cluster->path, &self->stop);
+    broker_refresh_run (self->cluster->path, self->user, &self->stop);
     return NULL;
 }
 

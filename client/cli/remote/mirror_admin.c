@@ -167,6 +167,7 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
             rc = link_settings_keep (&(tree_root_t){dfs, path}, err);
         tree.is_primary = tree.must_fence = tree.fenced = tree.kept = false;
         tree.went_back = false;
+        mirror_record_set_text (&tree.error, NULL);
         tree.version = tree.local_version = tree.time_ns = tree.omitted = tree.removed =
             0;
     } else if (other)
