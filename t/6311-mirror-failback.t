@@ -366,6 +366,12 @@ test_expect_success 'a merge without a takeover exposes no file of either side' 
     dfs-client sync -a :/copy/ copy/ && test "$(stat -c %a copy/key* | xargs)" = "600 600"
 '
 
+test_expect_success 'the rename of a large directory does not keep a merge from deleting' '
+    mkdir large && (cd large && seq 1050 | xargs touch) && away store old /wide/f && away dfs-client put -q -r large /wide/ && mirror /wide &&
+    dfs-client mirror promote --lost /wide && away dfs-client mv /wide/large /wide/renamed && away dfs-client rm /wide/f && fail_back /wide &&
+    lacks /wide/f && lacks /wide/large && has /wide/renamed/1050 && round away /wide && away dfs-client mirror check /wide
+'
+
 merge_again () { # NAME
     away dfs-client mirror remove /sorted && away store secret "/sorted/$1" && fail_back /sorted --merge
 }

@@ -473,9 +473,8 @@ int link_merge (link_merge_t *merge, tree_job_t *out, dfs_error_t *err)
     if (rc == 0 && changes->dest_entries == 0)
         rc = fail (err, merge->base.dfs ? DFS_EPRUNED : DFS_ENOENT,
                    "%.300s does not exist", merge->theirs.path);
-    const uint64_t limit = tree_deletion_limit (changes->dest_entries + merge->removed);
-    self.keeps = !merge->base.dfs || changes->deletions + merge->removed > limit;
-    merge->withheld = self.keeps && merge->base.dfs ? changes->deletions : 0;
+    merge->withheld = merge->base.dfs ? link_merge_excess (merge, changes) : 0;
+    self.keeps = !merge->base.dfs || merge->withheld;
     merge->buckets->send_all |= !merge->base.dfs;
     tree_confirm_deletions (out, self.keeps ? 0 : changes->deletions);
     if (rc == 0)

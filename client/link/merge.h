@@ -24,7 +24,24 @@ typedef struct link_merge {
     const spool_t *gone; /* my paths of unchanged entries that they have deleted */
     uint64_t version;    /* of the base, where a later file replaces an erased one */
     uint64_t removed;    /* my deletions shortly before the base, which count as well */
+    uint64_t
+        survivors; /* at least this many entries of the base are still in my tree */
 } link_merge_t;
+
+/* Returns the number of deletions among my CHANGES if it exceeds the limit, or else 0.
+ * The former paths of renamed entries do not count, because their content stays. */
+static inline uint64_t link_merge_excess (const link_merge_t *merge,
+                                          const tree_result_t *changes)
+{
+    const uint64_t missing =
+                       changes->dest_entries - merge->survivors, /* huge if negative */
+        n = missing < changes->deletions ? missing : changes->deletions;
+
+    return n + merge->removed >
+                   tree_deletion_limit (changes->dest_entries + merge->removed)
+               ? n
+               : 0;
+}
 
 /* Returns the protections of MY directory that THEIR entry lacks, apart from keys.
  * Settings have no history, so each directory gets those of both sides. */

@@ -374,6 +374,8 @@ static int merge_entry (const tree_entry_t *my, void *arg)
          *theirs = tree_join (self->theirs.path, dest);
     self->denied |= my->denied || my->error;
     pair.renamed = strcmp (pair.was, my->path) != 0;
+    self->survivors +=
+        known && (!pair.renamed || my->type == DFS_DIRECTORY || my->nlink < 2);
     pair.moved = pair.found && !my->target && strcmp (pair.was, dest) != 0;
     pair.mine = (tree_root_t){self->mine.dfs, mine};
     pair.theirs = (tree_root_t){self->theirs.dfs, theirs};

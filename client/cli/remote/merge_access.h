@@ -21,6 +21,7 @@ typedef struct merge_access {
     bool lost_directory; /* I may have closed a directory that has no pair */
     bool denied;         /* the tables are incomplete, so absence proves nothing */
     bool unplaced;       /* one of my entries arrives private */
+    uint64_t survivors;  /* as in link_merge_t */
     uint64_t box;        /* the number in the name of the directories for such files */
     spool_t opened_boxes; /* such names that their side has made accessible */
     spool_t closed, gone; /* the results for link_merge_t */

@@ -363,6 +363,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     merge.removed = removed > 0 ? (uint64_t)removed : 0;
     dfs_read_at (then, merge.version);
     int rc = merge_access_prepare (&settings, remote_record, err);
+    merge.survivors = settings.survivors;
     if (rc == 0)
         rc = dfs_moment (remote, "0s", &now, err);
     dfs_read_at (planned, now.version);
