@@ -288,12 +288,17 @@ class Search:
         kept = [path for path in self.primary.paths("directory") if self.primary.is_shared_with_everyone(path)]
         require(not kept, "a permission that was given on the mirror survives a takeover", kept)
 
+    def closed_keys(self) -> set[str]:
+        """Returns the keys that the next takeover names as left without access."""
+        closed = set(re.findall(r"key (\S+) is disabled here, or has lost its directory", self.mirror.warnings("mirror", "promote", "--dry-run", TOP)))
+        require(self.copied or closed <= self.disabled, "a key is closed without a cause", closed)
+        return closed
+
     def switch(self) -> set[str]:
         """Returns the keys of which the takeover warns that they lose their access."""
         before = self.primary
         readers = {path: before.readers(path) for path in before.paths("directory")}
-        closed = set(re.findall(r"key (\S+) is disabled here, or has lost its directory", self.mirror.warnings("mirror", "promote", "--dry-run", TOP)))
-        require(self.copied or closed <= self.disabled, "a key is closed without a cause", closed)
+        closed = self.closed_keys()
         self.promote()
         for path, names in readers.items():
             require(names - closed <= self.primary.readers(path) <= names, "a takeover changes the access", path, names, self.primary.readers(path))
@@ -491,6 +496,7 @@ class Search:
             self.do(old, "share", renamed, old.users[0])
             self.settle()
         files, readers = old.files(), {path: old.readers(path) for path in old.paths("directory")}
+        closed = self.closed_keys()
         self.do(old, "admin", "settings", "export", "--secrets", settings)
         old.stop_link()
         old.stop()
@@ -505,7 +511,7 @@ class Search:
             require(lines and all("not imported: the key" in line and "directory does not exist" in line for line in lines), "the import fails", lines)
         self.do(new, "remote", "remove", old.name)
         for path, names in readers.items():
-            require(new.readers(path) == names, "the permissions do not return", path, names, new.readers(path))
+            require(names - closed <= new.readers(path) <= names, "the permissions do not return", path, names, new.readers(path))
         if renamed:
             self.rename(new, renamed)
         new.connect()
