@@ -137,8 +137,7 @@ t_unit_broker_links_broker_near_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 t_unit_broker_links_broker_parts_SOURCES = t/unit/broker/links/broker_parts.c
 t_unit_broker_links_broker_parts_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/broker/links/broker_messages
-t_unit_broker_links_broker_messages_SOURCES = t/unit/broker/links/broker_messages.c \
-	t/unit/broker/any_message.c t/unit/broker/any_message.h $(broker_rig)
+t_unit_broker_links_broker_messages_SOURCES = t/unit/broker/links/broker_messages.c $(broker_rig)
 t_unit_broker_links_broker_messages_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/broker/links/broker_rates t/unit/broker/links/broker_throttle
 t_unit_broker_links_broker_rates_SOURCES = t/unit/broker/links/broker_rates.c

@@ -25,9 +25,9 @@ common_libcommon_a_SOURCES = \
 	common/map.c common/map.h \
 	common/memory.c common/memory.h \
 	common/name_search.c common/name_search.h \
+	common/process.c common/process.h \
 	common/process_id.c common/process_id.h \
 	common/rng.c common/rng.h \
-	common/shell.c common/shell.h \
 	common/timer.c common/timer.h \
 	common/units.c common/units.h \
 	common/thread/mailbox.c common/thread/mailbox.h \
@@ -78,6 +78,9 @@ t_unit_common_hash_batch_SOURCES = t/unit/common/hash_batch.c
 t_unit_common_hash_batch_LDADD = $(common_libs) $(CMOCKA_LIBS)
 t_unit_common_map_SOURCES = t/unit/common/map.c
 t_unit_common_map_LDADD = $(common_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/common/process
+t_unit_common_process_SOURCES = t/unit/common/process.c
+t_unit_common_process_LDADD = $(common_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/thread_pool
 t_unit_common_thread_pool_SOURCES = t/unit/common/thread_pool.c
 t_unit_common_thread_pool_LDADD = $(common_libs) $(CMOCKA_LIBS)

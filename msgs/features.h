@@ -108,6 +108,10 @@ enum {
     FEATURE_ERASE_PARTS = 6,     /* an erasure covers the parts of multipart uploads */
     FEATURE_VERSION_MODES = 6,   /* no deletion lifts a mode that protects a version */
     FEATURE_STATEMENTS = 6,      /* a key stores the statements of its policy */
+    FEATURE_SAFE_SAVES = 6,      /* saving a file keeps its enforced mode and group */
+    FEATURE_PART_MODES = 6,      /* enforced modes protect the parts of uploads */
+    FEATURE_STRICT_MIRRORS = 6,  /* only dfs-link changes a mirror; /.dfs is in none */
+    FEATURE_COPIED_KEYS = 6,     /* a shred covers the copies that a mirror has made */
 };
 
 #endif

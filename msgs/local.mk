@@ -20,8 +20,11 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/listing_entry.c msgs/listing_entry.h \
 	msgs/local_xattrs.c msgs/local_xattrs.h \
 	msgs/mark.c msgs/mark.h \
+	msgs/message.h \
 	msgs/node.c msgs/node.h \
 	msgs/operation.c msgs/operation.h msgs/operation_table.h \
+	msgs/request_table.h \
+	msgs/transport/request.c msgs/transport/request.h \
 	msgs/usage.h \
 	msgs/rate_limit.h msgs/test_chunk.h \
 	msgs/xattr_set.c msgs/xattr_set.h \

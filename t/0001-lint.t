@@ -89,6 +89,12 @@ test_expect_success 'that check finds an upward include, an upward call and an u
     )
 '
 
+test_expect_success 'MESSAGE refuses each message that has a default value' '
+    awk "/^message /{ name = \$2 } /\\[default *=/{ print name }" msgs/*.proto | while read -r name; do
+        grep -q "Dfs__$name \\*: (void)0" msgs/message.h || echo "msgs/message.h lacks $name"
+    done | none
+'
+
 test_expect_success 'every global symbol is used' '
     python3 t/lint/unused.py "$builddir"
 '

@@ -29,11 +29,11 @@ disk_has () { # "PATH…"
 previews () { # "LINES" COMMAND…
     lines=$1 && shift && "$@" --dry-run >out && cat out && test "$(xargs <out)" = "$lines"
 }
-# sync_around COMMAND SRC DEST: runs COMMAND between the scan and the copies. The sync lists
+# sync_around COMMAND ARGUMENT…: runs COMMAND between the scan and the copies. The sync lists
 # the directories that it creates first, and blocks because that list overfills the pipe.
 sync_around () {
-    { anna sync -v --delete "$2" "$3" 2>err && echo 0 >status || echo $? >status; } |
-        { read -r _ && eval "$1" && cat >out; }
+    meanwhile=$1 && shift && { anna sync -v --delete "$@" 2>err && echo 0 >status || echo $? >status; } |
+        { read -r _ && eval "$meanwhile" && cat >out; }
 }
 # listing_fails DIRECTORY ENTRIES ARGUMENT…: the command must report that it can read only so many entries.
 listing_fails () (
@@ -93,6 +93,28 @@ test_expect_success 'a file that vanishes is skipped, and the deletions are made
     sync_around "anna rm /u/v/other" :/u/v/ v2 && grep -x 0 status && grep "1 skipped, 1 deleted" out && test ! -e v2/extra
 '
 
+# Each "old" is replaced in the plan, and each "new" is created. A "quiet" one is not saved meanwhile.
+test_expect_success 'sync --update and --ignore-existing keep the files that are saved during the run' '
+    for name in old new old-quiet new-quiet; do echo source >v/$name || return 1; done && ln -s old v/symlink && ln v/new v/twin &&
+    touch -d 2020-01-01 dated.txt && anna mkdir /u/up && mkdir down &&
+    for name in old old-quiet; do anna put dated.txt /u/up/$name && cp -p dated.txt down/$name || return 1; done &&
+    sync_around "store /u/up/old /u/up/new /u/up/symlink" -u v/ :/u/up && grep -x 4 status &&
+    test "$(anna cat /u/up/old /u/up/new /u/up/symlink /u/up/old-quiet /u/up/new-quiet | xargs)" = "/u/up/old /u/up/new /u/up/symlink source source" &&
+    sync_around "store /u/only/old /u/only/twin" --ignore-existing -H v/ :/u/only && grep -x 4 status &&
+    test "$(anna cat /u/only/old /u/only/twin /u/only/new | xargs)" = "/u/only/old /u/only/twin source" && anna sync v/ :/u/v &&
+    sync_around "echo mine | tee down/old down/new down/symlink" -u :/u/v/ down && grep -x 4 status && grep "down/old: .*changed during" err &&
+    test "$(cd down && cat old new symlink old-quiet new-quiet | xargs)" = "mine mine mine source source" &&
+    test "$(stat -c %a down/*-quiet | xargs)" = "644 644" && anna sync -u :/u/v/ down && grep -x mine down/old &&
+    rm -r down/$long && chmod 600 down/old-quiet && sync_around "echo mine >down/old-quiet" -u :/u/v/ down && grep -x 4 status &&
+    anna sync -u :/u/v/ down && grep -x mine down/old-quiet
+'
+
+test_expect_success 'sync --delete keeps and reports a local file that is rewritten, and a directory that gets a file' '
+    mkdir -p extra/dir && echo old >extra/file && touch -d 2020-01-01 extra/file &&
+    sync_around "echo new | tee extra/file extra/dir/late" :/u/v/ extra && ! grep -x 0 status &&
+    grep "extra/file: not deleted" err && grep -x new extra/file && grep "extra/dir: cannot delete" err
+'
+
 test_expect_success 'a source that vanishes entirely deletes nothing' '
     store /u/w/extra && sync_around "mv v gone && mkdir v" v/ :/u/w && grep -x 1 status && anna stat /u/w/extra
 '
@@ -112,6 +134,30 @@ test_expect_success 'a plan that cannot be stored deletes nothing' '
     (cd "gone/${deep#v/}" && touch $(seq -f f%g 1000)) &&
     test_expect_code 1 env TMPDIR="$PWD/status" dfs-client sync --delete gone/ :/u/w 2>err && grep TMPDIR err &&
     anna stat /u/w/extra
+'
+
+test_expect_success 'neither does a plan that fills its disk' '
+    test_expect_code 1 on_bad_disk /dfs-copy- "write ENOSPC" dfs-client sync --delete gone/ :/u/w 2>err &&
+    grep "No space left.*TMPDIR" err && anna stat /u/w/extra
+'
+
+test_expect_success 'an upload whose source cannot be read keeps the stored file' '
+    store /u/kept && for size in 100 3000000; do
+        random_file unreadable $size source && test_must_fail on_bad_disk /unreadable "read EIO" dfs-client put unreadable /u/kept 2>err &&
+        grep "Input/output error" err && test "$(anna cat /u/kept)" = /u/kept || return 1
+    done
+'
+
+test_expect_success 'a download that cannot be synced or closed fails, and keeps the local file' '
+    mkdir failing && echo mine >failing/f && for fault in flush close; do
+        test_must_fail on_bad_disk /failing/ "$fault EIO" dfs-client get --fsync /u/kept failing/f 2>err &&
+        grep -E "(fsync|close) failing/f: Input/output error" err && grep -x mine failing/f && test "$(ls -A failing)" = f || return 1
+    done
+'
+
+test_expect_success 'get --fsync fails if the new name cannot be synced' '
+    test_must_fail on_bad_disk /failing "dirflush EIO" dfs-client get --fsync /u/kept failing/f 2>err &&
+    grep "fsync the directory.*Input/output error" err
 '
 
 test_expect_success 'uploads do not copy set-ID bits, and a directory keeps its own' '

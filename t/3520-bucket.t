@@ -81,12 +81,16 @@ test_expect_success 'after the loss of all brokers, the files still come from th
 '
 
 test_expect_success 'a chunk returns when a file under another policy refers to it' '
-    dfs-client put -q text /text && wait_until 60 stored 4 4 && wait_until 30 objects_are 4 && reads_back /text /now/text
+    dfs-client cp -q --inherit-policy /now/text /text && wait_until 60 stored 4 4 && wait_until 30 objects_are 4 && reads_back /text /now/text
 '
 
 test_expect_success 'a third replica is kept on a disk, and without the option the chunks return in their earlier form' '
     dfs-client admin policy set later --replicas 3 && dfs-client admin policy set coded --bucket-after off &&
     wait_until 60 stored 3 8 && wait_until 30 objects_are 3 && reads_back $all && all_verified /later
+'
+
+test_expect_success 'an upload under a policy without a bucket does not depend on an object' '
+    echo throttle >s3/mode && dfs-client put -q plain /plain && reads_back /plain && rm s3/mode && dfs-client rm /plain
 '
 
 test_expect_success 'the objects of deleted files are deleted' '

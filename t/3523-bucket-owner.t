@@ -45,7 +45,8 @@ test_expect_success 'a rehearsal of the restore reads the bucket, and deletes no
 
 test_expect_success 'the copy keeps its new chunks on its disks' '
     random_file own 1100000 7 && on copy dfs-client put -q own / && on copy dfs-client admin policy set default --bucket-after 1s &&
-    on copy wait_until 60 status_says "cannot move 1 chunk to a bucket" && on copy stored 1 2 && objects_are 2 && cluster_down copy
+    on copy wait_until 60 status_says "cannot move 1 chunk to a bucket" && on copy wait_until 60 stored 1 2 &&
+    objects_are 2 && cluster_down copy
 '
 
 test_expect_success 'a worker with an outdated index lists the bucket, and downloads nothing' '

@@ -88,7 +88,7 @@ test_expect_success HOSTS 'the cluster recovers, and stops cleanly' '
     wait_until 120 healthy && on 4 dfs-cluster stop "$S" && site_clean 1 2 3 4
 '
 
-# Followers receive every fourth heartbeat, so they miss a worker up to 12 s later than the leader does.
+# Followers receive every fourth heartbeat, so they miss a worker up to 18 s later than the leader does.
 test_expect_success 'a stopped worker causes no handover with a long heartbeat interval' '
     dfs-cluster init "$PWD/slow" --base-port 0 --brokers 3 --workers 3 && export DFS_CONFIG=$PWD/slow/cluster.cfg &&
     sed -i "/^heartbeat/,/^[a-z]/ s/interval = .*/interval = 4s/" "$DFS_CONFIG" && silence 60s && dfs-cluster start slow &&

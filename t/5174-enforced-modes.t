@@ -167,6 +167,27 @@ test_expect_success FUSE,ACL 'uploads keep existing modes, and colleagues can ed
     mode_is p/synced/sub/f "644 1001" && mode_is p/synced/g "644 1001"
 '
 
+test_expect_success FUSE,ACL 'the upload of an administrator or a mount key narrows a mode, but does not widen it' '
+    for user in admin server; do
+        dfs-client --user $user put up/g /office/p/private && dfs-client --user $user cp /office/memo /office/p/private &&
+        mode_is p/private "600 1001" || return 1
+    done &&
+    chmod 600 up/g && dfs-client put up/g /office/p/synced/g && mode_is p/synced/g "600 1001"
+'
+
+test_expect_success FUSE,ACL 'an editor on a personal mount keeps the group of a file' '
+    as_anna sh -c "mkdir m/p/open && setfacl -bk m/p/open && chmod 00777 m/p/open && echo pay >m/p/open/f && chgrp 2000 m/p/open/f && chmod 660 m/p/open/f" &&
+    for save in "sed -i s/pay/PAY/ f" "mv f f~ && echo new >f && chmod 660 f" "cp f new && chmod 660 new && mv f f.tmp && mv new f"; do
+        (cd own/p/open && sh -c "$save") && test "$(stat -c %u:%g:%a m/p/open/f)" = 1002:2000:660 || return 1
+    done &&
+    (cd own/p/open && rm f && echo other >f) && test "$(stat -c %g m/p/open/f)" = 1002
+'
+
+test_expect_success FUSE,ACL 'the successor of a mapped user needs a UID' '
+    fails_with 2 "it has no UID" dfs-client admin user transfer anna it && owner_is /office/diary anna &&
+    dfs-client admin user transfer --dry-run anna admin && dfs-client admin user transfer --dry-run it anna
+'
+
 test_expect_success FUSE,ACL 'a colleague cannot replace the protection of a directory or a Windows ACL' '
     as_anna mkdir -m 700 m/p/empty && denied ben mkdir --encrypt end-to-end /office/p/empty && touch m/p/empty/f &&
     s3_key folders --owner ben && s3_curl -X DELETE "$s3/office/p/empty/" &&

@@ -212,6 +212,12 @@ test_expect_success 'a watch ends with the secret of its key, and with the actio
     ends_watch renewed key renew renewed && ends_watch narrowed key set narrowed --policy list.json
 '
 
+test_expect_success 'a watch also ends if its key keeps its ID, but gets another secret' '
+    rm -f ended watch.out && { (s3_key same-id --policy listen.json && s3_curl -N "$watch" >watch.out; touch ended) & } &&
+    wait_until 30 is_watching && echo another-secret | dfs-client --user s3-user key renew --id "$(json id key)" same-id &&
+    wait_until 30 test -e ended
+'
+
 test_expect_success 'watches are limited, and end cleanly when the gateway stops' '
     {
         s3_curl -N --no-progress-meter --parallel --parallel-immediate --parallel-max 65 \

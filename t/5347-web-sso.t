@@ -5,8 +5,9 @@ test_description="Single sign-on with oauth2-proxy, its example configuration an
 . "$srcdir/t/lib/gateway.sh"
 
 export OAUTH2_PROXY_CLIENT_SECRET=client OAUTH2_PROXY_COOKIE_SECRET=0123456789abcdef OAUTH2_PROXY_BASIC_AUTH_PASSWORD=fedcba9876543210fedcba9876543210
+# Until the servers listen, the kernel could give an ephemeral port to another test.
 unused_ports () {
-    perl -MIO::Socket::INET -e 'print join (" ", map { $_->sockport } map { IO::Socket::INET->new (LocalAddr => "127.0.0.1", Listen => 1) } 1, 2), "\n"'
+    perl -MIO::Socket::INET -e '@free = grep { IO::Socket::INET->new (LocalAddr => "127.0.0.1", LocalPort => $_, Listen => 1) } 29000 .. 29019; print "@free[0, 1]\n"'
 }
 start_provider () {
     node "$srcdir/t/web/provider.mjs" "$provider_port" "$proxy/oauth2/callback" >provider.log 2>&1 &
@@ -19,7 +20,7 @@ start_proxy () {
         "$srcdir/etc/examples/oauth2-proxy.conf" >proxy.cfg || return
     "$srcdir/build-tools/oauth2/bin/oauth2-proxy" --config proxy.cfg >proxy.log 2>&1 &
     proxy_pid=$!
-    wait_until 120 curl -fs "$proxy/health"
+    wait_until 120 curl -fs "$proxy/health" || { cat proxy.log && false; }
 }
 
 test_expect_success BROWSER,OAUTH2 'a gateway runs behind the proxy, which lets no client choose an identity' '

@@ -29,7 +29,7 @@ space_is_free () {
 }
 
 test_expect_success 'a user without permissions measures every worker of an encrypted cluster' '
-    cluster_up home --workers 2 --encrypt && dfs-client admin user add --here annabel &&
+    cluster_up home --host 127.54.0.8 --workers 2 --encrypt && dfs-client admin user add --here annabel &&
     wait_until 60 dfs-client status --check &&
     doctor 0 --user annabel --timeout 60 && transferred w1 w2 && test_must_be_empty findings &&
     test "$(json nodes.b1.ports d.json result | grep -c open)" = 5 && test "$(json nodes.w1.mtu d.json)" -gt 1000 &&

@@ -108,6 +108,13 @@ test_expect_success 'restore undoes rekey --rewrite, and the history shows who r
     anna cp -r /r /r2 >/dev/null && intact /r2
 '
 
+test_expect_success 'rekey --rewrite names an unreadable directory, unless that has its own key' '
+    encrypted managed /hr && encrypted managed /hr/own && anna put -p data /hr/closed/f && dfs-client share --manage /hr ben &&
+    dfs-client share --private /hr/own && dfs-client share --private /hr/closed &&
+    test_expect_code 5 ben rekey --rewrite /hr 2>err && grep "/hr/closed: omitted" err && ! grep /hr/own err &&
+    dfs-client rekey --resume --json /hr >out && test "$(json rewritten out)" = 1
+'
+
 # The first write is larger than a pipe, so the upload has its key before the rekey.
 test_expect_success 'a streamed upload into a managed directory survives a rekey' '
     encrypted managed /s && { cat data && dfs-client rekey /s && cat data; } | anna put - /s/stream &&

@@ -46,6 +46,11 @@ test_expect_success 'a recovery key that cannot be printed is not used' '
     key_status_is recovery_key $recovery && readable && dfs-client admin encryption rotate && finished
 '
 
+test_expect_success 'neither is one whose file cannot be synced' '
+    test_must_fail on_bad_disk /unsynced "flush EIO" dfs-client admin encryption rotate --recovery >unsynced 2>err &&
+    grep "cannot print the recovery key" err && key_status_is recovery_key $recovery && dfs-client admin encryption rotate && finished
+'
+
 test_expect_success 'there are more generations than one log entry rewraps' '
     dfs-client mkdir -q --encrypt managed $(seq -f /tenant%g 300) && dfs-client put small /tenant300/ &&
     key_status_is managed_keys 302

@@ -196,7 +196,23 @@ test_expect_success 'a policy for all buckets does not reach those of another se
     iam 4 && grep "several URLs.*--from" out &&
     iam 3 --from http://127.0.0.1:1 && iam 2 --from "$mock/odd" && iam 0 --from "$mock/" &&
     use ann && wait_until 60 is 200 GET odd/new && is 403 GET foreign/k &&
+    dfs-client key remove minio.ann/s3.ann &&
     iam 1 --from "$other" && wait_until 60 is 200 GET foreign/k && is 403 GET odd/new
+'
+
+# ann now has a key for the other server, and ben for the first one.
+test_expect_success 'an import neither replaces nor removes the keys of another server or directory' '
+    dfs-client key list --json >before && imports 0 "$other/odd" /second &&
+    write_export GetObject "odd/*" && sed -i s/secret-1/secret-2/ export/*.json &&
+    iam 1 /second && grep "ann.*other imported buckets" out && grep "ben.*other imported buckets" out &&
+    put_json svcaccts {} && put_json users "{\"ann\":{$on}}" && iam 0 --from "$other" --delete && grep "^kept ben" out &&
+    put_json users {} && iam 0 /second --delete && grep "^kept ann" out &&
+    dfs-client key list --json >after && test_cmp before after && is 200 GET foreign/k &&
+    write_export GetObject "odd/*" && sed -i "s/ann/eva/; s/ben/finn/; s/timed/job/" export/*.json &&
+    iam 0 /second && iam 0 /second && grep "^unchanged eva" out && grep "^unchanged finn" out &&
+    put_json users {} && put_json svcaccts {} && iam 0 --from "$other" --delete --dry-run && test "$(grep ^removed out)" = "removed ann" &&
+    iam 0 /second --delete && test "$(grep ^removed out | sort | xargs)" = "removed eva removed finn removed job" &&
+    write_export GetObject "odd/*"
 '
 
 test_expect_success 'with --adopt, a policy for all buckets creates buckets and reaches later ones' '

@@ -72,7 +72,8 @@ test_expect_success 'it is listed and audited, follows a rename, and does not pa
     dfs-client admin audit | grep "anna .*$key for $top/out created as a folder link" &&
     anna mv $top/out $top/sent && anna mkdir $top/out && test "$(names /sub)" = b &&
     test_must_fail dfs-client --user ben unshare $top/sent $key && dfs-client --user mia unshare $top/sent $key && is_dead &&
-    new_link folder $top/out && anna rm -r $top/out && anna put -p small $top/out/new && visit 404 shared/list path=/
+    new_link folder $top/out && anna rm -r $top/out && anna put -p small $top/out/new && visit 404 shared/list path=/ &&
+    visit 404 shared/about path=/
 '
 
 test_expect_success 'an upload link adds files under free names, and reveals nothing' '

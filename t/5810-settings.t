@@ -89,6 +89,11 @@ test_expect_success 'an ordinary user can neither export nor import, and a failu
     test_expect_code 5 dfs-client --user cleo admin settings import now.json &&
     test_must_fail dfs-client admin settings export >/dev/full
 '
+test_expect_success 'an export that cannot be synced keeps the old file' '
+    echo old >unsynced.json && test_must_fail on_bad_disk /unsynced.json "flush EIO" dfs-client admin settings export unsynced.json 2>err &&
+    grep "cannot write the export: Input/output error" err && test "$(cat unsynced.json)" = old
+'
+
 test_expect_success 'listed directories and groups lose other access, and the administrator stays enabled' '
     dfs-client share /office/hr cleo && dfs-client admin group add staff cleo &&
     sed s/boss/admin/ "$golden" | settings import - 2>err && grep "stays enabled" err &&
@@ -166,6 +171,15 @@ test_expect_success 'a repeated import does not bring back a revoked machine' '
     test_expect_code 1 settings import now.json 2>err && grep "a machine of dora" err && settings export --secrets now.json &&
     holds now.json "not s[\"credentials\"][\"users\"][-1][\"machines\"]" && settings import now.json
 '
+test_expect_success 'nor a machine that reset-admin-key has revoked' '
+    token=$(dfs-client admin user invite admin) && mkdir laptop && laptop () { env -u DFS_CONFIG HOME="$PWD/laptop" dfs-client "$@"; } &&
+    laptop join "${token##* }" && settings export --secrets now.json && dfs-cluster reset-admin-key "${DFS_CONFIG%/*}" &&
+    test_expect_code 1 settings import now.json 2>err && grep "a machine of admin" err && test_expect_code 5 laptop ls /
+'
+test_expect_success 'nor a password that was reset, after its invitation is revoked' '
+    dfs-client admin user invite --web anna && dfs-client admin user uninvite anna &&
+    test_expect_code 1 settings import now.json 2>err && grep "the password of anna" err && ! logs_in
+'
 test_expect_success 'a policy that needs more workers stops no import if it is unused or replaced' '
     sed "s/\"a-variant\", \"replicas\": 2, \"min_replicas\": 1/\"big\", \"replicas\": 2, \"min_replicas\": 2/" "$golden" >big.json &&
     settings import big.json && dfs-client admin policy create --replicas 1 small &&
@@ -176,6 +190,18 @@ test_expect_success FUSE 'the second stage needs no proof that a bucket has no h
     mkdir m && mount_at m && ln m/plain/file m/plain/twin && umount m &&
     echo "{\"dfs_settings\": 1, \"directories\": [{\"path\": \"/plain\", \"bucket\": {\"versioning\": \"enabled\"}}]}" >now.json &&
     test_must_fail dfs-client admin settings import now.json && settings import --stage after now.json
+'
+cat >released.json <<EOF
+{"dfs_settings": 1, "users": [{"name": "edda"}], "credentials": {
+  "users": [{"name": "edda", "machines": [{"label": "laptop", "public_key": "$(printf %064x 171)"}], "password":
+    {"salt": "$(printf %032x 205)", "passes": 3, "memory_kib": 65536, "verifier": "$(printf %064x 239)"}}],
+  "keys": [{"name": "odd", "owner": "edda", "id": "odd", "secret": "no escape: \\\\x41\\\\", "machines": [],
+    "disabled": true, "expires_ns": 0, "created_on": "$(printf %064x 171)",
+    "grants": [{"permission": "read", "dir": "/plain", "prefix": "a\\\\\\\\b/"}]}]}}
+EOF
+test_expect_success 'credentials keep their released JSON, in which a secret has no escapes' '
+    settings import released.json && settings export --secrets now.json && holds now.json "all(
+        s[\"credentials\"][k][-1:] == v for k, v in json.load(open(\"released.json\"))[\"credentials\"].items())"
 '
 test_expect_success 'credentials that fill several pages return in the export' '
     python3 -c "import json

@@ -93,7 +93,8 @@ test_expect_success FUSE 'extended attributes come as well, also when nothing el
     # One goes in the same round in which there is more in the file.
     tag far/docs/new red && wait_until 30 has_tag near/docs/new red &&
     kill -STOP $link && untag far/docs/new && echo more >>far/docs/new && kill -CONT $link &&
-    wait_until 30 cmp far/docs/new near/docs/new && wait_until 30 has_no_tag near/docs/new && umount far && umount near
+    wait_until 30 cmp far/docs/new near/docs/new && wait_until 30 has_no_tag near/docs/new &&
+    test_must_fail sh -c "echo more >>near/docs/new" 2>err && grep "Read-only file system" err && umount far && umount near
 '
 
 test_expect_success 'the copy itself is neither moved nor removed, nor written to by who copies from the home' '

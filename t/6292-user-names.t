@@ -79,7 +79,7 @@ test_expect_success 'commands and previews that compare names also accept anothe
     dfs-client share --manage /team juergen.berg && on m1 unshare --dry-run /team éMILE | grep "^Émile: would remove permission" &&
     dfs-client admin user remove --dry-run éMILE | grep "^Émile: would remove permission" &&
     dfs-client admin group add french Émile jürgen && dfs-client admin group remove --dry-run french éMILE | grep Émile &&
-    test_expect_code 2 dfs-client admin user transfer émile Émile && dfs-client admin user transfer émile jürgen &&
+    test_expect_code 2 dfs-client admin user transfer émile Émile && dfs-client admin user transfer émile jürgen 2>err && grep "has no UID" err &&
     dfs-client stat /team/owned | grep jürgen && dfs-client chown --from jürgen éMILE /team/owned &&
     dfs-client chown --from émile jürgen /team/owned && dfs-client stat /team/owned | grep jürgen &&
     test_must_fail dfs-client chown JÜRGEN /team/owned && test_must_fail dfs-client admin user remove --dry-run JÜRGEN

@@ -92,7 +92,7 @@ test_expect_success 'a repeated takeover undoes no revocation, and a failback na
     dfs-cluster start away && link_up && dfs-client remote invite --admin away >card && away dfs-client remote add card &&
     away dfs-client mirror create home:/docs /docs && back_up && wait_until 60 away dfs-client mirror check /docs &&
     dfs-client mkdir /outside && dfs-client share /outside staff@away &&
-    away dfs-client mirror promote /docs 2>err && cat err && grep "key prefix of this cluster stays valid" err && ! grep -e "key wide" -e staff err
+    away dfs-client mirror promote /docs 2>err && cat err && grep "key prefix of this cluster is disabled" err && ! grep -e "key wide" -e staff err
 '
 
 test_expect_success 'the demotion withdraws the permissions and keys of the takeover, and no permission outside the tree' '

@@ -69,9 +69,23 @@ test_expect_success 'directories keep their identity below new parents, in chain
     exec 7>&- 8<&- && wait $!
 '
 
-test_expect_success 'a directory is copied if it leaves a private one' '
-    away dfs-client share --private /docs/older && round && before=$(inode /docs/older/er) &&
+test_expect_success 'a directory is copied if it leaves a private one, but only if it has changed' '
+    away dfs-client share --private /docs/older && echo | away dfs-client put - /docs/older/er/secret && round && before=$(inode /docs/older/er) &&
+    away dfs-client mv /docs/older/er /docs/out && round && test "$(inode /docs/out)" = "$before" &&
+    away dfs-client mv /docs/out /docs/older/er && round && away dfs-client rm /docs/older/er/secret &&
     away dfs-client mv /docs/older/er /docs/out && round && test "$(inode /docs/out)" != "$before"
+'
+
+test_expect_success 'a large one needs no confirmation for that, even if it replaces another or its name is used again' '
+    away dfs-client mv /docs/a /docs/older && round && away dfs-client mv /docs/older/a /docs/free && round && has /docs/free/1001 && lacks /docs/older/a &&
+    away dfs-client mv /docs/free /docs/older && round && away dfs-client mv /docs/older/free /docs/a && away dfs-client mkdir /docs/older/free && round &&
+    has /docs/a/1001 && away dfs-client mkdir /docs/b && round && away dfs-client rm -r /docs/b && away dfs-client mv /docs/a /docs/b && round &&
+    has /docs/b/1001 && moves round b older/b "mv /docs/b /docs/older"
+'
+
+test_expect_success 'it does if the directory has also lost its files' '
+    away dfs-client mv /docs/older/b /docs/a && seq -f /docs/a/%g 1001 | away xargs dfs-client rm && round && has /docs/older/b/1001 &&
+    { dfs-client mirror list >out || :; } && grep "^/docs: 1001 of " out && dfs-client mirror confirm-deletes /docs && round && lacks /docs/older/b
 '
 
 test_expect_success 'a rename does not follow the symlink that its new parent replaces' '

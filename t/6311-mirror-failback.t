@@ -37,7 +37,7 @@ restore_away () {
 }
 
 test_expect_success 'two clusters know each other' '
-    cluster_up away --workers 1 --replicas 1 --base-port $away_port && cluster_up home --workers 1 --replicas 1 &&
+    cluster_up away --workers 1 --replicas 1 --master-key --base-port $away_port && cluster_up home --workers 1 --replicas 1 --master-key &&
     away dfs-client remote invite --admin home >card && dfs-client remote add card &&
     dfs-client remote invite --admin away >card && away dfs-client remote add card && dfs-client admin user add ben --here
 '
@@ -76,7 +76,8 @@ test_expect_success 'a large directory can replace one with the same names, with
 '
 
 test_expect_success 'a replacement with as many other names stops the mirror until a confirmation' '
-    away dfs-client mv /retired/a /retired/c && away dfs-client mv /retired/b /retired/d && away store newer /retired/news &&
+    cp -r slow other && away dfs-client rm -r /retired/a /retired/b &&
+    away dfs-client put -r other/a /retired/c && away dfs-client put -r other/b /retired/d && away store newer /retired/news &&
     away dfs-client mv /www/site /staging && away dfs-client mv /retired /www/site && round home /www && has /www/site/b/600 &&
     { dfs-client mirror list >out || :; } && grep "^/www: 1202 of " out &&
     dfs-client mirror confirm-deletes /www && round home /www && lacks /www/site/b && holds newer /www/site/news
@@ -108,6 +109,30 @@ test_expect_success 'a vault gets a conflict name if the new primary has plainte
     away dfs-client mkdir --encrypt end-to-end /keys/dir >token && away store secret /keys/dir/file && fail_back /keys &&
     vault="/keys/$(dfs-client ls /keys | grep -o "^dir (.*)")" && holds plain /keys/dir/file && dfs-client vault import - "$vault" <token &&
     holds secret "$vault/file"
+'
+
+test_expect_success 'a directory does not enter a vault with another key' '
+    away store old /vaults/plain/old && mirror /vaults && dfs-client mirror promote --lost /vaults && dfs-client rm -r /vaults/plain &&
+    away dfs-client mkdir --encrypt end-to-end /vaults/both >token && for dir in plain both; do
+        dfs-client mkdir --encrypt end-to-end /vaults/$dir >/dev/null && store theirs /vaults/$dir/theirs && away store mine /vaults/$dir/mine || return 1
+    done && fail_back /vaults && lacks /vaults/plain/mine && lacks /vaults/both/mine &&
+    holds mine "/vaults/$(dfs-client ls /vaults | grep -o "^plain (.*)")/mine" && has "/vaults/$(dfs-client ls /vaults | grep -o "^both (.*)")/mine"
+'
+
+test_expect_success 'a directory that the old primary has encrypted arrives with all its files' '
+    away store old /convert/quiet/old && away store old /convert/used/old && mirror /convert && dfs-client mirror promote --lost /convert &&
+    for dir in quiet used; do
+        away dfs-client mkdir --encrypt managed /convert/new && away dfs-client mv /convert/$dir/old /convert/new/ && away dfs-client rm -r /convert/$dir &&
+        away dfs-client mv /convert/new /convert/$dir && away store secret /convert/$dir/new || return 1
+    done && store late /convert/used/late && fail_back /convert && used="/convert/$(dfs-client ls /convert | grep -o "^used (.*)")" &&
+    for dir in /convert/quiet "$used"; do holds old "$dir/old" && holds secret "$dir/new" && dfs-client stat "$dir/old" | grep managed || return 1; done &&
+    holds late /convert/used/late && lacks /convert/used/old && round away /convert && away dfs-client mirror check /convert
+'
+
+test_expect_success 'an encrypted mirror refuses a planned takeover from a primary that could not follow it' '
+    away store old /offsite/old && dfs-client mkdir --encrypt managed /offsite && mirror /offsite &&
+    for option in --dry-run ""; do ! dfs-client mirror promote $option /offsite 2>err && grep "not encrypted.*--lost" err || return 1; done &&
+    away store new /offsite/new && dfs-client mirror promote --lost /offsite
 '
 
 test_expect_success 'a directory that is renamed during a drill keeps its settings in the old primary' '
@@ -199,6 +224,21 @@ test_expect_success ACL 'so it does after a change of its ACL' '
     mirror /moves && dfs-client mirror promote --lost /moves && setfacl -x u:2 moves/dir moves/file && dfs-client sync -a moves/ :/moves/ &&
     away dfs-client mv /moves/dir /moves/dir2 && away dfs-client mv /moves/file /moves/file2 && fail_back /moves && grep "copy of /moves/dir .*0700" out &&
     dfs-client sync -a :/moves/ moved/ && getfacl -n moved/dir2 moved/file2 >out && cat out && ! grep "^user:2:r-x$" out
+'
+
+test_expect_success ACL 'an ACL does not admit a user whom the directory of the other side denies' '
+    mkdir -p named/private && mkdir -m 750 named/team && echo old >named/private/f && setfacl -m u:2:r named/private/f &&
+    away dfs-client sync -a named/ :/named/ && away dfs-client share --private /named/private && mirror /named &&
+    dfs-client mirror promote --lost /named && away dfs-client mv /named/private/f /named/team && fail_back /named &&
+    dfs-client sync -a :/named/ stayed/ && test "$(stat -c %a stayed/private/f)" = 600
+'
+
+test_expect_success ACL 'the same holds for a copy at the former path of an entry that the new primary has renamed' '
+    mkdir -p former/dir && echo old >former/file && setfacl -m u:1:rx,u:2:rx,o::- former/dir former/file && away dfs-client sync -a former/ :/former/ &&
+    mirror /former && dfs-client mirror promote --lost /former && setfacl -x u:2 former/dir former/file && dfs-client sync -a former/ :/former/ &&
+    dfs-client mv /former/dir /former/dir2 && dfs-client mv /former/file /former/file2 && away store new /former/dir/f &&
+    away store new /former/file && fail_back /former && dfs-client sync -a :/former/ copies/ &&
+    stat -c %a copies/dir copies/file | xargs >modes && cat modes && grep -x "700 600" modes
 '
 
 test_expect_success 'an entry that the new primary has renamed is as closed as the old primary has made it' '
@@ -350,6 +390,36 @@ test_expect_success 'the permissions of the new primary do not open a directory 
     may_read anna@away /seal/shared/pay && may_read ben /seal/own/old
 '
 
+test_expect_success 'a new directory of the new primary does not open the files of one that had its name' '
+    for dir in private mode shared key plain; do away store old /heir/$dir/f || return 1; done && away store old /heir/source/f &&
+    mirror /heir && dfs-client mirror promote --lost /heir && dfs-client share --private /heir/private && dfs-client share --private /heir/source &&
+    dfs-client chmod 700 /heir/mode && away dfs-client mv /heir/source /heir/dest && dfs-client mkdir /heir/dest &&
+    for dir in private mode shared key plain; do
+        dfs-client mv /heir/$dir /heir/$dir.old && dfs-client mkdir /heir/$dir && away store secret /heir/$dir/f || return 1
+    done && for dir in private shared dest; do dfs-client share /heir/$dir ben || return 1; done && dfs-client key add --s3 heir --dir /heir/key &&
+    fail_back /heir && grep "with 5 conflicts" out && for dir in private mode shared key dest; do lacks /heir/$dir/f || return 1; done && holds secret /heir/plain/f &&
+    dfs-client sync -a :/heir/ heir/ && test "$(stat -c %a heir/mode heir/mode\ * | xargs)" = "755 700" &&
+    grep secret heir/private\ */f && dfs-client share "/$(echo heir/private\ *)" | grep -i private && may_read ben /heir/private
+'
+
+test_expect_success 'the same holds if the new primary has deleted that directory, or moved it out of the tree' '
+    for dir in deleted moved mode; do away store old /anew/$dir/f || return 1; done && away dfs-client chmod 700 /anew/mode &&
+    away dfs-client share --private /anew/deleted && away dfs-client share --private /anew/moved && mirror /anew &&
+    dfs-client mirror promote --lost /anew && dfs-client rm -r /anew/deleted /anew/mode && dfs-client mv /anew/moved /moved-out &&
+    for dir in deleted moved mode; do
+        dfs-client mkdir /anew/$dir && dfs-client share /anew/$dir ben && away store secret /anew/$dir/new || return 1
+    done && fail_back /anew && dfs-client sync -a :/anew/ anew/ &&
+    for dir in deleted moved mode; do lacks /anew/$dir/new && grep secret anew/$dir\ */new && ! may_read ben "/$(echo anew/$dir\ *)" || return 1; done
+'
+
+test_expect_success 'the versions of a bucket wait until such a directory has another name' '
+    away store old /vers/dir/bucket/f && away dfs-client bucket set -q --versioning enabled /vers/dir/bucket && mirror /vers &&
+    dfs-client mirror promote --lost /vers && dfs-client share --private /vers/dir && dfs-client mv /vers/dir /vers/dir.old &&
+    dfs-client mkdir /vers/dir && dfs-client share /vers/dir ben && away store secret /vers/dir/bucket/f &&
+    ! fail_back /vers 2>err && grep "versions in dir .* rename that directory" err && lacks /vers/dir/bucket/f &&
+    dfs-client mv /vers/dir /vers/open && fail_back /vers && holds secret /vers/dir/bucket/f && ! may_read ben /vers/dir/bucket/f
+'
+
 test_expect_success 'a repeated merge knows which directories the first attempt has made private' '
     away store old /retry/a/f && away store old /retry/z/f && mirror /retry && dfs-client mirror promote --lost /retry &&
     dfs-client share --private /retry/a ben && away store more /retry/z/new && dfs-client quota /retry 1 &&
@@ -370,6 +440,26 @@ test_expect_success 'the rename of a large directory does not keep a merge from 
     mkdir large && (cd large && seq 1050 | xargs touch) && away store old /wide/f && away dfs-client put -q -r large /wide/ && mirror /wide &&
     dfs-client mirror promote --lost /wide && away dfs-client mv /wide/large /wide/renamed && away dfs-client rm /wide/f && fail_back /wide &&
     lacks /wide/f && lacks /wide/large && has /wide/renamed/1050 && round away /wide && away dfs-client mirror check /wide
+'
+
+test_expect_success 'the first round continues if that directory has entered one that the new primary has renamed' '
+    mkdir carried && (cd carried && seq 1050 | xargs touch) && away store old /along/a/f && away dfs-client put -q -r carried /along/ &&
+    mirror /along && dfs-client mirror promote --lost /along && dfs-client mv /along/a /along/b && away dfs-client mv /along/carried /along/a/carried &&
+    fail_back /along && round away /along && away dfs-client mirror check /along && away has /along/a/carried/1050
+'
+
+test_expect_success 'the entries that return at a renamed path do not offset other deletions' '
+    mkdir twice && (cd twice && seq 1050 | xargs touch) && away dfs-client put -q -r -p twice /offset/a && away dfs-client put -q -r carried /offset/other &&
+    mirror /offset && away dfs-client mv /offset/a /offset/b && away dfs-client put -q -r twice /offset/a && away dfs-client rm -r /offset/other &&
+    round home /offset && has /offset/b/1050 && has /offset/other/1050
+'
+
+test_expect_success 'files that move stop no mirror, even without a history or into the private directory of a merge' '
+    dfs-client mv /wide/renamed /wide/again && dfs-client admin history prune /wide &&
+    round away /wide && away dfs-client mirror check /wide && away has /wide/again/1050 &&
+    away dfs-client mirror promote --lost /wide && dfs-client mv $(seq -f /wide/again/%g 1050) /wide && away dfs-client mv /wide/again /wide/last &&
+    away dfs-client admin history prune /wide && dfs-client mirror create away:/wide /wide >out && grep "/wide/unplaced" out &&
+    round home /wide && dfs-client mirror check /wide
 '
 
 merge_again () { # NAME

@@ -131,6 +131,15 @@ test_expect_success 'a protection ends with that of the primary, unless the mirr
     reads carl /open/top/b/f && reads carl /open/top/m/f && is_denied carl /open/top/own/f
 '
 
+test_expect_success 'that also holds for the protections that arrive in a round with renames' '
+    for dir in old own both gone; do away store old /pass/$dir/f || return 1; done && away dfs-client share --private /pass/gone && mirror /pass &&
+    dfs-client share --private /pass/own && dfs-client share --private /pass/both && away store new /pass/new/f &&
+    for dir in old own both new; do away dfs-client share --private /pass/$dir || return 1; done && away dfs-client unshare --private /pass/gone &&
+    away dfs-client mv /pass/both /pass/new/both && away dfs-client mv /pass/gone /pass/open && round home /pass && is_private /pass/new &&
+    for dir in old own new/both new; do away dfs-client unshare --private /pass/$dir || return 1; done && round home /pass &&
+    ! is_private /pass/new && ! is_private /pass/old && ! is_private /pass/open && is_private /pass/own && is_private /pass/new/both
+'
+
 test_expect_success 'a failback does not make a tree private because it lies in a private directory' '
     away store old /dept/docs/f && away dfs-client share --private /dept anna && take_over /dept/docs && is_private /dept/docs &&
     fail_back /dept/docs && away reads anna /dept/docs/f && away dfs-client mirror check /dept/docs

@@ -6,8 +6,8 @@ test_description="Random takeovers and failbacks lose nothing and open nothing, 
 . "$srcdir/t/lib/releases.sh"
 skip_all_without FUSE
 
-seeds=10
-test -z "${DFS_LONG-}" || seeds=44
+seeds=13
+test -z "${DFS_LONG-}" || seeds=56
 sanitizer=$(ldd "$builddir/client/.libs/libdfs.so.0" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 
 # search SEED…: runs four seeds at a time, because each one mostly waits. A seed writes SEED.log.

@@ -145,6 +145,11 @@ test_expect_success 'an unreadable local file whose name is not UTF-8 has not va
     states_are "complete complete incomplete incomplete incomplete incomplete"
 '
 
+test_expect_success 'a file that vanishes does not excuse one that is unreadable' '
+    sed -i "s|^exec |&setpriv --bounding-set=-dac_override,-dac_read_search |" vanishing/restic &&
+    run_fails "could not be read" env PATH="$PWD/vanishing:$PATH"
+'
+
 test_expect_success 'the cluster stops cleanly' 'cluster_down d && umount disk'
 
 test_done

@@ -29,6 +29,15 @@ test_expect_success 'a renamed host keeps its schedule, and a run mentions the b
     test ! -e schedules/nightly.json && schedule copy && dfs-client backup run >out && grep "other schedules or clusters (2)" out
 '
 
+test_expect_success 'an unreadable newest backup does not give way to an older one, whatever restic says' '
+    mkdir silent && cat >silent/restic <<-EOF && chmod +x silent/restic &&
+	#!/bin/sh
+	exec "$(command -v restic)" "\$@" 2>/dev/null
+	EOF
+    cp -r repo cut && truncate -s 0 cut/snapshots/"$(json 1.id list.json)"* &&
+    (PATH=$PWD/silent:$PATH && fails_with "may be unreadable" extract cut && extract --id "$(json 0.id list.json)" cut && extract repo)
+'
+
 test_expect_success 'a key returns although its directory is in an excluded one' '
     new_cluster --encrypt && restore repo && dfs-client key list | grep "scanner .* /scratch/a/b"
 '

@@ -6,7 +6,9 @@ LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(top_srcdir)/t/lib/driver
 LOG_COMPILER = t/lib/supervise $(top_srcdir)/t/lib/unit
 T_LOG_DRIVER = $(LOG_DRIVER)
 # Under bash, a failed case prints a trace of its commands.
-T_LOG_COMPILER = t/lib/supervise bash
+T_LOG_COMPILER = $(if $(filter t/4520-year.log,$@),$(year_limit)) t/lib/supervise bash
+# t/4520-year.t is one long sequence, so it gets only a small share of a busy machine.
+year_limit = env DFS_TEST_TIMEOUT=$${DFS_TEST_TIMEOUT:-$$(test -n "$$DFS_LONG" || echo 2700)}
 AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; \
 	TEST_SHELL_PATH=bash; export TEST_SHELL_PATH; \
 	srcdir='$(abs_top_srcdir)'; export srcdir; \
@@ -15,7 +17,7 @@ include t/suites.mk
 EXTRA_DIST += t/lint t/manual t/mount t/settings t/lib/manual.sh t/lib/cluster.sh t/lib/debian t/lib/diagnose.sh t/lib/hosts.sh t/lib/mounts.sh t/lib/office.sh t/lib/requests.sh t/lib/samba.sh t/lib/hostenter t/lib/nsssh t/lib/releases.sh t/lib/stripes.sh t/lib/wait.sh t/lib/alarm_sink.py t/lib/flood.py t/bench/run t/bench/commits t/bench/people t/bench/repair t/bench/space t/bench/encryption t/bench/ratios.sh t/bench/growth.py t/bench/sync t/bench/s3_peers.py t/bench/idle t/bench/link t/bench/mount t/bench/moosefs.sh t/bench/free-ports t/outside t/fuzz/run t/fuzz/good.h
 EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/prerequisites.sh t/lib/report-hang t/lib/core_health.h t/lib/skip.h t/lib/remove_tree.h t/lib/doctor.sh t/lib/two_clusters.sh t/lib/bucket.sh t/lib/forms.sh t/lib/import.sh t/lib/keys.sh t/lib/find_plaintext.py t/lib/overwrite.py
 EXTRA_DIST += t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh t/lib/restore_race.py
-EXTRA_DIST += t/backup t/containers t/data t/access t/copies t/drills t/s3 t/web t/sim/raft/early_replies.pml t/bench/backup t/bench/events
+EXTRA_DIST += t/backup t/containers t/data t/access t/copies t/drills t/year t/s3 t/web t/sim/raft/early_replies.pml t/bench/backup t/bench/events
 EXTRA_DIST += t/lib/carried.sh t/lib/clocks.sh t/lib/early.sh t/lib/refusals.sh t/lib/restic.sh t/lib/slapd.sh
 
 # Programs that tests drive.
@@ -96,7 +98,7 @@ t_session_ask_follower_SOURCES = t/session/ask_follower.c
 t_session_ask_follower_LDADD = $(libdfs_libs)
 check_PROGRAMS += t/lib/rotate_crash
 t_lib_rotate_crash_SOURCES = t/lib/rotate_crash.c
-t_lib_rotate_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=master_key_request
+t_lib_rotate_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=client_ask
 t_lib_rotate_crash_LDADD = client/tool/libdfstool.a $(libdfs_libs) \
 	$(JANSSON_LIBS) -lm
 

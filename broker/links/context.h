@@ -134,21 +134,9 @@ struct links {
     list_t broker_ops; /* leadership transfers and replacements (frontend_brokers.c) */
 };
 
-enum link_access {
-    LINK_PUBLIC,        /* allowed before the Hello */
-    LINK_AUTHENTICATED, /* allowed after a successful Hello */
-    LINK_ADMINS,
-};
-
 /* Handles one type of message. If a handler returns an error code, the dispatcher sends
- * that code as the reply, with the text in JOB->err. The handler tables are indexed by
- * message type. */
+ * that code as the reply, with the text in JOB->err. */
 typedef int (link_handler_f) (links_t *self, conn_t *conn, job_t *job);
-typedef struct link_handler_entry {
-    link_handler_f *handler; /* NULL: this socket does not accept the message */
-    enum link_access access;
-    bool stale; /* a follower may serve it if the session allows stale reads */
-} link_handler_entry_t;
 
 /* Runs the reactor thread (reactor.c). ARG is the links_t. */
 void *links_run (void *arg);

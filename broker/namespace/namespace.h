@@ -22,6 +22,7 @@
 #include "common/error.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/copykey.h"
+#include "msgs/record.pb-c.h"
 
 typedef struct namespace namespace_t;
 typedef struct namespace_reader namespace_reader_t;
@@ -425,13 +426,9 @@ int namespace_destination (namespace_t *self, const where_t *where,
 const Dfs__ClusterKeys *namespace_cluster_keys (const namespace_t *self);
 /* Returns the ID of the valid cluster-hmac, or 0 before the first rotation. */
 uint64_t namespace_hmac_id (const namespace_t *self);
-/* Copies the mutes, including expired ones, into ARENA. Returns their number. */
-size_t namespace_mutes (const namespace_t *self, arena_t *arena, Dfs__Mute **mutes);
-/* These do the same for the scheduled backups and the file servers. */
-size_t namespace_scheduled_backups (const namespace_t *self, arena_t *arena,
-                                    Dfs__ScheduledBackup **backups);
-size_t namespace_file_servers (const namespace_t *self, arena_t *arena,
-                               Dfs__FileServer **servers);
+/* Copies the record of the cluster's own settings, with its lists in ARENA. */
+int namespace_seed (namespace_t *self, arena_t *arena, Dfs__RecSeed *out,
+                    dfs_error_t *err);
 /* Reads the directory key with the lowest ID above AFTER, which is borrowed until the
  * next lookup. Returns 1, 0 if there is none, or a negative code. */
 int namespace_next_key (namespace_t *self, uint64_t after, Dfs__DirKey **out,

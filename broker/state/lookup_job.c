@@ -78,7 +78,7 @@ static int test_lock (tables_t *tables, job_t *job, Dfs__StatReply *reply,
                                           err);
 }
 
-static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+int lookup_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Stat *ask = job->env->stat;
     Dfs__StatReply *reply = out;
@@ -213,7 +213,7 @@ static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
     return DFS_OK;
 }
 
-static int do_open (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+int lookup_open (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Open *ask = job->env->open;
     Dfs__Opened *reply = out;
@@ -261,7 +261,7 @@ static int take_handle (tables_t *tables, job_t *job, const ProtobufCBinaryData 
     return DFS_OK;
 }
 
-static int do_extents (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+int lookup_extents (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Extents *ask = job->env->extents;
     Dfs__ExtentsReply *reply = out;
@@ -364,7 +364,7 @@ static int read_extents (tables_t *tables, job_t *job, const ProtobufCBinaryData
     return DFS_OK;
 }
 
-static int do_locate (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+int lookup_locate (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Locate *ask = job->env->locate;
     size_t limit =
@@ -389,7 +389,7 @@ static int do_locate (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 }
 
 /* The reactor has the core ask the workers, and answers then. */
-static int do_verify (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+int lookup_verify (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Verify *ask = job->env->verify;
     size_t limit = CORE_VERIFY_KEYS;
@@ -409,56 +409,33 @@ static int do_verify (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     return DFS_OK;
 }
 
-static const struct {
-    Dfs__Envelope__BodyCase body;
-    lookup_f *run;
-    const ProtobufCMessageDescriptor *reply; /* NULL: it is answered later */
-} lookups[] = {
-    {DFS__ENVELOPE__BODY_STAT, do_stat, &dfs__stat_reply__descriptor},
-    {DFS__ENVELOPE__BODY_OPEN, do_open, &dfs__opened__descriptor},
-    {DFS__ENVELOPE__BODY_EXTENTS, do_extents, &dfs__extents_reply__descriptor},
-    {DFS__ENVELOPE__BODY_LOCATE, do_locate, &dfs__located__descriptor},
-    {DFS__ENVELOPE__BODY_VERIFY, do_verify, NULL},
-    {DFS__ENVELOPE__BODY_CENSUS, lookup_census, &dfs__census_reply__descriptor},
-    {DFS__ENVELOPE__BODY_KEY_LOOKUP, lookup_keys, &dfs__key_lookup_reply__descriptor},
-    {DFS__ENVELOPE__BODY_MASTER_KEY, lookup_master_key,
-     &dfs__master_key_reply__descriptor},
-    {DFS__ENVELOPE__BODY_ADMIN, lookup_explain, &dfs__admin_reply__descriptor},
-    {DFS__ENVELOPE__BODY_MOMENT, lookup_moment, &dfs__moment_reply__descriptor},
-    {DFS__ENVELOPE__BODY_SNAPSHOTS, lookup_snapshots,
-     &dfs__snapshots_reply__descriptor},
-    {DFS__ENVELOPE__BODY_JOB_STATE, lookup_job_state,
-     &dfs__job_state_reply__descriptor},
-    {DFS__ENVELOPE__BODY_EVENTS, lookup_events, &dfs__events_reply__descriptor},
-    {DFS__ENVELOPE__BODY_SETTLE, lookup_settle, &dfs__settle__descriptor},
-    {DFS__ENVELOPE__BODY_USERS, lookup_users, &dfs__users_reply__descriptor},
-    {DFS__ENVELOPE__BODY_RIGHTS, lookup_rights, &dfs__rights_reply__descriptor},
-    {DFS__ENVELOPE__BODY_AUDIT, lookup_audit, &dfs__audit_reply__descriptor},
-    {DFS__ENVELOPE__BODY_ACCOUNT, lookup_account, &dfs__account_reply__descriptor},
-};
+#define LOOKUP(name, BODY, selector, reply, senders, thread, properties, cost,         \
+               subject, handler, lookup)                                               \
+    lookup,
+static lookup_f *const lookups[] = {REQUEST_TABLE (LOOKUP)};
 
 void lookup_job (tables_t *tables, job_t *job)
 {
+    const request_row_t *row = request_row (job->env);
+    dfs_error_t err;
+
+    if (!lookups[row->id]) {
+        job_refuse (job, DFS_EINTERNAL, "unknown type of lookup request");
+        return;
+    }
     if (job->expires && clock_mono () >= job->expires) {
         job_refuse (job, DFS_ETIMEOUT,
                     "the request timed out before the broker could process it");
         return;
     }
-    for (size_t i = 0; i < sizeof lookups / sizeof lookups[0]; i++) {
-        const ProtobufCMessageDescriptor *kind = lookups[i].reply;
-        dfs_error_t err;
-
-        if (lookups[i].body != job->env->body_case)
-            continue;
-        void *reply = kind ? arena_message (job->out, kind) : NULL;
-        namespace_ask_as (tables->ns, job->user);
-        int rc = lookups[i].run (tables, job, reply, &err);
-        namespace_ask_as (tables->ns, 0);
-        if (rc < 0)
-            job_refuse (job, rc, err.text);
-        else if (reply)
-            envelope_put (&job->answer, reply);
-        return;
-    }
-    job_refuse (job, DFS_EINTERNAL, "unknown type of lookup request");
+    const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field (
+        &dfs__envelope__descriptor, row->reply);
+    void *reply = arena_message (job->out, field->descriptor);
+    namespace_ask_as (tables->ns, job->user);
+    int rc = lookups[row->id](tables, job, reply, &err);
+    namespace_ask_as (tables->ns, 0);
+    if (rc < 0)
+        job_refuse (job, rc, err.text);
+    else
+        envelope_put (&job->answer, reply);
 }

@@ -20,11 +20,9 @@ static void fill_rights (namespace_t *ns, mail_directory_t *mail)
 static int fill_directory (namespace_t *ns, mail_directory_t *mail, dfs_error_t *err)
 {
     namespace_identity (ns, mail->cluster_id, &mail->incarnation);
-    mail->n_mutes = namespace_mutes (ns, mail->arena, &mail->mutes);
-    mail->n_backups = namespace_scheduled_backups (ns, mail->arena, &mail->backups);
-    mail->n_file_servers =
-        namespace_file_servers (ns, mail->arena, &mail->file_servers);
-    int rc = namespace_members (ns, mail->arena, &mail->members, &mail->n_members, err);
+    int rc = namespace_seed (ns, mail->arena, &mail->seed, err);
+    if (rc >= 0)
+        rc = namespace_members (ns, mail->arena, &mail->members, &mail->n_members, err);
     if (rc >= 0)
         rc = namespace_users (ns, mail->arena, &mail->users, &mail->n_users, err);
     if (rc >= 0)

@@ -60,29 +60,46 @@ int lookup_settle (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     return rc < 0 ? rc : DFS_OK;
 }
 
+int lookup_may (tables_t *tables, job_t *job, void *, dfs_error_t *err)
+{
+    return namespace_may (tables->ns, job->env->users, job->user, err);
+}
+
+int lookup_credentials (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_credentials (tables->ns, job->env->users, tables->handle_key,
+                                  job->user, job->log_time, job->out, out, err);
+}
+
+int lookup_web_link (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_web_link (tables->ns, job->env->users, tables->handle_key,
+                               job->user, job->out, out, err);
+}
+
+int lookup_access_key (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_access (tables->ns, job->env->users->access, tables->handle_key,
+                             job->user, job->client_level, job->out, out, err);
+}
+
+int lookup_anonymous (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_public (tables->ns, job->env->users->anonymous, job->user,
+                             job->out, out, err);
+}
+
+int lookup_settings (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_settings (tables->ns, &job->env->users->settings_of, job->user,
+                               job->out, out, err);
+}
+
 int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
-    const Dfs__Users *ask = job->env->users;
+    int rc =
+        namespace_people (tables->ns, job->env->users, job->user, job->out, out, err);
 
-    dfs__users_reply__init (out);
-    if (ask->may_write || ask->may_list || ask->may_s3)
-        return namespace_may (tables->ns, ask, job->user, err);
-    if (ask->credentials)
-        return namespace_credentials (tables->ns, ask, tables->handle_key, job->user,
-                                      job->log_time, job->out, out, err);
-    if (ask->web_link)
-        return namespace_web_link (tables->ns, ask, tables->handle_key, job->user,
-                                   job->out, out, err);
-    if (ask->access)
-        return namespace_access (tables->ns, ask->access, tables->handle_key, job->user,
-                                 job->client_level, job->out, out, err);
-    if (ask->anonymous)
-        return namespace_public (tables->ns, ask->anonymous, job->user, job->out, out,
-                                 err);
-    if (ask->has_settings_of)
-        return namespace_settings (tables->ns, &ask->settings_of, job->user, job->out,
-                                   out, err);
-    int rc = namespace_people (tables->ns, ask, job->user, job->out, out, err);
     if (rc == 0 && job->old_client)
         namespace_people_for_old_client (out);
     return rc;

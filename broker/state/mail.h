@@ -64,7 +64,7 @@ typedef struct applied_row {
     uint64_t cookie;
     uint64_t index;
     Dfs__OpResult *result;
-    bool early; /* the result may be sent before the entry is settled */
+    bool early;         /* the result may be sent before the entry is settled */
     uint32_t epoch_tag; /* as in LogPosition, or 0 */
 } applied_row_t;
 
@@ -208,12 +208,7 @@ typedef struct mail_directory {
     Dfs__Policy *policy;  /* the cluster's default; NULL before the seed */
     Dfs__Policy **policies;
     size_t n_policies;
-    Dfs__Mute *mutes;
-    size_t n_mutes;
-    Dfs__ScheduledBackup *backups;
-    size_t n_backups;
-    Dfs__FileServer *file_servers;
-    size_t n_file_servers;
+    Dfs__RecSeed seed; /* it lists the mutes, scheduled backups and file servers */
 } mail_directory_t;
 
 enum { TOTALS_QUOTAS = 8 };

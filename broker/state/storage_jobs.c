@@ -9,40 +9,22 @@
 #define BATCH_MAX  16
 #define BATCH_TIME (MS / 10) /* a lookup that waits for the disk ends its batch */
 
-static int check_paths (namespace_t *ns, job_t *job, const ProtobufCBinaryData *paths,
-                        const uint64_t *bases, size_t n, dfs_error_t *err)
-{
-    int rc = 0;
-
-    for (size_t i = 0; rc == 0 && i < n; i++)
-        rc = namespace_check_gateway (
-            ns, job->user, job->client_level,
-            &(where_t){bases ? bases[i] : 0, paths[i].data, paths[i].len}, err);
-    return rc;
-}
-
 /* Refuses the lookups of a gateway without versioning in a versioned bucket. */
 static int check_gateway (namespace_t *ns, job_t *job, dfs_error_t *err)
 {
-    const Dfs__Envelope *env = job->env;
+    int rc = 0;
 
-    if (job->client_level >= FEATURE_VERSIONS)
+    if (job->client_level >= FEATURE_VERSIONS ||
+        !(request_row (job->env)->properties & READ_OBJECTS))
         return 0;
-    switch (env->body_case) {
-    case DFS__ENVELOPE__BODY_STAT:
-        return check_paths (ns, job, env->stat->paths, env->stat->path_bases,
-                            env->stat->n_paths, err);
-    case DFS__ENVELOPE__BODY_OPEN:
-        return check_paths (ns, job, env->open->paths, env->open->path_bases,
-                            env->open->n_paths, err);
-    case DFS__ENVELOPE__BODY_KEY_LOOKUP:
-        return check_paths (ns, job, env->key_lookup->paths,
-                            env->key_lookup->path_bases, env->key_lookup->n_paths, err);
-    case DFS__ENVELOPE__BODY_LIST:
-        return check_paths (ns, job, &env->list->path, &env->list->path_base, 1, err);
-    default:
-        return 0;
-    }
+    const request_subject_t subject = request_subject (job->env);
+    for (size_t i = 0; rc == 0 && i < subject.n_paths; i++)
+        rc = namespace_check_gateway (ns, job->user, job->client_level,
+                                      &(where_t){subject.bases ? subject.bases[i] : 0,
+                                                 subject.paths[i].data,
+                                                 subject.paths[i].len},
+                                      err);
+    return rc;
 }
 
 /* Commits the databases for JOB. Returns false if it had to refuse JOB instead. */
@@ -52,26 +34,6 @@ static bool commit_for (storage_t *self, job_t *job)
         return true;
     job_refuse (job, DFS_EAGAIN, "recent changes are not committed yet: try again");
     return false;
-}
-
-/* Returns true if the reply to ENV can show a tentative entry only through the inodes
- * that the lookup reads, or through totals. */
-static bool is_observable (const Dfs__Envelope *env)
-{
-    switch (env->body_case) {
-    case DFS__ENVELOPE__BODY_STAT:
-        return !env->stat->at && !env->stat->has_changed_after;
-    case DFS__ENVELOPE__BODY_OPEN:
-        return !env->open->at;
-    case DFS__ENVELOPE__BODY_LIST:
-    case DFS__ENVELOPE__BODY_EXTENTS:
-    case DFS__ENVELOPE__BODY_KEY_LOOKUP:
-    case DFS__ENVELOPE__BODY_USERS:
-    case DFS__ENVELOPE__BODY_ACCOUNT:
-        return true;
-    default:
-        return false;
-    }
 }
 
 static bool list_small (tables_t *tables, job_t *job)
@@ -93,12 +55,11 @@ static bool list_small (tables_t *tables, job_t *job)
 static bool look_up (tables_t *tables, job_t *job)
 {
     tentative_t *tentative = tables->tentative;
-    const bool settles = job->env->body_case == DFS__ENVELOPE__BODY_SETTLE ||
-                         job->env->body_case == DFS__ENVELOPE__BODY_EVENTS;
+    const unsigned properties = request_row (job->env)->properties;
     bool answered = true;
 
-    tentative_begin_lookup (tentative, settles ? 0 : job->session);
-    if (!is_observable (job->env))
+    tentative_begin_lookup (tentative, properties & READ_COMMITTED ? 0 : job->session);
+    if (!(properties & READ_OBSERVED) || request_subject (job->env).at)
         tentative_read_all (tentative);
     namespace_observe (tables->ns, tentative_any (tentative) ? tentative : NULL);
     namespace_use_token (tables->ns, job->token);
@@ -127,6 +88,7 @@ static bool answer (storage_t *self, job_t *job)
         job_refuse (job, err.code, err.text);
         return true;
     }
+    const enum request_thread thread = request_row (job->env)->thread;
     bool list = job->env->body_case == DFS__ENVELOPE__BODY_LIST;
     bool known = storage_reader_knows (self, job);
 
@@ -138,7 +100,7 @@ static bool answer (storage_t *self, job_t *job)
     }
     if (list && !known && look_up (&self->tables, job))
         return true;
-    if (list || job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
+    if (thread == ON_READER) {
         if (!known && !commit_for (self, job))
             return true;
         atomic_fetch_add (&self->listings, 1);
@@ -152,7 +114,7 @@ static bool answer (storage_t *self, job_t *job)
         mailbox_push (self->reader_in, job);
         return false;
     }
-    if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
+    if (thread == ON_BACKUP) {
         job->in_force = lookup_keys_in_force (&self->tables);
         /* A backup copies only what is durable. */
         if ((namespace_durable (self->tables.ns) < job->in_force.renew ||

@@ -11,6 +11,7 @@
 
 #include "broker/namespace/db/tentative.h"
 #include "broker/state/storage.h"
+#include "msgs/transport/request.h"
 
 /* The state of groups_recount.c. Times are monotonic. */
 typedef struct recount_pace {
@@ -218,6 +219,7 @@ void lookup_job (tables_t *tables, job_t *job);
 core_facts_t lookup_facts (tables_t *tables);
 /* Fills in OUT, the empty answer to JOB; or why there is none. */
 typedef int (lookup_f) (tables_t *tables, job_t *job, void *out, dfs_error_t *err);
+lookup_f lookup_stat, lookup_open, lookup_extents, lookup_locate, lookup_verify;
 lookup_f lookup_explain;
 lookup_f lookup_census;
 lookup_f lookup_moment, lookup_snapshots, lookup_job_state, lookup_settle;
@@ -247,7 +249,9 @@ int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t 
  */
 int lookup_refuse_old_mount (tables_t *tables, const job_t *job, const where_t *where,
                              uint64_t at, dfs_error_t *err);
-lookup_f lookup_users, lookup_rights, lookup_audit, lookup_account;
+lookup_f lookup_may, lookup_credentials, lookup_web_link, lookup_access_key,
+    lookup_anonymous, lookup_settings, lookup_users, lookup_rights, lookup_audit,
+    lookup_account;
 /* lookup_master_key.c */
 lookup_f lookup_master_key;
 keys_in_force_t lookup_keys_in_force (const tables_t *tables);

@@ -12,35 +12,21 @@
 
 #define POLICY_RECORDS 20000 /* looked at before others have their turn */
 
-/* The moment that ENV asks about; 0: now, or more than the tables tell. */
-static uint64_t moment_of (const Dfs__Envelope *env)
-{
-    switch (env->body_case) {
-    case DFS__ENVELOPE__BODY_LIST:
-        return env->list->removed ? 0 : env->list->at;
-    case DFS__ENVELOPE__BODY_STAT: /* a caller can have less access than the session */
-        return env->stat->has_changed_after || env->stat->caller ? 0 : env->stat->at;
-    case DFS__ENVELOPE__BODY_OPEN:
-        return env->open->at;
-    default:
-        return 0;
-    }
-}
-
 /* Everything acknowledged before it was asked must be in there, as far as it changes
  * the answer: a moment that has passed stays as it was. */
 bool storage_reader_knows (const storage_t *self, const job_t *job)
 {
-    uint64_t at = moment_of (job->env);
+    const request_row_t *row = request_row (job->env);
+    const uint64_t at = request_subject (job->env).at;
 
-    if (at)
+    if (at && row->properties & READ_PAST)
         return namespace_readers_know (self->tables.ns, at) &&
                namespace_access_committed (self->tables.ns, job->user);
     const bool durable = job->index <= namespace_durable (self->tables.ns);
     if (job->env->body_case == DFS__ENVELOPE__BODY_LIST)
         return durable ||
                namespace_listing_committed (self->tables.ns, job->env->list, job->user);
-    return job->env->body_case == DFS__ENVELOPE__BODY_HISTORY && durable;
+    return row->thread == ON_READER && durable;
 }
 
 /* A listing, or a history. */
@@ -87,8 +73,7 @@ static void read_moment (storage_t *self, job_t *job)
 static void read_job (storage_t *self, job_t *job)
 {
     namespace_reader_use_token (self->reader, job->token);
-    if (job->env->body_case == DFS__ENVELOPE__BODY_LIST ||
-        job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
+    if (request_row (job->env)->thread == ON_READER) {
         read_listing (self, job);
         atomic_fetch_sub (&self->listings, 1);
     } else

@@ -3,7 +3,6 @@ noinst_LIBRARIES += client/cli/libverbs.a
 client_cli_libverbs_a_SOURCES = \
 	client/cli/util/cluster_path.c client/cli/util/cluster_path.h \
 	client/cli/util/change_batch.c client/cli/util/change_batch.h \
-	client/cli/util/child.c client/cli/util/child.h \
 	client/cli/util/claims.c client/cli/util/claims.h \
 	client/cli/util/error_path.c client/cli/util/error_path.h \
 	client/cli/util/idset.c client/cli/util/idset.h \
@@ -55,10 +54,11 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/remote/adoption.c client/cli/remote/adoption.h \
 	client/cli/remote/merge_access.c client/cli/remote/merge_access.h \
 	client/cli/remote/merge_access_private.h client/cli/remote/merge_leftovers.c \
+	client/cli/remote/merge_settings.c \
 	client/cli/remote/mirror_settings.c client/cli/remote/mirror_settings.h \
 	client/cli/remote/mirror_status.c client/cli/remote/mirror_status.h \
 	client/cli/remote/spread.c client/cli/remote/spread.h \
-	client/cli/remote/takeover.c client/cli/remote/takeover.h \
+	client/cli/remote/failback.c client/cli/remote/takeover.c client/cli/remote/takeover.h \
 	client/cli/remote/where.c \
 	client/cli/namespace/list.c \
 	client/cli/namespace/list_sort.c client/cli/namespace/list_sort.h \
@@ -86,6 +86,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/import/events.c \
 	client/cli/import/extras.c \
 	client/cli/import/iam.c client/cli/import/iam.h client/cli/import/iam_export.c \
+	client/cli/import/iam_key.c \
 	client/cli/import/key_file.c \
 	client/cli/import/keys.c \
 	client/cli/import/marks.c \
@@ -123,7 +124,6 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/doctor/nodes.c \
 	client/cli/doctor/output.c \
 	client/cli/doctor/transfers.c \
-	client/cli/settings/codec.c \
 	client/cli/settings/commands.c \
 	client/cli/settings/describe.c \
 	client/cli/settings/export.c \
@@ -178,12 +178,6 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/commands_mirrors.c \
 	client/cli/commands_status.c \
 	client/cli/verbs.c client/cli/verbs.h
-
-settings_generated = msgs/settings.pb-c.c msgs/settings.pb-c.h
-nodist_client_cli_libverbs_a_SOURCES = $(settings_generated)
-BUILT_SOURCES += $(settings_generated)
-CLEANFILES += $(settings_generated)
-EXTRA_DIST += msgs/settings.proto
 
 cli_run = t/unit/client/cli_run.c t/unit/client/cli_run.h
 cli_client = t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h $(cli_run)

@@ -4,7 +4,6 @@
  * links' hosts the other
  * clusters that are known here; then it marks its data directories itself. tar through
  * ssh; the config comes last, by rename. */
-#include <assert.h>
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +16,6 @@
 #include "client/cluster/membership/host_files.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/service/preflight.h"
-#include "client/cluster/service/host_mode.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
@@ -57,7 +55,8 @@ static bool ends_with (const char *text, const char *end)
     return a >= b && strcmp (text + a - b, end) == 0;
 }
 
-/* The file of NODE's own secret key. Gateways and links speak to the cluster as users. */
+/* The file of NODE's own secret key. Gateways and links speak to the cluster as users.
+ */
 static void name_key (const node_t *node, char out[160])
 {
     const char *role = node->role, *name = node->config->name;
@@ -184,86 +183,21 @@ static char *pack (const host_files_t *files, dfs_error_t *err)
         fail_errno (err, "%s", cluster->keys_dir);
         return NULL;
     }
-    char *text = NULL, *dir = tool_quoted (cluster->dir);
-    char *config = tool_quoted (strrchr (cluster->path, '/') + 1);
-    size_t len;
-    FILE *file = open_memstream (&text, &len);
-    assert (file);
     /* The keys of another cluster may include a user's vault keys. */
-    fprintf (file,
-             "tar -C %s%s -c -f - --exclude='" HOST_CLUSTERS
-             "/*/vault-*' --exclude='" HOST_CLUSTERS "/*/master-key' -- %s",
-             dir, files->has_master_key ? " -h" : "", config);
+    char *command = remote_words (
+        NULL, WORDS ("tar", "-C", cluster->dir, files->has_master_key ? "-ch" : "-c",
+                     "-f", "-", "--exclude", (HOST_CLUSTERS "/*/vault-*"), "--exclude",
+                     (HOST_CLUSTERS "/*/master-key"), "--",
+                     strrchr (cluster->path, '/') + 1));
     for (const struct dirent *e; (e = readdir (keys));)
         if (deploy_host_needs_key (nodes, host, e->d_name)) {
             char *path = node_path (keys_name (cluster), e->d_name, "");
-            char *quoted = tool_quoted (path);
-            fprintf (file, " %s", quoted);
-            free (quoted);
+            command = remote_words (command, WORDS (path));
             free (path);
         }
     if (deploy_host_needs_clusters (nodes, host))
-        fprintf (file, " " HOST_CLUSTERS);
-    fclose (file);
+        command = remote_words (command, WORDS (HOST_CLUSTERS));
     closedir (keys);
-    free (config);
-    free (dir);
-    return text;
-}
-
-/* Clusters that an earlier deploy has brought, and that are not known here any more or not
- * needed there, go with their keys; those that somebody made known there stay. */
-static const char take_clusters[] =
-    "for old in " HOST_CLUSTERS "/*/" HOST_DEPLOYED "; do name=${old%/*}; "
-    "if test -e \"$old\" && test ! -e \".deploy/$name\"; then rm -rf \"$name\"; fi; "
-    "done; "
-    "if test -e .deploy/" HOST_CLUSTERS "; then mkdir -p " HOST_CLUSTERS "; "
-    "for new in .deploy/" HOST_CLUSTERS "/*/; do "
-    "if test -d \"$new\"; then : >\"$new" HOST_DEPLOYED "\"; fi; done; "
-    "cp -Rp .deploy/" HOST_CLUSTERS "/. " HOST_CLUSTERS "; fi; ";
-
-/* A link replaces nothing. A link on the host stays, and its target gets the content.
- */
-static const char take_keys[] =
-    "mkdir -p \"$keys\"; for new in \".deploy/$keys\"/*; do old=${new#.deploy/}; "
-    "if test -L \"$new\"; then if test -e \"$old\" || test -L \"$old\"; then rm "
-    "\"$new\"; fi; "
-    "elif test -L \"$old\"; then if test ! -e \"$old\"; then "
-    "echo \"warning: $(pwd)/$old is a link to a missing file, and was not updated\" "
-    ">&2; "
-    "elif ! cmp -s \"$new\" \"$old\"; then old=$(readlink -f \"$old\"); "
-    "cp -p \"$new\" \"$old.new\"; sync \"$old.new\"; mv -f \"$old.new\" \"$old\"; "
-    "sync \"${old%/*}/\"; fi; rm \"$new\"; fi; done; "
-    "find \".deploy/$keys\" ! -type d -exec mv -f -t \"$keys\" {} +; ";
-
-/* Under systemd, each file has its owner before a node can see it. */
-static const char take_owner[] =
-    "case $mode in service | new) mkdir -p \"$keys\"; "
-    "chown -hR dfs:dfs .deploy/* \"$keys\" ;; esac; "
-    "test -z \"$why\" || echo \"warning: the nodes on $(uname -n) will not start at "
-    "boot, because $why\" >&2; ";
-
-/* Returns the command that installs each file atomically, unless the host's files have
- * changed since they were checked. */
-static char *unpack (const host_files_t *files)
-{
-    const cluster_t *cluster = files->nodes->cluster;
-    char *enter = host_files_enter (cluster);
-    char *script = memory_printf (
-        "test $mode != new || (umask 022; mkdir -p \"$dir\"); "
-        "umask 077; mkdir -p \"$dir\"; %stest \"$state\" = '%s' || { "
-        "echo \"$(pwd) has changed meanwhile: run the command again\" >&2; exit 4; }; "
-        "rm -rf .deploy; mkdir .deploy; trap 'rm -rf .deploy' EXIT; "
-        "tar -C .deploy -x -p -o -f -; find .deploy -type f -exec sync {} +; %s%s%s"
-        "test ! -e \"$config\" || cmp -s \".deploy/$config\" \"$config\" || "
-        "cp -fp \"$config\" \"$config.previous\"; "
-        "mv -f \".deploy/$config\" \"$config\"; sync \"$keys\" .",
-        enter, files->state, take_owner, take_keys, take_clusters);
-    script = host_files_as_dfs (cluster, script, false);
-    char *command = remote_script (cluster, script);
-
-    free (enter);
-    free (script);
     return command;
 }
 
@@ -271,20 +205,11 @@ static char *unpack (const host_files_t *files)
 static void plan_programs (const nodes_t *nodes, const char *prefix, const char *tree,
                            remote_t *r)
 {
-    char *from = node_path (tree, prefix, ""), *quoted = tool_quoted (from);
-    char *p = tool_quoted (prefix), *dir = tool_quoted (nodes->cluster->dir);
-    char *script = NULL;
-    if (asprintf (&r->input, "tar -C %s -c -f - .", quoted) < 0 ||
-        asprintf (&script,
-                  "set -e; %sp=%s dir=%s; as_owner \"$p\"; $sudo mkdir -p \"$p\"; "
-                  "$sudo tar -C \"$p\" -x -p -o -f -; as_owner \"$dir\"; "
-                  "$sudo mkdir -p \"$dir\"; $sudo ln -sfn \"$p/bin\" \"$dir/bin\"",
-                  HOST_AS_OWNER, p, dir) < 0)
-        abort ();
-    r->command = remote_sh (script);
-    free (dir);
-    free (p);
-    free (quoted);
+    char *from = node_path (tree, prefix, "");
+
+    r->input = remote_words (NULL, WORDS ("tar", "-C", from, "-c", "-f", "-", "."));
+    r->command =
+        remote_words (NULL, WORDS (SH (install_programs), prefix, nodes->cluster->dir));
     free (from);
 }
 
@@ -322,13 +247,13 @@ static int check_hosts (nodes_t *nodes, const deploy_plan_t *plan, host_files_t 
                         int *status)
 {
     size_t n;
-    char *list = keys_name (nodes->cluster) ? host_files_list (nodes->cluster) : NULL;
-    if (list)
-        list = host_files_as_dfs (nodes->cluster, list, !plan->dry_run);
+    char *list = keys_name (nodes->cluster)
+                     ? host_files_command (nodes->cluster, !plan->dry_run,
+                                           WORDS (SH (list_files)))
+                     : NULL;
     remote_t *all = hosts_script (nodes, list, &n);
     int refused = 0;
 
-    free (list);
     if (n > 0)
         remote_run (all, n, LIST_MS);
     for (size_t k = 0; k < n && !refused; k++) {
@@ -377,17 +302,18 @@ static int copy (nodes_t *nodes, const deploy_plan_t *plan, const host_files_t *
 {
     dfs_error_t err = {0};
     size_t n;
-    remote_t *all = hosts_plan (nodes, NULL, "", "", "", &n);
+    remote_t *all = hosts_script (nodes, NULL, &n);
 
     for (size_t k = 0; k < n; k++) {
-        free (all[k].command);
         if (!files) {
             plan_programs (nodes, plan->prefix, plan->tree ? plan->tree : "", &all[k]);
             continue;
         }
         while (strcmp (files->host, all[k].host) != 0)
             files++;
-        all[k].command = unpack (files);
+        all[k].command = remote_words (
+            host_files_command (nodes->cluster, false, WORDS (SH (install_files))),
+            WORDS (files->state));
         if (!(all[k].input = pack (files, &err)))
             exit (tool_fail (NULL, &err));
     }

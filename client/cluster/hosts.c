@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cluster/hosts.h"
 #include "client/tool/tool.h"
+#include "common/memory.h"
 
 #define SSH_GRACE_MS 15000 /* above what the verb itself may take */
 
@@ -30,43 +30,35 @@ bool hosts_any (const nodes_t *nodes)
     return false;
 }
 
+/* Takes TEXT, and appends its words to COMMAND. */
+static char *append_split (char *command, char *text)
+{
+    for (char *rest, *word = strtok_r (text, " ", &rest); word;
+         word = strtok_r (NULL, " ", &rest))
+        command = remote_words (command, WORDS (word));
+    free (text);
+    return command;
+}
+
 /* The command for HOST. Returns owned. */
 static char *command_for (const nodes_t *nodes, const char *host, const char *role,
                           const char *verb, const char *options, const char *tail)
 {
-    char *args = NULL, *path = tool_quoted (strrchr (nodes->cluster->path, '/'));
-    size_t len;
-    FILE *file = open_memstream (&args, &len);
-    assert (file);
-    fprintf (file, "exec dfs-cluster %s --here%s%s %s \"$dir\"%s", verb,
-             tool_common.quiet ? " -q" : "", tool_common.verbose ? " -v" : "", options,
-             path);
-    for (size_t i = 0; i < nodes->n; i++) {
-        const node_t *node = &nodes->all[i];
-        if (is_there (node, host, role))
-            fprintf (file, " %s", node->config->name);
-    }
-    fprintf (file, " %s", tail);
-    fclose (file);
-    char *command = remote_script (nodes->cluster, args);
-    free (args);
-    free (path);
-    return command;
-}
+    char *command = append_split (
+        remote_script (nodes->cluster, WORDS (SH (with_config), "dfs-cluster", verb)),
+        memory_printf ("--here%s%s %s {}", tool_common.quiet ? " -q" : "",
+                       tool_common.verbose ? " -v" : "", options));
 
-char *hosts_local_command (const nodes_t *nodes, const char *verb, const char *options)
-{
     for (size_t i = 0; i < nodes->n; i++)
-        if (is_there (&nodes->all[i], NULL, NULL))
-            return command_for (nodes, NULL, NULL, verb, options, "");
-    return NULL;
+        if (is_there (&nodes->all[i], host, role))
+            command = remote_words (command, WORDS (nodes->all[i].config->name));
+    return append_split (command, memory_strdup (tail));
 }
 
 remote_t *hosts_plan (const nodes_t *nodes, const char *role, const char *verb,
                       const char *options, const char *tail, size_t *n)
 {
-    remote_t *all = calloc (nodes->n, sizeof *all);
-    assert (all);
+    remote_t *all = memory_calloc (nodes->n, sizeof *all);
     *n = 0;
     for (size_t i = 0; i < nodes->n; i++) {
         const char *host = nodes->all[i].config->host;
@@ -78,20 +70,33 @@ remote_t *hosts_plan (const nodes_t *nodes, const char *role, const char *verb,
         if (k < *n)
             continue;
         all[k].host = host;
-        all[k].command = command_for (nodes, host, role, verb, options, tail);
+        all[k].command =
+            verb ? command_for (nodes, host, role, verb, options, tail) : NULL;
         (*n)++;
     }
     return all;
 }
 
-remote_t *hosts_script (const nodes_t *nodes, const char *script, size_t *n)
+remote_t *hosts_plan_all (const nodes_t *nodes, const char *verb, const char *options,
+                          size_t *n)
 {
-    remote_t *all = hosts_plan (nodes, NULL, "", "", "", n);
+    remote_t *all = hosts_plan (nodes, NULL, verb, options, "", n);
 
-    for (size_t k = 0; k < *n; k++) {
-        free (all[k].command);
-        all[k].command = remote_script (nodes->cluster, script);
-    }
+    for (size_t i = 0; i < nodes->n; i++)
+        if (is_there (&nodes->all[i], NULL, NULL)) {
+            all[(*n)++].command = command_for (nodes, NULL, NULL, verb, options, "");
+            break;
+        }
+    return all;
+}
+
+remote_t *hosts_script (const nodes_t *nodes, char *command, size_t *n)
+{
+    remote_t *all = hosts_plan (nodes, NULL, NULL, NULL, NULL, n);
+
+    for (size_t k = 0; command && k < *n; k++)
+        all[k].command = memory_strdup (command);
+    free (command);
     return all;
 }
 

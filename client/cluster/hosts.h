@@ -13,11 +13,12 @@ bool hosts_any (const nodes_t *nodes);
  * NODE… TAIL`; OPTIONS and TAIL may be "". Returns owned (hosts_free). */
 remote_t *hosts_plan (const nodes_t *nodes, const char *role, const char *verb,
                       const char *options, const char *tail, size_t *n);
-/* The same for the chosen nodes of this machine, as another process of it; NULL when
- * there are none. */
-char *hosts_local_command (const nodes_t *nodes, const char *verb, const char *options);
-/* Works like hosts_plan, but each host runs SCRIPT through remote_script. */
-remote_t *hosts_script (const nodes_t *nodes, const char *script, size_t *n);
+/* Does the same for all roles, and adds another process for the nodes of this machine.
+ */
+remote_t *hosts_plan_all (const nodes_t *nodes, const char *verb, const char *options,
+                          size_t *n);
+/* Works like hosts_plan, but takes one COMMAND, or NULL, for all hosts. */
+remote_t *hosts_script (const nodes_t *nodes, char *command, size_t *n);
 void hosts_free (remote_t **all_p, size_t n);
 /* Runs them and passes on what they say; returns the first failure, a host that does
  * not answer being TOOL_EXIT_FAILED. */

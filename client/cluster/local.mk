@@ -20,6 +20,12 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/stop.c \
 	client/cluster/upgrade.c \
 	client/cluster/verbs.c client/cluster/verbs.h
+client/cluster/host_sh.h: client/cluster/host.sh client/cluster/host.awk
+	$(AM_V_GEN)$(MKDIR_P) client/cluster && LC_ALL=C $(AWK) -f $(srcdir)/client/cluster/host.awk \
+		$(srcdir)/client/cluster/host.sh >$@.tmp && mv $@.tmp $@
+BUILT_SOURCES += client/cluster/host_sh.h
+CLEANFILES += client/cluster/host_sh.h
+EXTRA_DIST += client/cluster/host.sh client/cluster/host.awk
 include client/cluster/exchange/local.mk
 include client/cluster/membership/local.mk
 include client/cluster/recovery/local.mk

@@ -153,18 +153,12 @@ static int follow_all (const nodes_t *nodes, const call_t *call)
 {
     char options[96];
     size_t n;
-    remote_t *all = hosts_plan (nodes, NULL, "logs",
-                                options_text (call, options, sizeof options), "", &n);
-    remote_t *more = calloc (n + 1, sizeof *more);
-    assert (more);
-    memcpy (more, all, n * sizeof *all);
-    free (all);
-    if ((more[n].command = hosts_local_command (nodes, "logs", options)))
-        n++;
+    remote_t *all = hosts_plan_all (nodes, "logs",
+                                    options_text (call, options, sizeof options), &n);
     for (size_t i = 0; i < n; i++)
-        more[i].stream = true;
-    int status = hosts_run (more, n, 0);
-    hosts_free (&more, n);
+        all[i].stream = true;
+    int status = hosts_run (all, n, 0);
+    hosts_free (&all, n);
     return status;
 }
 
@@ -192,9 +186,10 @@ static int print_logs (const nodes_t *nodes, const call_t *call)
     remote_t *hosts = fetch (nodes, call, &n_hosts, &status);
     source_t *all = calloc (nodes->n + n_hosts, sizeof *all);
     assert (all);
+    subprocess_t run = {0};
     FILE *journal = host_mode_is_service (nodes->cluster)
                         ? unit_journal (nodes, call->follow,
-                                        *call->request ? -1 : call->lines)
+                                        *call->request ? -1 : call->lines, &run)
                         : NULL;
     if (journal) {
         setvbuf (stdout, NULL, _IOLBF, 0);
@@ -227,13 +222,13 @@ static int print_logs (const nodes_t *nodes, const call_t *call)
         print_all (all, n);
     }
     for (size_t i = 0; i < n; i++) {
-        if (all[i].file && all[i].file == journal)
-            tool_worst (&status, pclose (journal) ? TOOL_EXIT_FAILED : 0);
-        else if (all[i].file)
+        if (all[i].file)
             fclose (all[i].file);
         free (all[i].path);
         free (all[i].line);
     }
+    if (run.name && process_wait (&run, 1, NULL) < 0)
+        tool_worst (&status, TOOL_EXIT_FAILED);
     free (all);
     hosts_free (&hosts, n_hosts);
     return status;

@@ -1,22 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include "client/cluster/program.h"
+#include "client/cluster/node.h"
 #include "client/cluster/remote.h"
 #include "client/cluster/service/host_mode.h"
 #include "client/tool/tool.h"
-#include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"
 
@@ -28,21 +19,20 @@
     "ssh -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInterval=5 "              \
     "-o ServerAliveCountMax=3"
 
-extern char **environ;
-
-char *remote_sh (char *script)
+char *remote_words (char *command, const char *const *words)
 {
-    char *quoted = tool_quoted (script);
-    char *command = memory_printf ("exec sh -c %s", quoted);
-
-    free (quoted);
-    free (script);
+    for (command = command ? command : memory_strdup ("exec"); *words; words++) {
+        char *quoted = tool_quoted (*words), *shorter = command;
+        command = memory_printf ("%s %s", shorter, quoted);
+        free (shorter);
+        free (quoted);
+    }
     return command;
 }
 
-char *remote_script (const cluster_t *cluster, const char *script)
+char *remote_script (const cluster_t *cluster, const char *const *words)
 {
-    return remote_sh (host_mode_script (cluster, script, false));
+    return remote_words (host_mode_command (cluster, false), words);
 }
 
 static const char *excluded;
@@ -56,11 +46,8 @@ char *remote_shell (const char *host, const char *command)
 {
     const char *ssh = getenv ("DFS_SSH");
     char bare[256];
-    if (!host || node_is_local (host)) {
-        char *copy = strdup (command);
-        assert (copy);
-        return copy;
-    }
+    if (!host || node_is_local (host))
+        return memory_strdup (command);
     if (excluded && strcasecmp (host, excluded) == 0)
         return memory_strdup ("echo a stolen host is not contacted >&2; exit 255");
     size_t len = strlen (host);
@@ -68,184 +55,20 @@ char *remote_shell (const char *host, const char *command)
         snprintf (bare, sizeof bare, "%.*s", (int)(len - 2), host + 1);
     else
         snprintf (bare, sizeof bare, "%s", host);
-    char *h = tool_quoted (bare), *c = tool_quoted (command), *text = NULL;
-    if (asprintf (&text, "exec %s -- %s %s", ssh && *ssh ? ssh : SSH, h, c) < 0)
-        abort ();
-    free (h);
-    free (c);
-    return text;
+    return remote_words (memory_printf ("exec %s", ssh && *ssh ? ssh : SSH),
+                         WORDS ("--", bare, command));
 }
 
-/* What the local shell runs. Where the input was not whole, all has failed: a shell
- * only knows how the other end took it. */
-static char *local_script (const remote_t *r)
+/* Prints the complete lines, and keeps the rest. */
+static void print_lines (process_output_t *out)
 {
-    char *command = remote_shell (r->host, r->command), *text = NULL;
-    if (!r->input)
-        return command;
-    if (asprintf (&text,
-                  "failed=$(mktemp) || exit; { { %s; } || echo >\"$failed\"; } | (%s); "
-                  "rc=$?; test ! -s \"$failed\" || test $rc != 0 || rc=1; "
-                  "rm -f \"$failed\"; exit $rc",
-                  r->input, command) < 0)
-        abort ();
-    free (command);
-    return text;
-}
+    const char *end = memrchr (out->text, '\n', out->len);
+    const size_t n = end ? (size_t)(end + 1 - out->text) : 0;
 
-static int prepare (const remote_t *r, posix_spawn_file_actions_t *actions,
-                    posix_spawnattr_t *attributes, int in, const int out[2],
-                    const int err[2])
-{
-    sigset_t pipe_signal;
-    sigemptyset (&pipe_signal);
-    sigaddset (&pipe_signal, SIGPIPE);
-    int rc = 0;
-    if (r->text) {
-        const size_t len = strlen (r->text);
-        rc = pwrite (in, r->text, len, 0) == (ssize_t)len
-                 ? posix_spawn_file_actions_adddup2 (actions, in, 0)
-                 : EIO;
-    } else if (!r->input)
-        rc = posix_spawn_file_actions_addopen (actions, 0, "/dev/null", O_RDONLY, 0);
-    if (rc == 0)
-        rc = posix_spawn_file_actions_adddup2 (actions, out[1], 1);
-    if (rc == 0)
-        rc = posix_spawn_file_actions_adddup2 (actions, err[1], 2);
-    if (rc == 0)
-        rc = posix_spawn_file_actions_addclosefrom_np (actions, 3);
-    if (rc == 0)
-        rc = posix_spawnattr_setsigdefault (attributes, &pipe_signal);
-    /* A group of its own, which a deadline ends as a whole. */
-    if (rc == 0)
-        rc = posix_spawnattr_setflags (attributes,
-                                       POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF);
-    return rc;
-}
-
-static int start (remote_t *r)
-{
-    int out[2] = {-1, -1}, err[2] = {-1, -1};
-    r->fds[0] = r->fds[1] = -1;
-    r->pid = 0;
-    r->status = SSH_NO_ANSWER;
-    if (pipe2 (out, O_CLOEXEC) < 0 || pipe2 (err, O_CLOEXEC) < 0) {
-        if (out[0] >= 0) {
-            close (out[0]);
-            close (out[1]);
-        }
-        return -errno;
-    }
-    char *text = local_script (r), sh[] = "sh", c[] = "-c";
-    char *argv[] = {sh, c, text, NULL};
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    posix_spawn_file_actions_init (&actions);
-    posix_spawnattr_init (&attributes);
-    const int in = r->text ? memfd_create ("request", MFD_CLOEXEC) : -1;
-    int rc = prepare (r, &actions, &attributes, in, out, err);
-    if (rc == 0)
-        rc = posix_spawn (&r->pid, "/bin/sh", &actions, &attributes, argv, environ);
-    posix_spawn_file_actions_destroy (&actions);
-    posix_spawnattr_destroy (&attributes);
-    free (text);
-    if (in >= 0)
-        close (in);
-    close (out[1]);
-    close (err[1]);
-    r->fds[0] = out[0];
-    r->fds[1] = err[0];
-    return -rc;
-}
-
-static void append (char **text, size_t *len, const char *data, size_t n)
-{
-    if (n > OUTPUT_MAX - *len)
-        n = OUTPUT_MAX - *len;
-    *text = realloc (*text, *len + n + 1);
-    assert (*text);
-    memcpy (*text + *len, data, n);
-    *len += n;
-    (*text)[*len] = 0;
-}
-
-/* Prints the whole lines of a stream and keeps the half one. */
-static void drain_lines (remote_t *r)
-{
-    char *end = memrchr (r->out, '\n', r->out_len);
-    if (!end)
-        return;
-    size_t n = (size_t)(end + 1 - r->out);
-    fwrite (r->out, 1, n, stdout);
+    fwrite (out->text, 1, n, stdout);
     fflush (stdout);
-    memmove (r->out, r->out + n, r->out_len - n + 1);
-    r->out_len -= n;
-}
-
-static void reap (remote_t *r)
-{
-    int status;
-    if (r->pid <= 0 || waitpid (r->pid, &status, 0) != r->pid)
-        return;
-    r->pid = 0;
-    r->status = WIFEXITED (status) ? WEXITSTATUS (status) : SSH_NO_ANSWER;
-    r->answered = r->status != SSH_NO_ANSWER;
-}
-
-static void receive (remote_t *r, int which)
-{
-    char buf[64 * 1024];
-    ssize_t n = read (r->fds[which], buf, sizeof buf);
-    if (n < 0 && errno == EINTR)
-        return;
-    if (n <= 0) {
-        close (r->fds[which]);
-        r->fds[which] = -1;
-        if (r->fds[0] < 0 && r->fds[1] < 0)
-            reap (r);
-        return;
-    }
-    if (which)
-        append (&r->err, &r->err_len, buf, (size_t)n);
-    else {
-        append (&r->out, &r->out_len, buf, (size_t)n);
-        if (r->stream)
-            drain_lines (r);
-    }
-}
-
-/* Polls once; returns the number of those that still run. */
-static size_t step (remote_t *all, size_t n, int wait_ms)
-{
-    struct pollfd *fds = calloc (2 * n, sizeof *fds);
-    size_t running = 0;
-    assert (fds);
-    for (size_t i = 0; i < n; i++) {
-        for (size_t k = 0; k < 2; k++)
-            fds[2 * i + k] = (struct pollfd){.fd = all[i].fds[k], .events = POLLIN};
-        running += all[i].fds[0] >= 0 || all[i].fds[1] >= 0;
-    }
-    if (running && poll (fds, 2 * n, wait_ms) > 0)
-        for (size_t i = 0; i < 2 * n; i++)
-            if (fds[i].fd >= 0 && fds[i].revents)
-                receive (&all[i / 2], (int)(i % 2));
-    free (fds);
-    return running;
-}
-
-static void give_up (remote_t *r)
-{
-    bool silent = r->fds[0] >= 0 || r->fds[1] >= 0;
-    for (int k = 0; k < 2; k++)
-        if (r->fds[k] >= 0)
-            close (r->fds[k]);
-    if (silent && r->pid > 0)
-        kill (-r->pid, SIGKILL);
-    reap (r);
-    if (silent) {
-        r->answered = false;
-        r->status = SSH_NO_ANSWER;
-    }
+    out->len -= n;
+    memmove (out->text, out->text + n, out->len + 1);
 }
 
 const char *remote_last_error (remote_t *self)
@@ -262,40 +85,58 @@ const char *remote_last_error (remote_t *self)
 
 void remote_run_quietly (remote_t *all, size_t n, unsigned timeout_ms)
 {
-    uint64_t end = clock_mono () + timeout_ms * MS;
+    subprocess_t *runs = memory_calloc (n + 1, sizeof *runs);
+
     signal (SIGPIPE, SIG_IGN);
     fflush (stdout);
     for (size_t i = 0; i < n; i++) {
-        int rc = start (&all[i]);
-        if (rc < 0)
-            tool_error (all[i].host, "cannot start a shell for the command: %s",
-                        strerror (-rc));
+        char *script = remote_shell (all[i].host, all[i].command);
+        runs[i] = (subprocess_t){
+            .argv = all[i].input ? WORDS (SH (pipe_checked), all[i].input, script)
+                                 : WORDS ("/bin/sh", "-c", script),
+            .name = "the command",
+            .input = all[i].text,
+            .out.limit = OUTPUT_MAX,
+            .errors.limit = OUTPUT_MAX,
+            .on_output = all[i].stream ? print_lines : NULL,
+            .timeout_ns = timeout_ms * MS,
+            .detached = true,
+            .closes_files = true};
+        if (process_start (&runs[i], NULL) < 0)
+            tool_fail (all[i].host, &runs[i].err);
+        free (script);
     }
-    for (;;) {
-        uint64_t now = clock_mono ();
-        if (timeout_ms && now >= end)
-            break;
-        if (step (all, n, timeout_ms ? (int)((end - now) / MS) + 1 : -1) == 0)
-            break;
+    process_wait (runs, n, NULL);
+    for (size_t i = 0; i < n; i++) {
+        if (runs[i].err.code == DFS_ETOOBIG)
+            tool_fail (all[i].host, &runs[i].err);
+        all[i].out = runs[i].out.text;
+        all[i].out_len = runs[i].out.len;
+        all[i].err = runs[i].errors.text;
+        all[i].err_len = runs[i].errors.len;
+        all[i].status = runs[i].status < 0 ? SSH_NO_ANSWER : runs[i].status;
+        all[i].answered = all[i].status != SSH_NO_ANSWER;
     }
-    for (size_t i = 0; i < n; i++)
-        give_up (&all[i]);
+    free (runs);
 }
 
-int remote_here (char *command, unsigned timeout_ms, char **out, dfs_error_t *err)
+int remote_here (const char *const *argv, unsigned timeout_ms, char **out,
+                 dfs_error_t *err)
 {
-    remote_t r = {.command = command};
-    int rc = 0;
+    subprocess_t run = {.argv = argv,
+                        .out.limit = OUTPUT_MAX,
+                        .errors.limit = OUTPUT_MAX,
+                        .timeout_ns = timeout_ms * MS,
+                        .detached = true,
+                        .closes_files = true};
+    const int rc = process_run (&run, err);
 
-    remote_run_quietly (&r, 1, timeout_ms);
-    if (!r.answered)
-        rc = fail (err, DFS_ETIMEOUT, "timed out waiting for '%.100s'", command);
-    else if (r.status)
-        rc = fail (err, DFS_ESYS, "'%.100s' failed: %s", command,
-                   remote_last_error (&r));
+    if (rc < 0 && run.errors.len)
+        fail (err, rc, "%s: %s", run.err.text,
+              remote_last_error (&(remote_t){.err = run.errors.text}));
     if (out)
-        *out = memory_strdup (r.out ? r.out : "");
-    remote_clear (&r);
+        *out = memory_strdup (run.out.text);
+    process_clear (&run);
     return rc;
 }
 

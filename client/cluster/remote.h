@@ -7,7 +7,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "client/cluster/host_sh.h"
+#include "common/process.h"
 #include "msgs/config/cluster.h"
+
+/* The words that call the function NAME of host.sh. Its arguments follow. The code is
+ * on one line, because csh cannot quote a line break. */
+#define SH(name)                                                                       \
+    "/bin/sh", "-c", "eval \"$(printf %b \"$1\")\"", "sh",                             \
+        HOST_SH_##name "shift; " #name " \"$@\""
+#define SH_FLAG(value) ((value) ? "true" : "false")
 
 typedef struct remote {
     const char *host; /* borrowed; NULL: this machine, without ssh */
@@ -19,8 +28,6 @@ typedef struct remote {
     size_t out_len, err_len;
     bool answered;
     int status; /* exit status; 255 when it did not answer */
-    /* Of the run. */
-    int pid, fds[2];
 } remote_t;
 
 /* Makes every later command for HOST, which is borrowed, fail without a connection. */
@@ -35,13 +42,14 @@ void remote_clear (remote_t *self);
 /* COMMAND for the shell of HOST (NULL: this machine) as one for that of this machine.
  * Returns owned. */
 char *remote_shell (const char *host, const char *command);
-/* Returns a command for any login shell that runs SCRIPT as host_mode_script describes.
- * The caller frees it. */
-char *remote_script (const cluster_t *cluster, const char *script);
-/* Takes SCRIPT, and returns a command that runs it in sh, whatever the login shell is. */
-char *remote_sh (char *script);
-/* Takes COMMAND, and runs it on this machine. Unless OUT is NULL, *OUT always receives
- * the output, which the caller frees. */
-int remote_here (char *command, unsigned timeout_ms, char **out, dfs_error_t *err);
+/* Takes COMMAND, or starts one if it is NULL, and returns it with WORDS appended. Any
+ * login shell passes them on as text. The caller frees the result. */
+char *remote_words (char *command, const char *const *words);
+/* Returns a command that runs WORDS as host_mode_command describes. */
+char *remote_script (const cluster_t *cluster, const char *const *words);
+/* Runs ARGV on this machine. Unless OUT is NULL, *OUT always receives the output, which
+ * the caller frees. */
+int remote_here (const char *const *argv, unsigned timeout_ms, char **out,
+                 dfs_error_t *err);
 
 #endif

@@ -11,7 +11,7 @@
 #include "client/cluster/seed.h"
 #include "client/cluster/service/host_mode.h"
 #include "client/cluster/service/unit.h"
-#include "client/tool/master_key.h"
+#include "client/tool/admin/master_key.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/rng.h"

@@ -6,7 +6,7 @@
 #include "client/cluster/service/survey.h"
 #include "client/cluster/verbs.h"
 #include "client/lib/dfs.h"
-#include "client/tool/node_versions.h"
+#include "client/tool/admin/node_versions.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "common/clock.h"

@@ -60,8 +60,7 @@ static int stop_here (nodes_t *nodes, unsigned timeout_ms)
             continue;
         const bool found = process_find (nodes->cluster, node, &all[i]);
         const bool in_unit = service && found && unit_pid (node) == all[i].pid;
-        if (service &&
-            unit_control (node, in_unit ? "stop --no-block" : "stop", &err) < 0)
+        if (service && unit_stop (node, !in_unit, &err) < 0)
             tool_worst (&status, tool_fail (node->config->name, &err));
         if (!found) {
             if (nodes->named)
@@ -103,7 +102,8 @@ static int stop_elsewhere (const nodes_t *nodes, const char *role, unsigned time
 
 int lifecycle_stop (nodes_t *nodes, unsigned timeout_ms)
 {
-    /* Those that ask brokers go first: what they have begun would wait for an answer. */
+    /* Those that ask brokers go first: what they have begun would wait for an answer.
+     */
     int status = stop_elsewhere (nodes, "link", timeout_ms);
     tool_worst (&status, stop_elsewhere (nodes, "gateway", timeout_ms));
     tool_worst (&status, stop_elsewhere (nodes, "broker", timeout_ms));
@@ -120,12 +120,10 @@ int lifecycle_retire (nodes_t *nodes)
         if (!node->chosen || status ||
             (node->local && !host_mode_is_service (nodes->cluster)))
             continue;
-        char *script = unit_removal (node);
         remote_t host = {.host = node->local ? NULL : node->config->host,
-                         .command = remote_script (nodes->cluster, script)};
+                         .command = unit_removal (nodes->cluster, node)};
         status = hosts_run (&host, 1, LIFECYCLE_STOP_MS);
         remote_clear (&host);
-        free (script);
     }
     return status;
 }

@@ -14,7 +14,7 @@
 #include "client/cluster/program.h"
 #include "client/cluster/service/preflight.h"
 #include "client/cluster/verbs.h"
-#include "client/tool/node_versions.h"
+#include "client/tool/admin/node_versions.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"

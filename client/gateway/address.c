@@ -18,7 +18,7 @@
 
 #define LEAVING "%s/%s.leaving"
 
-enum { STEP_MS = 50, QUIET_MS = 300, DRAIN_MS = 5000, RELEASE_MS = 2000 };
+enum { STEP_MS = 50, QUIET_MS = 300, DRAIN_MS = 5000, RELEASE_MS = 10000 };
 
 #define KEEPALIVED_CONF                                                                \
     "global_defs {\n"                                                                  \

@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "client/lib/ask.h"
 #include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_bucket.h"
 #include "client/lib/dfs_encryption.h"
@@ -193,12 +194,13 @@ int archive_put (dfs_t *dfs, dfs_put_item_t *items, size_t n,
                  dfs_error_t *err);
 
 typedef struct archive_get_hooks {
-    /* Sets the attributes of the complete file FD before it gets the name PATH. Until
-     * then, only its owner has access. STORED describes the version that was read. The
-     * function runs in a thread of the library. */
+    /* Receives the complete file FD before it gets the name PATH, in a thread of the
+     * library. With SETS_ATTRIBUTES, only its owner has access so far, and STORED
+     * describes the version that was read. Otherwise, STORED is NULL. */
     int (*finish) (int fd, const char *path, const archive_attributes_t *stored,
                    void *arg, dfs_error_t *err);
     void *arg;
+    bool sets_attributes;
 } archive_get_hooks_t;
 /* Works like dfs_get. HOOKS may be NULL. */
 int archive_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
@@ -236,9 +238,6 @@ bool lock_is_held (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock);
 bool lock_holds_outside (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock);
 /* Releases the locks of OWNER on INODE in the background. */
 void lock_release_later (dfs_t *dfs, uint64_t inode, uint64_t owner, bool flock);
-/* Requests the locks on INODE, for an administrator. The caller frees *REPLY, whose
- * body is a StatReply. */
-int lock_list (dfs_t *dfs, uint64_t inode, Dfs__Envelope **reply, dfs_error_t *err);
 
 enum { STAT_NAMES_MAX = 128 };
 
@@ -281,10 +280,8 @@ dfs_t *client_open_broker (const dfs_options_t *options, const char *broker,
                            dfs_error_t *err);
 /* Returns the keys with which DFS authenticates. */
 const struct sock_identity *client_identity (const dfs_t *dfs);
-/* Requests the status. The caller frees *REPLY, whose body is a ClusterStatusReply. */
-int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err);
-/* Requests the gateways and their public URLs. The caller frees *REPLY. */
-int client_gateways_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err);
+/* Requests the status, as client_ask does. */
+int client_status_reply (dfs_t *dfs, Dfs__ClusterStatusReply **reply, dfs_error_t *err);
 /* Records EVENT for the scheduled backup NAME, which is overdue after MAX_AGE_NS
  * without a success. If that is 0, the backup must be scheduled already, or the result
  * is DFS_ENOENT. ERROR explains a failure. The texts may have any bytes, and are cut to
@@ -315,16 +312,6 @@ int locate_version (dfs_t *dfs, const char *path, const char *id, bool verify,
 
 /* Sends the REPORT of a gateway or a dfs-link, unless the leader is too old for it. */
 int node_report_send (dfs_t *dfs, Dfs__NodeReport *report, dfs_error_t *err);
-
-/* --- messages that the caller builds --- */
-
-/* Returns a copy of MESSAGE in ARENA, which must have no budget. */
-void *client_raw_copy (arena_t *arena, const ProtobufCMessage *message);
-/* Sends REQUEST, and sets *OUT to such a copy of the reply, which must be of TYPE. */
-int client_raw_query (dfs_t *dfs, const ProtobufCMessage *request,
-                      const ProtobufCMessageDescriptor *type, arena_t *arena,
-                      void **out, dfs_error_t *err);
-int client_raw_change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err);
 
 /* --- shutting down --- */
 
@@ -557,6 +544,13 @@ void upload_import_version (dfs_upload_t *upload, const dfs_version_info_t *info
  * that DFS reads. AVAILABLE is not set. */
 int remote_key_describe (dfs_t *dfs, const char *path, dfs_key_info_t *info,
                          dfs_error_t *err);
+/* Sets *ORIGIN to that of the key of the directory PATH, or to 0 if it has none or is
+ * shredded. The origin of an original is its own ID. */
+int remote_key_origin (dfs_t *dfs, const char *path, uint64_t *origin,
+                       dfs_error_t *err);
+/* Creates the directory PATH, with a new managed key that has the ORIGIN. */
+int remote_key_create_copy (dfs_t *dfs, const char *path, uint64_t origin,
+                            uint32_t mode, dfs_error_t *err);
 /* Gives the directory DEST in TO the end-to-end key of the directory SOURCE in FROM,
  * with all its generations. DEST must have that key already, or be empty or missing.
  * Only the record is copied, which has no secret. A change needs an administrator. */
@@ -685,14 +679,6 @@ typedef struct route_mirror_hooks {
  * callback may be NULL. */
 void route_set_mirror_hooks (dfs_t *dfs, const route_mirror_hooks_t *hooks);
 
-/* --- the master key --- */
-
-/* Sends REQUEST to the leader, as an administrator. If STATUS is not NULL, the step
- * must be one that changes nothing, and the caller frees *STATUS with
- * dfs__master_key_reply__free_unpacked. */
-int master_key_request (dfs_t *dfs, Dfs__MasterKey *request,
-                        Dfs__MasterKeyReply **status, dfs_error_t *err);
-
 /* --- cluster-hmac --- */
 
 /* Makes the key with this ID the valid one, and ends all web sessions. Fails with
@@ -718,28 +704,10 @@ uint32_t grant_holder_id (const dfs_grant_t *grant);
 
 /* --- remote users --- */
 
-typedef struct user_keys {
-    char name[KEY_USER];
-    uint32_t id;         /* in the cluster that was queried */
-    uint32_t origin;     /* for a remote user, the ID in the user's own cluster */
-    uint8_t (*keys)[32]; /* the public keys with which the user authenticates */
-    size_t n_keys;
-} user_keys_t;
-
-typedef struct user_list {
-    user_keys_t *all; /* sorted by name */
-    size_t n;
-} user_list_t;
-
-/* Lists the users of the cluster of DFS, without groups, program keys, gateways and
- * removed users. A disabled user is listed without keys. */
-int user_list_fetch (dfs_t *dfs, user_list_t *out, dfs_error_t *err);
-void user_list_clear (user_list_t *self);
-const user_keys_t *user_list_find (const user_list_t *self, const char *name);
-
-/* Creates or updates the remote user USER, who can then authenticate with exactly these
- * keys. The member ID is ignored. The user of DFS must be an administrator. */
-int remote_user_set (dfs_t *dfs, const user_keys_t *user, dfs_error_t *err);
+/* Creates or updates the remote user NAME, whose ID in its own cluster is ORIGIN, and
+ * who then has exactly these public keys. The user of DFS must be an administrator. */
+int remote_user_set (dfs_t *dfs, const char *name, uint32_t origin,
+                     ProtobufCBinaryData *keys, size_t n, dfs_error_t *err);
 /* Returns DFS_EINVAL if another cluster manages the user NAME. */
 int user_names_check_local (dfs_t *dfs, const char *name, dfs_error_t *err);
 /* Returns DFS_EEXIST if no user or group has NAME, but one has it in another case. */

@@ -98,23 +98,13 @@ static int save_broker_keys (const Dfs__Invitation *invitation, const char *keys
 static int register_key (dfs_t *dfs, const uint8_t invitation[32],
                          const uint8_t key[32], dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpJoin body = DFS__OP_JOIN__INIT;
     char host[64] = "";
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
 
-    if (rc < 0)
-        return rc;
     gethostname (host, sizeof host - 1);
-    op.op_case = DFS__OP__OP_JOIN;
-    op.join = &body;
-    body.invitation = (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)invitation};
-    body.key = (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)key};
-    body.label = host[0] ? host : NULL;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
+    return client_change (dfs,
+                          OP (join, .invitation = DATA (invitation, 32),
+                              .key = DATA (key, 32), .label = host[0] ? host : NULL),
+                          err);
 }
 
 static void remove_config_dir (const char *dir, const Dfs__Invitation *invitation)

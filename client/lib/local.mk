@@ -1,7 +1,7 @@
 libdfs_sources = \
 	client/lib/abi.c \
 	client/lib/dfs.c \
-	client/lib/internal.h \
+	client/lib/internal.h client/lib/ask.h \
 	client/lib/handover.h client/lib/file/handover.c client/lib/util/handover_stream.c \
 	client/lib/join.c client/lib/test_chunk.c \
 	client/lib/access/caller.c \
@@ -28,12 +28,10 @@ libdfs_sources = \
 	client/lib/admin/health.c \
 	client/lib/admin/node_report.c \
 	client/lib/admin/locate.c \
-	client/lib/admin/master_key_request.c \
 	client/lib/admin/mutes.c \
 	client/lib/admin/file_servers.c \
 	client/lib/admin/scheduled_backups.c \
 	client/lib/admin/policy_variant.c \
-	client/lib/admin/raw.c \
 	client/lib/admin/reclaim.c \
 	client/lib/admin/statfs.c \
 	client/lib/admin/storage.c client/lib/admin/storage.h \
@@ -129,11 +127,11 @@ libdfs_sources = \
 	client/lib/remote/remote_copy_xattrs.c \
 	client/lib/remote/remote_keys.c client/lib/remote/remote_keys.h \
 	client/lib/remote/remote_paths.c \
-	client/lib/remote/remote_users.c \
 	client/lib/remote/remote_version.c client/lib/remote/remote_version.h \
 	client/lib/route/remote_links.c client/lib/route/remote_links.h \
 	client/lib/route/routes.c client/lib/route/routes.h \
 	client/lib/session/status_reply.c \
+	client/lib/session/ask.c \
 	client/lib/session/async.c client/lib/session/async.h \
 	client/lib/session/at.c client/lib/session/at.h \
 	client/lib/session/call.c \

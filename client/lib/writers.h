@@ -22,6 +22,7 @@ typedef struct file_writer {
 } file_writer_t;
 
 typedef struct file_state {
+    bool orphan; /* this handle has removed the last name */
     bool rewriting;
     bool rewritten; /* a rewrite was committed since the open */
     /* The error of a failed write, or 0. It lasts until a write reaches FAILED_END, or

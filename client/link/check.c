@@ -138,6 +138,23 @@ int link_check (const tree_root_t *from, const tree_root_t *to, unsigned top_ign
     return compare (from, to, &self, &(version_counts_t){0}, err);
 }
 
+static void ignore_difference (const char *path, const char *id, void *arg)
+{
+    (void)path;
+    (void)id;
+    (void)arg;
+}
+
+int link_differs (const tree_root_t *from, const tree_root_t *to, dfs_error_t *err)
+{
+    link_check_result_t result;
+    const int rc = link_check (from, to, 0, ignore_difference, NULL, &result, err);
+    const bool differs = result.differences || result.omitted.n;
+
+    link_paths_clear (&result.omitted);
+    return rc < 0 ? rc : differs;
+}
+
 /* A symbolic link can hide the parents, so the path is resolved name by name. */
 int link_has_private_parent (dfs_t *dfs, const char *top, dfs_error_t *err)
 {

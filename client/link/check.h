@@ -30,6 +30,8 @@ typedef struct link_check_result {
 int link_check (const tree_root_t *from, const tree_root_t *to, unsigned top_ignored,
                 link_differs_f *on_difference, void *arg, link_check_result_t *result,
                 dfs_error_t *err);
+/* Returns 1 if link_check finds a difference, or cannot read a directory. */
+int link_differs (const tree_root_t *from, const tree_root_t *to, dfs_error_t *err);
 
 /* Verifies the plan of JOB, and counts the entries that it deletes or overwrites. */
 int link_count_losses (tree_job_t *job, uint64_t *count, dfs_error_t *err);

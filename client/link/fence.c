@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/lib/dfs_fs.h"
+#include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
 #include "client/link/check.h"
 #include "client/link/principals.h"
@@ -20,9 +22,11 @@
 #include "common/memory.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
+#include "msgs/features.h"
 
 int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tree,
-                  const char *config, uint64_t version, dfs_error_t *err)
+                  const char *config, uint64_t version, uint64_t incarnation,
+                  dfs_error_t *err)
 {
     cluster_t *own = cluster_load_client (config, err);
     char id[33];
@@ -39,13 +43,17 @@ int fence_demote (dfs_t *remote, mirror_record_t *old, const mirror_record_t *tr
     mirror_record_set_text (&old->error, NULL);
     old->is_primary = old->must_fence = old->rebuilt = old->went_back = false;
     old->seen_ns = old->omitted = old->inode = old->local_version = 0;
-    old->incarnation = old->max_inode = old->version_ns = old->removed = 0;
+    old->max_inode = old->version_ns = old->removed = 0;
     old->demoted = true;
     old->closed = tree->closed;
     old->fenced = version == 0;
     old->kept = rc == 0 && old->fenced &&
                 link_settings_keep (&(tree_root_t){remote, tree->source}, err) == 0;
+    old->handed_over = version && !client_has_level (remote, FEATURE_STRICT_MIRRORS)
+                           ? tree->version
+                           : 0;
     old->version = version;
+    old->incarnation = incarnation;
     old->time_ns = version ? clock_wall () : 0;
     cluster_destroy (&own);
     free (primary);
@@ -74,7 +82,7 @@ static int fence (dfs_t *local, dfs_t *remote, const mirror_record_t *record,
     int rc = mirror_record_load (remote, record->source, &remote_record, err);
 
     if (rc == DFS_ENOENT || (rc == 0 && remote_record.is_primary)) /* no mirror */
-        rc = fence_demote (remote, &remote_record, record, config, 0, err);
+        rc = fence_demote (remote, &remote_record, record, config, 0, 0, err);
     mirror_record_clear (&remote_record);
     if (rc == DFS_ENOENT) /* the directory no longer exists */
         rc = 0;
@@ -146,12 +154,79 @@ bool fence_is_locked (dfs_t *dfs, const char *path)
     return locked;
 }
 
+void fence_await_idle (dfs_t *dfs, const char *path)
+{
+    const uint64_t until = clock_mono () + FENCE_UNLOCK_TIMEOUT;
+
+    while (fence_is_locked (dfs, path) && clock_mono () < until)
+        usleep (100000);
+}
+
+/* Below FEATURE_STRICT_MIRRORS, the user who marks a mirror can still change it. At the
+ * root, the caller needs that exemption for the records. */
+int fence_block_writes (dfs_t *dfs, const char *config, const char *path,
+                        const char *cluster, const char *source, dfs_error_t *err)
+{
+    const dfs_options_t options = {.config = config, .user = CLUSTER_LINK_USER};
+    char *primary = memory_printf ("%s:%s", cluster, source);
+    int rc = remote_path_set_primary (dfs, path, primary, err);
+    dfs_t *link = rc == 0 && path[1] && !client_has_level (dfs, FEATURE_STRICT_MIRRORS)
+                      ? dfs_open (&options, NULL)
+                      : NULL;
+
+    if (link) /* this machine may have no valid key of that user */
+        remote_path_set_primary (link, path, primary, NULL);
+    dfs_close (&link);
+    free (primary);
+    return rc;
+}
+
+void fence_unblock (dfs_t *dfs, const char *path)
+{
+    mirror_record_t record = {0};
+    const int rc = mirror_record_load (dfs, path, &record, &(dfs_error_t){0});
+
+    if (rc == DFS_ENOENT || (rc == 0 && record.is_primary))
+        remote_path_set_primary (dfs, path, "", NULL);
+    mirror_record_clear (&record);
+}
+
+/* --- a planned takeover below FEATURE_STRICT_MIRRORS --- */
+
+static int end_handover (mirror_record_t *record, void *changed, dfs_error_t *err)
+{
+    (void)err;
+    if (*(const bool *)changed && record->handed_over && !record->is_primary) {
+        record->fenced = record->kept = true;
+        record->version = record->incarnation = record->time_ns = 0;
+    }
+    record->handed_over = 0;
+    return 0;
+}
+
+int fence_check_handover (dfs_t *local, const dfs_options_t *options,
+                          const mirror_record_t *tree, dfs_error_t *err)
+{
+    dfs_t *then = dfs_open (options, err);
+
+    if (!then)
+        return err->code;
+    dfs_read_at (then, tree->handed_over);
+    int rc = link_differs (&(tree_root_t){local, tree->path},
+                           &(tree_root_t){then, tree->path}, err);
+    bool changed = rc != 0;
+    if (rc >= 0 || rc == DFS_EPRUNED)
+        rc = mirror_record_update (local, tree->path, end_handover, &changed, err);
+    dfs_close (&then);
+    return rc < 0 ? rc : changed;
+}
+
 /* --- a demotion by release 5 --- */
 
 typedef struct demotion {
     tree_root_t tree;
     const char *cluster; /* the primary's name for this cluster */
-    json_t *adopted, *ours, *theirs, *kept, *holders;
+    json_t *adopted, *ours, *theirs, *kept, *holders, *groups;
     int rc;
     dfs_error_t *err;
 } demotion_t;
@@ -173,15 +248,18 @@ static void pair_holder (demotion_t *self, const link_share_t *share,
     const bool copied = is_adopted (self, share->who) ||
                         is_adopted (self, credentials_text (holder, "name"));
     json_int_t number = -1;
-    const json_t *entry;
+    json_t *entry;
     const char *key;
     char id[24];
 
     json_object_foreach (self->theirs, key, entry)
     {
         if (link_principal_is_from (entry, self->cluster) &&
-            credentials_number (entry, "origin") == share->id)
+            credentials_number (entry, "origin") == share->id) {
             number = credentials_number (entry, "number");
+            if (copied && json_object_get (entry, "members"))
+                json_object_set (self->groups, key, entry);
+        }
     }
     snprintf (id, sizeof id, "%u", share->id);
     json_object_set_new (self->holders, id,
@@ -238,11 +316,9 @@ static int set_demoted (mirror_record_t *record, void *primary, dfs_error_t *err
 static int complete_demotion (dfs_t *local, dfs_t *remote, mirror_record_t *tree,
                               mirror_record_t *primary, dfs_error_t *err)
 {
-    demotion_t self = {{local, tree->path},
-                       primary->cluster,
-                       .kept = json_object (),
-                       .holders = json_object (),
-                       .err = err};
+    demotion_t self = {{local, tree->path},      primary->cluster,
+                       .kept = json_object (),   .holders = json_object (),
+                       .groups = json_object (), .err = err};
     link_settings_t *base = link_settings_load (remote, tree->source, err);
     int rc =
         base ? link_record_load (remote, tree->source, LINK_ADOPTED, &self.adopted, err)
@@ -255,6 +331,7 @@ static int complete_demotion (dfs_t *local, dfs_t *remote, mirror_record_t *tree
     }
     if (rc == 0 && !json_object_get (self.adopted, LINK_HOLDERS)) {
         json_object_set (self.adopted, LINK_HOLDERS, self.holders);
+        json_object_set (self.adopted, LINK_KEYS, self.groups);
         rc = link_record_save (remote, tree->source, LINK_ADOPTED, self.adopted, err);
     }
     json_object_set (self.kept, LINK_HOLDERS,
@@ -269,6 +346,7 @@ static int complete_demotion (dfs_t *local, dfs_t *remote, mirror_record_t *tree
     json_decref (self.theirs);
     json_decref (self.kept);
     json_decref (self.holders);
+    json_decref (self.groups);
     return rc;
 }
 

@@ -14,7 +14,7 @@ client_link_liblink_a_SOURCES = \
 	client/link/check.c client/link/check.h \
 	client/link/conflict_name.c \
 	client/link/fence.c client/link/fence.h \
-	client/link/merge.c client/link/merge.h \
+	client/link/merge.c client/link/merge.h client/link/merge_private.h \
 	client/link/mirror_record.c client/link/mirror_record.h \
 	client/link/precondition.c client/link/precondition.h \
 	client/link/protection.c client/link/protection.h \
@@ -22,7 +22,8 @@ client_link_liblink_a_SOURCES = \
 	client/link/principals.c client/link/principals.h \
 	client/link/remote_users.c client/link/remote_users.h \
 	client/link/renames.c client/link/renames.h \
-	client/link/settings.c client/link/settings.h \
+	client/link/revocations.c client/link/revocations.h \
+	client/link/settings.c client/link/settings.h client/link/settings_file.c \
 	client/link/throttle.c client/link/throttle.h
 UNIT_TESTS += t/unit/client/link/link_compare t/unit/client/link/link_merge \
 	t/unit/client/link/link_throttle t/unit/client/link/link_change_tracker

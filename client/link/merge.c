@@ -1,49 +1,67 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The engine compares each side with the base. The merge visits the steps of my plan,
  * and looks up their changes to the same path in tables, whose memory is bounded. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/link/buckets/bucket_steps.h"
 #include "client/link/check.h"
-#include "client/link/merge.h"
+#include "client/link/merge_private.h"
 #include "common/memory.h"
 #include "msgs/path.h"
 
-/* The keys of all tables are paths. */
-enum table {
-    MY_DIRECTORIES,
-    MY_CHANGES, /* including deletions */
-    THEIR_ENTRIES,
-    THEIR_CHANGES,
-    THEIR_DELETIONS,
-    THEY_TOUCHED, /* they have changed or created an entry at or below the path */
-    PLACED,       /* my directories, with their destinations */
-    TABLES
-};
-
-typedef struct merge {
-    link_merge_t *trees;
-    tree_job_t *out;
-    spool_t tables[TABLES];
-    dfs_error_t failure;
-    bool keeps;                  /* the merge deletes nothing */
-    const tree_step_t *deletion; /* the one of mine that is being merged */
-    char *deleted;               /* the last path in it that needs no further step */
-} merge_t;
-
-static bool lookup (const merge_t *self, enum table table, const char *path,
-                    tree_step_t *found)
-{
-    return spool_get (&self->tables[table], path, found);
-}
-
-static bool in_bucket (const merge_t *self, const char *path)
-{
-    return link_bucket_set_find (self->trees->buckets->set, path) != NULL;
-}
-
 /* --- the changes of both sides --- */
+
+/* Notes whether a key root is a vault, and its origin. */
+static int note_key (merge_t *self, const tree_root_t *tree, const tree_entry_t *dir,
+                     dfs_error_t *err)
+{
+    if (!dir->own_key || !*dir->path)
+        return 0;
+    const char side = tree == &self->trees->mine ? 'm' : 't';
+    char *path = tree_join (tree->path, dir->path);
+    dfs_key_info_t key = {0};
+    uint64_t origin = 0;
+    int rc = remote_key_describe (tree->dfs, path, &key, err);
+
+    if (key.kind == DFS_KEY_END_TO_END)
+        spool_put (&self->tables[VAULTS], dir->path, NULL);
+    else if (rc == 0 && (rc = remote_key_origin (tree->dfs, path, &origin, err)) == 0) {
+        char *by_path = memory_printf ("%c/%s", side, dir->path), by_origin[20];
+
+        origin = origin ? origin : key.id;
+        snprintf (by_origin, sizeof by_origin, "%c%" PRIx64, side, origin);
+        spool_put (&self->tables[ORIGINS], by_path,
+                   &(tree_step_t){.to.key_id = origin});
+        spool_put (&self->tables[ORIGINS], by_origin, NULL);
+        free (by_path);
+    }
+    free (path);
+    return rc;
+}
+
+/* Returns true if the key root that one side has at PATH has another path on the other
+ * side. A shred of that directory must spare its namesake. */
+static bool has_moved_key (const merge_t *self, const char *path)
+{
+    uint64_t origins[2];
+    bool moved = false;
+
+    for (int i = 0; i < 2; i++) {
+        char *by_path = memory_printf ("%c/%s", "mt"[i], path), by_origin[20];
+        tree_step_t root = {0};
+
+        spool_get (&self->tables[ORIGINS], by_path, &root);
+        origins[i] = root.to.key_id;
+        snprintf (by_origin, sizeof by_origin, "%c%" PRIx64, "tm"[i], origins[i]);
+        moved |= spool_get (&self->tables[ORIGINS], by_origin, NULL);
+        tree_step_clear (&root);
+        free (by_path);
+    }
+    return moved && origins[0] != origins[1];
+}
 
 static int note_my_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg,
                           dfs_error_t *err)
@@ -52,22 +70,28 @@ static int note_my_entry (const tree_entry_t *from, const tree_entry_t *to, void
 
     if (self->trees->version && to->version > self->trees->version)
         return fail (err, DFS_EPRUNED, "the history of %.300s was erased", to->path);
+    /* All files of a directory with a new key are new, even if their content is not. */
+    if (self->trees->base.dfs && *from->path && from->own_key &&
+        to->type == DFS_DIRECTORY && from->inode != to->inode &&
+        from->key_id != to->key_id && !from->in_bucket && !from->is_bucket &&
+        !to->is_bucket)
+        return TREE_RENEW;
     if (from->type == DFS_DIRECTORY)
         spool_put (&self->tables[MY_DIRECTORIES], from->path,
                    &(tree_step_t){.from = *from, .to = *to});
     if (from->is_mirrored_bucket && self->trees->buckets->set)
         link_bucket_set_note (self->trees->buckets->set, from->path, UINT64_MAX, true);
-    return 0;
+    return note_key (self, &self->trees->mine, from, err);
 }
 
 static int note_their_entry (const tree_entry_t *from, const tree_entry_t *to,
                              void *arg, dfs_error_t *err)
 {
+    merge_t *self = arg;
+
     (void)to;
-    (void)err;
-    spool_put (&((merge_t *)arg)->tables[THEIR_ENTRIES], from->path,
-               &(tree_step_t){.to = *from});
-    return 0;
+    spool_put (&self->tables[THEIR_ENTRIES], from->path, &(tree_step_t){.to = *from});
+    return note_key (self, &self->trees->theirs, from, err);
 }
 
 static int note_my_change (const tree_step_t *step, void *arg, dfs_error_t *err)
@@ -106,85 +130,6 @@ static int note_their_change (const tree_step_t *step, void *arg, dfs_error_t *e
     return 0;
 }
 
-/* --- names --- */
-
-/* Without equal digests, only the extents can show that two files are equal. */
-static bool same_content (merge_t *self, const tree_entry_t *my,
-                          const tree_entry_t *their)
-{
-    const link_merge_t *trees = self->trees;
-    dfs_error_t err = {0};
-
-    if (my->type != their->type || (my->type == DFS_FILE && my->size != their->size))
-        return false;
-    if (my->type != DFS_FILE)
-        return strcmp (my->target ? my->target : "",
-                       their->target ? their->target : "") == 0;
-    if (my->key_id == their->key_id && my->has_digest && their->has_digest &&
-        memcmp (my->digest, their->digest, sizeof my->digest) == 0)
-        return true;
-    char *source = tree_join (trees->mine.path, my->path),
-         *dest = tree_join (trees->theirs.path, their->path);
-    remote_copy_item_t item = {.source = source, .dest = dest, .maybe_same = true};
-    if (remote_copy_files (trees->mine.dfs, trees->theirs.dfs, &item, 1,
-                           &(remote_copy_options_t){.compare_only = true}, &err) < 0)
-        self->failure = err;
-    free (source);
-    free (dest);
-    return item.same_content;
-}
-
-/* Returns the first free conflict name for ENTRY at DEST, or NULL if an earlier merge
- * has already stored the same content. A conflict copy with other content is kept,
- * because a user may have edited it. */
-static char *free_conflict_name (merge_t *self, const tree_entry_t *entry,
-                                 const char *dest)
-{
-    tree_step_t their = {0};
-    bool stored = false;
-
-    for (int number = 1; !stored; number++) {
-        char *name = link_conflict_name (self->trees->name, dest, entry, number);
-        if (!lookup (self, THEIR_ENTRIES, name, &their) &&
-            !lookup (self, THEIR_DELETIONS, name, NULL))
-            return name;
-        stored = (!self->trees->base.dfs || lookup (self, THEIR_CHANGES, name, NULL)) &&
-                 same_content (self, entry, &their.to);
-        tree_step_clear (&their);
-        free (name);
-    }
-    return NULL;
-}
-
-/* Returns true if their entry at PATH cannot take the content of MY directory. Only an
- * empty directory can get a key. */
-static bool is_in_the_way (const merge_t *self, const tree_step_t *my, const char *path)
-{
-    tree_step_t their = {0};
-    const bool found =
-        lookup (self, THEIR_ENTRIES, path, &their) &&
-        (their.to.type != DFS_DIRECTORY ||
-         (*path && my->from.own_key && !their.to.key_id &&
-          (my->from.inode != my->to.inode || lookup (self, THEY_TOUCHED, path, NULL))));
-
-    tree_step_clear (&their);
-    return found;
-}
-
-/* Returns the first usable conflict name for MY directory at DEST. A directory of that
- * name may be from an earlier merge, and is used again. */
-static char *directory_conflict_name (const merge_t *self, const tree_step_t *my,
-                                      const char *dest)
-{
-    for (int number = 1;; number++) {
-        char *name = link_conflict_name (self->trees->name, dest, &my->from, number);
-
-        if (!is_in_the_way (self, my, name))
-            return name;
-        free (name);
-    }
-}
-
 /* --- the merged plan --- */
 
 /* Plans the copy of the entry of MY step to DEST. */
@@ -199,7 +144,8 @@ static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
     step.from.mode &= ~closed.to.mode;
     step.to = exists ? their.to : step.to;
     self->trees->conflicts +=
-        strcmp (closed.to.path ? closed.to.path : my->from.path, dest) != 0;
+        strcmp (basename (closed.to.path ? closed.to.path : my->from.path),
+                basename (dest)) != 0;
     if (step.phase == TREE_DIRECTORY) {
         step.set = my->from.own_key || (!*dest && my->from.key_id) ? KEEP_KEY : 0;
         step.set |= link_guards (&step.from, &step.to) | closed.set;
@@ -241,13 +187,14 @@ static char *place_directory (merge_t *self, const char *path)
         /* Their file gives way only if the merge deletes it, or if it is an object. */
         const bool stays =
             strcmp (dest, path) != 0 || my.from.own_key ||
+            lookup (self, DISPLACED, path, NULL) ||
             (!in_bucket (self, path) &&
              (self->keeps || (lookup (self, THEIR_CHANGES, path, &their) &&
                               (their.phase == TREE_FILE || their.phase == TREE_NODE))));
-        if (stays && is_in_the_way (self, &my, dest)) {
+        if (stays && link_is_in_the_way (self, &my, dest)) {
             char *taken = dest;
 
-            dest = directory_conflict_name (self, &my, taken);
+            dest = link_directory_name (self, &my, taken);
             free (taken);
         }
         my.phase = TREE_DIRECTORY;
@@ -265,6 +212,22 @@ static char *place_directory (merge_t *self, const char *path)
     return dest;
 }
 
+/* Versions are united under their own paths, so a bucket cannot get another one. */
+static void displace (merge_t *self, const char *path)
+{
+    const link_bucket_set_t *set = self->trees->buckets->set;
+
+    for (size_t i = 0; set && i < set->n && !self->failure.code; i++)
+        if (path_is_within (set->all[i].path, path) || in_bucket (self, path))
+            fail (&self->failure, DFS_EEXIST,
+                  "the versions in %.200s cannot join the other directory of that "
+                  "name, which has other protections: rename that directory in the new "
+                  "primary and try again, or run 'mirror remove' here, rename the "
+                  "local one, and add --merge",
+                  path);
+    spool_put (&self->tables[DISPLACED], path, NULL);
+}
+
 static int protect_directories (merge_t *self)
 {
     tree_step_t my = {0}, their = {0};
@@ -272,10 +235,24 @@ static int protect_directories (merge_t *self)
     for (uint64_t at = 0; spool_read (self->trees->closed, &at, &my);)
         if (my.to.path) /* a file that stays counts as their change */
             note_their_change (&my, self, NULL);
-    for (uint64_t at = 0; spool_read (&self->tables[MY_DIRECTORIES], &at, &my);)
-        if (lookup (self, THEIR_ENTRIES, my.from.path, &their) &&
-            their.to.type == DFS_DIRECTORY && link_guards (&my.from, &their.to))
-            free (place_directory (self, my.from.path));
+        else if (my.from.path)
+            displace (self, my.from.path);
+    for (uint64_t at = 0; spool_read (&self->tables[MY_DIRECTORIES], &at, &my);) {
+        const char *path = my.from.path;
+
+        if (!lookup (self, THEIR_ENTRIES, path, &their) ||
+            their.to.type != DFS_DIRECTORY)
+            continue;
+        if (lookup (self, VAULTS, path, NULL) && their.to.key_id &&
+            their.to.key_id != my.from.key_id)
+            displace (self, path); /* no vault takes the files of another key */
+        else if (has_moved_key (self, path))
+            displace (self, path);
+        if (link_guards (&my.from, &their.to) &&
+            !spool_covers (&self->tables[DISPLACED], path) &&
+            !spool_covers (&self->tables[MY_CHANGES], path))
+            free (place_directory (self, path));
+    }
     tree_step_clear (&their);
     return self->failure.code;
 }
@@ -326,7 +303,8 @@ static void merge_attributes (merge_t *self, const tree_step_t *my,
     tree_entry_t from = my->from;
     tree_step_t now = {0};
 
-    if (!lookup (self, THEIR_ENTRIES, from.path, &now))
+    if (spool_covers (&self->tables[DISPLACED], from.path) ||
+        !lookup (self, THEIR_ENTRIES, from.path, &now))
         return;
     if (my->phase == TREE_FILE && from.xattrs_hash != my->to.xattrs_hash)
         set |= KEEP_XATTRS;
@@ -347,9 +325,9 @@ static void merge_displaced (merge_t *self, const tree_step_t *my, const char *d
     char *other = NULL;
 
     if (!lookup (self, THEIR_ENTRIES, dest, &their) ||
-        same_content (self, &my->from, &their.to))
+        link_same_content (self, &my->from, &their.to))
         add_copy (self, my, dest);
-    else if ((other = free_conflict_name (self, &my->from, dest)))
+    else if ((other = link_free_name (self, &my->from, dest)))
         add_copy (self, my, other);
     tree_step_clear (&their);
     free (other);
@@ -370,9 +348,9 @@ static void merge_content (merge_t *self, const tree_step_t *my,
         add_copy (self, my, dest);
         add_attributes (self, &their->from, &my->from,
                         claimed (their) & ~(claimed (my) | KEEP_TIME), true);
-    } else if (same_content (self, &my->from, &their->from))
+    } else if (link_same_content (self, &my->from, &their->from))
         merge_attributes (self, my, their);
-    else if ((other = free_conflict_name (self, &my->from, dest)))
+    else if ((other = link_free_name (self, &my->from, dest)))
         add_copy (self, my, other);
     free (other);
     free (dest);
@@ -398,8 +376,12 @@ static int merge_deletion (const tree_entry_t *entry, void *arg)
     if (!overridden && lookup (self, THEY_TOUCHED, entry->path, NULL))
         return 0;
     if (!spool_covers (&self->tables[THEIR_DELETIONS], entry->path) &&
-        (!in_bucket (self, entry->path) || (replaced && my->from.type > DFS_DIRECTORY)))
+        (!in_bucket (self, entry->path) ||
+         (replaced && my->from.type > DFS_DIRECTORY))) {
         tree_add (self->out, &(tree_step_t){my->phase, .to = *entry});
+        if (my->phase == TREE_REPLACE)
+            spool_put (&self->tables[VACATED], entry->path, NULL);
+    }
     free (self->deleted);
     self->deleted = memory_strdup (entry->path);
     return 0;

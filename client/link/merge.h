@@ -14,12 +14,13 @@ typedef struct link_merge {
     const char *name; /* of my cluster */
     link_buckets_t
         *buckets;     /* its set, if any, receives those whose versions are united */
-    size_t conflicts; /* the result: the entries that get another path */
+    size_t conflicts; /* the result: the entries that get another name */
     /* My deletions if they exceed the limit, so that none is merged. Otherwise 0. */
     uint64_t withheld;
     /* By my paths: the protections SET that a copy needs, the bits TO.MODE that it must
      * lack, and for a file either their path TO.PATH that keeps it protected, or a path
-     * FIRST in a directory that I lack, which is created as a private one. */
+     * FIRST in a directory that I lack, which is created as a private one. The
+     * directory FROM.PATH must stay apart from their directory of that name. */
     const spool_t *closed;
     const spool_t *gone; /* my paths of unchanged entries that they have deleted */
     uint64_t version;    /* of the base, where a later file replaces an erased one */
@@ -29,7 +30,7 @@ typedef struct link_merge {
 } link_merge_t;
 
 /* Returns the number of deletions among my CHANGES if it exceeds the limit, or else 0.
- * The former paths of renamed entries do not count, because their content stays. */
+ * The former paths of renamed entries do not count if their content stays. */
 static inline uint64_t link_merge_excess (const link_merge_t *merge,
                                           const tree_result_t *changes)
 {

@@ -62,6 +62,7 @@ static const struct {
     NUMBER ("version_ns", version_ns),
     NUMBER ("removed", removed),
     NUMBER ("removed_ns", removed_ns),
+    NUMBER ("handed_over", handed_over),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)
 

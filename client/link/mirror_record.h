@@ -35,6 +35,10 @@ typedef struct mirror_record {
      * accepts no changes, and its changes since the takeover have yet to be merged. */
     bool fenced;
     bool kept; /* with fenced: LINK_KEPT has the access at that time */
+    /* The last local version that a planned takeover has copied, if its user could
+     * still write afterward and fence_check_handover has not ruled that out. Otherwise
+     * 0. */
+    uint64_t handed_over;
     /* the record has no directory, and imports the users of CLUSTER */
     bool syncs_users;
     bool summarized; /* the file has a current summary for the brokers */

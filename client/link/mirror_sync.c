@@ -153,8 +153,7 @@ static void close_remote (mirror_sync_t *self)
     self->level_checked_at = 0;
     json_decref (self->holders);
     json_decref (self->copies);
-    json_decref (self->places);
-    self->holders = self->copies = self->places = NULL;
+    self->holders = self->copies = NULL;
     dfs_close (&self->remote);
 }
 
@@ -238,10 +237,13 @@ static int activate (mirror_sync_t *self, dfs_error_t *err)
     self->principals_version = 0;
     link_settings_destroy (&self->settings);
     json_decref (self->stored);
-    self->stored = NULL;
+    json_decref (self->places);
+    self->stored = self->places = NULL;
     if (rc == 0 &&
         (link_record_load (self->local, self->path, LINK_PROTECTED, &self->stored,
                            err) < 0 ||
+         link_record_load (self->local, self->path, LINK_PLACES, &self->places, err) <
+             0 ||
          !(self->settings = link_settings_load (self->local, self->path, err)))) {
         self->active = false;
         rc = err->code;
@@ -383,6 +385,10 @@ uint64_t mirror_sync_step (mirror_sync_t *self)
         return REPORT_INTERVAL;
     bool was_active = rc == 0;
     self->compare_ns = self->deletions = 0;
+    if (rc == 0 && record.handed_over) /* the next step ends a fenced mirror */
+        rc = fence_check_handover (
+            self->local, &(dfs_options_t){.config = self->config, .user = self->user},
+            &record, &err);
     if (rc == 0)
         rc = open_remote (self, &err);
     if (rc == 0 && (rc = follow_demotion (self, &err)) == 0)
@@ -412,6 +418,7 @@ static void *run (void *arg)
     link_settings_destroy (&self->settings);
     json_decref (self->stored);
     json_decref (self->noted);
+    json_decref (self->places);
     spool_clear (&self->opened);
     close_remote (self);
     dfs_close (&self->local);

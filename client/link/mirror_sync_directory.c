@@ -14,7 +14,7 @@
 #include "client/link/check.h"
 #include "client/link/mirror_sync_private.h"
 #include "client/link/protection.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/credentials.h"
 #include "common/log.h"
 #include "common/memory.h"
 
@@ -61,12 +61,13 @@ uint64_t mirror_sync_top (const mirror_sync_t *self)
     return self->source_protections | (self->source_private ? LINK_PRIVATE_ABOVE : 0);
 }
 
-/* --- the pairs of a demoted directory --- */
+/* --- the pairs of directories --- */
 
 int mirror_sync_load_pairs (mirror_sync_t *self, const json_t *adopted,
                             dfs_error_t *err)
 {
     json_t *copies = json_object_get (adopted, LINK_COPIES);
+    json_auto_t *more = NULL;
     mirror_record_t primary = {0};
 
     if (!copies ||
@@ -75,12 +76,11 @@ int mirror_sync_load_pairs (mirror_sync_t *self, const json_t *adopted,
     int rc = mirror_record_load (self->remote, self->record.source, &primary, err);
     self->taken_version = primary.local_version;
     mirror_record_clear (&primary);
-    json_decref (self->places);
-    self->places = NULL;
     if (rc == 0 || rc == DFS_ENOENT)
-        rc =
-            link_record_load (self->local, self->path, LINK_PLACES, &self->places, err);
-    self->copies = rc == 0 ? json_incref (copies) : NULL;
+        rc = link_record_load (self->remote, self->record.source, LINK_MORE_COPIES,
+                               &more, err);
+    if (rc == 0 && json_object_update (more, copies) == 0)
+        self->copies = json_incref (more);
     return rc;
 }
 
@@ -94,7 +94,7 @@ static int find_copy (const mirror_sync_t *self, const char *place, uint64_t *in
     *inode = (uint64_t)credentials_number (self->copies, place);
     if (*inode || !self->taken_version)
         return 0;
-    char *path = credentials_unescape (memory_strdup (place));
+    char *path = codec_unescape (place, NULL);
     dfs_read_at (self->remote, self->taken_version);
     const int rc = tree_stat (&(tree_root_t){self->remote, self->record.source},
                               path + (*path == '/'), 0, &then, err);
@@ -105,29 +105,36 @@ static int find_copy (const mirror_sync_t *self, const char *place, uint64_t *in
     return dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL) ? rc : 0;
 }
 
-/* Ends the access that only this cluster has given to TO, unless FROM is known to be
- * the directory for which it was given. */
+/* Ends the access that only this cluster has given to TO, unless FROM is the directory
+ * for which it was given. KNOWN says that the last comparison has seen that pair. */
 static int check_pair (mirror_sync_t *self, const tree_entry_t *from,
-                       const tree_entry_t *to, dfs_error_t *err)
+                       const tree_entry_t *to, bool known, dfs_error_t *err)
 {
     char key[17], quoted[300];
     const json_t *place = json_object_get (self->places, KEY_OF (to, key));
     uint64_t copy = (uint64_t)json_integer_value (place);
+    int rc = 0;
 
-    if (!place || !*to->path || copy == from->inode)
+    if ((!place && !to->shares) || !*to->path || copy == from->inode)
         return 0;
-    if (json_is_string (place) &&
-        find_copy (self, json_string_value (place), &copy, err) < 0)
-        return err->code;
+    if (json_is_string (place) && self->copies)
+        rc = find_copy (self, json_string_value (place), &copy, err);
+    else if (!copy && (known || (rc = link_renames_is_doubtful (self->renames, from, to,
+                                                                err)) == 0))
+        copy = from->inode;
+    if (rc < 0)
+        return rc;
+    if (copy != from->inode) {
+        if (link_end_place (&(tree_root_t){self->local, self->path}, to, self->holders,
+                            self->record.rebuilt, err) < 0)
+            return err->code;
+        log_quote (quoted, sizeof quoted, to->path);
+        log_warn ("directory_unpaired", "path=%s directory=%s", self->quoted_path,
+                  quoted);
+    }
     self->places_changed = true;
-    if (copy == from->inode)
-        return json_object_set_new (self->places, key, json_integer ((json_int_t)copy));
-    if (link_end_place (&(tree_root_t){self->local, self->path}, to, self->holders,
-                        self->record.rebuilt, err) < 0)
-        return err->code;
-    log_quote (quoted, sizeof quoted, to->path);
-    log_warn ("directory_unpaired", "path=%s directory=%s", self->quoted_path, quoted);
-    return json_object_del (self->places, key);
+    return json_object_set_new (self->places, key,
+                                json_integer ((json_int_t)from->inode));
 }
 
 /* --- a comparison --- */
@@ -178,7 +185,7 @@ static int follow_quota (const mirror_sync_t *self, const tree_entry_t *from,
 }
 
 int mirror_sync_note_directory (mirror_sync_t *self, const tree_entry_t *from,
-                                const tree_entry_t *to, dfs_error_t *err)
+                                const tree_entry_t *to, bool known, dfs_error_t *err)
 {
     const mirror_record_t *tree = &self->record;
     const unsigned ignored =
@@ -193,10 +200,10 @@ int mirror_sync_note_directory (mirror_sync_t *self, const tree_entry_t *from,
         return wrap (err,
                      "cannot read the permissions of the source directory '%.300s'",
                      *from->path ? from->path : ".");
+    if (to->type != DFS_NONE && check_pair (self, from, to, known, err) < 0)
+        return err->code;
     if (!tree->demoted || to->type == DFS_NONE)
         return 0;
-    if (check_pair (self, from, to, err) < 0)
-        return err->code;
     if (from->is_private && !to->is_private && !(ignored & KEEP_PRIVATE) &&
         link_end_unpaired (&(tree_root_t){self->local, self->path}, to->path,
                            self->holders, tree->rebuilt, err) < 0)
@@ -204,27 +211,67 @@ int mirror_sync_note_directory (mirror_sync_t *self, const tree_entry_t *from,
     return follow_quota (self, from, to, err);
 }
 
-void mirror_sync_begin_notes (mirror_sync_t *self, bool full)
+int mirror_sync_begin_notes (mirror_sync_t *self, bool full, dfs_error_t *err)
 {
     json_decref (self->noted);
     self->noted = full ? json_pack ("{s:b}", COMPLETE, true) : json_copy (self->stored);
     self->opened.failure = &self->opened_failure;
+    return full ? link_places_add_keys (&(tree_root_t){self->local, self->path},
+                                        self->places, false, err)
+                : 0;
+}
+
+static int store_notes (mirror_sync_t *self, json_t *notes, dfs_error_t *err)
+{
+    if (json_equal (notes, self->stored))
+        return 0;
+    if (link_record_save (self->local, self->path, LINK_PROTECTED, notes, err) < 0)
+        return err->code;
+    json_decref (self->stored);
+    self->stored = json_copy (notes);
+    return 0;
 }
 
 int mirror_sync_save_notes (mirror_sync_t *self, dfs_error_t *err)
 {
-    if (self->places_changed && self->places &&
+    if (self->places_changed &&
         link_record_save (self->local, self->path, LINK_PLACES, self->places, err) < 0)
         return err->code;
     self->places_changed = false;
-    if (json_equal (self->noted, self->stored))
-        return 0;
-    if (link_record_save (self->local, self->path, LINK_PROTECTED, self->noted, err) <
-        0)
-        return err->code;
-    json_decref (self->stored);
-    self->stored = json_copy (self->noted);
-    return 0;
+    return store_notes (self, self->noted, err);
+}
+
+typedef struct pass_notes {
+    const mirror_sync_t *mirror;
+    json_t *notes;
+    spool_t renamed;
+    dfs_error_t failure;
+} pass_notes_t;
+
+/* The plan has not seen the protections of the directories that are yet to move. */
+static int note_step (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    pass_notes_t *self = arg;
+    char key[17];
+
+    if (spool_get (&self->mirror->renames->origins, KEY_OF (&step->from, key), NULL) &&
+        step->to.type == DFS_NONE)
+        spool_put (&self->renamed, step->to.path, NULL);
+    else if (!spool_covers (&self->renamed, step->to.path))
+        json_object_set (self->notes, key, json_object_get (self->mirror->noted, key));
+    return self->failure.code ? fail_from (err, self->failure.code, &self->failure) : 0;
+}
+
+int mirror_sync_note_pass (const link_renames_t *renames, dfs_error_t *err)
+{
+    mirror_sync_t *self = renames->round.arg;
+    json_auto_t *notes = json_copy (self->stored);
+    pass_notes_t pass = {self, notes, .renamed.failure = &pass.failure};
+    const int rc = tree_steps (renames->pass, TREE_DIRECTORY, TREE_DIRECTORY, note_step,
+                               &pass, err);
+
+    spool_clear (&pass.renamed);
+    return rc < 0 ? rc : store_notes (self, notes, err);
 }
 
 /* --- ending protections --- */

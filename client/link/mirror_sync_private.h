@@ -37,7 +37,7 @@ struct mirror_sync {
     uint64_t principals_version, principals_due; /* of their last and next update */
     bool demotion_known;                         /* fence_find_demotion has succeeded */
     json_t *holders; /* of the takeover that has demoted this directory, or NULL */
-    json_t *copies, *places; /* with HOLDERS: the pairs of protection.h */
+    json_t *copies, *places; /* see protection.h; COPIES needs HOLDERS */
     uint64_t taken_version;  /* of the primary, when it last matched as a mirror */
     bool places_changed;
     bool withdrawn; /* the access that this directory had adopted */
@@ -109,14 +109,18 @@ int mirror_sync_check_parents (mirror_sync_t *self, dfs_error_t *err);
 int mirror_sync_check_source (mirror_sync_t *self, dfs_error_t *err);
 /* Returns the protections of the source's top that they have found. */
 uint64_t mirror_sync_top (const mirror_sync_t *self);
-/* Loads the pairs of a demoted directory. ADOPTED is the primary's LINK_ADOPTED. */
+/* Loads the COPIES of a demoted directory. ADOPTED is the primary's LINK_ADOPTED. */
 int mirror_sync_load_pairs (mirror_sync_t *self, const json_t *adopted,
                             dfs_error_t *err);
-/* A comparison passes each pair of directories between the other two calls. */
-void mirror_sync_begin_notes (mirror_sync_t *self, bool full);
+/* A comparison passes each pair of directories between the other two calls. KNOWN
+ * says that the last comparison has seen FROM at its path. */
+int mirror_sync_begin_notes (mirror_sync_t *self, bool full, dfs_error_t *err);
 int mirror_sync_note_directory (mirror_sync_t *self, const tree_entry_t *from,
-                                const tree_entry_t *to, dfs_error_t *err);
+                                const tree_entry_t *to, bool known, dfs_error_t *err);
 int mirror_sync_save_notes (mirror_sync_t *self, dfs_error_t *err);
+/* Saves the notes of the protections that a pass of RENAMES is about to add. The next
+ * plan would otherwise take them for the mirror's own. */
+int mirror_sync_note_pass (const link_renames_t *renames, dfs_error_t *err);
 /* Ends the protections that an earlier comparison has added to OPENED. */
 int mirror_sync_open (mirror_sync_t *self, const spool_t *opened, dfs_error_t *err);
 

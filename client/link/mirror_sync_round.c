@@ -87,37 +87,6 @@ static bool went_back (const mirror_sync_t *self, uint64_t version)
            (last->version && !backup_supersedes (version, last->version));
 }
 
-typedef struct census {
-    link_buckets_t *round;
-    uint64_t added, kept; /* a replaced directory has the KEPT names again */
-    spool_t dirs;         /* the directories among those names */
-} census_t;
-
-static int count_step (const tree_step_t *step, void *arg, dfs_error_t *err)
-{
-    census_t *self = arg;
-    const char *path = step->to.path;
-    bool kept = step->phase == TREE_REPLACE && step->from.type == DFS_DIRECTORY &&
-                step->to.type == DFS_DIRECTORY;
-    char *parent = tree_parent (path);
-    tree_entry_t old = {0};
-    int rc = 0;
-
-    self->added += step->to.type == DFS_NONE;
-    if (step->to.type == DFS_NONE && spool_get (&self->dirs, parent, NULL)) {
-        rc = on_progress (&(dfs_progress_t){0}, self->round)
-                 ? fail (err, DFS_ECANCELED, "canceled")
-                 : tree_stat (self->round->to, path, 0, &old, err);
-        kept = rc == 0 && old.type == step->from.type;
-    }
-    self->kept += kept;
-    if (kept && step->from.type == DFS_DIRECTORY)
-        spool_put (&self->dirs, path, NULL);
-    tree_entry_clear (&old);
-    free (parent);
-    return rc;
-}
-
 /* A slow deletion spans many rounds, so the limit also applies to their sum. New names
  * offset it, because the temporary files of a busy tree come and go. This round deletes
  * N of TOTAL names, and creates ADDED. */
@@ -141,13 +110,12 @@ static int check_shrinkage (mirror_sync_t *self, uint64_t n, uint64_t added,
 
 /* Checks the deletions of JOB against the limit. If the primary has gone back in time,
  * the mirror may have the only copy of any entry, and of any version in a bucket. */
-static int check_plan (link_buckets_t *round, tree_job_t *job, dfs_error_t *err)
+static int check_plan (link_renames_t *renames, tree_job_t *job, dfs_error_t *err)
 {
+    link_buckets_t *round = &renames->round;
     mirror_sync_t *self = mirror_of (round);
-    dfs_error_t failure = {0}; /* fewer names count as kept, which is safe */
-    census_t names = {round, .dirs.failure = &failure};
     const tree_result_t *result = tree_result (job);
-    uint64_t lost = 0;
+    uint64_t lost = 0, added = 0, kept = 0;
     int rc = tree_count_deletions (job, self->copies_versions ? in_bucket : NULL, err);
 
     if (rc == 0 && went_back (self, round->version) &&
@@ -159,16 +127,13 @@ static int check_plan (link_buckets_t *round, tree_job_t *job, dfs_error_t *err)
                      "promote --lost %.200s' to keep them, or 'mirror confirm-deletes'",
                      self->deletions = lost, result->dest_entries, self->path);
     if (rc == 0)
-        rc = tree_steps (job, TREE_REPLACE, TREE_LINK, count_step, &names, err);
-    spool_clear (&names.dirs);
-    const uint64_t kept =
-                       names.kept < result->deletions ? names.kept : result->deletions,
-                   n = result->deletions - kept, total = result->dest_entries;
+        rc = link_renames_count (renames, job, &added, &kept, err);
+    kept = kept < result->deletions ? kept : result->deletions;
+    const uint64_t n = result->deletions - kept, total = result->dest_entries;
     if (rc < 0 || (rc = check_removal (n, total, self, err)) < 0)
         return rc;
     tree_confirm_deletions (job, result->deletions);
-    return check_shrinkage (self, n, names.added > kept ? names.added - kept : 0, total,
-                            err);
+    return check_shrinkage (self, n, added > kept ? added - kept : 0, total, err);
 }
 
 /* Returns how many of the N directories must be listed, because their changed names are
@@ -200,7 +165,7 @@ static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg
     link_buckets_visit (from, to, arg, err);
     if (from->type != DFS_DIRECTORY)
         return 0;
-    if (mirror_sync_note_directory (self, from, to, err) < 0)
+    if (mirror_sync_note_directory (self, from, to, known, err) < 0)
         return err->code;
     return known ? 0 : TREE_DESCEND;
 }
@@ -234,7 +199,8 @@ static tree_job_t *new_job (link_buckets_t *buckets, const tree_scope_t *dirs, s
 
     return tree_job_new (&(tree_options_t){
         *buckets->from, *buckets->to, .requested = KEEP_FOR_MIRROR, .exact = true,
-        .mirror = true, .top_private = self->source_private,
+        .mirror = true, .key_tree = buckets->to->path,
+        .top_private = self->source_private,
         .top_ignored =
             link_protections_ignored (self->record.closed, mirror_sync_top (self)),
         .compare = true, .delete_extra = true, .scopes = dirs, .n_scopes = n,
@@ -246,44 +212,45 @@ static tree_job_t *new_job (link_buckets_t *buckets, const tree_scope_t *dirs, s
 /* Repeats the renames, and makes the plan for the other changes. Before the first round
  * of an old primary, the trees last matched at the takeover. */
 static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n,
-                       tree_job_t **job, dfs_error_t *err)
+                       link_renames_t *renames, tree_job_t **job, dfs_error_t *err)
 {
     mirror_sync_t *self = mirror_of (round);
-    link_renames_t renames = {*round,
-                              dirs,
-                              n,
-                              .demoted = self->record.demoted,
-                              .rebuilt = self->record.rebuilt,
-                              .holders = self->holders,
-                              .earlier = dirs ? self->earlier : 0,
-                              .to_earlier = self->local_earlier};
     mirror_record_t primary = {0};
     int rc;
 
-    renames.from_version = went_back (self, round->version) ? 0 : self->record.version;
-    renames.to_version = self->record.local_version;
-    renames.max_inode = dirs ? *change_tracker_max_inode (self->tracker) : UINT64_MAX;
+    *renames = (link_renames_t){
+        *round,
+        dirs,
+        n,
+        .demoted = self->record.demoted,
+        .rebuilt = self->record.rebuilt,
+        .holders = self->holders,
+        .from_version = went_back (self, round->version) ? 0 : self->record.version,
+        .to_version = self->record.local_version,
+        .max_inode = dirs ? *change_tracker_max_inode (self->tracker) : UINT64_MAX,
+        .last_inode = self->record.max_inode,
+        .earlier = dirs ? self->earlier : 0,
+        .to_earlier = self->local_earlier,
+        .before_pass = mirror_sync_note_pass};
     if (!self->record.local_version && self->record.demoted &&
         mirror_record_load (self->remote, self->record.source, &primary,
                             &(dfs_error_t){0}) == 0 &&
         primary.is_primary) {
         if (!self->record.version)
-            renames.from_version = primary.local_version;
-        renames.to_version = self->record.rebuilt ? 0 : primary.version;
+            renames->from_version = primary.local_version;
+        renames->to_version = self->record.rebuilt ? 0 : primary.version;
     }
-    self->renames = &renames;
+    self->renames = renames;
     mirror_record_clear (&primary);
     do {
         tree_job_destroy (job);
         *job = new_job (round, dirs, n);
         if ((rc = tree_plan (*job, err)) == 0 &&
-            (rc = link_renames_apply (&renames, *job, err)) > 0)
+            (rc = link_renames_apply (renames, *job, err)) > 0)
             link_settings_end (self->settings, *job, false); /* of former paths */
     } while (rc > 0);
     self->renames = NULL;
-    self->removed -= (int64_t)renames.created;
-    spool_clear (&renames.origins);
-    spool_clear (&renames.moved);
+    self->removed -= (int64_t)renames->created;
     return rc;
 }
 
@@ -303,6 +270,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                               .arg = self,
                               .pace = on_fetch,
                               .progress = on_progress};
+    link_renames_t renames = {0};
     tree_job_t *job = NULL;
     const uint64_t began = clock_mono ();
 
@@ -310,15 +278,16 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
         link_settings_begin (self->settings, self->record.demoted);
         link_bucket_set_clear (&self->buckets);
     }
-    mirror_sync_begin_notes (self, !dirs);
+    if (mirror_sync_begin_notes (self, !dirs, err) < 0)
+        return err->code;
     self->requested = self->fetched = 0;
-    int rc = plan_round (&buckets, dirs, n, &job, err);
+    int rc = plan_round (&buckets, dirs, n, &renames, &job, err);
     self->compare_ns = clock_mono () - began;
     self->partial = tree_result (job)->again; /* hard links need the whole tree */
     if (self->buckets.n > 0)
         link_settings_each (self->settings, note_omitted, &omitted);
     if (rc == 0 && !self->partial && (rc = mirror_sync_save_notes (self, err)) == 0 &&
-        (rc = check_plan (&buckets, job, err)) == 0 &&
+        (rc = check_plan (&renames, job, err)) == 0 &&
         (rc = link_buckets_apply (&buckets, job, err)) == 0) {
         const dfs_progress_t done = link_buckets_progress (&buckets);
         self->partial = buckets.again;
@@ -340,6 +309,8 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                       buckets.compared);
     }
     self->over_quota = rc == DFS_EQUOTA;
+    spool_clear (&renames.origins);
+    spool_clear (&renames.moved);
     link_paths_clear (&omitted);
     tree_job_destroy (&job);
     return rc;

@@ -10,8 +10,8 @@
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/link/protection.h"
+#include "client/link/revocations.h"
 #include "common/hash/digest.h"
-#include "common/log.h"
 #include "common/memory.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/auth/key_grant.h"
@@ -145,54 +145,6 @@ static int record_secret (dfs_t *remote, const keypair_t *pair, const json_t *ol
 
 /* --- following the primary --- */
 
-/* These are the values of HOW that are not a time of expiry. */
-enum { KEY_REMOVE, KEY_DISABLE };
-
-static int end_named_key (dfs_t *local, const char *name, uint64_t how,
-                          dfs_error_t *err)
-{
-    if (how == KEY_REMOVE)
-        return dfs_program_remove (local, name, err);
-    const int rc =
-        how == KEY_DISABLE ? DFS_EINVAL : dfs_program_set (local, name, NULL, how, err);
-    /* The brokers refuse a time that has passed. */
-    return rc == DFS_EINVAL ? dfs_user_disable (local, name, true, err) : rc;
-}
-
-static int end_key (dfs_t *local, const json_t *list, const json_t *key, uint64_t how,
-                    dfs_error_t *err)
-{
-    const json_t *owner = credentials_find (list, credentials_number (key, "owner"));
-    char *name = memory_printf ("%s/%s", credentials_text (owner, "name"),
-                                credentials_text (key, "name"));
-    int rc = end_named_key (local, name, how, err);
-
-    if (rc == DFS_ENOENT && how != KEY_REMOVE) /* only a shared name has the owner */
-        rc = end_named_key (local, credentials_text (key, "name"), how, err);
-    if (rc == 0 && how == KEY_DISABLE)
-        log_warn ("key_disabled", "key=%s", credentials_text (key, "name"));
-    free (name);
-    return rc;
-}
-
-int link_keys_disable (const tree_root_t *tree, const json_t *dir, dfs_error_t *err)
-{
-    json_t *list, *key, *grant;
-    int rc = link_principals_list (tree->dfs, tree->path, &list, err);
-    const char *id;
-    size_t i;
-
-    json_object_foreach (list, id, key)
-    {
-        json_array_foreach (json_object_get (key, "grants"), i,
-                            grant) if (rc == 0 && !json_object_get (key, "disabled") &&
-                                       json_equal (dir, json_object_get (grant, "dir")))
-            rc = end_key (tree->dfs, list, key, KEY_DISABLE, err);
-    }
-    json_decref (list);
-    return rc < 0 ? rc : 0;
-}
-
 static int revoke_entry (dfs_t *local, const char *cluster, const json_t *list,
                          const json_t *entry, const json_t *principals,
                          dfs_error_t *err)
@@ -209,7 +161,7 @@ static int revoke_entry (dfs_t *local, const char *cluster, const json_t *list,
         (!owner || json_object_get (owner, "disabled") ||
          json_object_get (original, "disabled") ||
          (json_object_get (original, "id") && !agree (original, entry, "id"))))
-        rc = end_key (local, list, entry, KEY_REMOVE, err);
+        rc = link_key_end (local, list, entry, KEY_REMOVE, err);
     if (members && !original)
         rc = dfs_group_edit (local, name, NULL, 0, true, err);
     for (size_t i = 0; rc == 0 && original && i < json_array_size (members); i++) {
@@ -255,7 +207,7 @@ static int is_surplus (const json_t *grant, const json_t *others,
             strcmp (credentials_text (grant, "s3"),
                     credentials_text (json_array_get (others, i), "s3")) == 0)
             return 0;
-    char *dir = credentials_unescape (memory_strdup (credentials_text (grant, "dir")));
+    char *dir = codec_unescape (credentials_text (grant, "dir"), NULL);
     dfs_read_at (tree->dfs, version);
     int rc = dir[1] ? tree_stat (tree, dir + 1, 0, &then, err)
                     : json_object_get (grant, "s3") != NULL;
@@ -277,12 +229,11 @@ static bool is_revoked (const json_t *adopted, const json_t *copy)
             json_object_get (copy, "disabled"));
 }
 
-/* Disables each key whose copy among THEIRS is revoked, or reaches less at VERSION. A
- * grant follows its directory through a rename, but not into a copy, and cannot be
- * changed. ADOPTED is the primary's LINK_KEYS. */
-static int limit_keys (const tree_root_t *local, const tree_root_t *remote,
-                       json_t *theirs, json_t *adopted, uint64_t version,
-                       dfs_error_t *err)
+/* A grant follows its directory through a rename, but not into a copy, and cannot be
+ * changed. */
+int link_keys_limit (const tree_root_t *local, const tree_root_t *remote,
+                     json_t *theirs, json_t *adopted, bool former, uint64_t version,
+                     dfs_error_t *err)
 {
     json_t *ours, *key;
     int rc = link_principals_list (local->dfs, local->path, &ours, err);
@@ -296,7 +247,9 @@ static int limit_keys (const tree_root_t *local, const tree_root_t *remote,
         const uint64_t expiry = (uint64_t)credentials_number (copy, "expires_ns"),
                        own = (uint64_t)credentials_number (key, "expires_ns");
 
-        if (rc != 0 || json_object_get (key, "disabled"))
+        if (rc != 0 || json_object_get (key, "disabled") ||
+            (former &&
+             (!was || json_array_size (json_object_get (key, "grants")) == 0)))
             continue;
         rc = is_revoked (was, copy);
         for (size_t i = 0;
@@ -305,10 +258,10 @@ static int limit_keys (const tree_root_t *local, const tree_root_t *remote,
              i++)
             rc = is_surplus (grant, others, remote, version, err);
         if (rc > 0)
-            rc = end_key (local->dfs, ours, key, KEY_DISABLE, err);
+            rc = link_key_end (local->dfs, ours, key, KEY_DISABLE, err);
         else if (rc == 0 && was && expiry && !agree (was, copy, "expires_ns") &&
                  (!own || expiry < own))
-            rc = end_key (local->dfs, ours, key, expiry, err);
+            rc = link_key_end (local->dfs, ours, key, expiry, err);
     }
     json_decref (ours);
     return rc;
@@ -330,6 +283,22 @@ static int load_adopted (dfs_t *remote, const char *path, json_t **out,
         rc = dfs_rights (remote, path, NULL, &rights, NULL, NULL, err);
     json_decref (pending);
     return rc < 0 && rc != DFS_EPERM ? rc : rights.in_mirror != 0;
+}
+
+/* After a canceled takeover, TREE is an ordinary mirror, but the primary still has the
+ * copies of the local keys from its own takeover. */
+static int limit_originals (dfs_t *local, dfs_t *remote, const mirror_record_t *tree,
+                            json_t *now, uint64_t version, dfs_error_t *err)
+{
+    json_auto_t *adopted = NULL;
+    const int rc = link_record_load (remote, tree->source, LINK_ADOPTED, &adopted, err);
+    json_t *former = json_object_get (adopted, LINK_FORMER);
+
+    return rc < 0 || json_object_size (former) == 0
+               ? rc
+               : link_keys_limit (&(tree_root_t){local, tree->path},
+                                  &(tree_root_t){remote, tree->source}, now, former,
+                                  true, version, err);
 }
 
 /* Returns the OLD record without the access that the list NOW lacks. A primary that has
@@ -375,7 +344,10 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
     int rc = tree->demoted ? load_adopted (remote, tree->source, &adopted, err) : 0;
     const uint64_t compared = rc == 0 ? version : 0;
 
-    if (rc >= 0 && (rc = link_principals_list (remote, tree->source, &now, err)) >= 0)
+    const int hidden = rc =
+        rc < 0 ? rc : link_principals_list (remote, tree->source, &now, err);
+
+    if (rc >= 0)
         rc = link_record_load (local, tree->path, LINK_PRINCIPALS, &old, err);
     json_object_foreach (now, id, entry)
     {
@@ -391,17 +363,27 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
             json_object_get (entry, "id") && !json_object_get (entry, "origin"))
             rc = record_secret (remote, &pair, before, entry, err);
     }
+    if (rc == 0) /* before the record forgets the removed members */
+        rc = link_members_limit (&(tree_root_t){local, tree->path},
+                                 json_object_get (adopted, LINK_KEYS), old, now,
+                                 tree->rebuilt, err);
+    if (rc == 0 && tree->rebuilt && !tree->local_version && adopted &&
+        (rc = link_record_save (local, tree->path, LINK_REBUILT, adopted, err)) == 0)
+        rc = link_rebuilt_limit (&(tree_root_t){local, tree->path},
+                                 version ? remote : NULL, adopted, now, err);
     json_t *record =
         tree->went_back && !version ? keep_common (old, now) : json_incref (now);
-    if (rc == 0 && !json_equal (old, record) &&
+    if (rc == 0 && !tree->demoted && !hidden && !json_equal (old, record))
+        rc = limit_originals (local, remote, tree, now, version, err);
+    if (rc >= 0 && !json_equal (old, record) &&
         (rc = link_principals_revoke (local, tree->cluster, tree->id ? tree->id : "",
                                       record, err)) >= 0)
         rc = link_record_save (local, tree->path, LINK_PRINCIPALS, record, err);
     json_decref (record);
     if (rc == 0 && tree->demoted)
-        rc = limit_keys (&(tree_root_t){local, tree->path},
-                         &(tree_root_t){remote, tree->source}, now,
-                         json_object_get (adopted, LINK_KEYS), compared, err);
+        rc = link_keys_limit (
+            &(tree_root_t){local, tree->path}, &(tree_root_t){remote, tree->source},
+            now, json_object_get (adopted, LINK_KEYS), false, compared, err);
     rc = rc < 0 ? rc : (int)json_object_size (now);
     explicit_bzero (&pair, sizeof pair);
     json_decref (adopted);
@@ -414,7 +396,7 @@ int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
 
 bool link_grant_is_in (const json_t *grant, const mirror_record_t *tree)
 {
-    char *dir = credentials_unescape (memory_strdup (credentials_text (grant, "dir")));
+    char *dir = codec_unescape (credentials_text (grant, "dir"), NULL);
     const bool inside = path_is_within (dir, tree->path);
 
     free (dir);
@@ -444,7 +426,7 @@ static int withdraw_key (dfs_t *local, const mirror_record_t *tree, const json_t
         if (link_grant_is_in (json_array_get (grants, i), tree))
             json_array_remove (grants, i);
     if (json_array_size (grants) == 0)
-        return end_key (local, list, key, KEY_REMOVE, err);
+        return link_key_end (local, list, key, KEY_REMOVE, err);
     int rc = json_array_size (grants) == n
                  ? 1
                  : credentials_list (local, "/", &id, &secrets, err);
@@ -458,10 +440,10 @@ static int withdraw_key (dfs_t *local, const mirror_record_t *tree, const json_t
     json_object_set (key, "secret",
                      json_object_get (credentials_find (secrets, id), "secret"));
     if (rc == 0)
-        rc =
-            credentials_detach_key (list, key)
-                ? end_key (local, list, credentials_find (secrets, id), KEY_REMOVE, err)
-                : credentials_import_one (local, key, err);
+        rc = credentials_detach_key (list, key)
+                 ? link_key_end (local, list, credentials_find (secrets, id),
+                                 KEY_REMOVE, err)
+                 : credentials_import_one (local, key, err);
     json_decref (secrets);
     return rc < 0 ? rc : 0;
 }
@@ -471,23 +453,27 @@ int link_principals_withdraw (dfs_t *local, const mirror_record_t *tree,
 {
     json_t *adopted, *list = NULL, *entry;
     int rc = link_record_load (local, tree->path, LINK_ADOPTED, &adopted, err);
+    const int hidden = rc < 0 ? rc : link_principals_list (local, "/", &list, err);
     const char *who, *text;
 
+    rc = hidden < 0 ? hidden : 0;
     json_object_foreach (adopted, who, entry)
     {
+        const json_t *now = credentials_find (
+            list, credentials_number (json_object_get (adopted, LINK_IDS), who));
+        const char *name = now ? credentials_text (now, "name") : who;
+
         for (size_t i = 0;
              rc == 0 && (text = json_string_value (json_array_get (entry, i))); i++) {
-            char *path = credentials_unescape (memory_strdup (text));
+            char *path = codec_unescape (text, NULL);
 
-            rc = link_settings_lower (local, path, who, DFS_RIGHT_NONE, err);
+            rc = link_settings_lower (local, path, name, DFS_RIGHT_NONE, err);
             free (path);
         }
     }
-    if (rc == 0)
-        rc = link_principals_list (local, "/", &list, err);
     json_object_foreach (list, who, entry)
     {
-        if (rc == 0 && json_object_get (entry, "owner") &&
+        if (rc == 0 && !hidden && json_object_get (entry, "owner") &&
             link_principal_is_from (entry, tree->cluster))
             rc = withdraw_key (local, tree, list, entry, err);
     }

@@ -7,7 +7,7 @@
 
 #include "client/lib/tree/tree.h"
 #include "client/link/mirror_record.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/credentials.h"
 
 /* Works like credentials_list without secrets, but returns 1 and omits the grants if
  * the user or the format level does not allow them. */
@@ -15,8 +15,9 @@ int link_principals_list (dfs_t *dfs, const char *dir, json_t **out, dfs_error_t
 /* Updates the record of TREE, which has reached VERSION, and returns the number of
  * principals. While the mirror lags, VERSION is 0 and the grants stay as they are,
  * because they must match its paths. A demoted TREE disables the local keys whose
- * copies the primary has revoked or narrowed. If the primary has gone back in time,
- * the record follows only its revocations until a round completes. */
+ * copies the primary has revoked or narrowed, and repeats the removal of members. If
+ * the primary has gone back in time, the record follows only its revocations until a
+ * round completes. */
 int link_principals_refresh (dfs_t *local, dfs_t *remote, const char *config,
                              const mirror_record_t *tree, uint64_t version,
                              dfs_error_t *err);
@@ -32,8 +33,12 @@ int link_principals_revoke (dfs_t *local, const char *cluster, const char *excep
  * added, and the access of the primary's keys to TREE. */
 int link_principals_withdraw (dfs_t *local, const mirror_record_t *tree,
                               dfs_error_t *err);
-/* Disables the local keys that have a grant whose "dir" in TREE is DIR. */
-int link_keys_disable (const tree_root_t *tree, const json_t *dir, dfs_error_t *err);
+/* Disables each LOCAL key whose copy among THEIRS, the principals of REMOTE, is
+ * revoked, or reaches less at VERSION if that is not 0. ADOPTED is the LINK_KEYS of
+ * REMOTE, or its LINK_FORMER, which limits only those of its keys that reach LOCAL. */
+int link_keys_limit (const tree_root_t *local, const tree_root_t *remote,
+                     json_t *theirs, json_t *adopted, bool former, uint64_t version,
+                     dfs_error_t *err);
 /* Returns true if the GRANT of a local key lies in TREE. */
 bool link_grant_is_in (const json_t *grant, const mirror_record_t *tree);
 /* Returns the statements of the policy of KEY, or an empty text. */

@@ -10,9 +10,13 @@
 
 #include "client/link/check.h"
 #include "client/link/principals.h"
+#include "client/link/revocations.h"
 #include "client/tool/output.h"
 #include "common/memory.h"
+#include "common/units.h"
 #include "msgs/auth/keys.h"
+
+#define COPIES_MAX (4 * MIB) /* the size of LINK_MORE_COPIES */
 
 /* --- the top --- */
 
@@ -61,9 +65,11 @@ typedef struct limiter {
     const tree_root_t *tree;
     const json_t *holders;
     bool by_name;
-    spool_t *everyone; /* the recorded permission by path, or NULL to use HOLDERS */
-    int allowed;       /* on the current directory */
-    json_t *surplus;   /* the names that have more there */
+    const char *who;    /* if not NULL, the argument of link_end_holder */
+    const json_t *kept; /* if not NULL, the argument of link_end_kept */
+    spool_t *everyone;  /* the recorded permission by path, or NULL to use HOLDERS */
+    int allowed;        /* on the current directory */
+    json_t *surplus;    /* the names that have more there */
     dfs_error_t err;
 } limiter_t;
 
@@ -74,10 +80,12 @@ static int note_surplus (const dfs_grant_t *grant, void *arg)
         self->by_name
             ? json_object_get (json_object_get (self->holders, "names"), grant->who)
             : credentials_find (self->holders, grant_holder_id (grant));
+    const char *at = strrchr (grant->who, '@');
 
-    if ((int)grant->right > self->allowed &&
-        (strcmp (grant->who, KEYS_EVERYONE) == 0 ||
-         (!self->everyone && !json_is_integer (same))))
+    if (self->who ? strcmp (at && *self->who == '@' ? at : grant->who, self->who) == 0
+                  : (int)grant->right > self->allowed &&
+                        (strcmp (grant->who, KEYS_EVERYONE) == 0 ||
+                         (!self->everyone && !json_is_integer (same))))
         json_array_append_new (self->surplus, json_string (grant->who));
     return 0;
 }
@@ -86,8 +94,10 @@ static int limit_directory (const tree_entry_t *dir, void *arg)
 {
     limiter_t *self = arg;
     tree_step_t recorded = {0};
+    char key[17];
 
-    if (!dir->shares)
+    snprintf (key, sizeof key, "%" PRIx64, dir->inode);
+    if (!dir->shares || (self->kept && !json_object_get (self->kept, key)))
         return 0;
     char *path = tree_join (self->tree->path, dir->path);
     if (self->everyone)
@@ -100,6 +110,8 @@ static int limit_directory (const tree_entry_t *dir, void *arg)
         rc = dfs_share (self->tree->dfs, path,
                         json_string_value (json_array_get (self->surplus, i)),
                         (enum dfs_right)self->allowed, &self->err);
+    if (rc == 0 && self->kept)
+        rc = link_settings_lower (self->tree->dfs, path, LINK_PUBLIC, 0, &self->err);
     json_decref (self->surplus);
     tree_step_clear (&recorded);
     free (path);
@@ -119,6 +131,16 @@ int link_end_unpaired (const tree_root_t *tree, const char *path, const json_t *
                        bool by_name, dfs_error_t *err)
 {
     return limit_tree (&(limiter_t){tree, holders, .by_name = by_name}, path, err);
+}
+
+int link_end_holder (const tree_root_t *tree, const char *who, dfs_error_t *err)
+{
+    return limit_tree (&(limiter_t){tree, .who = who}, "", err);
+}
+
+int link_end_kept (const tree_root_t *tree, const json_t *kept, dfs_error_t *err)
+{
+    return limit_tree (&(limiter_t){tree, .kept = kept}, "", err);
 }
 
 static void note_everyone (const link_setting_t *setting, void *everyone)
@@ -184,7 +206,7 @@ static int find_inodes (const tree_root_t *tree, json_t *principals, json_t *ino
     }
     json_object_foreach (inodes, name, value)
     {
-        char *path = credentials_unescape (memory_strdup (name));
+        char *path = codec_unescape (name, NULL);
         tree_entry_t dir = {0};
 
         if (rc == 0)
@@ -205,20 +227,53 @@ int link_copies_find (const tree_root_t *tree, const link_settings_t *settings,
     return find_inodes (tree, principals, *out, err);
 }
 
-static void set_place (json_t *places, uint64_t inode, json_t *place)
+typedef struct copies {
+    json_t *inodes;
+    size_t size;
+} copies_t;
+
+static int add_copy (const tree_entry_t *dir, void *arg)
+{
+    copies_t *self = arg;
+
+    if (dir->type != DFS_DIRECTORY)
+        return 0;
+    json_auto_t *place = place_of (dir->path);
+    json_object_set_new (self->inodes, json_string_value (place),
+                         json_integer ((json_int_t)dir->inode));
+    self->size += json_string_length (place) + 16;
+    return self->size > COPIES_MAX;
+}
+
+int link_copies_save_more (const tree_root_t *tree, bool hidden, dfs_error_t *err)
+{
+    json_auto_t *inodes = hidden ? json_object () : NULL;
+    const int rc =
+        hidden ? tree_each (tree, "", add_copy, &(copies_t){inodes, 0}, err) : 0;
+
+    return rc < 0 ? rc
+                  : link_record_save (tree->dfs, tree->path, LINK_MORE_COPIES, inodes,
+                                      err);
+}
+
+static void add_place (json_t *places, uint64_t inode, json_t *place)
 {
     char key[17];
 
     snprintf (key, sizeof key, "%" PRIx64, inode);
-    json_object_set_new (places, key, place);
+    if (json_object_get (places, key))
+        json_decref (place);
+    else
+        json_object_set_new (places, key, place);
 }
 
 void link_places_add (json_t *places, const tree_entry_t *dir)
 {
-    set_place (places, dir->inode, place_of (dir->path));
+    add_place (places, dir->inode, place_of (dir->path));
 }
 
-int link_places_save (const tree_root_t *tree, json_t *places, dfs_error_t *err)
+int link_places_add_keys (const tree_root_t *tree, json_t *places, bool demotes,
+                          dfs_error_t *err)
 {
     json_t *keys, *inodes = json_object (), *inode;
     const char *place;
@@ -228,13 +283,12 @@ int link_places_save (const tree_root_t *tree, json_t *places, dfs_error_t *err)
     json_object_foreach (inodes, place, inode)
     {
         if (json_integer_value (inode))
-            set_place (places, (uint64_t)json_integer_value (inode),
-                       json_string (place));
+            add_place (places, (uint64_t)json_integer_value (inode),
+                       demotes ? json_string (place) : json_integer (0));
     }
     json_decref (inodes);
     json_decref (keys);
-    return rc < 0 ? rc
-                  : link_record_save (tree->dfs, tree->path, LINK_PLACES, places, err);
+    return rc;
 }
 
 int link_end_place (const tree_root_t *tree, const tree_entry_t *dir,
@@ -242,10 +296,13 @@ int link_end_place (const tree_root_t *tree, const tree_entry_t *dir,
 {
     limiter_t self = {tree, holders, .by_name = by_name};
     json_t *place = place_of (dir->path);
-    const int rc = limit_directory (dir, &self)
-                       ? fail_from (err, self.err.code, &self.err)
-                       : link_keys_disable (tree, place, err);
+    char *path = tree_join (tree->path, dir->path);
+    int rc = limit_directory (dir, &self) ? fail_from (err, self.err.code, &self.err)
+                                          : link_keys_disable (tree, place, err);
 
+    if (rc == 0 && dir->shares && !holders)
+        rc = link_settings_lower (tree->dfs, path, LINK_PUBLIC, 0, err);
+    free (path);
     json_decref (place);
     return rc;
 }

@@ -29,24 +29,34 @@ int link_settings_lower (dfs_t *dfs, const char *path, const char *who, int righ
  * LINK_HOLDERS of the new primary, gives no counterpart. That includes "everyone". */
 int link_end_unpaired (const tree_root_t *tree, const char *path, const json_t *holders,
                        bool by_name, dfs_error_t *err);
+/* Ends the permissions in TREE of WHO, or with "@CLUSTER" of all from that cluster. */
+int link_end_holder (const tree_root_t *tree, const char *who, dfs_error_t *err);
+/* Ends all permissions and bucket policies of the directories in KEPT, a LINK_KEPT. */
+int link_end_kept (const tree_root_t *tree, const json_t *kept, dfs_error_t *err);
 /* Lowers the permissions of "everyone" in the REBUILT tree to those that the lost
  * cluster had, as its new PRIMARY has recorded them. */
 int link_limit_everyone (const tree_root_t *rebuilt, const tree_root_t *primary,
                          dfs_error_t *err);
 
 /* Two tables pair the directories that have permissions or grants of keys. LINK_COPIES
- * of the new primary maps their paths at the takeover to its inodes. LINK_PLACES of the
- * old primary maps its inodes to their paths at the demotion, until dfs-link replaces
- * each path with the new primary's inode. A path has the form of a grant's "dir". */
+ * of the new primary maps their paths at the takeover to its inodes. LINK_PLACES of a
+ * mirror maps its inodes to those of the primary. Until a comparison has found that
+ * inode, the value is the path at the demotion, or else 0. A path has the form of a
+ * grant's "dir". */
 
 /* Returns the LINK_COPIES of TREE in *OUT, which the caller owns even after a failure.
  * SETTINGS and PRINCIPALS are its records of the old primary. */
 int link_copies_find (const tree_root_t *tree, const link_settings_t *settings,
                       json_t *principals, json_t **out, dfs_error_t *err);
+/* If the grants of the keys are HIDDEN, stores the other directories of TREE too, as
+ * LINK_MORE_COPIES. Otherwise removes that record. */
+int link_copies_save_more (const tree_root_t *tree, bool hidden, dfs_error_t *err);
 void link_places_add (json_t *places, const tree_entry_t *dir);
-/* Adds the directories of the local keys to PLACES, and stores it. */
-int link_places_save (const tree_root_t *tree, json_t *places, dfs_error_t *err);
-/* Works like link_end_unpaired for DIR alone, and disables its keys. */
+/* Adds the missing directories of the local keys to PLACES. */
+int link_places_add_keys (const tree_root_t *tree, json_t *places, bool demotes,
+                          dfs_error_t *err);
+/* Works like link_end_unpaired for DIR alone, and disables its keys. Without HOLDERS,
+ * its bucket policy ends too. */
 int link_end_place (const tree_root_t *tree, const tree_entry_t *dir,
                     const json_t *holders, bool by_name, dfs_error_t *err);
 

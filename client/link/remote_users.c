@@ -1,256 +1,281 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Each synchronization fetches the complete user lists of both clusters and compares
- * them. */
+ * them. It follows blocks and renames, then removes accounts, and gives keys last. */
 #include "client/link/remote_users.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/link/principals.h"
 #include "client/link/remote_clusters.h"
-#include "common/error.h"
-#include "common/memory.h"
+#include "common/map.h"
 #include "msgs/auth/user_name.h"
 #include "msgs/config/cluster.h"
+#include "msgs/message.h"
+#include "msgs/transport/envelope.h"
 
-#define KEYS_MAX 64 /* for each user */
+enum { KEYS_MAX = 64, KEY_LEN = 32 }; /* KEYS_MAX is for each user */
 
-/* --- the index of keys --- */
+/* The users of a cluster. The member `keys` of each has exactly its machines. */
+typedef struct people {
+    arena_t *arena;
+    map_t *by_id;
+    json_t *by_name, *by_key, *by_access; /* their values are IDs of users */
+} people_t;
 
-/* Returns an object that maps each public key of USERS to the name of its user. */
-static json_t *index_keys (const user_list_t *users)
+typedef struct sync {
+    dfs_t *local;
+    const char *cluster;
+    people_t ours, theirs;
+    bool changed; /* since OURS was fetched */
+} sync_t;
+
+/* --- lists of users --- */
+
+static void add_key (people_t *self, Dfs__User *user, ProtobufCBinaryData key)
 {
-    json_t *out = json_object ();
-
-    for (size_t i = 0; i < users->n; i++)
-        for (size_t k = 0; k < users->all[i].n_keys; k++)
-            json_object_setn_new_nocheck (out, (const char *)users->all[i].keys[k], 32,
-                                          json_string_nocheck (users->all[i].name));
-    return out;
+    if (key.len != KEY_LEN)
+        return;
+    key.data = arena_dup (self->arena, key.data, key.len);
+    message_add (self->arena, user, keys, message_new (self->arena, user_key))->key =
+        key;
+    json_object_setn_new_nocheck (self->by_key, (const char *)key.data, key.len,
+                                  json_integer (user->id));
 }
 
-/* Returns the name of the user who has KEY, or NULL. */
-static const char *owner_of (const json_t *key_index, const uint8_t key[32])
+static int add_page (const Dfs__UsersReply *page, void *arg)
 {
-    return json_string_value (json_object_getn (key_index, (const char *)key, 32));
-}
+    people_t *self = arg;
 
-/* --- one user --- */
+    for (size_t i = 0; i < page->n_users; i++) {
+        const Dfs__User *from = page->users[i];
 
-/* Gives USER the keys of ORIGINAL. A key that already belongs to another local user is
- * skipped, so it keeps authenticating that user. */
-static void copy_keys (const json_t *key_index, const user_keys_t *original,
-                       user_keys_t *user)
-{
-    for (size_t i = 0; i < original->n_keys && user->n_keys < KEYS_MAX; i++) {
-        const char *owner = owner_of (key_index, original->keys[i]);
-        if (!owner || strcmp (owner, user->name) == 0)
-            memcpy (user->keys[user->n_keys++], original->keys[i], 32);
+        if (!from->removed && from->owner && from->access && *from->access)
+            json_object_set_new_nocheck (self->by_access, from->access,
+                                         json_integer (from->owner));
+        if (from->removed || from->group || from->owner || from->gateway)
+            continue;
+        Dfs__User *user = message_copy (self->arena, &from->base);
+        user->n_keys = 0;
+        add_key (self, user, from->key);
+        for (size_t k = 0; k < from->n_keys; k++)
+            if (from->keys[k]->kind == DFS__KEY_KIND__KEY_MACHINE)
+                add_key (self, user, from->keys[k]->key);
+        map_put (self->by_id, user->id, user);
+        json_object_set_new_nocheck (self->by_name, user->name,
+                                     json_integer (user->id));
     }
+    return 0;
 }
 
-/* Returns true if OLD has exactly the keys of USER, none of which has another owner. */
-static bool has_same_keys (const json_t *key_index, const user_keys_t *old,
-                           const user_keys_t *user)
+static void people_clear (people_t *self)
 {
-    for (size_t i = 0; i < user->n_keys; i++)
-        if (!owner_of (key_index, user->keys[i]))
-            return false;
-    return old->n_keys == user->n_keys;
+    arena_destroy (&self->arena);
+    map_destroy (&self->by_id, NULL);
+    json_decref (self->by_name);
+    json_decref (self->by_key);
+    json_decref (self->by_access);
 }
 
-static int sync_user (dfs_t *local, const user_list_t *local_users,
-                      const json_t *key_index, const user_keys_t *original,
-                      const char *cluster, size_t *n, dfs_error_t *err)
+static int people_fetch (people_t *self, dfs_t *dfs, dfs_error_t *err)
 {
-    uint8_t keys[KEYS_MAX][32];
-    user_keys_t user = {.origin = original->id, .keys = keys};
-    int len = snprintf (user.name, sizeof user.name, "%s@%s", original->name, cluster);
-    int rc = 0;
-
-    if (len >= (int)sizeof user.name) /* the name is too long */
-        return 0;
-    const user_keys_t *old = user_list_find (local_users, user.name);
-    copy_keys (key_index, original, &user);
-    *n += user.n_keys > 0;
-    if (old && !old->origin) /* a local user's email address looks like this name */
-        return 0;
-    /* The name now belongs to another person, who must not inherit the permissions. */
-    if (old && old->origin != user.origin) {
-        rc = dfs_user_remove (local, user.name, err);
-        old = NULL;
-    }
-    if (rc < 0 || (old ? has_same_keys (key_index, old, &user) : user.n_keys == 0))
-        return rc;
-    return remote_user_set (local, &user, err);
+    people_clear (self);
+    *self = (people_t){arena_new (SIZE_MAX), map_new (0), json_object (),
+                       json_object (), json_object ()};
+    return users_request_pages (dfs, *MESSAGE (Users, users, WITH (keys, true)),
+                                add_page, self, err);
 }
 
-/* --- all users --- */
-
-/* Returns true if NAME belongs to a remote user of CLUSTER, as "anna@b" does for
- * "b". */
-static bool is_from (const char *name, const char *cluster)
+static Dfs__User *find (const people_t *self, const json_t *id)
 {
-    const char *at = strrchr (name, '@');
-
-    return at && strcmp (at + 1, cluster) == 0;
+    return id ? map_get (self->by_id, (uint64_t)json_integer_value (id)) : NULL;
 }
 
-/* Returns the user of REMOTE_USERS who has the ID of the remote user ACCOUNT, but
- * another name, or NULL. */
-static const user_keys_t *find_renamed (const user_list_t *remote_users,
-                                        const user_keys_t *account)
+static Dfs__User *find_key (const people_t *self, const uint8_t *key)
 {
-    char name[sizeof account->name];
-
-    snprintf (name, sizeof name, "%s", account->name);
-    *strrchr (name, '@') = 0;
-    const user_keys_t *same = user_list_find (remote_users, name);
-    if (same && same->id == account->origin)
-        return NULL;
-    for (size_t i = 0; i < remote_users->n; i++)
-        if (remote_users->all[i].id == account->origin)
-            return &remote_users->all[i];
-    return NULL;
+    return find (self, json_object_getn (self->by_key, (const char *)key, KEY_LEN));
 }
 
-static int is_blocked (const dfs_user_t *user, void *id)
+/* --- identity --- */
+
+/* Returns the name that the other cluster's user NAME has here. */
+static char *local_name (const sync_t *self, const char *name)
 {
-    return user->id == *(uint32_t *)id && user->disabled;
+    char *text =
+        arena_need (self->ours.arena, strlen (name) + strlen (self->cluster) + 2);
+
+    sprintf (text, "%s@%s", name, self->cluster);
+    return text;
 }
 
-/* Returns 1 if ACCOUNT may pass to ORIGINAL. The ID alone is no proof, because a
- * restored cluster assigns new ones. A blocked account lists no keys, but also gives no
- * access. */
-static int may_follow (dfs_t *local, user_keys_t *account, const user_keys_t *original,
-                       dfs_error_t *err)
+static bool is_remote (const sync_t *self, const Dfs__User *account)
 {
+    const char *at = strrchr (account->name, '@');
+
+    return account->origin && at && strcmp (at + 1, self->cluster) == 0;
+}
+
+/* Returns a user of the other cluster who shares a machine key with ACCOUNT, or NULL.
+ * It prefers the user with the same ID. */
+static const Dfs__User *find_by_machine (const sync_t *self, const Dfs__User *account)
+{
+    const Dfs__User *found = NULL, *user;
+
     for (size_t i = 0; i < account->n_keys; i++)
-        for (size_t k = 0; k < original->n_keys; k++)
-            if (memcmp (account->keys[i], original->keys[k], sizeof *account->keys) ==
-                0)
-                return 1;
-    return account->n_keys ? 0 : dfs_users (local, is_blocked, &account->id, err);
+        if ((user = find_key (&self->theirs, account->keys[i]->key.data)) &&
+            (!found || user->id == account->origin))
+            found = user;
+    return found;
 }
 
-/* Renames USER to NAME@CLUSTER. A refusal is no error, because the account is then
- * replaced like that of another person. */
-static int rename_account (dfs_t *local, user_keys_t *user, const char *name,
-                           const char *cluster, dfs_error_t *err)
+/* Returns true if the user with the ID of ACCOUNT owns one of its access keys there. */
+static bool shares_access_key (const sync_t *self, const Dfs__User *account)
 {
-    char *wanted = memory_printf ("%s@%s", name, cluster);
-    dfs_error_t cause = {0};
-    const int rc = dfs_user_rename (local, user->name, wanted, &cause);
+    const json_t *owner;
+    const char *access;
 
-    if (rc == 0)
-        snprintf (user->name, sizeof user->name, "%s", wanted);
-    free (wanted);
-    return rc == 0 || rc == DFS_EVERSION || rc == DFS_EINVAL || rc == DFS_EEXIST ||
-                   rc == DFS_ENOENT
-               ? 0
-               : fail_from (err, rc, &cause);
+    json_object_foreach (self->ours.by_access, access, owner)
+    {
+        if (json_integer_value (owner) == account->id &&
+            json_integer_value (json_object_get (self->theirs.by_access, access)) ==
+                account->origin)
+            return true;
+    }
+    return false;
 }
 
-/* Returns true if USER is the remote user NAME@CLUSTER. */
-static bool is_called (const user_keys_t *user, const char *name, const char *cluster)
+/* Returns true if the other cluster has a user with the ID and the name of ACCOUNT. */
+static bool is_current (const sync_t *self, const Dfs__User *account)
 {
-    const size_t len = strlen (name);
+    const Dfs__User *user =
+        self->theirs.by_id ? map_get (self->theirs.by_id, account->origin) : NULL;
 
-    return user->origin && strncmp (user->name, name, len) == 0 &&
-           user->name[len] == '@' && strcmp (user->name + len + 1, cluster) == 0;
+    return user && strcmp (local_name (self, user->name), account->name) == 0;
 }
 
-/* Repeats the renames of CLUSTER, so that its users keep their permissions and a block
- * stays in force. An account that still has the new name makes way. */
-static int follow_renames (dfs_t *local, user_list_t *local_users,
-                           const user_list_t *remote_users, const char *cluster,
+/* --- changes --- */
+
+/* A refusal is no error, because the account is then replaced like that of another
+ * person. */
+static int forgive (int rc)
+{
+    return rc == DFS_EVERSION || credentials_is_refusal (rc) ? 0 : rc;
+}
+
+static int rename_account (sync_t *self, Dfs__User *account, char *name,
                            dfs_error_t *err)
 {
-    bool changed = false;
-    int rc = 0;
+    const int rc = dfs_user_rename (self->local, account->name, name, err);
 
-    for (size_t i = 0; rc == 0 && i < local_users->n; i++) {
-        user_keys_t *account = &local_users->all[i];
-        const user_keys_t *original =
-            account->origin && is_from (account->name, cluster)
-                ? find_renamed (remote_users, account)
-                : NULL;
-
-        if (!original || (rc = may_follow (local, account, original, err)) <= 0)
-            continue;
-        const char *name = original->name;
-        rc = 0;
-        changed = true;
-        for (size_t k = 0; rc == 0 && k < local_users->n; k++) {
-            char former[USER_NAME_SIZE];
-
-            if (!is_called (&local_users->all[k], name, cluster))
-                continue;
-            user_name_former (name, local_users->all[k].id, former);
-            rc = rename_account (local, &local_users->all[k], former, cluster, err);
-        }
-        if (rc == 0)
-            rc = rename_account (local, account, name, cluster, err);
+    if (rc == 0) {
+        json_object_del (self->ours.by_name, account->name);
+        json_object_set_new_nocheck (self->ours.by_name, account->name = name,
+                                     json_integer (account->id));
     }
-    if (rc < 0 || !changed)
-        return rc;
-    user_list_clear (local_users);
-    return user_list_fetch (local, local_users, err);
+    return forgive (rc);
 }
 
-/* Removes the remote users of CLUSTER that are not in REMOTE_USERS, or all of them if
- * REMOTE_USERS is NULL. */
-static int remove_stale (dfs_t *local, const user_list_t *local_users,
-                         const user_list_t *remote_users, const char *cluster,
-                         dfs_error_t *err)
+/* Repeats a rename, so that ACCOUNT keeps its permissions. That needs its ID and one of
+ * its machines or access keys, because a rebuilt cluster assigns new IDs. Either of
+ * them is enough to pass a block on to a new account. */
+static int follow (sync_t *self, Dfs__User *account, dfs_error_t *err)
 {
+    const Dfs__User *original = find_by_machine (self, account);
+    const bool proven =
+        original ? original->id == account->origin
+                 : !is_current (self, account) && shares_access_key (self, account);
+    char former[USER_NAME_SIZE];
     int rc = 0;
 
-    for (size_t i = 0; rc == 0 && i < local_users->n; i++) {
-        char name[sizeof local_users->all[i].name];
-        snprintf (name, sizeof name, "%s", local_users->all[i].name);
-        if (!local_users->all[i].origin || !is_from (name, cluster))
-            continue;
-        *strrchr (name, '@') = 0;
-        if (!remote_users || !user_list_find (remote_users, name))
-            rc = dfs_user_remove (local, local_users->all[i].name, err);
-        if (rc == DFS_ENOENT) /* another dfs-link was faster */
-            rc = 0;
+    if (!original)
+        original = map_get (self->theirs.by_id, account->origin);
+    if (!original || !(proven || account->disabled) ||
+        (original->id == account->origin && is_current (self, account)))
+        return 0;
+    char *name = local_name (self, original->name);
+    Dfs__User *holder = find (&self->ours, json_object_get (self->ours.by_name, name));
+    self->changed = true;
+    if (holder && holder->origin &&
+        (holder->origin != original->id || (proven && !holder->disabled))) {
+        user_name_former (original->name, holder->id, former);
+        rc = rename_account (self, holder, local_name (self, former), err);
     }
+    if (rc < 0 || (proven && (rc = rename_account (self, account, name, err)) < 0))
+        return rc;
+    if (!account->disabled || account->name == name)
+        return 0;
+    rc = remote_user_set (self->local, name, original->id, NULL, 0, err);
+    return forgive (rc < 0 ? rc : dfs_user_disable (self->local, name, true, err));
+}
+
+/* A different person with the same name must not inherit the access of ACCOUNT. */
+static int remove_if_stale (sync_t *self, Dfs__User *account, dfs_error_t *err)
+{
+    if (is_current (self, account))
+        return 0;
+    const int rc = dfs_user_remove (self->local, account->name, err);
+    self->changed = true;
+    return rc == DFS_ENOENT ? 0 : rc; /* another dfs-link was faster */
+}
+
+static int each_account (sync_t *self,
+                         int (*each) (sync_t *self, Dfs__User *account,
+                                      dfs_error_t *err),
+                         dfs_error_t *err)
+{
+    Dfs__User *account;
+    int rc = 0;
+
+    for (size_t cursor = 0;
+         rc == 0 && (account = map_next (self->ours.by_id, &cursor));)
+        rc = is_remote (self, account) ? each (self, account, err) : 0;
     return rc;
 }
 
-/* Returns the owned name of the user of USERS whose key CONFIG has, or NULL. The name
- * in CONFIG may be from before a rename. */
-static char *find_own (const user_list_t *users, const cluster_t *config)
+/* Gives the account of ORIGINAL its keys, and counts it in *N if it has any. A key that
+ * belongs to another local user is skipped, so it keeps authenticating that user. */
+static int set_keys (sync_t *self, const Dfs__User *original, size_t *n,
+                     dfs_error_t *err)
 {
-    json_t *key_index = index_keys (users);
-    keypair_t pair;
-    const char *name =
-        keys_load_secret (config->keys_dir, "user", config->user, &pair, NULL) == 0
-            ? owner_of (key_index, pair.public_key)
-            : NULL;
-    char *own = name ? memory_strdup (name) : NULL;
+    const char *name = local_name (self, original->name);
+    const Dfs__User *old =
+        find (&self->ours, json_object_get (self->ours.by_name, name));
+    ProtobufCBinaryData keys[KEYS_MAX];
+    size_t wanted = 0, kept = 0;
 
-    explicit_bzero (&pair, sizeof pair);
-    json_decref (key_index);
-    return own;
+    /* A local user's email address can look like this name. */
+    if (strlen (name) >= USER_NAME_SIZE || (old && !old->origin))
+        return 0;
+    for (size_t i = 0; !original->disabled && i < original->n_keys && wanted < KEYS_MAX;
+         i++) {
+        const Dfs__User *owner = find_key (&self->ours, original->keys[i]->key.data);
+
+        if (!owner || owner == old)
+            keys[wanted++] = original->keys[i]->key;
+        kept += owner && owner == old;
+    }
+    *n += wanted > 0;
+    if (wanted == kept && kept == (old ? old->n_keys : 0))
+        return 0;
+    self->changed = true;
+    return remote_user_set (self->local, name, original->id, keys, wanted, err);
 }
 
-/* Fetches the users of CLUSTER, and sets *OWN_NAME to the user as whom this cluster
- * connects there. That user has a key, so a list without it shows that the brokers do
- * not report keys. */
-static int fetch_users (const char *config, const char *cluster, char **own_name,
-                        user_list_t *remote_users, dfs_error_t *err)
+/* --- a synchronization --- */
+
+/* Fetches the users of the other cluster, and sets *OWN to the user as whom this
+ * cluster connects there, whose name may have changed. That user has a key, so a list
+ * without it shows that the brokers do not report keys. */
+static int fetch_theirs (sync_t *self, const char *config, const Dfs__User **own,
+                         dfs_error_t *err)
 {
-    const dfs_options_t options = {0};
-    char *path = cluster_known (config, cluster);
+    char *path = cluster_known (config, self->cluster);
     cluster_t *remote_config = NULL;
-    dfs_t *remote = remote_clusters_open (config, cluster, &options, err);
+    dfs_t *remote =
+        remote_clusters_open (config, self->cluster, &(dfs_options_t){0}, err);
     int rc = remote ? 0 : err->code;
+    keypair_t pair;
 
     if (rc == 0 && !(remote_config = cluster_load_client (path, err)))
         rc = err->code;
@@ -258,68 +283,74 @@ static int fetch_users (const char *config, const char *cluster, char **own_name
         rc = fail (
             err, DFS_EINVAL,
             "cluster %s has 'security = none', so it does not authenticate its users",
-            cluster);
+            self->cluster);
     if (rc == 0)
-        rc = user_list_fetch (remote, remote_users, err);
-    if (rc == 0 && !(*own_name = find_own (remote_users, remote_config)))
+        rc = people_fetch (&self->theirs, remote, err);
+    if (rc == 0 && (keys_load_secret (remote_config->keys_dir, "user",
+                                      remote_config->user, &pair, NULL) < 0 ||
+                    !(*own = find_key (&self->theirs, pair.public_key))))
         rc = fail (err, DFS_EVERSION,
                    "cluster %s does not report the public keys of its users: its "
                    "brokers run an older version of dfs",
-                   cluster);
+                   self->cluster);
+    explicit_bzero (&pair, sizeof pair);
     cluster_destroy (&remote_config);
     dfs_close (&remote);
     free (path);
     return rc;
 }
 
-/* Returns false for the other cluster's own remote users, for its dfs-link user, and
- * for the user as whom this cluster connects there. */
-static bool is_importable (const user_keys_t *user, const char *own_name)
+static int refresh (sync_t *self, dfs_error_t *err)
 {
-    return !user->origin && strcmp (user->name, own_name) != 0 &&
-           strcmp (user->name, CLUSTER_LINK_USER) != 0;
+    const bool changed = self->changed;
+
+    self->changed = false;
+    return changed ? people_fetch (&self->ours, self->local, err) : 0;
 }
 
 int remote_users_sync (dfs_t *local, const char *config, const char *cluster, size_t *n,
                        dfs_error_t *err)
 {
-    user_list_t local_users = {0}, remote_users = {0};
-    char *own_name = NULL;
-    int rc = fetch_users (config, cluster, &own_name, &remote_users, err);
+    sync_t self = {local, cluster, .changed = true};
+    const Dfs__User *own = NULL, *user;
+    int rc = fetch_theirs (&self, config, &own, err);
 
     *n = 0;
-    if (rc == 0)
-        rc = user_list_fetch (local, &local_users, err);
-    if (rc == 0)
-        rc = follow_renames (local, &local_users, &remote_users, cluster, err);
-    json_t *key_index = index_keys (&local_users);
+    const bool fetched = rc == 0 && (rc = refresh (&self, err)) == 0 &&
+                         (rc = each_account (&self, follow, err)) == 0 &&
+                         (rc = refresh (&self, err)) == 0;
     /* The failure for one user must not keep the revoked keys of another one valid. */
-    const bool fetched = rc == 0;
     if (fetched)
-        rc = remove_stale (local, &local_users, &remote_users, cluster, err);
-    for (size_t i = 0;
-         fetched && i < remote_users.n && rc != DFS_EUNAVAIL && rc != DFS_ETIMEOUT;
-         i++) {
+        rc = each_account (&self, remove_if_stale, err);
+    /* The second pass gives the keys that the first one has taken from other users. */
+    for (int pass = 0; fetched && (pass == 0 || (pass == 1 && self.changed && rc == 0));
+         pass++) {
         dfs_error_t cause = {0};
-        if (is_importable (&remote_users.all[i], own_name) &&
-            sync_user (local, &local_users, key_index, &remote_users.all[i], cluster, n,
-                       &cause) < 0)
-            rc = fail (err, cause.code, "%s", cause.text);
+
+        if (refresh (&self, &cause) < 0) {
+            rc = fail_from (err, cause.code, &cause);
+            break;
+        }
+        *n = 0;
+        for (size_t cursor = 0; rc != DFS_EUNAVAIL && rc != DFS_ETIMEOUT &&
+                                (user = map_next (self.theirs.by_id, &cursor));)
+            if (!user->origin && user != own &&
+                strcmp (user->name, CLUSTER_LINK_USER) != 0 &&
+                set_keys (&self, user, n, &cause) < 0)
+                rc = fail_from (err, cause.code, &cause);
     }
-    json_decref (key_index);
-    free (own_name);
-    user_list_clear (&local_users);
-    user_list_clear (&remote_users);
+    people_clear (&self.ours);
+    people_clear (&self.theirs);
     return rc;
 }
 
 int remote_users_remove_all (dfs_t *local, const char *cluster, dfs_error_t *err)
 {
-    user_list_t local_users = {0};
+    sync_t self = {local, cluster, .changed = true};
     int rc = link_principals_revoke (local, cluster, "", NULL, err);
 
-    if (rc == 0 && (rc = user_list_fetch (local, &local_users, err)) == 0)
-        rc = remove_stale (local, &local_users, NULL, cluster, err);
-    user_list_clear (&local_users);
+    if (rc == 0 && (rc = refresh (&self, err)) == 0)
+        rc = each_account (&self, remove_if_stale, err);
+    people_clear (&self.ours);
     return rc;
 }

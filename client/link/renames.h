@@ -16,8 +16,11 @@ typedef struct link_renames {
     const json_t *holders;             /* as in link_end_unpaired */
     uint64_t from_version, to_version; /* when both trees last matched; 0: unknown */
     uint64_t max_inode;                /* of the source at that time */
+    uint64_t last_inode;               /* the same from the record; 0: unknown */
     /* If not 0, the trees may lack a rename since they matched at these versions. */
     uint64_t earlier, to_earlier;
+    /* Is called with the steps in PASS, before any of them is applied. */
+    int (*before_pass) (const struct link_renames *self, dfs_error_t *err);
     /* The other members start zeroed. The caller clears the first two. */
     spool_t origins, moved; /* the former paths by inode, and the new ones by those */
     spool_t tried;          /* the paths that this pass leaves to the next one */
@@ -30,9 +33,18 @@ typedef struct link_renames {
 /* Renames those directories that PLAN would create under a new name. Returns 1 if PLAN
  * is outdated. The caller must then make a new one, and call the function again. */
 int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_t *err);
+/* Counts the entries that the final PLAN creates, and those among its deletions that
+ * return under the same path, or in the copy of a renamed directory. Above the limit of
+ * deletions, it also finds moved files. */
+int link_renames_count (link_renames_t *self, const tree_job_t *plan, uint64_t *added,
+                        uint64_t *kept, dfs_error_t *err);
 /* Returns 1 if the source's directory FROM has taken the name of another directory,
  * whose copy is TO. The settings of TO must not apply to the content of FROM. */
 int link_renames_is_replaced (const link_renames_t *self, const tree_entry_t *from,
+                              const tree_entry_t *to, dfs_error_t *err);
+/* Returns 1 if TO may be the copy of another directory than FROM. That also covers an
+ * expired history, and a reused name above FROM. */
+int link_renames_is_doubtful (const link_renames_t *self, const tree_entry_t *from,
                               const tree_entry_t *to, dfs_error_t *err);
 
 #endif

@@ -10,14 +10,10 @@
 
 #include "client/lib/internal.h"
 #include "client/link/protection.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/credentials.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
-#include "common/units.h"
-
-#define SETTINGS_DIR "/.dfs/settings"
-#define RECORD_MAX   (64 * MIB)
 
 /* The keys are the paths in hexadecimal, because a JSON key must be UTF-8. */
 struct link_settings {
@@ -26,15 +22,6 @@ struct link_settings {
     json_t *visited; /* the keys that the running comparison has visited */
     bool changed;
 };
-
-static char *file_of (const char *path, const char *kind)
-{
-    char *record = mirror_record_file (path),
-         *file = memory_printf (SETTINGS_DIR "%s%s", strrchr (record, '/'), kind);
-
-    free (record);
-    return file;
-}
 
 static char *key_of (const char *path)
 {
@@ -50,24 +37,6 @@ static uint64_t number (const json_t *entry, const char *key)
 }
 
 /* --- the file --- */
-
-int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,
-                      dfs_error_t *err)
-{
-    char *file = file_of (path, kind);
-    dfs_get_item_t item = {.source = file, .length = UINT64_MAX};
-    void *text = NULL;
-    int rc = dfs_get_memory (dfs, &item, RECORD_MAX, &text, err);
-
-    *out = rc == 0 ? json_loadb (text, item.size, 0, NULL) : NULL;
-    if (!json_is_object (*out)) { /* the next comparison writes it again */
-        json_decref (*out);
-        *out = json_object ();
-    }
-    free (text);
-    free (file);
-    return rc == DFS_ENOENT ? 0 : rc;
-}
 
 link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
@@ -95,38 +64,6 @@ void link_settings_destroy (link_settings_t **self_p)
     *self_p = NULL;
 }
 
-/* The directory must be private, because the records reveal names inside private
- * directories. */
-static int make_directory (dfs_t *dfs, dfs_error_t *err)
-{
-    dfs_rights_t rights = {0};
-    int rc = dfs_mkdir (dfs, SETTINGS_DIR, 0700, true, err);
-
-    if (rc == 0)
-        rc = dfs_rights (dfs, SETTINGS_DIR, NULL, &rights, NULL, NULL, err);
-    return rc < 0 || rights.is_private
-               ? rc
-               : dfs_share_private (dfs, SETTINGS_DIR, true, err);
-}
-
-int link_record_save (dfs_t *dfs, const char *path, const char *kind,
-                      const json_t *value, dfs_error_t *err)
-{
-    const dfs_put_options_t options = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE};
-    char *file = file_of (path, kind),
-         *text = json_dumps (value, JSON_COMPACT | JSON_SORT_KEYS);
-    dfs_put_item_t item = {.dest = file, .mode = 0600, .mtime_ns = UINT64_MAX};
-    int rc = value ? make_directory (dfs, err) : dfs_unlink (dfs, file, false, err);
-
-    if (rc == 0 && value)
-        rc = text ? dfs_put_memory (dfs, &item, text, strlen (text), &options, err)
-                  : fail (err, DFS_ENOMEM,
-                          "not enough memory to save the settings of the primary");
-    free (text);
-    free (file);
-    return !value && rc == DFS_ENOENT ? 0 : rc;
-}
-
 int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
 {
     if (!self->changed)
@@ -137,17 +74,6 @@ int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
         rc = link_record_save (dfs, self->path, LINK_DIRECTORIES, self->directories,
                                err);
     self->changed = rc < 0;
-    return rc;
-}
-
-int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
-{
-    const char *kinds[] = {LINK_PRINCIPALS, LINK_ADOPTED, LINK_KEPT,
-                           LINK_PROTECTED,  LINK_PLACES,  LINK_DIRECTORIES};
-    int rc = 0;
-
-    for (size_t i = 0; rc == 0 && i < sizeof kinds / sizeof *kinds; i++)
-        rc = link_record_save (dfs, path, kinds[i], NULL, err);
     return rc;
 }
 
@@ -355,7 +281,9 @@ int link_settings_keep (const tree_root_t *tree, dfs_error_t *err)
     int rc = tree_each (tree, "", keep_access, &self, err);
 
     if (rc == 0 || rc == DFS_ENOENT)
-        rc = link_places_save (tree, self.places, err);
+        rc = link_places_add_keys (tree, self.places, true, err);
+    if (rc == 0)
+        rc = link_record_save (tree->dfs, tree->path, LINK_PLACES, self.places, err);
     if (rc == 0)
         rc = link_record_save (tree->dfs, tree->path, LINK_KEPT, self.kept, err);
     json_decref (self.places);
@@ -380,8 +308,11 @@ int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_
     snprintf (id, sizeof id, "%llx", (unsigned long long)dir->inode);
     if (flags & LINK_RESET)
         rc = limit (json_object_get (self->kept, id), &local, NULL, flags, err);
-    /* The first round also ends the permissions that the takeover has never seen. */
-    flags |= (!tree->local_version && json_object_size (holders) ? LINK_STRICT : 0) |
+    /* The first round also ends the permissions that the takeover has never seen. In a
+     * rebuilt cluster, another import may have restored them before the next takeover.
+     */
+    const bool strict = !tree->local_version || (tree->rebuilt && flags & LINK_RESET);
+    flags |= (strict && json_object_size (holders) ? LINK_STRICT : 0) |
              (tree->rebuilt ? LINK_BY_NAME : 0);
     if (rc >= 0 && holders && !unknown)
         more = limit (theirs, &local, holders, flags, err);
@@ -406,6 +337,34 @@ int link_settings_merge (const link_settings_t *base, const char *path,
     json_decref (now);
     free (key);
     return rc < 0 ? rc : changed;
+}
+
+void link_settings_translate (link_settings_t *self, const json_t *holders,
+                              const json_t *principals)
+{
+    const char *key, *who;
+    json_t *entry, *id;
+
+    json_object_foreach (self->directories, key, entry)
+    {
+        json_t *shares = json_object (), *ids = json_object ();
+
+        json_object_foreach (json_object_get (entry, "ids"), who, id)
+        {
+            json_t *same = credentials_find (holders, json_integer_value (id));
+            const char *name = credentials_text (
+                credentials_find (principals, json_integer_value (same)), "name");
+
+            if (json_is_integer (same)) {
+                json_object_set (
+                    shares, name,
+                    json_object_get (json_object_get (entry, "shares"), who));
+                json_object_set (ids, name, same);
+            }
+        }
+        json_object_update_new (entry,
+                                json_pack ("{s:o, s:o}", "shares", shares, "ids", ids));
+    }
 }
 
 /* --- reading --- */

@@ -20,13 +20,19 @@
 #define LINK_KEPT        ".kept"    /* by inode, the access that a demotion has left */
 #define LINK_PROTECTED   ".protected" /* the protections that came from the primary */
 #define LINK_PLACES      ".places"    /* see protection.h */
+#define LINK_MORE_COPIES ".copies"    /* see protection.h */
+#define LINK_REBUILT     ".rebuilt" /* in a rebuilt cluster, the primary's LINK_ADOPTED */
 /* These members of LINK_ADOPTED cannot be names of users. */
 #define LINK_PUBLIC  ":public"
 #define LINK_QUOTA   ":quota"
 #define LINK_UNNOTED ":private" /* by inode, if LINK_DIRECTORIES lacks that setting */
 #define LINK_HOLDERS ":holders"
+#define LINK_IDS     ":ids"    /* the local ID of each name, which may change */
 #define LINK_COPIES  ":copies" /* see protection.h */
-#define LINK_KEYS    ":keys"   /* the imported keys, as credentials_list showed them */
+#define LINK_KEYS    ":keys"   /* the imported keys and groups, as they were listed */
+#define LINK_FORMER  ":former" /* LINK_KEYS after "mirror remove" */
+#define LINK_EARLY   ":early"  /* the takeover has preceded the first round */
+#define LINK_LOST    ":lost"   /* the old primary's principals, without secrets */
 int link_record_load (dfs_t *dfs, const char *path, const char *kind, json_t **out,
                       dfs_error_t *err);
 int link_record_save (dfs_t *dfs, const char *path, const char *kind,
@@ -39,7 +45,6 @@ link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *
 void link_settings_destroy (link_settings_t **self_p);
 /* Stores the record if it has changed. */
 int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err);
-int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err);
 
 /* Begins a comparison of the whole tree, which may be a DEMOTED primary. */
 void link_settings_begin (link_settings_t *self, bool demoted);
@@ -74,6 +79,10 @@ int link_settings_limit (link_settings_t *self, dfs_t *dfs, const mirror_record_
 int link_settings_merge (const link_settings_t *base, const char *path,
                          const tree_root_t *mine, const tree_root_t *theirs,
                          const json_t *holders, int flags, dfs_error_t *err);
+/* Gives each permission in the record to the entry of PRINCIPALS to which HOLDERS maps
+ * its ID, or drops it. The result must not be saved. */
+void link_settings_translate (link_settings_t *self, const json_t *holders,
+                              const json_t *principals);
 
 typedef struct link_share {
     const char *who;

@@ -16,8 +16,8 @@
 #include "msgs/crypto/key_list.h"
 
 #define BACKUP_PIECE (512 * 1024) /* bytes of state or entries per reply */
-/* A restore advances the log index by this much. Replicas that workers stored after the
- * backup are thus older than every new entry. */
+/* A restore advances the log index by at least this much. Replicas that workers stored
+ * after the backup are thus older than every new entry. */
 #define BACKUP_INDEX_JUMP (1ULL << 40)
 
 /* Returns true if a backup up to INDEX has all changes of one up to EARLIER. It may

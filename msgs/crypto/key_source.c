@@ -5,26 +5,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/clock.h"
 #include "common/config/zpl.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/memory.h"
-#include "common/shell.h"
+#include "common/process.h"
 #include "common/units.h"
 
 #define DEFAULT_TIMEOUT (30 * SEC)
-#define POLL_MS         10
 #define PLAIN_ROOT      "root = plain"
 #define HEX             "0123456789abcdefABCDEF"
 #define BASE64          HEX "ghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ+/"
@@ -56,50 +50,6 @@ void key_source_clear (key_source_t *self)
 
 /* --- the command --- */
 
-/* Reads the output of PID from FD until the process exits. A daemon that the command
- * has started may keep the pipe open, so the end of the pipe is not awaited. The file
- * ERRORS is in memory, and is kept short. */
-static int collect (const key_source_t *self, const atomic_bool *cancel, pid_t pid,
-                    int fd, int errors, char text[KEY_LIST_TEXT_MAX], size_t *len,
-                    dfs_error_t *err)
-{
-    const uint64_t deadline = clock_mono () + self->timeout_ns;
-    struct pollfd output = {.fd = fd, .events = POLLIN};
-    char limit[32];
-    int status = 0;
-
-    for (bool exited = false; *len < KEY_LIST_TEXT_MAX;) {
-        if (lseek (errors, 0, SEEK_END) > KEY_LIST_TEXT_MAX)
-            io_ftruncate (errors, KEY_LIST_TEXT_MAX, NULL);
-        if (poll (&output, 1, exited ? 0 : POLL_MS) > 0) {
-            const ssize_t n = read (fd, text + *len, KEY_LIST_TEXT_MAX - *len);
-            if (n > 0)
-                *len += (size_t)n;
-            else
-                output.fd = -1;
-        } else if (exited && WIFSIGNALED (status))
-            return fail (err, DFS_ENOKEY, "master-key-command was killed by signal %d",
-                         WTERMSIG (status));
-        else if (exited && WEXITSTATUS (status) != 0)
-            return fail (err, DFS_ENOKEY, "master-key-command failed with status %d",
-                         WEXITSTATUS (status));
-        else if (exited)
-            return DFS_OK;
-        else if (waitpid (pid, &status, WNOHANG) != 0)
-            exited = true;
-        else if (clock_mono () >= deadline || (cancel && atomic_load (cancel)))
-            break;
-    }
-    if (waitpid (pid, NULL, WNOHANG) == 0) {
-        kill (-pid, SIGKILL);
-        waitpid (pid, NULL, 0);
-    }
-    if (*len == KEY_LIST_TEXT_MAX)
-        return fail (err, DFS_ENOKEY, "master-key-command printed too much for a key");
-    return fail (err, DFS_ENOKEY, "master-key-command did not finish within %s",
-                 units_format_duration (limit, sizeof limit, self->timeout_ns));
-}
-
 static void mask_runs (char *text, const char *alphabet, size_t shortest)
 {
     while (*(text += strcspn (text, alphabet))) {
@@ -110,50 +60,39 @@ static void mask_runs (char *text, const char *alphabet, size_t shortest)
     }
 }
 
-/* Copies the start of the command's error output from FD to the log. The trace of "set
+/* Copies the start of the command's error output to the log. The trace of "set
  * -x" is left out, because it also shows the passwords that unlock the key. */
-static void relay_errors (int fd)
+static void relay_errors (char *rest)
 {
-    char text[KEY_LIST_TEXT_MAX] = "";
-    char *rest = pread (fd, text, sizeof text - 1, 0) > 0 ? text : NULL;
-
     for (char *line; (line = strsep (&rest, "\n"));)
         if (*line && *line != '+') {
             mask_runs (line, BASE64, BASE64_SECRET);
             mask_runs (line, HEX, HEX_SECRET);
             fprintf (stderr, "master-key-command: %s\n", line);
         }
-    explicit_bzero (text, sizeof text);
 }
 
 static int run_command (const key_source_t *self, const atomic_bool *cancel,
                         key_list_t *keys, dfs_error_t *err)
 {
-    char text[KEY_LIST_TEXT_MAX];
-    size_t len = 0;
-    int ends[2];
-    pid_t pid;
+    subprocess_t run = {.argv = WORDS ("/bin/sh", "-c", self->command),
+                        .name = "master-key-command",
+                        .dir = self->dir,
+                        .out.limit = KEY_LIST_TEXT_MAX - 1,
+                        .errors.limit = KEY_LIST_TEXT_MAX,
+                        .timeout_ns = self->timeout_ns,
+                        .cancel = cancel,
+                        .detached = true,
+                        .may_leave_daemon = true};
 
     memory_disable_core_dumps ();
-    const int errors = memfd_create ("key-errors", MFD_CLOEXEC);
-    if (errors < 0 || fcntl (errors, F_SETFL, O_APPEND) < 0 ||
-        pipe2 (ends, O_CLOEXEC) < 0) {
-        const int code = fail_errno (err, "cannot run master-key-command");
-        if (errors >= 0)
-            close (errors);
-        return code;
-    }
-    int rc = shell_spawn (self->command, self->dir, -1, ends[1], errors, &pid);
-    close (ends[1]);
-    rc = rc ? fail (err, DFS_ENOKEY, "cannot run master-key-command: %s", strerror (rc))
-            : collect (self, cancel, pid, ends[0], errors, text, &len, err);
-    close (ends[0]);
+    int rc = process_run (&run, NULL);
     if (rc < 0 || !self->quiet)
-        relay_errors (errors);
-    close (errors);
-    if (rc == DFS_OK)
-        rc = key_list_parse (keys, text, len, "the output of master-key-command", err);
-    explicit_bzero (text, len);
+        relay_errors (run.errors.text);
+    rc = rc < 0 ? fail_from (err, DFS_ENOKEY, &run.err)
+                : key_list_parse (keys, run.out.text, run.out.len,
+                                  "the output of master-key-command", err);
+    process_clear (&run);
     return rc;
 }
 

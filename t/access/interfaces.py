@@ -12,6 +12,7 @@ import http.client
 import json
 import os
 import re
+import ssl
 import struct
 import subprocess
 import time
@@ -41,9 +42,9 @@ def command(user: str, *words: str, data: bytes = b"") -> str:
 class Port:
     """Keeps a connection to one port of the gateway."""
 
-    def __init__(self, number: int) -> None:
+    def __init__(self, number: int, tls: Optional[ssl.SSLContext] = None) -> None:
         self.host = f"127.0.0.1:{number}"
-        self.connection = http.client.HTTPConnection(self.host)
+        self.connection = http.client.HTTPSConnection(self.host, context=tls) if tls else http.client.HTTPConnection(self.host)
         self.used = 0.0
 
     def send(self, method: str, url: str, headers: dict[str, str], body: bytes = b"") -> bytes:
@@ -89,13 +90,13 @@ class Web:
 class S3:
     """Signs its requests with KEY, which has an "id" and a "secret", or sends them anonymously."""
 
-    def __init__(self, port: Port, key: Optional[dict[str, str]] = None) -> None:
-        self.port, self.key, self.kind = port, key, "s3" if key else "anonymous"
+    def __init__(self, port: Port, key: Optional[dict[str, str]] = None, date: Optional[float] = None) -> None:
+        self.port, self.key, self.date, self.kind = port, key, date, "s3" if key else "anonymous"
 
     def call(self, method: str, path: str, body: bytes = b"", query: str = "", **amz: str) -> bytes:
         headers = {"x-amz-" + name.replace("_", "-"): value for name, value in amz.items()}
         if self.key:
-            now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+            now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(self.date))
             scope = f"{now[:8]}/us-east-1/s3/aws4_request"
             headers |= {"host": self.port.host, "x-amz-date": now, "x-amz-content-sha256": "UNSIGNED-PAYLOAD"}
             names = ";".join(sorted(headers))

@@ -98,7 +98,7 @@ class Search:
     def start(self, *words, output=subprocess.PIPE, fault="", date=""):
         environment = {**os.environ, "PATH": os.path.dirname(os.path.abspath(__file__)) + ":" + os.environ["PATH"], "TZ": "UTC",
                        "DFS_BACKUP_DIR": os.path.abspath("schedules"), "NIGHTS_NOTES": os.path.abspath("notes"),
-                       "NIGHTS_FAULT": fault, "NIGHTS_DATE": date}
+                       "NIGHTS_FAULT": fault, "NIGHTS_DATE": date, "NIGHTS_SILENT": "1" * (words[0] == "extract")}
         if self.programs:
             environment.update(PATH=f"{self.programs}/bin:{environment['PATH']}", LD_LIBRARY_PATH=self.programs + "/lib")
         return subprocess.Popen(["dfs-client", "backup", *words], env=environment, stdout=output, stderr=subprocess.STDOUT,
@@ -351,6 +351,9 @@ class Search:
         kind, action = (choice or self.draw.choice(DAMAGE)).split(":")
         print(f"  damage: {kind}:{action}")
         self.damage_file(kind, action)
+        if kind == "snapshots" and action != "delete":
+            status, output = self.call("extract", "--password-file=../password", self.repository, "old")
+            assert status and "may be unreadable" in output, f"outdated: the default ignores an unreadable backup: {output}"
         if kind == "locks":
             if condition := self.night(damaged=True):
                 assert "unlock --remove-all" in condition, f"the condition has no remedy: {condition}"

@@ -4,6 +4,7 @@ import ctypes
 import hashlib
 import json
 import os
+import re
 import struct
 import subprocess
 import time
@@ -118,8 +119,9 @@ class Site:
         return sorted(entry.path for entry in self.admin.scandir(TOP, recursive=True) if entry.type == kind)
 
     def files(self) -> dict[str, bytes]:
-        """The name of a bulk file stands for its content."""
-        return {path: os.path.basename(path).encode() if BULK in path else read(self.admin, path) for path in self.paths("file")}
+        """The size and the original name of a bulk file stand for its content."""
+        entries = sorted((entry.path, entry.size) for entry in self.admin.scandir(TOP, recursive=True) if entry.type == "file")
+        return {path: f"{re.split('[ .]', os.path.basename(path))[0]} {size}".encode() if BULK in path else read(self.admin, path) for path, size in entries}
 
     def content(self, path: str) -> set[bytes]:
         """Returns the content of PATH if it is a file."""

@@ -81,6 +81,18 @@ test_expect_success 'restarts of both gateways fail no request of a client that 
     root_on store1 "journalctl -u dfs-gateway@g1" >log && ! grep "Failed with result" log
 '
 
+# keepalived stands still for four seconds after the gateway has asked it to release the address.
+cat >shared/delay <<'EOF'
+pid=$(systemctl show -P MainPID "dfs-gateway@*") && systemctl kill -s STOP "dfs-address@*" || exit
+systemctl restart "dfs-gateway@*" &
+until test -e /etc/dfs/run/g?.leaving; do sleep 0.1; done
+sleep 4 && ss -ltnp >/shared/listeners
+systemctl kill -s CONT "dfs-address@*" && wait $! && grep ":443 .*pid=$pid," /shared/listeners
+EOF
+test_expect_success 'a gateway keeps its port until a delayed keepalived has released the address' '
+    wait_until 60 settled && root_on $holder sh /shared/delay
+'
+
 test_expect_success 'the address leaves a gateway that hangs or dies' '
     wait_until 60 settled && signal_gateway $holder STOP && moves && signal_gateway $holder CONT &&
     wait_until 60 settled && root_on $holder chmod -x /usr/bin/dfs-cluster && signal_gateway $holder KILL && moves &&

@@ -12,6 +12,8 @@
  * - "list ERROR": reading a directory fails, after $BADDISK_ENTRIES successful reads.
  * - "grow ERROR", such as EDQUOT: no file can allocate more space.
  * - "write ERROR": all writes fail, as on a full copy-on-write file system.
+ * - "flush ERROR": syncs fail. With "dirflush", only those of directories do.
+ * - "close ERROR": closing a file reports an error, as after a late failure on NFS.
  * - "any ERROR": reads, writes and syncs fail.
  *
  * A third word limits the fault to the paths that contain it too. io_uring bypasses
@@ -41,7 +43,7 @@ static int look (const char *what, const char *path)
     if (fd < 0)
         return 0;
     long n = syscall (SYS_read, fd, text, sizeof text - 1);
-    close (fd);
+    syscall (SYS_close, fd);
     if (n <= 0 || sscanf (text, "%15s %31s %127s", does, how, name) < 2 ||
         !strstr (what, does) || !strstr (path, name))
         return 0;
@@ -100,18 +102,33 @@ static void wait_for (int fd)
         usleep (20000);
 }
 
+static bool sync_fails (int fd)
+{
+    struct stat st;
+    const bool directory = fstat (fd, &st) == 0 && S_ISDIR (st.st_mode);
+
+    return fails (said_of (directory ? "any flush dirflush" : "any flush", fd));
+}
+
 int fdatasync (int fd)
 {
     if (said_of ("omit", fd))
         return 0;
     wait_for (fd);
-    return fails (said_of ("any", fd)) ? -1 : (int)syscall (SYS_fdatasync, fd);
+    return sync_fails (fd) ? -1 : (int)syscall (SYS_fdatasync, fd);
 }
 
 int fsync (int fd)
 {
     wait_for (fd);
-    return fails (said_of ("any", fd)) ? -1 : (int)syscall (SYS_fsync, fd);
+    return sync_fails (fd) ? -1 : (int)syscall (SYS_fsync, fd);
+}
+
+int close (int fd)
+{
+    const int error = said_of ("close", fd), rc = (int)syscall (SYS_close, fd);
+
+    return fails (error) ? -1 : rc;
 }
 
 ssize_t pread (int fd, void *buf, size_t len, off_t offset)

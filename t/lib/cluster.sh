@@ -35,6 +35,12 @@ echo "# DFS_SEED=$DFS_SEED"
 . "$srcdir/t/lib/prerequisites.sh"
 . "$srcdir/t/lib/refusals.sh"
 
+# on_bad_disk PART FAULT COMMAND…: runs a program with a FAULT of t/lib/baddisk.c in the paths that contain PART.
+on_bad_disk () (
+    export BADDISK="$1" BADDISK_SAYS="$SHARNESS_TRASH_DIRECTORY/bad-disk" && echo "$2" >"$BADDISK_SAYS" && shift 2 &&
+        LD_PRELOAD=$builddir/t/lib/baddisk.so "$@"
+)
+
 # Whatever was started is ended by its pid from the ready files, also when a test fails.
 cluster_kill_all () {
     for cluster_ready in "$SHARNESS_TRASH_DIRECTORY"/*/run/*.ready; do

@@ -6,22 +6,23 @@
 #include <stdlib.h>
 
 #include "client/lib/internal.h"
-#include "client/tool/master_key.h"
+#include "client/tool/admin/master_key.h"
 
-typedef int (request_f) (dfs_t *dfs, Dfs__MasterKey *request,
-                         Dfs__MasterKeyReply **status, dfs_error_t *err);
-request_f real_request __asm__("__real_master_key_request");
-request_f counted_request __asm__("__wrap_master_key_request");
+__typeof__ (client_ask) real_request __asm__("__real_client_ask");
+__typeof__ (client_ask) counted_request __asm__("__wrap_client_ask");
 
 static unsigned long changes_left;
 
-int counted_request (dfs_t *dfs, Dfs__MasterKey *request, Dfs__MasterKeyReply **status,
-                     dfs_error_t *err)
+int counted_request (dfs_t *dfs, void *request, void *reply_p, dfs_error_t *err)
 {
-    if (!status && changes_left == 0)
+    const ProtobufCMessage *message = request;
+    const bool changes =
+        message->descriptor == &dfs__master_key__descriptor && !reply_p;
+
+    if (changes && changes_left == 0)
         raise (SIGKILL);
-    int rc = real_request (dfs, request, status, err);
-    if (!status && --changes_left == 0)
+    int rc = real_request (dfs, request, reply_p, err);
+    if (changes && --changes_left == 0)
         raise (SIGKILL);
     return rc;
 }

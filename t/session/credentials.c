@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "client/lib/internal.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/credentials.h"
 
 static void print_omitted (const char *what, void *stream)
 {
@@ -26,15 +26,19 @@ static int count_secrets (const Dfs__UsersReply *page, void *count)
 static int perform (dfs_t *dfs, const char *command, dfs_error_t *err)
 {
     Dfs__Users body = DFS__USERS__INIT;
-    json_t *all = NULL;
+    codec_t codec = {arena_new (SIZE_MAX), err, (char[CODEC_PLACE]){"credentials"}};
+    Dfs__Doc__Credentials *all;
+    json_t *json = NULL;
     int rc, count = 0;
 
     if (strcmp (command, "export") == 0) {
-        rc = credentials_export (dfs, &all, print_omitted, stderr, err);
-        json_dumpf (all, stdout, JSON_INDENT (1));
+        rc = credentials_export (dfs, codec.arena, &all, print_omitted, stderr, err);
+        json_dumpf (json = codec_encode (all), stdout, JSON_INDENT (1));
     } else if (strcmp (command, "import") == 0) {
-        all = json_loadf (stdin, 0, NULL);
-        rc = credentials_import (dfs, all, print_omitted, stderr, err);
+        json = json_loadf (stdin, 0, NULL);
+        all = codec_decode (&codec, json, &dfs__doc__credentials__descriptor);
+        rc = err->code ? err->code
+                       : credentials_import (dfs, all, print_omitted, stderr, err);
     } else {
         body.credentials = (char[]){"/"};
         body.has_receipt = true;
@@ -42,7 +46,8 @@ static int perform (dfs_t *dfs, const char *command, dfs_error_t *err)
         rc = users_request_pages (dfs, body, count_secrets, &count, err);
         printf ("%d\n", count);
     }
-    json_decref (all);
+    json_decref (json);
+    arena_destroy (&codec.arena);
     return rc;
 }
 

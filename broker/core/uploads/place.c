@@ -302,8 +302,10 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         return true;
     }
     /* The promise is at most the policy's, so that the loss of a spare shard does not
-     * break it. */
-    const uint32_t worth = health_redundancy (core, &found, FOR_HAVE);
+     * break it. A policy without a bucket must not depend on an object. */
+    const uint32_t worth = policy->code.bucket || pin->unsendable
+                               ? health_redundancy (core, &found, FOR_HAVE)
+                               : health_stripe (core, &found, FOR_HAVE).worth;
     if (!pin->prove && (worth >= policy->replicas ||
                         health_meets_code (core, &found, &policy->code, FOR_HAVE))) {
         have (core, pin, policy->replicas,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Contains the table of request handlers, the checks that apply to every client
- * request, and the Hello handshake of clients. */
+/* Checks each request of a client against its row in msgs/request_table.h, and calls
+ * its handler. This file also has the Hello handshake of clients. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,6 +27,7 @@
 #include "msgs/auth/token.h"
 #include "msgs/features.h"
 #include "msgs/flush.h"
+#include "msgs/transport/request.h"
 
 /* Removes a client's connection. The session stays for its grace period, so that the
  * client can reconnect. */
@@ -61,98 +62,60 @@ static void record_request (links_t *self, session_t *session, const Dfs__Envelo
     session->recent[i].kind = envelope_kind (env);
 }
 
-/* The handler and the required access for each type of request. */
-static const link_handler_entry_t handlers[] = {
-    [DFS__ENVELOPE__BODY_HELLO] = {frontend_hello, LINK_PUBLIC, false},
-    [DFS__ENVELOPE__BODY_PING] = {frontend_ping, LINK_PUBLIC, false},
-    [DFS__ENVELOPE__BODY_CHANGE] = {frontend_change, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_STAT] = {frontend_query, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_MOMENT] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_SNAPSHOTS] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_JOB_STATE] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_SETTLE] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_USERS] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_RIGHTS] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_AUDIT] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_ACCOUNT] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_HISTORY] = {frontend_query, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_LIST] = {frontend_list, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_WATCH] = {frontend_watch, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_EVENTS] = {event_reads_request, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_OPEN] = {frontend_query, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_KEY_LOOKUP] = {frontend_query, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_EXTENTS] = {frontend_lookup, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_LOCATE] = {frontend_lookup, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_VERIFY] = {frontend_lookup, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_CENSUS] = {frontend_lookup, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_FETCH] = {frontend_fetch, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_CANCEL] = {frontend_cancel, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_PLACE] = {frontend_place, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_CLUSTER_STATUS] = {frontend_status, LINK_AUTHENTICATED, true},
-    [DFS__ENVELOPE__BODY_NODE_REPORT] = {node_services_report, LINK_AUTHENTICATED,
-                                         false},
-    [DFS__ENVELOPE__BODY_BACKUP] = {frontend_lookup, LINK_ADMINS, true},
-    [DFS__ENVELOPE__BODY_ADMIN] = {frontend_admin, LINK_ADMINS, false},
-    [DFS__ENVELOPE__BODY_SCRUB] = {frontend_scrub, LINK_ADMINS, false},
-    [DFS__ENVELOPE__BODY_MASTER_KEY] = {frontend_master_key, LINK_ADMINS, false},
-    [DFS__ENVELOPE__BODY_MOUNT_STATE] = {frontend_mount_state, LINK_AUTHENTICATED,
-                                         false},
-    [DFS__ENVELOPE__BODY_FLUSH] = {frontend_flush, LINK_ADMINS, false},
-};
-
-const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)
-{
-    bool known = body < sizeof handlers / sizeof handlers[0];
-
-    return known && handlers[body].handler ? &handlers[body] : NULL;
-}
+#define HANDLER(name, BODY, selector, reply, senders, thread, properties, cost,        \
+                subject, handler, lookup)                                              \
+    handler,
+static link_handler_f *const handlers[] = {REQUEST_TABLE (HANDLER)};
 
 /* Returns true if this broker may serve the request, either as the leader or as a read
  * on a follower. */
-static bool can_serve (links_t *self, const session_t *session,
-                       Dfs__Envelope__BodyCase body)
+static bool can_serve (links_t *self, const session_t *session, unsigned properties)
 {
     bool healthy = !self->unfit && !self->suspect && !self->slow;
 
     if (session->on_follower)
-        return frontend_follower_accepts (self, session, body);
-    return links_is_serving (self) ||
-           (session->stale && handlers[body].stale &&
-            (healthy || body == DFS__ENVELOPE__BODY_CLUSTER_STATUS));
+        return properties & READ_FOLLOWER && frontend_follower_accepts (self, session);
+    return links_is_serving (self) || (session->stale && properties & READ_STALE &&
+                                       (healthy || properties & READ_UNHEALTHY));
 }
 
-/* The web interface tells every user whether a deletion can be undone, and every user
- * may search for a variant. */
-static bool asks_for_summary (const session_t *session, const Dfs__Envelope *env)
+static int check_sender (const links_t *self, const session_t *session, job_t *job,
+                         unsigned senders)
 {
-    return env->body_case == DFS__ENVELOPE__BODY_ADMIN &&
-           env->admin->action == DFS__ADMIN_ACTION__ADMIN_POLICIES &&
-           (session->login_expires || env->admin->policy);
+    if (session->invited)
+        return senders & FROM_INVITED ? DFS_OK
+                                      : fail (&job->err, DFS_EPERM, ONLY_JOIN_TEXT);
+    if (session->node)
+        return senders & FROM_NODE ? DFS_OK
+                                   : fail (&job->err, DFS_EPERM,
+                                           "the key of a node can only read the status "
+                                           "and flush the mounts");
+    if (session->acts_for && senders & FROM_OWN_KEY)
+        return fail (&job->err, DFS_EPERM,
+                     "this requires a user's own key: a session through a gateway "
+                     "cannot be used");
+    if (senders & FROM_USER || (senders & FROM_WEB && session->login_expires) ||
+        (senders & FROM_ADMIN && registry_is_admin (self->registry, job->user)))
+        return DFS_OK;
+    return fail (&job->err, DFS_EPERM, "only administrators can do this");
 }
 
 static int check_request (links_t *self, conn_t *conn, job_t *job,
-                          const link_handler_entry_t *row)
+                          const request_row_t *row)
 {
-    Dfs__Envelope__BodyCase body = job->env->body_case;
     session_t *session = conn ? conn->session : NULL;
 
     if (session)
         session->last_seen = self->now;
-    if (row->access == LINK_PUBLIC)
+    if (row->senders & FROM_ANYONE)
         return DFS_OK;
     if (!session && !links_is_replicated (self))
         return fail (&job->err, DFS_ESTALE,
                      "the connection has no session: send Hello first");
     /* Sessions end when the leader changes, so the client must send a Hello to the new
      * leader. */
-    if (!session || !can_serve (self, session, body))
+    if (!session || !can_serve (self, session, row->properties))
         return reply_not_leader (self, job);
-    if (session->invited && body != DFS__ENVELOPE__BODY_CHANGE)
-        return fail (&job->err, DFS_EPERM, ONLY_JOIN_TEXT);
-    if (session->node && body != DFS__ENVELOPE__BODY_FLUSH &&
-        body != DFS__ENVELOPE__BODY_CLUSTER_STATUS)
-        return fail (&job->err, DFS_EPERM,
-                     "the key of a node can only read the status and flush the mounts");
     if (job->env->has_time_left_ms)
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
@@ -168,51 +131,52 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
                    session->trace, envelope_kind (job->env), job->session);
     if (session->token && login_check_token (self, job, session->token) < 0)
         return job->err.code;
-    if (upgrade_check_request (self, job->env, &job->err) < 0)
+    if (check_sender (self, session, job, row->senders) < 0)
         return job->err.code;
-    if (row->access == LINK_ADMINS && !registry_is_admin (self->registry, job->user) &&
-        !session->node && !asks_for_summary (session, job->env))
-        return fail (&job->err, DFS_EPERM, "only administrators can do this");
-    return DFS_OK;
+    return upgrade_check_request (self, job->env, &job->err);
 }
 
-static int admit_request (links_t *self, conn_t *conn, job_t *job,
-                          const link_handler_entry_t *row)
+static int serve (links_t *self, conn_t *conn, job_t *job)
 {
-    int rc = check_request (self, conn, job, row);
+    const request_row_t *row = request_row (job->env);
 
-    if (rc < 0 || row->access == LINK_PUBLIC)
+    if (!row)
+        return fail (&job->err, DFS_EPROTO, NOT_ACCEPTED_TEXT);
+    int rc = check_request (self, conn, job, row);
+    if (rc < 0)
         return rc;
     if (job->on_follower) {
         reads_submit_linearizable (self, job);
-        return LINK_TAKEN;
+        return DFS_OK;
     }
-    frontend_follower_offer (self, conn->session, job);
-    return throttle_request (self, conn, job) ? LINK_TAKEN : DFS_OK;
+    if (row->properties & READ_OFFER)
+        frontend_follower_offer (self, conn->session, job);
+    return throttle_request (self, conn, job) ? DFS_OK
+                                              : handlers[row->id](self, conn, job);
 }
 
 /* The entries that were applied meanwhile may have revoked or limited the user. */
 int frontend_serve_confirmed (links_t *self, conn_t *conn, job_t *job)
 {
-    const link_handler_entry_t *row = &handlers[job->env->body_case];
+    const request_row_t *row = request_row (job->env);
     int rc = check_request (self, conn, job, row);
 
-    if (rc < 0)
-        return rc;
-    return throttle_request (self, conn, job) ? DFS_OK : row->handler (self, conn, job);
+    return rc < 0 || throttle_request (self, conn, job)
+               ? rc
+               : handlers[row->id](self, conn, job);
 }
 
 void frontend_receive (links_t *self)
 {
-    dispatch_messages (self, &self->front, frontend_find_handler, admit_request);
+    dispatch_messages (self, &self->front, serve);
 }
 
 int frontend_serve_held (links_t *self, conn_t *conn, job_t *job)
 {
-    const link_handler_entry_t *row = &handlers[job->env->body_case];
+    const request_row_t *row = request_row (job->env);
     int rc = check_request (self, conn, job, row);
 
-    return rc < 0 ? rc : row->handler (self, conn, job);
+    return rc < 0 ? rc : handlers[row->id](self, conn, job);
 }
 
 /* --- hello --- */

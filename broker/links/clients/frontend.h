@@ -13,22 +13,21 @@ void frontend_receive (links_t *self);
 /* Removes the connections that the socket's monitor reports as closed. */
 void frontend_reap_closed (links_t *self);
 
-/* Returns the table entry for a message type, or NULL if clients may not send that
- * type. */
-const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body);
+/* The column `handler` of msgs/request_table.h. frontend_query validates the paths of a
+ * request and submits it as a linearizable read. frontend_lookup submits it at once. */
 link_handler_f frontend_hello, frontend_ping, frontend_query, frontend_lookup,
     frontend_list, frontend_fetch, frontend_cancel, frontend_change, frontend_place,
     frontend_status, frontend_admin, frontend_scrub, frontend_watch,
-    frontend_master_key, frontend_mount_state, frontend_flush;
+    frontend_master_key, frontend_mount_state, frontend_flush, frontend_open,
+    frontend_backup;
 /* Checks a request again that was held by a rate limit, and calls its handler. */
 link_handler_f frontend_serve_held;
 /* Does the same for a read on a follower, whose read index is now applied. */
 link_handler_f frontend_serve_confirmed;
 
-/* frontend_follower.c: Returns true if this broker may serve the request BODY of a
- * SESSION with `on_follower`. */
-bool frontend_follower_accepts (links_t *self, const session_t *session,
-                                Dfs__Envelope__BodyCase body);
+/* frontend_follower.c: Returns true if this broker may serve the reads of a SESSION
+ * with `on_follower`. */
+bool frontend_follower_accepts (links_t *self, const session_t *session);
 /* Returns true if the leader may have a better reply than the one in JOB. */
 bool frontend_follower_lacks_key (const job_t *job);
 /* Names a follower in the reply of JOB, if SESSION competes with other readers. */

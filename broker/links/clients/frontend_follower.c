@@ -16,23 +16,15 @@
 #define CONTENTION_MAX 8   /* contended lookups, less the others, until an offer */
 #define LAG_MAX        1024 /* committed entries that a follower may lack */
 
-static bool is_lookup (Dfs__Envelope__BodyCase body)
-{
-    return body == DFS__ENVELOPE__BODY_STAT || body == DFS__ENVELOPE__BODY_OPEN ||
-           body == DFS__ENVELOPE__BODY_EXTENTS;
-}
-
 /* Only the leader has the token buckets of the rate limits. */
 static bool may_use_follower (links_t *self, const session_t *session)
 {
     return throttle_account (self, session)->n == 0;
 }
 
-bool frontend_follower_accepts (links_t *self, const session_t *session,
-                                Dfs__Envelope__BodyCase body)
+bool frontend_follower_accepts (links_t *self, const session_t *session)
 {
-    return (is_lookup (body) || body == DFS__ENVELOPE__BODY_FETCH) && !self->unfit &&
-           !self->suspect && !self->slow && !self->stopping &&
+    return !self->unfit && !self->suspect && !self->slow && !self->stopping &&
            may_use_follower (self, session);
 }
 
@@ -77,7 +69,7 @@ void frontend_follower_offer (links_t *self, session_t *session, job_t *job)
     journal_stats_t journal;
     size_t n = 0;
 
-    if (!is_lookup (job->env->body_case) || self->voters < 2 || session->stale)
+    if (self->voters < 2 || session->stale)
         return;
     if (is_contended (self, session))
         session->contention++;

@@ -9,7 +9,6 @@
 #include "broker/links/clients/event_reads.h"
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
-#include "broker/links/clients/login.h"
 #include "broker/links/clients/reads.h"
 #include "broker/links/clients/verify_rows.h"
 #include "broker/links/limits/throttle.h"
@@ -21,9 +20,8 @@
 #include "msgs/auth/handle.h"
 #include "msgs/auth/keys.h"
 #include "msgs/path.h"
+#include "msgs/transport/request.h"
 
-#define STAT_MAX    1024
-#define OPEN_MAX    256
 #define LIST_MAX    10000
 #define LIST_LIMIT  1000 /* default page size */
 #define CURSOR_MAX  8192
@@ -44,18 +42,19 @@ static void read_at (links_t *self, job_t *job, uint64_t at)
         reads_submit_linearizable (self, job);
 }
 
-/* Checks the number and the lengths of PATHS. N_BASES counts the base inodes, and must
- * be either 0 or N. */
-static bool paths_valid (const ProtobufCBinaryData *paths, size_t n, size_t n_bases,
-                         size_t max)
+static int check_paths (job_t *job, const request_subject_t *subject)
 {
-    if (n == 0 || n > max || (n_bases && n_bases != n))
-        return false;
-    for (size_t i = 0; i < n; i++) {
-        if (paths[i].len > PATH_MAX_LEN)
-            return false;
-    }
-    return true;
+    const size_t n = subject->n_paths;
+    bool valid = (n > 0 || subject->max_paths == 0) && n <= subject->max_paths &&
+                 (subject->n_bases == 0 || subject->n_bases == n);
+
+    for (size_t i = 0; valid && i < n; i++)
+        valid = subject->paths[i].len <= PATH_MAX_LEN;
+    return valid ? DFS_OK
+                 : fail (&job->err, DFS_EPROTO,
+                         "invalid %s request: wrong number of paths, or a path is too "
+                         "long",
+                         envelope_kind (job->env));
 }
 
 static bool generations_valid (const Dfs__Open *open)
@@ -70,94 +69,45 @@ static bool generations_valid (const Dfs__Open *open)
     return true;
 }
 
-/* Returns an error text if the query is malformed, or NULL. Sets *AT if the query has a
- * point in time. */
-static const char *validate_query (const Dfs__Envelope *env, uint64_t *at)
+int frontend_query (links_t *self, conn_t *, job_t *job)
 {
-    const Dfs__Stat *stat = env->stat;
-    const Dfs__Open *open = env->open;
+    const request_subject_t subject = request_subject (job->env);
 
-    switch (env->body_case) {
-    case DFS__ENVELOPE__BODY_STAT:
-        *at = stat->at;
-        return paths_valid (stat->paths, stat->n_paths, stat->n_path_bases, STAT_MAX)
-                   ? NULL
-                   : "invalid Stat request: wrong number of paths, or a path is too "
-                     "long";
-    case DFS__ENVELOPE__BODY_OPEN:
-        *at = open->at;
-        if (!generations_valid (open))
-            return "invalid Open request: each generation needs an inode and an empty "
-                   "path";
-        return paths_valid (open->paths, open->n_paths, open->n_path_bases, OPEN_MAX)
-                   ? NULL
-                   : "invalid Open request: wrong number of paths, or a path is too "
-                     "long";
-    case DFS__ENVELOPE__BODY_KEY_LOOKUP:
-        return paths_valid (env->key_lookup->paths, env->key_lookup->n_paths,
-                            env->key_lookup->n_path_bases, OPEN_MAX)
-                   ? NULL
-                   : "invalid KeyLookup request: wrong number of paths, or a path is "
-                     "too "
-                     "long";
-    case DFS__ENVELOPE__BODY_MOMENT:
-        *at = env->moment->index;
-        return NULL;
-    case DFS__ENVELOPE__BODY_RIGHTS:
-        return env->rights->path.len > PATH_MAX_LEN
-                   ? "invalid Rights request: the path is too long"
-                   : NULL;
-    case DFS__ENVELOPE__BODY_HISTORY:
-        return env->history->path.len > PATH_MAX_LEN
-                   ? "invalid History request: the path is too long"
-                   : NULL;
-    default:
-        return NULL;
-    }
+    if (check_paths (job, &subject) < 0)
+        return job->err.code;
+    job->index = self->log_index;
+    read_at (self, job, subject.at);
+    return DFS_OK;
 }
 
-/* A user with a rate limit must send a Fetch, which can wait for its turn. */
-static void admit_prefetch (links_t *self, session_t *session, Dfs__Open *open)
+int frontend_open (links_t *self, conn_t *conn, job_t *job)
 {
-    if (open->prefetch && throttle_account (self, session)->n == 0) {
-        session->cipher = open->cipher;
-        session->decompresses = true;
+    Dfs__Open *open = job->env->open;
+
+    if (!generations_valid (open))
+        return fail (&job->err, DFS_EPROTO,
+                     "invalid Open request: each generation needs an inode and an "
+                     "empty path");
+    /* A user with a rate limit must send a Fetch, which can wait for its turn. */
+    if (open->prefetch && throttle_account (self, conn->session)->n == 0) {
+        conn->session->cipher = open->cipher;
+        conn->session->decompresses = true;
     } else
         open->prefetch = 0;
+    return frontend_query (self, conn, job);
 }
 
-int frontend_query (links_t *self, conn_t *conn, job_t *job)
+int frontend_lookup (links_t *self, conn_t *, job_t *job)
 {
-    uint64_t at = 0;
-    const char *problem = validate_query (job->env, &at);
-
-    job->index = self->log_index;
-    if (problem)
-        return fail (&job->err, DFS_EPROTO, "%s", problem);
-    if (job->env->body_case == DFS__ENVELOPE__BODY_USERS && job->env->users->login)
-        return login_request (self, conn, job);
-    if (job->env->body_case == DFS__ENVELOPE__BODY_USERS && job->env->users->gateways)
-        return login_list_gateways (self, job);
-    if (job->env->body_case == DFS__ENVELOPE__BODY_USERS &&
-        job->env->users->credentials && conn->session->acts_for)
-        return fail (&job->err, DFS_EPERM, "a gateway cannot export credentials");
-    if (job->env->body_case == DFS__ENVELOPE__BODY_STAT &&
-        job->env->stat->lock_holders && !registry_is_admin (self->registry, job->user))
-        return fail (&job->err, DFS_EPERM, "only administrators can do this");
-    if (job->env->body_case == DFS__ENVELOPE__BODY_OPEN)
-        admit_prefetch (self, conn->session, job->env->open);
-    read_at (self, job, at);
-    return DFS_OK;
-}
-
-/* Forwards a request that the storage thread validates. */
-int frontend_lookup (links_t *self, conn_t *conn, job_t *job)
-{
-    (void)conn;
-    if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP && !job->env->backup->after)
-        journal_retain (self->journal, UINT64_MAX);
     reads_submit (self, job);
     return DFS_OK;
+}
+
+int frontend_backup (links_t *self, conn_t *conn, job_t *job)
+{
+    if (!job->env->backup->after)
+        journal_retain (self->journal, UINT64_MAX);
+    return frontend_lookup (self, conn, job);
 }
 
 int frontend_list (links_t *self, conn_t *conn, job_t *job)

@@ -152,7 +152,7 @@ static Dfs__GatewayAt *describe_gateway (links_t *self, const cluster_node_t *no
     return at;
 }
 
-int login_list_gateways (links_t *self, job_t *job)
+int login_list_gateways (links_t *self, conn_t *, job_t *job)
 {
     const cluster_t *cluster = self->config.cluster;
     Dfs__UsersReply *reply = links_new_message (self, users_reply);
@@ -209,11 +209,10 @@ int login_request (links_t *self, conn_t *conn, job_t *job)
     uint8_t machine[32] = {0};
     char purpose[PURPOSE_LEN], token[TOKEN_USER];
 
-    /* Otherwise a gateway could renew a user's session forever. */
-    if (conn->session->acts_for || !requester || requester->owner)
+    if (!requester || requester->owner)
         return fail (&job->err, DFS_EPERM,
-                     "logging in requires a user's own key: a program key or an "
-                     "existing gateway session cannot be used");
+                     "logging in requires a user's own key: a program key cannot be "
+                     "used");
     if (!*name)
         return fail (&job->err, DFS_ENOENT, "the cluster has no gateway");
     if (check_text (name, NAME_LEN, "the gateway name", &job->err) < 0)

@@ -13,7 +13,7 @@ link_handler_f login_request;
 /* If TEXT is a session token, sets job->token, and fails unless it is still valid. */
 int login_check_token (links_t *self, job_t *job, const char *text);
 /* Handles Users.gateways. */
-int login_list_gateways (links_t *self, job_t *job);
+int login_list_gateways (links_t *self, conn_t *conn, job_t *job);
 /* Returns the user for whom GATEWAY acts. AS is the value of Hello.as, which is a token
  * or the ID of an access key. The result is valid until the registry is replaced.
  * For a token, MACHINE receives the public key with which the user logged in.

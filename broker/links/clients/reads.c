@@ -7,6 +7,7 @@
 
 #include "broker/links/transport/reply.h"
 #include "common/memory.h"
+#include "msgs/transport/request.h"
 
 #define CONFIRM_TIMEOUT (3 * SEC)
 #define LISTING_MAX     256 /* listings in flight, in total and for each session */
@@ -78,8 +79,7 @@ void reads_submit (links_t *links, job_t *job)
         return;
     job->refs++;
     job->log_time = links_log_time (links);
-    if (job->env->body_case == DFS__ENVELOPE__BODY_STAT ||
-        (job->env->body_case == DFS__ENVELOPE__BODY_OPEN && !job->env->open->prefetch))
+    if (request_row (job->env)->thread == ON_STORAGE_FIRST)
         storage_push_lookup (links->storage, job);
     else
         storage_push (links->storage, &job->head);
@@ -163,8 +163,7 @@ static void finish_batch (links_t *links, read_batch_t *batch, int code)
         if (job->on_follower)
             finish_on_follower (links, job, code);
         else if (code == DFS_OK) {
-            if (job->env->body_case == DFS__ENVELOPE__BODY_LIST ||
-                job->env->body_case == DFS__ENVELOPE__BODY_HISTORY)
+            if (request_row (job->env)->thread == ON_READER)
                 job->index = MAX (links->log_index, links->tentative);
             reads_submit (links, job);
         } else if (code == DFS_ENOTLEADER)

@@ -134,8 +134,8 @@ static void check_self (links_t *links, const journal_stats_t *journal,
     if (links->check->disk_low)
         add_low_disk (list, name);
     if (links->alarm_error[0])
-        condition_add (list, COND_ALARM_FAILED, name,
-                       "the alarm command of broker %s %s", name, links->alarm_error);
+        condition_add (list, COND_ALARM_FAILED, name, "the alarm of broker %s: %s",
+                       name, links->alarm_error);
     if (links->check->lacks_cache)
         add_lack_of_cache (list, name);
     if (links->time.ahead)

@@ -134,8 +134,9 @@ void conditions_maintenance (links_t *links, const mail_totals_t *mail,
     if (mail->hold.held)
         condition_add (list, COND_RECLAIM_PAUSED, NULL, "reclaim is paused: %s",
                        mail->hold.why);
-    for (size_t i = 0; i < directory->n_backups; i++)
-        check_scheduled_backup (&directory->backups[i], links_log_time (links), list);
+    for (size_t i = 0; i < directory->seed.n_backups; i++)
+        check_scheduled_backup (directory->seed.backups[i], links_log_time (links),
+                                list);
     for (size_t i = 0; i < directory->n_policies; i++) {
         check_lock (directory->policies[i], directory->running_ns, list);
         check_writes (links, directory->policies[i], &mail->core, list);

@@ -53,10 +53,10 @@ void conditions_apply_mutes (links_t *links, const condition_list_t *list,
     const mail_directory_t *directory = links->registry->directory;
     const uint64_t now = links_log_time (links);
 
-    for (size_t i = 0; i < directory->n_mutes; i++)
-        if (directory->mutes[i].until_ns > now)
+    for (size_t i = 0; i < directory->seed.n_mutes; i++)
+        if (directory->seed.mutes[i]->until_ns > now)
             *links_add (links, out, mutes, links_new_message (links, mute)) =
-                directory->mutes[i];
+                *directory->seed.mutes[i];
     for (size_t i = 0; i < list->n; i++)
         list->items[i]->muted_until_ns = muted_until (out, list->items[i]);
     for (size_t i = 0; i < out->n_mutes && !show_paths; i++)

@@ -92,8 +92,9 @@ static void check_address (const links_t *links, const char *address,
 {
     const mail_directory_t *directory = links->registry->directory;
 
-    for (size_t i = 0; i < directory->n_file_servers; i++) {
-        const Dfs__MountState *mount = find_mount (links, &directory->file_servers[i]);
+    for (size_t i = 0; i < directory->seed.n_file_servers; i++) {
+        const Dfs__MountState *mount =
+            find_mount (links, directory->seed.file_servers[i]);
 
         if (mount && mount->serves && mount->address &&
             strcmp (mount->address, address) == 0)
@@ -108,8 +109,8 @@ void node_file_servers_list (links_t *links, Dfs__ClusterStatusReply *out,
 {
     const mail_directory_t *directory = links->registry->directory;
 
-    for (size_t i = 0; i < directory->n_file_servers; i++) {
-        const Dfs__FileServer *server = &directory->file_servers[i];
+    for (size_t i = 0; i < directory->seed.n_file_servers; i++) {
+        const Dfs__FileServer *server = directory->seed.file_servers[i];
         const Dfs__User *key = registry_user_by_id (links->registry, server->user);
         Dfs__FileServerStatus *row = links_new_message (links, file_server_status);
 

@@ -120,10 +120,11 @@ static const journal_member_t *find_successor (links_t *links,
     return best;
 }
 
-/* Followers receive fewer heartbeats, so they count a failed worker for longer. */
+/* A follower counts a failed worker for FOLLOWER_BEATS intervals. The leader may have
+ * missed the last heartbeat, such as the first one after a start, and not count it. */
 static uint64_t handover_delay (const links_t *links)
 {
-    return PERSISTENCE + (FOLLOWER_BEATS - 1) * links->config.cluster->heartbeat_ns;
+    return PERSISTENCE + FOLLOWER_BEATS * links->config.cluster->heartbeat_ns;
 }
 
 static void hand_over (links_t *links, const journal_member_t *to)

@@ -8,25 +8,24 @@
 #include "common/units.h"
 #include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
+#include "msgs/transport/request.h"
 
 #define CHUNK_MAX (64 * MIB)
 #define PATHS_MAX 1024
 
 bool items_separable (const Dfs__Envelope *env)
 {
-    return env->body_case == DFS__ENVELOPE__BODY_CHANGE ||
-           env->body_case == DFS__ENVELOPE__BODY_FETCH ||
-           env->body_case == DFS__ENVELOPE__BODY_PLACE;
+    return request_row (env)->cost >= COST_CHANGES;
 }
 
 size_t items_count (const Dfs__Envelope *env)
 {
-    switch (env->body_case) {
-    case DFS__ENVELOPE__BODY_CHANGE:
+    switch (request_row (env)->cost) {
+    case COST_CHANGES:
         return env->change->n_requests;
-    case DFS__ENVELOPE__BODY_FETCH:
+    case COST_PIECES:
         return env->fetch->n_pieces;
-    case DFS__ENVELOPE__BODY_PLACE:
+    case COST_CHUNKS:
         return env->place->n_items;
     default:
         return 1;
@@ -50,21 +49,18 @@ static void add_item (rate_cost_t *cost, const Dfs__Envelope *env, size_t i)
 {
     uint64_t ops = 1;
 
-    switch (env->body_case) {
-    case DFS__ENVELOPE__BODY_CHANGE:
+    switch (request_row (env)->cost) {
+    case COST_CHANGES:
         add_op (cost, env->change->requests[i]->op);
         return;
-    case DFS__ENVELOPE__BODY_FETCH:
+    case COST_PIECES:
         cost->of[RATE_READ] += at_most (env->fetch->pieces[i]->length, CHUNK_MAX);
         break;
-    case DFS__ENVELOPE__BODY_PLACE:
+    case COST_CHUNKS:
         cost->of[RATE_WRITE] += at_most (env->place->items[i]->length, CHUNK_MAX);
         break;
-    case DFS__ENVELOPE__BODY_STAT:
-        ops = at_most (env->stat->n_paths, PATHS_MAX);
-        break;
-    case DFS__ENVELOPE__BODY_OPEN:
-        ops = at_most (env->open->n_paths, PATHS_MAX);
+    case COST_PATHS:
+        ops = at_most (request_subject (env).n_paths, PATHS_MAX);
         break;
     default:
         break;

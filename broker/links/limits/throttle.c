@@ -7,6 +7,7 @@
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
 #include "common/memory.h"
+#include "msgs/transport/request.h"
 
 /* With this many requests in flight, the broker's queue counts as long. */
 #define LONG_LOOKUPS  128
@@ -204,12 +205,12 @@ uint64_t throttle_wake (const throttle_t *self)
 
 static enum held_class class_of (const Dfs__Envelope *env)
 {
-    switch (env->body_case) {
-    case DFS__ENVELOPE__BODY_FETCH:
+    switch (request_row (env)->cost) {
+    case COST_PIECES:
         return HELD_READS;
-    case DFS__ENVELOPE__BODY_PLACE:
+    case COST_CHUNKS:
         return HELD_CHUNKS;
-    case DFS__ENVELOPE__BODY_CHANGE:
+    case COST_CHANGES:
         return HELD_CHANGES;
     default:
         return HELD_LOOKUPS;
@@ -233,9 +234,7 @@ bool throttle_request (links_t *links, conn_t *conn, job_t *job)
     const enum held_class class = class_of (job->env);
     const size_t count = items_count (job->env);
 
-    if (count == 0 || count > ITEMS_MAX ||
-        job->env->body_case == DFS__ENVELOPE__BODY_NODE_REPORT ||
-        job->env->body_case == DFS__ENVELOPE__BODY_CANCEL)
+    if (count == 0 || count > ITEMS_MAX || request_row (job->env)->cost == COST_FREE)
         return false;
     const bool any_held = !list_empty (&self->queues);
     if (any_held && held_is_repeat (links, conn, class, job))

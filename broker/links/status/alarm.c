@@ -3,15 +3,10 @@
  * know the last report of its predecessor, so it reports the state that it finds. */
 #include "broker/links/status/alarm.h"
 
-#include <errno.h>
 #include <jansson.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,13 +14,12 @@
 #include "broker/links/status/alarm_message.h"
 #include "common/clock.h"
 #include "common/memory.h"
-#include "common/shell.h"
+#include "common/process.h"
 #include "common/thread/thread.h"
 #include "msgs/health/condition.h"
 #include "msgs/path.h"
 
 #define COMMAND_TIMEOUT (60 * SEC)
-#define POLL_MS         50
 #define DISCOVERY_TIME  (30 * SEC) /* a new leader has listed all old faults by then */
 
 typedef struct verdict {
@@ -48,27 +42,12 @@ struct alarm {
 
 /* --- the helper thread --- */
 
-static void await_command (alarm_t *self, pid_t pid)
+static void *run_command (void *arg)
 {
-    uint64_t deadline = clock_mono () + COMMAND_TIMEOUT;
-    int status = -1;
-
-    while (waitpid (pid, &status, WNOHANG) == 0) {
-        if (clock_mono () >= deadline || atomic_load (&self->cancel))
-            kill (-pid, SIGKILL);
-        poll (NULL, 0, POLL_MS);
-    }
-    if (status != 0)
-        self->error = memory_printf (
-            "%s %d",
-            WIFEXITED (status) ? "exited with status"
-                               : "timed out or was killed by signal",
-            WIFEXITED (status) ? WEXITSTATUS (status) : WTERMSIG (status));
-}
-
-/* Returns 0 or an errno value. */
-static int spawn_command (const alarm_t *self, int input, pid_t *pid)
-{
+    alarm_t *self = arg;
+    char *details = json_dumps (self->details, JSON_INDENT (2));
+    char *input = memory_printf ("%s\n", details ? details : "{}");
+    dfs_error_t err;
     size_t n = 0;
 
     while (environ[n])
@@ -76,30 +55,24 @@ static int spawn_command (const alarm_t *self, int input, pid_t *pid)
     char **env = memcpy (memory_calloc (n + 3, sizeof *env), environ, n * sizeof *env);
     env[n] = memory_printf ("DFS_ALARM_SUBJECT=%s", self->subject);
     env[n + 1] = memory_printf ("DFS_ALARM_BODY=%s", self->body);
-    const int rc = shell_spawn_env (self->command, env, self->dir, input, STDERR_FILENO,
-                                    STDERR_FILENO, pid);
+    subprocess_t run = {.argv = WORDS ("/bin/sh", "-c", self->command),
+                        .name = "the command",
+                        .dir = self->dir,
+                        .env = env,
+                        .input = input,
+                        .out.fd = STDERR_FILENO,
+                        .timeout_ns = COMMAND_TIMEOUT,
+                        .cancel = &self->cancel,
+                        .detached = true};
+    if (process_run (&run, &err) < 0) {
+        self->error = memory_strdup (err.text);
+        log_error ("alarm_failed", "err=\"%s\"", self->error);
+    }
     free (env[n]);
     free (env[n + 1]);
     free (env);
-    return rc;
-}
-
-static void *run_command (void *arg)
-{
-    alarm_t *self = arg;
-    int input = memfd_create ("alarm", MFD_CLOEXEC);
-    pid_t pid = 0;
-
-    if (input < 0 || json_dumpfd (self->details, input, JSON_INDENT (2)) < 0 ||
-        write (input, "\n", 1) != 1 || lseek (input, 0, SEEK_SET) < 0 ||
-        (errno = spawn_command (self, input, &pid)))
-        self->error = memory_printf ("could not start: %s", strerror (errno));
-    else
-        await_command (self, pid);
-    if (self->error)
-        log_error ("alarm_failed", "err=\"the command %s\"", self->error);
-    if (input >= 0)
-        close (input);
+    free (input);
+    free (details);
     atomic_store (&self->finished, true);
     return NULL;
 }

@@ -170,8 +170,8 @@ static uint64_t count_backups (const mail_directory_t *directory)
 {
     uint64_t n = 0;
 
-    for (size_t i = 0; i < directory->n_backups; i++)
-        n += !directory->backups[i].directory;
+    for (size_t i = 0; i < directory->seed.n_backups; i++)
+        n += !directory->seed.backups[i]->directory;
     return n;
 }
 
@@ -181,10 +181,10 @@ static uint64_t newest_backup_age (links_t *self)
     const uint64_t now = links_log_time (self);
     uint64_t newest = 0;
 
-    for (size_t i = 0; i < directory->n_backups; i++)
-        if (!directory->backups[i].directory &&
-            directory->backups[i].succeeded_ns > newest)
-            newest = directory->backups[i].succeeded_ns;
+    for (size_t i = 0; i < directory->seed.n_backups; i++)
+        if (!directory->seed.backups[i]->directory &&
+            directory->seed.backups[i]->succeeded_ns > newest)
+            newest = directory->seed.backups[i]->succeeded_ns;
     return !newest ? COUNTER_UNSET : now > newest ? now - newest : 0;
 }
 

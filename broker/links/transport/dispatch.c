@@ -8,11 +8,9 @@
 
 /* Validates a received message and calls its handler. RC is the result of
  * envelope_recv. */
-static int dispatch (links_t *self, job_t *job, int rc, link_find_f *find,
-                     link_check_f *check)
+static int dispatch (links_t *self, job_t *job, int rc, link_handler_f *serve)
 {
     conn_t *conn = link_by_route (job->link, &job->from.route);
-    const link_handler_entry_t *row = rc > 0 ? find (job->env->body_case) : NULL;
 
     if (conn && conn->relay && job->env) {
         relay_forward (self, conn, job->env);
@@ -23,17 +21,10 @@ static int dispatch (links_t *self, job_t *job, int rc, link_find_f *find,
                      "broker %s runs dfs %s, which does not support this request: "
                      "upgrade the broker to the client's version",
                      self->config.broker->name, PACKAGE_VERSION);
-    if (rc < 0)
-        return DFS_EPROTO;
-    if (!row)
-        return fail (&job->err, DFS_EPROTO,
-                     "this type of message is not accepted on this port");
-    rc = check (self, conn, job, row);
-    return rc != DFS_OK ? rc : row->handler (self, conn, job);
+    return rc < 0 ? DFS_EPROTO : serve (self, conn, job);
 }
 
-void dispatch_messages (links_t *self, link_t *link, link_find_f *find,
-                        link_check_f *check)
+void dispatch_messages (links_t *self, link_t *link, link_handler_f *serve)
 {
     int rc = 1;
 
@@ -48,7 +39,7 @@ void dispatch_messages (links_t *self, link_t *link, link_find_f *find,
             arena_reset (self->scratch);
             if (job->env)
                 envelope_answer (&job->answer, job->env);
-            int code = dispatch (self, job, rc, find, check);
+            int code = dispatch (self, job, rc, serve);
             if (code < 0)
                 reply_error (self, job, code, job->err.text);
         }

@@ -112,55 +112,46 @@ void backend_order_all (links_t *self, const ProtobufCMessage *order)
 }
 
 /* The handler for each type of worker message. */
-static const link_handler_entry_t handlers[] = {
-    [DFS__ENVELOPE__BODY_HELLO] = {backend_hello, LINK_PUBLIC, false},
-    [DFS__ENVELOPE__BODY_PING] = {backend_ping, LINK_PUBLIC, false},
-    [DFS__ENVELOPE__BODY_CHANGES] = {backend_changes, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_STREAM_READY] = {backend_stream_ready, LINK_AUTHENTICATED,
-                                          false},
-    [DFS__ENVELOPE__BODY_TRACED_STEPS] = {backend_traced, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_YIELDED] = {backend_yielded, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_SEND_REFUSED] = {backend_send_refused, LINK_AUTHENTICATED,
-                                          false},
-    [DFS__ENVELOPE__BODY_BACKUP] = {backend_backup, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_CREDIT] = {backend_credit, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_REFUSED] = {backend_refused, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_ORDER_RESULT] = {backend_order_result, LINK_AUTHENTICATED,
-                                          false},
+static link_handler_f *const handlers[] = {
+    [DFS__ENVELOPE__BODY_HELLO] = backend_hello,
+    [DFS__ENVELOPE__BODY_PING] = backend_ping,
+    [DFS__ENVELOPE__BODY_CHANGES] = backend_changes,
+    [DFS__ENVELOPE__BODY_STREAM_READY] = backend_stream_ready,
+    [DFS__ENVELOPE__BODY_TRACED_STEPS] = backend_traced,
+    [DFS__ENVELOPE__BODY_YIELDED] = backend_yielded,
+    [DFS__ENVELOPE__BODY_SEND_REFUSED] = backend_send_refused,
+    [DFS__ENVELOPE__BODY_BACKUP] = backend_backup,
+    [DFS__ENVELOPE__BODY_CREDIT] = backend_credit,
+    [DFS__ENVELOPE__BODY_REFUSED] = backend_refused,
+    [DFS__ENVELOPE__BODY_ORDER_RESULT] = backend_order_result,
 };
 
-static const link_handler_entry_t *find_handler (Dfs__Envelope__BodyCase body)
+static int serve (links_t *self, conn_t *conn, job_t *job)
 {
-    bool known = body < sizeof handlers / sizeof handlers[0];
+    const Dfs__Envelope__BodyCase body = job->env->body_case;
+    const bool hello = body == DFS__ENVELOPE__BODY_HELLO;
 
-    return known && handlers[body].handler ? &handlers[body] : NULL;
-}
-
-static int check_request (links_t *self, conn_t *conn, job_t *job,
-                          const link_handler_entry_t *row)
-{
-    bool hello = job->env->body_case == DFS__ENVELOPE__BODY_HELLO;
-
+    if (body >= sizeof handlers / sizeof handlers[0] || !handlers[body])
+        return fail (&job->err, DFS_EPROTO, NOT_ACCEPTED_TEXT);
     /* The worker does not notice when this broker removes its connection, so it may
      * keep sending. */
     if (!hello && (!conn || !conn->worker))
         return fail (
             &job->err, DFS_ESTALE,
             "the worker is not registered on this connection: send Hello first");
-    if (row->access == LINK_PUBLIC)
-        return DFS_OK;
-    if (self->now - conn->last_seen >= ALIVE_INTERVAL) {
+    if (!hello && body != DFS__ENVELOPE__BODY_PING &&
+        self->now - conn->last_seen >= ALIVE_INTERVAL) {
         event_t event = {.type = EVENT_WORKER_HEARD,
                          .u.worker = {.id = conn->worker, .conn = conn->number}};
         conn->last_seen = self->now;
         links_step (self, &event);
     }
-    return DFS_OK;
+    return handlers[body](self, conn, job);
 }
 
 void backend_receive (links_t *self)
 {
-    dispatch_messages (self, &self->back, find_handler, check_request);
+    dispatch_messages (self, &self->back, serve);
 }
 
 /* --- hello --- */

@@ -3,13 +3,18 @@
  * so that a cluster without mirrors skips the check of the ancestors. */
 #include "broker/namespace/access/mirror.h"
 
+#include <string.h>
+
 #include "broker/namespace/access/decision.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/config/cluster.h"
+#include "msgs/path.h"
 
 /* Adds BY to the number of mirror directories in the cluster. */
 static int count_mirrors (op_t *op, int by, dfs_error_t *err)
@@ -63,6 +68,10 @@ static int changed_dir (op_t *op, const where_t *where, unsigned flags,
     if (walk (op->view, op->scratch, where, flags | WALK_PARENTS, &at, &why) < 0 ||
         (use == ACCESS_ENSURE && at.inode))
         return 0;
+    if (op->view->level >= FEATURE_STRICT_MIRRORS && at.parent == ROOT_INODE &&
+        at.name_len == strlen (PATH_SYSTEM_NAME) &&
+        memcmp (at.name, PATH_SYSTEM_NAME, at.name_len) == 0)
+        return 0; /* see is_system, which needs an existing directory */
     *dir = at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode : at.parent;
     if (*dir || !at.inode)
         return 0;
@@ -89,6 +98,29 @@ static int find_mirror (view_t *view, arena_t *arena, uint64_t dir, uint32_t kee
     return 0;
 }
 
+/* Returns USER, or 0 if it may not change even the mirrors that it has marked. A
+ * takeover and a failback mark them with keys that people use. */
+static uint32_t as_keeper (const view_t *view, uint32_t user)
+{
+    return user && (view->level < FEATURE_STRICT_MIRRORS ||
+                    strcmp (principal_name (view->catalog, user), CLUSTER_LINK_USER) ==
+                        0)
+               ? user
+               : 0;
+}
+
+/* Returns 1 if DIR is or lies in /.dfs. No round copies that directory, and its records
+ * control a mirror at the root. */
+static int is_system (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecDentry *system;
+    const int rc = dentry_read (op->view, op->scratch, ROOT_INODE, PATH_SYSTEM_NAME,
+                                strlen (PATH_SYSTEM_NAME), &system, err);
+
+    return rc <= 0 ? rc
+                   : dirstat_is_within (op->view, op->scratch, dir, system->inode, err);
+}
+
 int mirror_refuses (view_t *view, arena_t *arena, uint64_t dir, uint32_t user,
                     dfs_error_t *err)
 {
@@ -97,7 +129,7 @@ int mirror_refuses (view_t *view, arena_t *arena, uint64_t dir, uint32_t user,
 
     if (rc <= 0 || acl->followers == 0)
         return rc < 0 ? rc : 0;
-    return find_mirror (view, arena, dir, user, &acl, err);
+    return find_mirror (view, arena, dir, as_keeper (view, user), &acl, err);
 }
 
 int mirror_contains (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
@@ -105,8 +137,8 @@ int mirror_contains (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *er
     return mirror_refuses (view, arena, dir, 0, err);
 }
 
-int mirror_check_writable (op_t *op, const where_t *where, unsigned flags,
-                           enum access_action use, dfs_error_t *err)
+static int check (op_t *op, const where_t *where, unsigned flags,
+                  enum access_action use, bool locks, dfs_error_t *err)
 {
     Dfs__RecAcl *acl;
     uint64_t dir;
@@ -118,6 +150,24 @@ int mirror_check_writable (op_t *op, const where_t *where, unsigned flags,
         return rc < 0 ? rc : 0;
     rc = changed_dir (op, where, flags, use, &dir, err);
     if (rc == 0)
-        rc = find_mirror (op->view, op->scratch, dir, op->user, &acl, err);
-    return rc <= 0 ? rc : fail_reason (err, DFS_EROFS, REASON_IN_MIRROR, acl->home);
+        rc = find_mirror (op->view, op->scratch, dir,
+                          locks ? op->user : as_keeper (op->view, op->user), &acl, err);
+    if (rc <= 0)
+        return rc;
+    if (op->view->level >= FEATURE_STRICT_MIRRORS &&
+        (rc = is_system (op, dir, err)) != 0)
+        return rc < 0 ? rc : 0;
+    return fail_reason (err, DFS_EROFS, REASON_IN_MIRROR, acl->home);
+}
+
+int mirror_check_writable (op_t *op, const where_t *where, unsigned flags,
+                           enum access_action use, dfs_error_t *err)
+{
+    return check (op, where, flags, use, false, err);
+}
+
+int mirror_check_lockable (op_t *op, const where_t *where, enum access_action use,
+                           dfs_error_t *err)
+{
+    return check (op, where, 0, use, true, err);
 }

@@ -9,7 +9,8 @@
 #include "broker/namespace/access/access.h"
 
 /* Marks the directory of ACL as a mirror of the primary HOME, which only the user of OP
- * may change. An empty HOME makes the directory writable again. The caller writes ACL.
+ * may change. From FEATURE_STRICT_MIRRORS on, that user must also be the one of
+ * dfs-link. An empty HOME makes the directory writable again. The caller writes ACL.
  * Returns DFS_EPERM unless the user is an administrator. */
 int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_t *err);
 /* Records permanently that names may lead to other clusters. The brokers report this
@@ -25,5 +26,9 @@ int mirror_refuses (view_t *view, arena_t *arena, uint64_t dir, uint32_t user,
  * of OP may not change. */
 int mirror_check_writable (op_t *op, const where_t *where, unsigned flags,
                            enum access_action use, dfs_error_t *err);
+/* Works likewise for a lock, but also admits the user who has marked the mirror. A
+ * takeover uses a lock to wait for dfs-link. */
+int mirror_check_lockable (op_t *op, const where_t *where, enum access_action use,
+                           dfs_error_t *err);
 
 #endif

@@ -80,13 +80,14 @@ int multipart_limit_inherited (view_t *view, arena_t *arena, uint64_t second,
 {
     /* Lookups are not replicated, so the rule applies to them at every level. */
     const bool applies = view->ways || view->level >= FEATURE_PRIVATE_PARTS;
+    const bool modes = view->ways || view->level >= FEATURE_PART_MODES;
     Dfs__RecAcl *totals;
     uint64_t top = 0;
 
     if (!applies || !second)
         return 0;
     int rc = acl_get (view, arena, 0, &totals, err);
-    if (rc > 0 && totals->privates > 0)
+    if (rc > 0 && (totals->privates > 0 || (modes && totals->enforcing > 0)))
         rc = walk_to_uploads (view, arena, &top, err);
     if (top == second)
         *right = depth == 2 ? DFS__RIGHT__RIGHT_READ : 0;

@@ -17,8 +17,8 @@ int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64
                           int *right, dfs_error_t *err);
 /* Lowers *RIGHT, a permission that is granted on the root, for a directory DEPTH levels
  * below it. SECOND is the directory two levels below the root on that path. While any
- * directory is private, the parts of uploads inherit nothing, since they may be for it.
- */
+ * directory is private or enforces modes, the parts of uploads inherit nothing, since
+ * they may be for it. */
 int multipart_limit_inherited (view_t *view, arena_t *arena, uint64_t second,
                                unsigned depth, int *right, dfs_error_t *err);
 /* Returns 1 if DIR is PATH_PARTS or its parent, else 0 or a negative code. Moving or

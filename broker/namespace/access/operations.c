@@ -332,7 +332,10 @@ static int check_need (op_t *op, const Dfs__Op *what, const need_t *need,
                        dfs_error_t *err)
 {
     view_t then = *op->view;
-    int rc = mirror_check_writable (op, &need->where, need->flags, need->use, err);
+    int rc =
+        what->op_case == DFS__OP__OP_LOCK
+            ? mirror_check_lockable (op, &need->where, need->use, err)
+            : mirror_check_writable (op, &need->where, need->flags, need->use, err);
 
     if (rc == 0)
         rc = mirror_check_writable (op, &need->to, need->to_flags, need->other, err);

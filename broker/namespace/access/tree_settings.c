@@ -80,20 +80,6 @@ static int if_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t top,
     return rc > 0 ? (int)setting : rc;
 }
 
-/* Advances *ID to the next key of TABLE. Returns 1, 0 or a negative code. */
-static int next_id (view_t *view, enum table table, uint64_t *id, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    MDB_val k, v;
-
-    if (*id == UINT64_MAX) /* clients choose the IDs of directory keys */
-        return 0;
-    const int rc = table_seek (view, table, key, key_id (key, *id + 1), &k, &v, err);
-    if (rc > 0)
-        *id = get_be64 (k.mv_data);
-    return rc;
-}
-
 static enum setting setting_of (const Dfs__RecAcl *acl)
 {
     return acl->closed                            ? SETTING_PRIVATE
@@ -116,7 +102,8 @@ int tree_settings_find (view_t *view, arena_t *arena, uint64_t top, dfs_error_t 
     for (uint64_t at = 0; rc == 0 && (rc = acl_next (view, arena, &at, &acl, err)) > 0;
          arena_rewind (arena, mark))
         rc = if_below (view, arena, at, top, setting_of (acl), err);
-    for (uint64_t at = 0; rc == 0 && (rc = next_id (view, T_QUOTA, &at, err)) > 0;)
+    for (uint64_t at = 0;
+         rc == 0 && (rc = table_next_id (view, T_QUOTA, &at, err)) > 0;)
         rc = if_below (view, arena, at, top, SETTING_QUOTA, err);
     return rc;
 }
@@ -127,7 +114,8 @@ int tree_settings_find_keys (view_t *view, arena_t *arena, uint64_t top,
     const size_t mark = arena_mark (arena);
     int rc = 0;
 
-    for (uint64_t id = 0; rc == 0 && (rc = next_id (view, T_DIRKEY, &id, err)) > 0;
+    for (uint64_t id = 0;
+         rc == 0 && (rc = table_next_id (view, T_DIRKEY, &id, err)) > 0;
          arena_rewind (arena, mark)) {
         Dfs__RecInode *root;
         Dfs__DirKey *key;

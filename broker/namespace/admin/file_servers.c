@@ -34,18 +34,3 @@ int op_file_server (op_t *op, const Dfs__OpFileServer *request, dfs_error_t *err
     const int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
     return rc < 0 ? rc : state_load_seed (op->ns, err);
 }
-
-size_t namespace_file_servers (const namespace_t *self, arena_t *arena,
-                               Dfs__FileServer **servers)
-{
-    const size_t n = self->seeded ? self->seed->n_file_servers : 0;
-
-    *servers = arena_need (arena, (n + 1) * sizeof **servers);
-    for (size_t i = 0; i < n; i++) {
-        Dfs__FileServer *copy = &(*servers)[i];
-
-        *copy = *self->seed->file_servers[i];
-        copy->name = arena_dup (arena, copy->name, strlen (copy->name) + 1);
-    }
-    return n;
-}

@@ -60,25 +60,3 @@ int op_mute (op_t *op, const Dfs__OpMute *request, dfs_error_t *err)
     const int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
     return rc < 0 ? rc : state_load_seed (op->ns, err);
 }
-
-static char *copy_text (arena_t *arena, const char *text)
-{
-    return text ? memcpy (arena_need (arena, strlen (text) + 1), text, strlen (text))
-                : NULL;
-}
-
-size_t namespace_mutes (const namespace_t *self, arena_t *arena, Dfs__Mute **mutes)
-{
-    const size_t n = self->seeded ? self->seed->n_mutes : 0;
-
-    *mutes = arena_need (arena, (n + 1) * sizeof **mutes);
-    for (size_t i = 0; i < n; i++) {
-        Dfs__Mute *copy = &(*mutes)[i];
-
-        dfs__mute__init (copy);
-        copy->code = copy_text (arena, self->seed->mutes[i]->code);
-        copy->object = copy_text (arena, self->seed->mutes[i]->object);
-        copy->until_ns = self->seed->mutes[i]->until_ns;
-    }
-    return n;
-}

@@ -57,20 +57,3 @@ int op_backup_report (op_t *op, const Dfs__OpBackupReport *report, dfs_error_t *
     const int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
     return rc < 0 ? rc : state_load_seed (op->ns, err);
 }
-
-size_t namespace_scheduled_backups (const namespace_t *self, arena_t *arena,
-                                    Dfs__ScheduledBackup **backups)
-{
-    const size_t n = self->seeded ? self->seed->n_backups : 0;
-
-    *backups = arena_need (arena, (n + 1) * sizeof **backups);
-    for (size_t i = 0; i < n; i++) {
-        Dfs__ScheduledBackup *copy = &(*backups)[i];
-
-        *copy = *self->seed->backups[i];
-        copy->name = arena_dup (arena, copy->name, strlen (copy->name) + 1);
-        if (copy->error)
-            copy->error = arena_dup (arena, copy->error, strlen (copy->error) + 1);
-    }
-    return n;
-}

@@ -343,3 +343,16 @@ int table_del (op_t *op, enum table table, const void *key, size_t key_len,
     op->records++;
     return 0;
 }
+
+int table_next_id (view_t *view, enum table table, uint64_t *id, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+
+    if (*id == UINT64_MAX) /* clients choose the IDs of directory keys */
+        return 0;
+    const int rc = table_seek (view, table, key, key_id (key, *id + 1), &k, &v, err);
+    if (rc > 0)
+        *id = get_be64 (k.mv_data);
+    return rc;
+}

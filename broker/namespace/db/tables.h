@@ -24,6 +24,8 @@ int table_seek (view_t *view, enum table table, const void *key, size_t key_len,
                 MDB_val *found, MDB_val *value, dfs_error_t *err);
 int table_before (view_t *view, enum table table, const void *key, size_t key_len,
                   MDB_val *found, MDB_val *value, dfs_error_t *err);
+/* Advances *ID to the next key of TABLE. Returns 1, 0 or a negative code. */
+int table_next_id (view_t *view, enum table table, uint64_t *id, dfs_error_t *err);
 /* Returns the number of records. After an error the view is broken, and the result is
  * 1, so that no caller takes the table for empty. */
 size_t table_size (view_t *view, enum table table);

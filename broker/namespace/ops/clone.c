@@ -121,7 +121,7 @@ static int protect_copy (op_t *op, const Dfs__RecInode *source, place_t *to,
                          dfs_error_t *err)
 {
     const posix_acl_t own = xattrs_acl (op->view, copy, XATTR_ACL_ACCESS);
-    int rc = old ? inherit_keeps_mode (op, old, err) : 0;
+    int rc = old ? inherit_keeps_mode (op, old, copy->mode, err) : 0;
     const bool keep = old && (object || rc > 0);
 
     if (rc >= 0)

@@ -9,6 +9,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/dirkey_access.h"
 #include "broker/namespace/ops/ops.h"
@@ -136,7 +137,15 @@ static int create_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
     if (rc == 0 &&
         (rc = dirkey_read (op->view, op->scratch, request->key->id, &other, err)) > 0)
         return fail_reason (err, DFS_EEXIST, REASON_DIRKEY_ID_TAKEN);
-    return rc < 0 ? rc : set_key (op, request, request->key->id, request->key, err);
+    if (rc < 0)
+        return rc;
+    Dfs__DirKey key = *request->key;
+    if (!is_managed (&key) || namespace_level (op->ns) < FEATURE_COPIED_KEYS ||
+        (key.has_origin && !principal_is_admin (&op->ns->catalog, op->asker)))
+        key.has_origin = false;
+    else if (!key.has_origin)
+        set_field (&key, origin, key.id);
+    return set_key (op, request, key.id, &key, err);
 }
 
 /* Other users may not reuse a key, because a directory of their own would give them its
@@ -271,6 +280,52 @@ static int add_generation (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *
     return dirkey_write (op, key, err);
 }
 
+/* TARGET is the directory that the shred names. */
+static int check_shred (op_t *op, const last_name_t *target, uint64_t expected,
+                        const Dfs__DirKey *key, dfs_error_t *err)
+{
+    if (key->n_generations == 0)
+        return 0;
+    const int rc =
+        namespace_level (op->ns) >= FEATURE_KEY_ROOTS
+            ? key_roots_check (op->view, op->ns->leaf, target, expected, key, err)
+            : 0;
+    return rc == 0 ? lock_check_shred (op, key, err) : rc;
+}
+
+static int destroy (op_t *op, Dfs__DirKey *key, dfs_error_t *err)
+{
+    key->n_generations = 0;
+    return dirkey_write (op, key, err);
+}
+
+static uint64_t origin_of (const Dfs__DirKey *key)
+{
+    return key->origin ? key->origin : key->id;
+}
+
+/* Checks or DESTROYS the copies of KEY. Shreds are too rare for an index. */
+static int visit_copies (op_t *op, const last_name_t *target, const Dfs__DirKey *key,
+                         bool destroys, dfs_error_t *err)
+{
+    const size_t mark = arena_mark (op->scratch);
+    uint64_t id = 0;
+    int rc = 0;
+
+    if (namespace_level (op->ns) < FEATURE_COPIED_KEYS)
+        return 0;
+    while (rc == 0 && (rc = table_next_id (op->view, T_DIRKEY, &id, err)) > 0) {
+        Dfs__DirKey *other;
+
+        if ((rc = dirkey_read (op->view, op->scratch, id, &other, err)) > 0)
+            rc = id == key->id || origin_of (other) != origin_of (key) ? 0
+                 : destroys ? destroy (op, other, err)
+                            : check_shred (op, target, 0, other, err);
+        arena_rewind (op->scratch, mark);
+    }
+    return rc;
+}
+
 /* The step can be repeated, so that a client can finish an interrupted shred. */
 static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
 {
@@ -288,15 +343,17 @@ static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
         return rc;
     then.at = last.at;
     rc = read_root_key (op, &then, last.dentry->inode, &key, err);
-    if (rc == 0 && key->n_generations > 0 &&
-        namespace_level (op->ns) >= FEATURE_KEY_ROOTS)
-        rc = key_roots_check (op->view, op->ns->leaf, &last, request->inode, key, err);
-    if (rc == 0 && key->n_generations > 0)
-        rc = lock_check_shred (op, key, err);
-    if (rc != 0)
-        return rc;
-    key->n_generations = 0;
-    return dirkey_write (op, key, err);
+    /* An entry of a mirror still exists in the primary, and cannot be deleted here. */
+    if (rc == 0 && !last.end && namespace_level (op->ns) >= FEATURE_COPIED_KEYS)
+        rc = mirror_check_writable (op, &(where_t){last.dir, "", 0}, 0, ACCESS_CHANGE,
+                                    err);
+    if (rc == 0)
+        rc = check_shred (op, &last, request->inode, key, err);
+    if (rc == 0)
+        rc = visit_copies (op, &last, key, false, err);
+    if (rc == 0)
+        rc = visit_copies (op, &last, key, true, err);
+    return rc == 0 ? destroy (op, key, err) : rc;
 }
 
 int op_dir_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)

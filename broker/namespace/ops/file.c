@@ -320,7 +320,8 @@ static int plan_quota (op_t *op, const plan_t *plan, dfs_error_t *err)
 static int set_ownership (op_t *op, plan_t *plan, Dfs__RecInode *rec, dfs_error_t *err)
 {
     const Dfs__OpCommit *commit = plan->commit;
-    const int keeps = plan->old ? inherit_keeps_mode (op, plan->old, err) : 0;
+    const int keeps =
+        plan->old ? inherit_keeps_mode (op, plan->old, commit->mode, err) : 0;
 
     if (keeps < 0)
         return keeps;

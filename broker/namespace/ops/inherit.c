@@ -3,15 +3,23 @@
  * level themselves. */
 #include "broker/namespace/ops/inherit.h"
 
+#include <string.h>
 #include <sys/stat.h>
 
 #include "broker/namespace/access/access.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/last_name.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
+#include "common/units.h"
+#include "msgs/config/cluster.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
+
+#define VACANT_NS   (60ULL * SEC)   /* between the two steps of a save */
+#define NEW_FILE_NS (3600ULL * SEC) /* for writing a temporary file */
 
 static bool rules_apply (const op_t *op)
 {
@@ -64,8 +72,23 @@ static int is_restricted (op_t *op, uint64_t dir, dfs_error_t *err)
                : 0;
 }
 
-int inherit_keeps_mode (op_t *op, const Dfs__RecInode *old, dfs_error_t *err)
+/* The other exempt users are mirrors and backup programs, which copy modes exactly. */
+static bool is_privileged_uploader (const op_t *op)
 {
+    const catalog_t *catalog = &op->ns->catalog;
+    const uint32_t person = principal_owner (catalog, op->user);
+
+    return (principal_is_admin (catalog, person) ||
+            principal_may_chown (catalog, op->user)) &&
+           strcmp (principal_name (catalog, person), CLUSTER_LINK_USER) != 0;
+}
+
+int inherit_keeps_mode (op_t *op, const Dfs__RecInode *old, uint32_t mode,
+                        dfs_error_t *err)
+{
+    if (namespace_level (op->ns) >= FEATURE_SAFE_SAVES && is_privileged_uploader (op) &&
+        !(old->mode & ~mode & (S_IRGRP | S_IROTH)))
+        return acl_enforces (op->view, op->scratch, old->parent, err);
     return op->not_owner ? 1 : is_restricted (op, old->parent, err);
 }
 
@@ -74,6 +97,39 @@ static bool same_acl (const op_t *op, const Dfs__RecInode *a, const Dfs__RecInod
 {
     return posix_acl_equal (xattrs_acl (op->view, a, name),
                             xattrs_acl (op->view, b, name));
+}
+
+int inherit_group_of_name (op_t *op, const place_t *at, bool renamed,
+                           Dfs__RecInode *rec, dfs_error_t *err)
+{
+    Dfs__RecInode *old;
+    last_name_t last;
+
+    if (namespace_level (op->ns) < FEATURE_SAFE_SAVES ||
+        rec->type != DFS__FILE_TYPE__FILE_REGULAR || rec->nlink > 1 ||
+        inode_owner (rec) != principal_creator (op) ||
+        op->time - rec->born_ns >= NEW_FILE_NS)
+        return 0;
+    int rc = is_restricted (op, at->parent, err);
+    if (rc <= 0 ||
+        (rc = last_name_in_dir (op->view, op->scratch, 0, at->parent, at->name,
+                                at->name_len, &last, err)) <= 0 ||
+        (rc = inode_read (op->view, op->scratch, last.dentry->inode, &old, err)) <= 0)
+        return rc;
+    const uint32_t gid = inode_ids (&op->ns->catalog, old).gid;
+    if (old->type != rec->type || !((old->mode >> 3 ^ old->mode) & S_IRWXO) ||
+        gid == inode_ids (&op->ns->catalog, rec).gid ||
+        (!at->inode &&
+         (old->parent != at->parent || op->time - old->ctime_ns > VACANT_NS)))
+        return 0;
+    /* Other permissions show that this is no save, unless they admit only the owner. */
+    if (renamed && rec->mode & (S_IRWXG | S_IRWXO) &&
+        (rec->mode != old->mode || !same_acl (op, rec, old, XATTR_ACL_ACCESS)))
+        return 0;
+    rec->has_gid = false; /* a stored GID would activate a set-group-ID bit */
+    rec->gid = 0;
+    set_field (rec, owner_gid, gid);
+    return 0;
 }
 
 int inherit_is_narrower (op_t *op, const place_t *at, const Dfs__RecInode *rec,

@@ -36,9 +36,15 @@ int inherit_from_replaced (op_t *op, const Dfs__RecInode *old, bool keep_mode,
                            Dfs__RecInode *rec, dfs_error_t *err);
 /* Returns true if a replacement of OLD through the name AT needs a new inode. */
 bool inherit_breaks_link (const op_t *op, const place_t *at, const Dfs__RecInode *old);
-/* Returns 1 if enforced modes make the replaced file OLD keep its mode, 0 or a negative
- * code. */
-int inherit_keeps_mode (op_t *op, const Dfs__RecInode *old, dfs_error_t *err);
+/* Returns 1 if enforced modes make the replaced file OLD keep its mode instead of
+ * getting MODE, 0 or a negative code. */
+int inherit_keeps_mode (op_t *op, const Dfs__RecInode *old, uint32_t mode,
+                        dfs_error_t *err);
+/* An editor saves by putting the new file REC at the name AT, and copies the mode. An
+ * ordinary user cannot copy the group, so under enforced modes REC gets the group of
+ * the file that has, or has just left, that name. REC is new unless RENAMED. */
+int inherit_group_of_name (op_t *op, const place_t *at, bool renamed,
+                           Dfs__RecInode *rec, dfs_error_t *err);
 /* Returns 1 if modes are enforced, and the directory REC at AT may admit fewer users
  * than a new one would. Otherwise returns 0 or a negative code. at->dir must be set. */
 int inherit_is_narrower (op_t *op, const place_t *at, const Dfs__RecInode *rec,

@@ -110,6 +110,8 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     if (rc == 0)
         rc = inherit_acl (op, at.dir, make->masked_bits, &rec, err);
     inherit_group (op, at.dir, &rec);
+    if (rc == 0)
+        rc = inherit_group_of_name (op, &at, false, &rec, err);
     message_tell (&rec, key_id, at.dir->key_id);
     answer (op, id, &rec);
     if (rc == 0 && make->elsewhere)

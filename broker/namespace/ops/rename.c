@@ -3,6 +3,7 @@
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
+#include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/twin.h"
 #include "broker/namespace/ops/version_ops.h"
@@ -345,6 +346,7 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     if ((rc = dirkey_check_name (op, rec, from.parent, &to, err)) < 0 ||
         (rc = plan_versions (op, &keys, &from, rec, &to, err)) < 0 ||
         (rc = check_quota (op, &from, rec, &to, err)) < 0 ||
+        (rc = inherit_group_of_name (op, &to, true, rec, err)) < 0 ||
         (rc = save_versions (op, &keys, &to, err)) < 0)
         return rc;
 

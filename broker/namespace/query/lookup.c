@@ -334,6 +334,20 @@ int namespace_policy (namespace_t *self, uint32_t id, arena_t *arena, Dfs__Polic
                                 &dfs__policy__descriptor, arena, out, err);
 }
 
+int namespace_seed (namespace_t *self, arena_t *arena, Dfs__RecSeed *out,
+                    dfs_error_t *err)
+{
+    Dfs__RecSeed *seed;
+    int rc = ready (self, err);
+
+    if (rc >= 0)
+        rc = table_read (&self->view, T_META, "seed", 4, &dfs__rec_seed__descriptor,
+                         arena, &seed, err);
+    if (rc > 0)
+        *out = *seed;
+    return rc;
+}
+
 int namespace_policies (namespace_t *self, arena_t *arena, Dfs__Policy ***out,
                         size_t *n, dfs_error_t *err)
 {

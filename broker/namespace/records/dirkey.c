@@ -39,6 +39,7 @@ int dirkey_write (op_t *op, const Dfs__DirKey *rec, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
 
+    op->ns->altered = op->index; /* reads of the history use the current key */
     return table_write (op, T_DIRKEY, key, key_id (key, rec->id), &rec->base, PUT_ANY,
                         err);
 }

@@ -12,6 +12,7 @@
 
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_bucket.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"
@@ -92,27 +93,27 @@ typedef struct rewrite {
 /* Returns the number of rewritten extents, or an error. */
 static int64_t rewrite_file (const rewrite_t *self, const char *path, dfs_error_t *err)
 {
-    dfs_attr_t attr;
-    int64_t rc = dfs_at_stat (self->dfs, (dfs_at_t){0, path}, false, &attr, err);
-
-    if (rc < 0 || attr.key_id != self->key_id) /* a nested directory has its own key */
-        return rc;
     dfs_file_t *file =
         dfs_file_open_at (self->dfs, (dfs_at_t){0, path}, O_RDWR, NULL, err);
-    rc = file ? dfs_file_reencrypt (file, err) : err->code;
+    const int64_t rc = file ? dfs_file_reencrypt (file, err) : err->code;
+
     dfs_file_close (&file);
     return rc;
 }
 
-static int rewrite_entry (const char *name, const dfs_stat_t *st, void *arg)
+static int rewrite_entry (const char *name, const dfs_stat_t *st,
+                          const tree_entry_t *extra, void *arg)
 {
     rewrite_t *self = arg;
     dfs_error_t err = {0};
     int64_t rc = DFS_ECONFLICT;
 
-    if (st->type != DFS_FILE)
+    /* A nested directory can have its own key. */
+    if (extra->key_id != self->key_id || (st->type != DFS_FILE && !extra->denied))
         return 0;
     char *path = memory_printf ("%s/%s", self->root[1] ? self->root : "", name);
+    if (st->type == DFS_DIRECTORY)
+        rc = fail (&err, DFS_EPERM, "omitted: no permission to read this directory");
     for (int i = 0; i < REWRITE_ATTEMPTS && (rc == DFS_ECONFLICT || rc == DFS_ESTALE);
          i++)
         rc = rewrite_file (self, path, &err);
@@ -154,7 +155,8 @@ static void rewrite_tree (rewrite_t *self)
     for (int i = 0; i < REWRITE_ATTEMPTS && self->missed && self->status == 0; i++) {
         self->missed = false;
         self->locked = 0;
-        if (dfs_list (self->dfs, self->root, &options, rewrite_entry, self, &err) < 0 &&
+        if (list_with_extra (self->dfs, self->root, &options, rewrite_entry, self,
+                             &err) < 0 &&
             self->status == 0)
             self->status = tool_fail (self->root, &err);
     }

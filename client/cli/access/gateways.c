@@ -55,12 +55,13 @@ static void set_url (char **setting, const char *url)
 
 int gateways_fetch (dfs_t *dfs, cluster_t *cluster, dfs_error_t *err)
 {
-    Dfs__Envelope *reply = NULL;
-    const int rc = client_gateways_reply (dfs, &reply, err);
+    SCOPED Dfs__UsersReply *list = NULL;
+    /* With this FROM, an older broker lists no users. */
+    const int rc = client_ask (
+        dfs, MESSAGE (Users, users, WITH (gateways, true), WITH (from, INT32_MAX)),
+        &list, err);
 
-    if (rc == 0 && reply->body_case == DFS__ENVELOPE__BODY_USERS_REPLY) {
-        const Dfs__UsersReply *list = reply->users_reply;
-
+    if (rc == 0) {
         for (int down = 0; down <= 1; down++)
             for (size_t i = 0; i < list->n_gateways; i++)
                 if (list->gateways[i]->down == down &&
@@ -69,7 +70,6 @@ int gateways_fetch (dfs_t *dfs, cluster_t *cluster, dfs_error_t *err)
         set_url (&cluster->web_url, list->web_url);
         set_url (&cluster->s3_url, list->s3_url);
     }
-    dfs__envelope__free_unpacked (reply, NULL);
     return rc == DFS_EVERSION ? DFS_OK : rc;
 }
 

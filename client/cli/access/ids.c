@@ -107,18 +107,12 @@ static void parse_ids (mapping_t *self, char *text)
 
 static int reuse_ids (dfs_t *dfs, const mapping_t *self, dfs_error_t *err)
 {
-    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
-    Dfs__Op op = DFS__OP__INIT;
-
-    body.name = (char *)(uintptr_t)self->name;
-    body.step = DFS__USER_STEP__USER_MAP;
-    body.has_uid = !self->group;
-    body.uid = self->uid;
-    body.has_gid = body.has_reuse = body.reuse = true;
-    body.gid = self->gid;
-    op.op_case = DFS__OP__OP_USER_EDIT;
-    op.user_edit = &body;
-    return client_raw_change (dfs, &op, err);
+    return client_change (dfs,
+                          OP (user_edit, .name = message_text (self->name),
+                              .step = DFS__USER_STEP__USER_MAP, .has_uid = !self->group,
+                              .uid = self->uid, WITH (gid, self->gid),
+                              WITH (reuse, true)),
+                          err);
 }
 
 static int set (dfs_t *dfs, mapping_t *self, bool given, dfs_error_t *err)

@@ -14,7 +14,7 @@
 #include "client/cli/verbs.h"
 #include "client/gateway/s3/protocol/iam_policy.h"
 #include "client/lib/internal.h"
-#include "client/tool/access_keys.h"
+#include "client/tool/admin/access_keys.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"

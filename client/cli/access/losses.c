@@ -8,7 +8,7 @@
 
 #include "client/cli/util/settings_scan.h"
 #include "client/lib/internal.h"
-#include "client/tool/access_keys.h"
+#include "client/tool/admin/access_keys.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"

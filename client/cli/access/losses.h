@@ -5,7 +5,7 @@
 #define CLIENT_CLI_ACCESS_LOSSES_H
 
 #include "client/lib/dfs.h"
-#include "client/tool/access_keys.h"
+#include "client/tool/admin/access_keys.h"
 
 /* Previews "admin user remove" or, if MACHINE is not NULL, dfs_user_forget. */
 int losses_of_user (dfs_t *dfs, const char *name, const char *machine,

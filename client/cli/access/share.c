@@ -16,7 +16,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
-#include "client/tool/who.h"
+#include "client/tool/admin/who.h"
 #include "common/memory.h"
 
 /* --- listing permissions --- */

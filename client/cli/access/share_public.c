@@ -8,7 +8,7 @@
 
 #include "client/cli/access/losses.h"
 #include "client/cli/util/settings_scan.h"
-#include "client/tool/anonymous.h"
+#include "client/tool/admin/anonymous.h"
 #include "client/tool/output.h"
 #include "common/units.h"
 #include "msgs/auth/names.h"

@@ -44,16 +44,13 @@ int users_make_external (dfs_t *dfs, const char *name, const char *id, bool adop
     if (adopt && !search.found)
         return fail (err, DFS_ENOENT, "no such user");
     /* The administrator has typed the ID, so it may be that of a removed user. */
-    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
-    Dfs__Op op = DFS__OP__INIT;
-    body.step = DFS__USER_STEP__USER_EXTERNAL;
-    body.name = (char *)(uintptr_t)name;
-    body.external = (char *)(uintptr_t)id;
-    body.has_adopt = body.adopt = adopt;
-    body.has_reuse = body.reuse = client_has_level (dfs, FEATURE_RESERVED_IDS);
-    op.op_case = DFS__OP__OP_USER_EDIT;
-    op.user_edit = &body;
-    return client_raw_change (dfs, &op, err);
+    const bool reuse = client_has_level (dfs, FEATURE_RESERVED_IDS);
+    return client_change (dfs,
+                          OP (user_edit, .step = DFS__USER_STEP__USER_EXTERNAL,
+                              .name = message_text (name),
+                              .external = message_text (id), NONZERO (adopt, adopt),
+                              NONZERO (reuse, reuse)),
+                          err);
 }
 
 int admin_user_set (tool_call_t *call)

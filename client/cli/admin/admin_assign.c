@@ -10,7 +10,7 @@
 #include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/internal.h"
-#include "client/tool/buckets.h"
+#include "client/tool/admin/buckets.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"
 #include "common/units.h"

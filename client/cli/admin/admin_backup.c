@@ -5,29 +5,28 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "client/cli/admin/admin_commands.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/broker/report.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "common/process.h"
 #include "common/units.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "msgs/backup/backup.h"
 #include "msgs/config/cluster.h"
 
-#define FOLLOW_S 1
-
-extern char **environ;
+#define FOLLOW_S   1
+#define FAULTS_MAX (256 * MIB)
 
 /* --- writing --- */
 
@@ -199,47 +198,6 @@ static int write_incremental (dfs_t *dfs, writer_t *self)
 
 /* --- checking --- */
 
-/* Runs dfs-broker, because only the broker can interpret log entries. Returns its exit
- * status, or -1 if it could not be started. */
-static int run_check (const char *file, const char *option, const char *value,
-                      char *out, size_t cap)
-{
-    char *const argv[] = {
-        (char *)"dfs-broker",     (char *)"--check-backup",
-        (char *)(uintptr_t)file,  value ? (char *)(uintptr_t)option : NULL,
-        (char *)(uintptr_t)value, NULL};
-    posix_spawn_file_actions_t actions;
-    int ends[2], status = 0;
-    size_t n = 0;
-    ssize_t got;
-    pid_t pid;
-
-    if (pipe (ends) < 0)
-        return -1;
-    posix_spawn_file_actions_init (&actions);
-    posix_spawn_file_actions_adddup2 (&actions, ends[1], STDOUT_FILENO);
-    posix_spawn_file_actions_addclose (&actions, ends[0]);
-    int rc = posix_spawnp (&pid, argv[0], &actions, NULL, argv, environ);
-    posix_spawn_file_actions_destroy (&actions);
-    close (ends[1]);
-    while (rc == 0 && n < cap - 1 && (got = read (ends[0], out + n, cap - 1 - n)) > 0)
-        n += (size_t)got;
-    out[n] = 0;
-    close (ends[0]);
-    if (rc != 0)
-        return -1;
-    while (waitpid (pid, &status, 0) < 0 && errno == EINTR)
-        ;
-    return WIFEXITED (status) ? WEXITSTATUS (status) : TOOL_EXIT_FAILED;
-}
-
-static uint64_t parse_field (const char *text, const char *name)
-{
-    const char *at = strstr (text, name);
-
-    return at ? strtoull (at + strlen (name), NULL, 10) : 0;
-}
-
 /* Reports on an encrypted backup for which no key is available. */
 static int report_locked (const char *file, uint64_t version, uint64_t cut)
 {
@@ -254,52 +212,70 @@ static int report_locked (const char *file, uint64_t version, uint64_t cut)
     return 0;
 }
 
+static int report_check (const char *file, json_t *report)
+{
+    json_int_t version, ns, files, directories, bytes, cut, encrypted = 0, locked = 0;
+    char when[64];
+
+    if (!report || json_unpack (report, "{sI sI sI sI sI sI s?I s?I}", "version",
+                                &version, "time_ns", &ns, "files", &files,
+                                "directories", &directories, "bytes", &bytes, "cut",
+                                &cut, "encrypted", &encrypted, "locked", &locked) < 0) {
+        tool_error (file,
+                    "cannot check the backup: the report of dfs-broker is incomplete");
+        return TOOL_EXIT_FAILED;
+    }
+    if (locked)
+        return report_locked (file, version, cut);
+    if (tool_common.json)
+        out_json (json_pack ("{s:o,s:I,s:s,s:I,s:I,s:I,s:I,s:b,s:b}", "file",
+                             out_text (file), "version", version, "time",
+                             out_time_json (ns, when, sizeof when), "files", files,
+                             "directories", directories, "bytes", bytes, "cut", cut,
+                             "encrypted", !!encrypted, "decrypted", !!encrypted));
+    else
+        printf ("%s: valid %smetadata backup as of %s, version %lld, %lld files\n",
+                file, encrypted ? "encrypted " : "",
+                out_time_zone (ns, when, sizeof when), version, files);
+    if (cut && !tool_common.json)
+        printf ("the last %lld bytes are incomplete and were ignored; 'admin "
+                "backup create --append' overwrites them\n",
+                cut);
+    return 0;
+}
+
 /* The check does not open the cluster, because only the backup may be left. */
 int admin_backup_check (tool_call_t *call)
 {
     const char *file = call->operands[0];
     const char *recovery_key = TOOL_ARGS (call, recovery_args_t)->recovery_key;
-    char text[8192], when[64];
     dfs_error_t ignored;
     /* The configuration, if there is one, names the source of the master key. */
     char *config = recovery_key ? NULL : cluster_find (tool_common.config, &ignored);
-    int status = run_check (file, config ? "--config" : "--recovery-key",
-                            config ? config : recovery_key, text, sizeof text);
+    const char *keys = config ? config : recovery_key;
+    /* Only the broker can interpret log entries. */
+    subprocess_t run = {.argv = WORDS ("dfs-broker", "--check-backup", file,
+                                       !keys    ? NULL
+                                       : config ? "--config"
+                                                : "--recovery-key",
+                                       keys),
+                        .out.limit = FAULTS_MAX};
+    const int rc = process_run (&run, NULL);
+    json_t *report = report_parse (json_object (), run.out.text, "", "version");
+    int status = run.status < 0 ? TOOL_EXIT_FAILED : run.status;
 
-    free (config);
-    if (status < 0) {
-        tool_error (file, "cannot check the backup: dfs-broker could not be run; "
-                          "install the package dfs-server on this machine");
-        return TOOL_EXIT_FAILED;
-    }
-    if (status != 0) {
-        fputs (text, stderr); /* the list of faults */
-        return status;
-    }
-    uint64_t version = parse_field (text, "version="),
-             ns = parse_field (text, "time_ns=");
-    uint64_t files = parse_field (text, "files="), cut = parse_field (text, "cut=");
-    const bool encrypted = parse_field (text, "encrypted=");
-    if (parse_field (text, "locked="))
-        return report_locked (file, version, cut);
-    if (tool_common.json)
-        out_json (json_pack (
-            "{s:o,s:I,s:s,s:I,s:I,s:I,s:I,s:b,s:b}", "file", out_text (file), "version",
-            (json_int_t)version, "time", out_time_json (ns, when, sizeof when), "files",
-            (json_int_t)files, "directories",
-            (json_int_t)parse_field (text, "directories="), "bytes",
-            (json_int_t)parse_field (text, "bytes="), "cut", (json_int_t)cut,
-            "encrypted", encrypted, "decrypted", encrypted));
+    if (rc == DFS_OK)
+        status = report_check (file, report);
+    else if (run.status > 0)
+        fputs (run.out.text, stderr); /* the list of faults */
     else
-        printf ("%s: valid %smetadata backup as of %s, version %" PRIu64 ", %" PRIu64
-                " files\n",
-                file, encrypted ? "encrypted " : "",
-                out_time_zone (ns, when, sizeof when), version, files);
-    if (cut && !tool_common.json)
-        printf ("the last %" PRIu64 " bytes are incomplete and were ignored; 'admin "
-                "backup create --append' overwrites them\n",
-                cut);
-    return 0;
+        tool_error (file, "cannot check the backup: %s%s", run.err.text,
+                    run.missing ? "; install the package dfs-server on this machine"
+                                : "");
+    json_decref (report);
+    process_clear (&run);
+    free (config);
+    return status;
 }
 
 /* --- admin backup create --- */

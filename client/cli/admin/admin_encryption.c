@@ -10,7 +10,7 @@
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/internal.h"
-#include "client/tool/master_key.h"
+#include "client/tool/admin/master_key.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 
@@ -105,17 +105,16 @@ int admin_encryption_status (tool_call_t *call)
 {
     dfs_t *dfs = tool_cluster (call);
     Dfs__MasterKey request = DFS__MASTER_KEY__INIT;
-    Dfs__MasterKeyReply *status;
+    SCOPED Dfs__MasterKeyReply *status = NULL;
     dfs_error_t err = {0};
 
     request.step = DFS__MASTER_KEY_STEP__MASTER_KEY_STATUS;
-    if (master_key_request (dfs, &request, &status, &err) < 0)
+    if (client_ask (dfs, &request, &status, &err) < 0)
         return tool_fail (NULL, &err);
     if (tool_common.json)
         status_json (status);
     else
         status_text (status);
-    dfs__master_key_reply__free_unpacked (status, NULL);
     return 0;
 }
 

@@ -27,13 +27,12 @@ static int remove_server (tool_call_t *call)
 
 static int list_servers (tool_call_t *call)
 {
-    Dfs__Envelope *reply;
+    SCOPED Dfs__ClusterStatusReply *status = NULL;
     dfs_error_t err = {0};
     out_array_t array = {0};
 
-    if (client_status_reply (tool_cluster (call), &reply, &err) < 0)
+    if (client_status_reply (tool_cluster (call), &status, &err) < 0)
         return tool_fail (NULL, &err);
-    const Dfs__ClusterStatusReply *status = reply->cluster_status_reply;
     table_t *table = tool_common.json ? NULL : table_new ("lll", stdout);
 
     if (table)
@@ -52,7 +51,6 @@ static int list_servers (tool_call_t *call)
     if (!table)
         out_array_end (&array);
     table_destroy (&table);
-    dfs__envelope__free_unpacked (reply, NULL);
     return 0;
 }
 

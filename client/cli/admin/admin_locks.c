@@ -45,15 +45,17 @@ static void add_row (table_t *table, const Dfs__LockHolder *row)
 
 static int list_locks (dfs_t *dfs, const char *path)
 {
-    Dfs__Envelope *reply;
+    SCOPED Dfs__StatReply *locks = NULL;
     dfs_error_t err = {0};
     out_array_t array = {0};
     dfs_attr_t attr;
+    Dfs__Stat *request = MESSAGE (Stat, stat, .paths = &BYTES (""), .n_paths = 1,
+                                  .path_bases = &attr.inode, .n_path_bases = 1,
+                                  WITH (lock_holders, true));
 
     if (dfs_at_stat (dfs, (dfs_at_t){0, path}, true, &attr, &err) < 0 ||
-        lock_list (dfs, attr.inode, &reply, &err) < 0)
+        client_ask (dfs, request, &locks, &err) < 0)
         return tool_fail (path, &err);
-    const Dfs__StatReply *locks = reply->stat_reply;
     table_t *table = tool_common.json ? NULL : table_new ("llrlll", stdout);
 
     if (table)
@@ -68,7 +70,6 @@ static int list_locks (dfs_t *dfs, const char *path)
     table_destroy (&table);
     if (locks->more_lock_holders)
         fail (&err, DFS_ETOOBIG, "the file has more locks than these");
-    dfs__envelope__free_unpacked (reply, NULL);
     return err.code < 0 ? tool_fail (path, &err) : 0;
 }
 

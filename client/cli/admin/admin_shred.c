@@ -11,7 +11,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_fallback.h"
 #include "client/lib/internal.h"
-#include "client/tool/bucket_remove.h"
+#include "client/tool/admin/bucket_remove.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/units.h"
@@ -70,6 +70,13 @@ static void print_text (const findings_t *self, const shred_plan_t *plan, bool d
     if (json_array_size (self->mirrors) == 0)
         tool_say ("Any mirror in another cluster keeps its key and history, and must "
                   "be shredded there.\n");
+    if (plan->kind == DFS_KEY_MANAGED)
+        tool_say (
+            "A shred also destroys the history of all deleted copies that mirrors have "
+            "made of the directory\nin the same cluster. If either cluster was below "
+            "format level 6, "
+            "find its former paths\nwith 'dfs-client ls --deleted', and shred them "
+            "too.\n");
     if (done && plan->kind == DFS_KEY_END_TO_END)
         tool_say ("The machines that used this vault still have its key. Run "
                   "'dfs-client vault forget --force'\n"

@@ -6,7 +6,7 @@
 
 #include "client/cli/verbs.h"
 #include "client/link/mirror_record.h"
-#include "client/tool/node_versions.h"
+#include "client/tool/admin/node_versions.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "config.h"

@@ -10,15 +10,11 @@
 
 static int list_queues (tool_call_t *call)
 {
-    const Dfs__Events request = DFS__EVENTS__INIT;
-    arena_t *arena = arena_new (SIZE_MAX);
+    SCOPED Dfs__EventsReply *reply = NULL;
     out_array_t array = {0};
     dfs_error_t err = {0};
-    void *message = NULL;
     const int rc =
-        client_raw_query (tool_cluster (call), &request.base,
-                          &dfs__events_reply__descriptor, arena, &message, &err);
-    const Dfs__EventsReply *reply = message;
+        client_ask (tool_cluster (call), MESSAGE (Events, events), &reply, &err);
 
     if (rc == 0 && !tool_common.json)
         printf ("%8s  %8s  %8s  %s\n", "QUEUED", "LIMIT", "DROPPED", "WEBHOOK");
@@ -38,7 +34,6 @@ static int list_queues (tool_call_t *call)
     }
     if (rc == 0 && tool_common.json)
         out_array_end (&array);
-    arena_destroy (&arena);
     return rc < 0 ? tool_fail (NULL, &err) : 0;
 }
 

@@ -5,8 +5,8 @@
 #ifndef CLIENT_CLI_BACKUP_BACKUP_H
 #define CLIENT_CLI_BACKUP_BACKUP_H
 
-#include "client/cli/util/child.h"
 #include "client/cli/util/schedule.h"
+#include "common/process.h"
 
 #define BACKUP_WORKSPACES "/var/cache/dfs-backup"
 
@@ -56,13 +56,13 @@ tool_run_f backup_schedule, backup_unschedule, backup_run, backup_list, backup_r
  * namespace. The process must not have threads yet. */
 int workspace_enter (const char *name, dfs_error_t *err);
 /* Starts a program that serves a mount on BACKUP_FILES, and waits for the mount. */
-pid_t workspace_mount (const char *const *words, dfs_error_t *err);
+int workspace_mount (const char *const *words, dfs_error_t *err);
 /* Returns true while that program answers. */
 bool workspace_mount_is_alive (void);
 /* Limits the memory of that program. VISITED counts the files that it has shown. */
 void workspace_trim_mount (uint64_t visited);
 /* Ends that program. Returns false if the mount had already ended. */
-bool workspace_unmount (pid_t pid);
+bool workspace_unmount (void);
 
 /* --- restic.c --- */
 
@@ -70,16 +70,19 @@ bool workspace_unmount (pid_t pid);
 json_t *restic_environment (const char *repository, const backup_args_t *args);
 /* Selects the repository for the following functions. */
 void restic_select (json_t *environment);
-/* Runs a command as in child_start, and shows its progress and errors. If RESULT is not
+/* Returns WORDS and the strings of the optional array MORE as one list, which borrows
+ * them. The caller frees the list. */
+const char **restic_argv (const char *const *words, const json_t *more);
+/* Runs that list as a command, and shows its progress and errors. If RESULT is not
  * NULL, it receives the command's list or summary, if any, even after a failure. */
 int restic_call (const char *const *words, const json_t *more, json_t **result,
                  dfs_error_t *err);
 /* Returns the paths that "restic backup" could not read, as it has named them. Returns
  * NULL if there are none or too many, or if a name is not exact. */
 const json_t *restic_unreadable (void);
-/* Returns the backups, oldest first, as "backup list --json" prints them. If restic has
- * skipped a damaged one, the text of ERR says so. "date_rank" orders them by date. */
-json_t *restic_backups (dfs_error_t *err);
+/* Returns the backups, oldest first, as "backup list --json" prints them. "date_rank"
+ * orders them by date. An unreadable one is skipped, or fails the call if STRICT. */
+json_t *restic_backups (bool strict, dfs_error_t *err);
 
 /* --- expire.c --- */
 
@@ -125,7 +128,5 @@ int restore_tree (dfs_t *dfs, enum restore_step step, bool partial, uint64_t *fa
 bool restore_lacks_settings (void);
 /* Fails if the cluster has an unfinished restore. */
 int restore_check_finished (dfs_t *dfs, dfs_error_t *err);
-/* Reverses path_escape. The caller frees the result. LEN may be NULL. */
-char *manifest_unescape (const char *text, size_t *len);
 
 #endif

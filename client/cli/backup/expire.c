@@ -56,21 +56,23 @@ static bool covers (const backup_t *self, const json_t *old)
 {
     const json_t *paths = json_object_get (old, "paths");
     const char *path;
-    int ends[2];
 
     for (size_t i = 0; (path = json_string_value (json_array_get (paths, i))); i++)
         if (strcmp (path, self->tree) != 0 &&
             !is_among (path, json_object_get (self->schedule, "include")))
             return false;
-    if (!json_array_size (self->lacking) || pipe2 (ends, O_CLOEXEC) < 0)
-        return !json_array_size (self->lacking);
-    const pid_t pid = child_start (
+    if (!json_array_size (self->lacking))
+        return true;
+    const char **argv = restic_argv (
         WORDS ("restic", "find", "--no-lock", "-s", member_text (old, "id")),
-        self->lacking, ends[1], ends[1], NULL);
-    close (ends[1]);
-    const bool silent = read (ends[0], &(char){0}, 1) == 0;
-    close (ends[0]); /* which ends a long listing */
-    return pid > 0 && child_wait (pid) == 0 && silent;
+        self->lacking);
+    subprocess_t find = {
+        .argv = argv, .out.limit = 1, .errors.limit = 1, .dies_with_caller = true};
+    const bool silent =
+        process_run (&find, NULL) == DFS_OK && !find.out.len && !find.errors.len;
+    process_clear (&find);
+    free (argv);
+    return silent;
 }
 
 /* Keeps the last backup of each period. A wrong date can split a period, whose parts

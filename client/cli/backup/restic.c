@@ -12,8 +12,10 @@
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/config/text.h"
+#include "common/memory.h"
+#include "common/units.h"
 
-enum { UNREADABLE_MAX = 1000 };
+enum { UNREADABLE_MAX = 1000, ID_DIGITS = 64 };
 
 static json_t *gaps; /* the result of restic_unreadable, or JSON's null if unknown */
 static bool has_vanished;    /* a local file during "restic backup" */
@@ -195,6 +197,19 @@ static void read_message (char *line, pid_t pid, json_t **result, dfs_error_t *f
     json_decref (message);
 }
 
+const char **restic_argv (const char *const *words, const json_t *more)
+{
+    size_t n = 0;
+
+    while (words[n])
+        n++;
+    const char **argv = memory_calloc (n + json_array_size (more) + 1, sizeof *argv);
+    memcpy (argv, words, n * sizeof *argv);
+    for (size_t i = 0; i < json_array_size (more); i++)
+        argv[n + i] = json_string_value (json_array_get (more, i));
+    return argv;
+}
+
 static int call_once (const char *const *words, const json_t *more, json_t **result,
                       dfs_error_t *err)
 {
@@ -206,21 +221,27 @@ static int call_once (const char *const *words, const json_t *more, json_t **res
     if (pipe2 (ends, O_CLOEXEC) < 0)
         return fail_errno (err, "cannot create a pipe");
     FILE *output = fdopen (ends[0], "r");
-    const int null = open ("/dev/null", O_WRONLY | O_CLOEXEC);
-    const pid_t pid = child_start (words, more, result ? ends[1] : null, ends[1], err);
+    const char **argv = restic_argv (words, more);
+    subprocess_t run = {.argv = argv,
+                        .out.fd = result ? ends[1] : PROCESS_DISCARD,
+                        .errors.fd = ends[1],
+                        .dies_with_caller = true};
+    fflush (stdout);
+    const int rc = process_start (&run, err);
     close (ends[1]);
-    close (null);
     while (!progress_interrupted () && getline (&line, &cap, output) > 0)
-        read_message (trim (line), pid, result, &fatal);
-    if (pid > 0 && progress_interrupted ())
-        kill (pid, SIGKILL);
+        read_message (trim (line), run.pid, result, &fatal);
+    if (run.pid && progress_interrupted ())
+        kill (run.pid, SIGKILL);
     fclose (output);
+    process_wait (&run, 1, NULL);
+    free (argv);
     free (line);
-    const int status = pid < 0 ? pid : child_wait (pid);
-    if (status < 0)
-        return status;
+    if (rc < 0)
+        return rc;
+    const int status = run.signal ? 128 + run.signal : run.status;
     if (status == 0 || (status == 3 && has_vanished && !*unreadable))
-        return *fatal.text ? fail (err, 0, "%s", fatal.text) : 0;
+        return 0;
     if (progress_interrupted ())
         return fail (err, DFS_ECANCELED, "the command was interrupted");
     if (status == 128 + SIGKILL && fatal.code != DFS_EDAMAGED)
@@ -261,7 +282,28 @@ static const char *tag_value (const json_t *snapshot, const char *prefix)
     return NULL;
 }
 
-json_t *restic_backups (dfs_error_t *err)
+/* "restic snapshots" succeeds without the snapshots that it cannot read, whereas
+ * "restic list" reads only their names. */
+static int check_all_read (size_t read, dfs_error_t *err)
+{
+    subprocess_t list = {
+        .argv = WORDS ("restic", "list", "snapshots", "--no-lock", "--no-cache"),
+        .out.limit = 64 * MIB,
+        .dies_with_caller = true};
+    const int rc = process_run (&list, err);
+    size_t listed = 0;
+
+    for (char *rest = list.out.text; rest;)
+        listed += strspn (strsep (&rest, "\n"), "0123456789abcdef") == ID_DIGITS;
+    process_clear (&list);
+    return rc < 0 || listed == read
+               ? rc
+               : fail (err, DFS_EDAMAGED,
+                       "the newest backup may be unreadable: choose an --id from "
+                       "'dfs-client backup list'");
+}
+
+json_t *restic_backups (bool strict, dfs_error_t *err)
 {
     const char *repository = getenv ("RESTIC_REPOSITORY");
     json_t *all = NULL, *backups = NULL, *one;
@@ -275,11 +317,12 @@ json_t *restic_backups (dfs_error_t *err)
               repository);
     else if (restic_call (
                  WORDS ("restic", "snapshots", "--json", "--no-lock", "--no-cache"),
-                 NULL, &all, err) == 0)
+                 NULL, &all, err) == 0 &&
+             (!strict || check_all_read (json_array_size (all), err) == 0))
         backups = json_array ();
     /* The numbers give the order, because the clock of a run may have been wrong.
      * json_pack skips a snapshot without the tags. */
-    for (size_t i = 0; (one = json_array_get (all, i)); i++) {
+    for (size_t i = 0; backups && (one = json_array_get (all, i)); i++) {
         const char *tag = tag_value (one, TAG_NUMBER);
         const json_int_t number = tag ? atoll (tag) : 0;
         json_t *backup = json_pack (

@@ -12,6 +12,7 @@
 #include "client/cli/backup/backup.h"
 #include "client/cli/settings/settings.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/tool/document/codec.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "msgs/path.h"
@@ -81,7 +82,7 @@ int backup_list (tool_call_t *call)
         select_repository (call);
     else
         json_decref (backup_load (call->operands[0]));
-    json_t *backups = restic_backups (&err);
+    json_t *backups = restic_backups (false, &err);
     if (!backups)
         return tool_fail (NULL, &err);
     if (tool_common.json) {
@@ -107,15 +108,11 @@ int backup_list (tool_call_t *call)
 /* Selects the backup WANTED or, if that is NULL, the newest complete one. */
 static int choose_backup (const char *wanted, marker_t *chosen, dfs_error_t *err)
 {
-    json_t *backups = restic_backups (err), *one, *found = NULL;
+    json_t *backups = restic_backups (!wanted, err), *one, *found = NULL;
     int rc = backups ? 0 : err->code;
     int64_t unnumbered = 0; /* the date_rank of the last backup of dfs 0.5.0 */
     size_t i;
 
-    if (rc == 0 && !wanted && strstr (err->text, "load snapshot"))
-        rc = fail (err, DFS_EDAMAGED,
-                   "the newest backup may be unreadable: choose an --id from "
-                   "'dfs-client backup list'");
     json_array_foreach (backups, i, one)
     {
         if (strcmp (member_text (one, wanted ? "id" : "state"),
@@ -220,7 +217,7 @@ static int import_vault_keys (dfs_t *dfs, bool partial, dfs_error_t *err)
                  : fail (err, DFS_EDAMAGED, "cannot read the backup's list of vaults");
 
     for (size_t i = 0; rc == 0 && (one = json_array_get (vaults, i)); i++) {
-        char *path = manifest_unescape (member_text (one, "path"), NULL);
+        char *path = codec_unescape (member_text (one, "path"), NULL);
         rc = dfs_vault_import (dfs, member_text (one, "token"), path, NULL, err);
         free (path);
     }
@@ -295,7 +292,7 @@ static int restore_cluster (dfs_t *dfs, const backup_args_t *args, marker_t *mar
     }
     if (choose_backup (*marker->id ? marker->id : args->id, marker, err) < 0)
         return err->code;
-    const pid_t mount =
+    const int mount =
         workspace_mount (WORDS ("restic", "mount", "--no-lock", BACKUP_FILES), err);
     if (mount < 0)
         return mount;
@@ -313,7 +310,7 @@ static int restore_cluster (dfs_t *dfs, const backup_args_t *args, marker_t *mar
         tool_error (NULL, "%s: not in the backup: %s", member_text (one, "path"),
                     member_text (one, "reason"));
     json_decref (omitted);
-    workspace_unmount (mount);
+    workspace_unmount ();
     return rc;
 }
 

@@ -12,10 +12,10 @@
 #include "client/cli/backup/backup.h"
 #include "client/cli/settings/settings.h"
 #include "client/lib/internal.h"
+#include "client/tool/document/codec.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
 #include "common/filetime.h"
-#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/path.h"
@@ -49,22 +49,6 @@ bool restore_lacks_settings (void)
 
     free (text);
     return rc < 0;
-}
-
-char *manifest_unescape (const char *text, size_t *len)
-{
-    char *out = memory_zalloc (strlen (text) + 1);
-    size_t n = 0;
-
-    for (; *text; text++, n++)
-        if (*text == '\\' && text[1] == 'x' && text[2] &&
-            digest_unhex ((char[]){text[2], text[3], 0}, (uint8_t *)out + n, 1) == 0)
-            text += 3;
-        else
-            out[n] = *(text += *text == '\\' && text[1]);
-    if (len)
-        *len = n;
-    return out;
 }
 
 static int64_t number_or (const json_t *line, const char *key, int64_t omitted)
@@ -113,9 +97,9 @@ static int set_attributes (dfs_t *dfs, const restored_t *entry, dfs_error_t *err
     for (void *i = json_object_iter (xattrs); i && rc == 0;
          i = json_object_iter_next (xattrs, i)) {
         size_t size;
-        char *name = manifest_unescape (json_object_iter_key (i), NULL);
+        char *name = codec_unescape (json_object_iter_key (i), NULL);
         char *value =
-            manifest_unescape (member_text (xattrs, json_object_iter_key (i)), &size);
+            codec_unescape (member_text (xattrs, json_object_iter_key (i)), &size);
         rc = dfs_xattr_set (dfs, at, name, value, size, 0, err);
         free (name);
         free (value);
@@ -129,7 +113,7 @@ static int apply_entry (dfs_t *dfs, void *arg, dfs_error_t *err)
     const dfs_at_t at = {0, entry->path};
     const bool link = *member_text (entry->line, "link");
     char *other =
-        manifest_unescape (member_text (entry->line, link ? "link" : "target"), NULL);
+        codec_unescape (member_text (entry->line, link ? "link" : "target"), NULL);
     const uint32_t mode = entry->attr.mode;
     int rc = 0;
 
@@ -268,7 +252,7 @@ static int take_line (dfs_t *dfs, batch_t *self, json_t *line, dfs_error_t *err)
 
     if (progress_interrupted ())
         return fail (err, DFS_ECANCELED, "the command was interrupted");
-    char *path = manifest_unescape (member_text (line, "path"), NULL);
+    char *path = codec_unescape (member_text (line, "path"), NULL);
     const bool wanted = !*self->skipped || !path_is_within (path, self->skipped);
     int rc = 0;
 
@@ -302,8 +286,8 @@ static json_t *closed_line (const FTSENT *found, const char *path, int encrypted
 static int fill_gap (dfs_t *dfs, batch_t *self, const json_t *last, const json_t *next,
                      dfs_error_t *err)
 {
-    char *after = manifest_unescape (last ? member_text (last, "path") : "/", NULL),
-         *before = manifest_unescape (member_text (next, "path"), NULL);
+    char *after = codec_unescape (last ? member_text (last, "path") : "/", NULL),
+         *before = codec_unescape (member_text (next, "path"), NULL);
     const int encrypted = restore_lacks_settings () ? DFS_KEY_END_TO_END : DFS_KEY_NONE;
     char top[] = BACKUP_FILES "/";
     FTS *tree = fts_open ((char *[]){top, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);

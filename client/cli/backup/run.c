@@ -40,7 +40,7 @@ static int add_remedy (const dfs_error_t *cause, dfs_error_t *err)
 static int choose_parent (backup_t *self, dfs_error_t *err)
 {
     dfs_error_t cause = {0};
-    json_t *backups = restic_backups (&cause), *one;
+    json_t *backups = restic_backups (false, &cause), *one;
     const char *parent = NULL;
     size_t others = 0;
 
@@ -114,26 +114,26 @@ static int capture_cluster (backup_t *self, dfs_error_t *err)
     return rc;
 }
 
-static pid_t mount_snapshot (const backup_t *self, dfs_error_t *err)
+static int mount_snapshot (const backup_t *self, dfs_error_t *err)
 {
     char *own = path_real ("/proc/self/exe", true), *dir = path_above (own);
     char *program = path_join (dir, "dfs-mount"), option[64];
 
     snprintf (option, sizeof option, "backup=%" PRIu64, self->version);
-    const pid_t pid = workspace_mount (
+    const int rc = workspace_mount (
         WORDS (access (program, X_OK) == 0 ? program : "dfs-mount", "-f", "-c",
                tool_common.config, "-u", tool_common.user, "-o", option, BACKUP_FILES),
         err);
     free (program);
     free (dir);
     free (own);
-    return pid;
+    return rc;
 }
 
 static int store_files (backup_t *self, dfs_error_t *err)
 {
     json_t *include = json_object_get (self->schedule, "include");
-    const pid_t mount = mount_snapshot (self, err);
+    const int mount = mount_snapshot (self, err);
     const char *path;
     char size[32], tags[256];
 
@@ -152,7 +152,7 @@ static int store_files (backup_t *self, dfs_error_t *err)
                                  "--exclude-file", BACKUP_PATTERNS, tags, "dfs"),
                           self->options, &self->summary, err);
     progress_end ();
-    const bool intact = workspace_unmount (mount);
+    const bool intact = workspace_unmount ();
     const uint64_t seen =
         (uint64_t)member_number (self->summary, "total_files_processed") +
         json_array_size (restic_unreadable ());
@@ -185,7 +185,7 @@ static int conclude (const backup_t *self, const char *tag, dfs_error_t *err)
     if ((strcmp (tag, first) != 0 &&
          restic_call (WORDS ("restic", "tag", "--add", tag, "--remove", first, id),
                       NULL, NULL, err) < 0) ||
-        !(backups = restic_backups (err)))
+        !(backups = restic_backups (false, err)))
         return err->code;
     /* "restic tag" also succeeds if it cannot write. */
     int rc = fail (err, DFS_EIO, "restic could not mark the backup as %s", state);

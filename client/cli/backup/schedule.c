@@ -84,7 +84,8 @@ static int prepare_repository (const char *repository, dfs_error_t *err)
             "created the repository; keep a copy of its password in another place\n");
         return 0;
     }
-    json_t *backups = strstr (err->text, " already ") ? restic_backups (err) : NULL;
+    json_t *backups =
+        strstr (err->text, " already ") ? restic_backups (false, err) : NULL;
     json_decref (backups);
     return backups ? 0 : err->code;
 }
@@ -134,7 +135,9 @@ int backup_schedule (tool_call_t *call)
                                   "exclude", args->exclude, "environment", environment);
     const int rc = store_schedule (dfs, &names, schedule, &err);
     json_decref (schedule);
-    strftime (timer, sizeof timer, "OnCalendar=%H:%M\nPersistent=true\n", &time);
+    /* The calendar skips the day on which daylight saving time leaves out that hour. */
+    strftime (timer, sizeof timer,
+              "OnCalendar=%H:%M\nOnUnitActiveSec=26h\nPersistent=true\n", &time);
     if (rc < 0 || schedule_set_timer (&names, timed ? timer : NULL, &err) < 0)
         return tool_fail (NULL, &err);
     tool_say ("scheduled the backup %s %s%s; 'dfs-client backup run %s' runs it now\n",

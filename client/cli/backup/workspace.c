@@ -3,7 +3,6 @@
  * a private namespace, and the children die with this process, so that the kernel
  * cleans up after any kind of exit. */
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <sched.h>
 #include <signal.h>
@@ -11,7 +10,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
@@ -21,6 +19,7 @@
 enum { FILES_PER_TRIM = 50000, FUSE_MAGIC = 0x65735546 };
 
 static char mount_point[PATH_MAX];
+static subprocess_t server; /* of that mount */
 
 static bool write_proc (const char *path, const char *text)
 {
@@ -78,16 +77,17 @@ static bool is_mounted (void)
            outer.st_dev != inner.st_dev;
 }
 
-pid_t workspace_mount (const char *const *words, dfs_error_t *err)
+int workspace_mount (const char *const *words, dfs_error_t *err)
 {
-    const int null = open ("/dev/null", O_WRONLY | O_CLOEXEC);
-    const pid_t pid = child_start (words, NULL, null, STDERR_FILENO, err);
+    server = (subprocess_t){
+        .argv = words, .out.fd = PROCESS_DISCARD, .dies_with_caller = true};
+    const int rc = process_start (&server, err);
 
-    close (null);
-    for (; pid > 0 && !is_mounted (); usleep (20000))
-        if (waitpid (pid, NULL, WNOHANG) != 0)
+    server.name = "the mount"; /* the caller may free WORDS */
+    for (; rc == DFS_OK && !is_mounted (); usleep (20000))
+        if (process_has_ended (&server))
             return fail (err, DFS_ESYS, "%s could not mount the files", words[0]);
-    return pid;
+    return rc;
 }
 
 bool workspace_mount_is_alive (void)
@@ -109,10 +109,11 @@ void workspace_trim_mount (uint64_t visited)
            NULL);
 }
 
-bool workspace_unmount (pid_t pid)
+bool workspace_unmount (void)
 {
     const bool mounted = is_mounted ();
 
-    kill (pid, SIGKILL); /* both mounts are read-only */
-    return child_wait (pid) == 128 + SIGKILL && mounted;
+    kill (server.pid, SIGKILL); /* both mounts are read-only */
+    process_wait (&server, 1, NULL);
+    return server.signal == SIGKILL && mounted;
 }

@@ -10,7 +10,7 @@
 #include "client/cli/verbs.h"
 #include "client/lib/internal.h"
 #include "client/lib/dfs_past.h"
-#include "client/tool/buckets.h"
+#include "client/tool/admin/buckets.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"

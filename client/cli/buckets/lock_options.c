@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "client/tool/buckets.h"
+#include "client/tool/admin/buckets.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 

@@ -9,7 +9,7 @@
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
-#include "client/tool/bucket_remove.h"
+#include "client/tool/admin/bucket_remove.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"

@@ -12,73 +12,62 @@
 #include <unistd.h>
 
 #include "client/cli/directory/directory.h"
-#include "client/cli/util/child.h"
 #include "common/memory.h"
+#include "common/process.h"
 #include "common/units.h"
 
-#define TIME_LIMIT       "60" /* seconds for one program */
+#define TIME_LIMIT       (60 * SEC) /* for one program */
 #define CAPABILITY_OF_AD "1.2.840.113556.1.4.800"
 enum { OUTPUT_MAX = 128 * MIB, SIDS_PER_CALL = 500 };
 
 /* Returns false for a line that it cannot parse. */
 typedef bool (parse_f) (char *line, json_t *result);
 
-static int explain_status (const char *program, int status, int errors,
-                           dfs_error_t *err)
+static int explain_failure (const subprocess_t *run, dfs_error_t *err)
 {
-    char text[400] = "", *to = text;
+    char *to = run->errors.text;
 
-    if (status == 124)
-        return fail (err, DFS_ETIMEOUT,
-                     "%s has not finished within " TIME_LIMIT " seconds", program);
-    if (status == 127)
+    if (run->missing)
         return fail (err, DFS_ESYS, "%s is not installed: install the package %s",
-                     program,
-                     *program == 'l' ? "ldap-utils" : "winbind, or use --no-numbers");
-    if (pread (errors, text, sizeof text - 1, 0) <= 0)
-        return fail (err, DFS_ESYS, "%s has failed with status %d", program, status);
-    for (const char *at = text; *at; at++)
+                     run->name,
+                     *run->name == 'l' ? "ldap-utils" : "winbind, or use --no-numbers");
+    if (run->status < 0 || !*to)
+        return fail_from (err, run->err.code, &run->err);
+    for (const char *at = to; *at; at++)
         if (!iscntrl ((unsigned char)*at))
             *to++ = *at;
         else if (*at == '\n' && at[1])
             *to++ = ' ';
     *to = 0;
-    return fail (err, DFS_ESYS, "%s: %s", program, text);
+    return fail (err, DFS_ESYS, "%s: %s", run->name, run->errors.text);
 }
 
 static int read_program (const char *program, const json_t *words, parse_f *parse,
                          json_t *result, dfs_error_t *err)
 {
-    size_t total = 0;
-    bool valid = true;
-    int ends[2];
+    const char **argv = memory_calloc (json_array_size (words) + 2, sizeof *argv);
+    subprocess_t run = {.argv = argv,
+                        .out.limit = OUTPUT_MAX,
+                        .errors.limit = 399,
+                        .timeout_ns = TIME_LIMIT,
+                        .dies_with_caller = true};
 
-    if (pipe2 (ends, O_CLOEXEC) < 0)
-        return fail_errno (err, "cannot create a pipe");
-    FILE *output = fdopen (ends[0], "r");
-    char *line = memory_alloc (OUTPUT_MAX); /* one long value must not fail the run */
-    const int errors = memfd_create ("errors", MFD_CLOEXEC);
-    const pid_t pid =
-        child_start (WORDS ("timeout", "--foreground", TIME_LIMIT, program), words,
-                     ends[1], errors, err);
-    close (ends[1]);
-    while (valid && fgets (line, OUTPUT_MAX, output)) {
-        char *end = strchr (line, '\n');
-        if ((valid = end && (total += (size_t)(end - line) + 1) <= OUTPUT_MAX)) {
-            *end = 0;
-            valid = parse (line, result);
-        }
+    argv[0] = program;
+    for (size_t i = 0; i < json_array_size (words); i++)
+        argv[i + 1] = json_string_value (json_array_get (words, i));
+    int rc = process_run (&run, NULL);
+    bool valid = rc == DFS_OK;
+    for (char *at = run.out.text; valid && at < run.out.text + run.out.len;) {
+        char *line = strsep (&at, "\n");
+        valid = at && parse (line, result);
     }
-    const bool ended = feof (output);
-    fclose (output);
-    int rc = pid < 0 ? pid : child_wait (pid);
-    if (rc > 0 && ended)
-        rc = explain_status (program, rc, errors, err);
-    else if (rc >= 0 && (!valid || !ended))
+    if (rc < 0 && rc != DFS_ETOOBIG)
+        rc = explain_failure (&run, err);
+    else if (!valid)
         rc = fail (err, DFS_EPROTO, "the output of %s is too large or malformed",
                    program);
-    close (errors);
-    free (line);
+    process_clear (&run);
+    free (argv);
     return rc;
 }
 

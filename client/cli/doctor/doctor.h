@@ -58,7 +58,7 @@ typedef struct doctor_node {
     size_t n_needed;    /* so many must respond; clients do not use the others */
     net_path_t path;
 
-    Dfs__Envelope *reply; /* a broker's own status; owned */
+    Dfs__ClusterStatusReply *reply; /* a broker's own status; owned */
     dfs_status_t status;  /* valid with REPLY */
     bool has_clock;
     int64_t clock_offset_ns; /* positive if it is ahead of this machine */

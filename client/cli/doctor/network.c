@@ -115,7 +115,7 @@ static int request_status (dfs_t *dfs, doctor_node_t *node)
         rc = client_status_reply (dfs, &node->reply, &node->error);
     if (rc < 0)
         return rc;
-    const Dfs__ClusterStatusReply *reply = node->reply->cluster_status_reply;
+    const Dfs__ClusterStatusReply *reply = node->reply;
     node->has_clock = reply->has_clock_ns;
     node->clock_error_ns = (clock_mono () - start) / 2;
     node->clock_offset_ns = (int64_t)(reply->clock_ns - wall - node->clock_error_ns);
@@ -128,7 +128,7 @@ static int request_status (dfs_t *dfs, doctor_node_t *node)
 /* A worker that has just connected has not reported its clock and its ports yet. */
 static bool lacks_heartbeats (const doctor_node_t *node)
 {
-    const Dfs__ClusterStatusReply *reply = node->reply->cluster_status_reply;
+    const Dfs__ClusterStatusReply *reply = node->reply;
 
     for (size_t i = 0;
          reply->has_clock_ns && doctor_leads (node) && i < reply->n_workers; i++)
@@ -146,8 +146,7 @@ static int await_status (const doctor_t *self, dfs_t *dfs, doctor_node_t *node)
     while ((rc = request_status (dfs, node)) == 0 && lacks_heartbeats (node) &&
            clock_mono () < end) {
         dfs_status_clear (&node->status);
-        dfs__envelope__free_unpacked (node->reply, NULL);
-        node->reply = NULL;
+        message_free (&node->reply);
         node->version = NULL;
         poll (NULL, 0, STATUS_POLL_MS);
     }

@@ -165,7 +165,7 @@ static enum rank rank (const doctor_node_t *node)
 {
     if (!node || !node->reply)
         return RANK_NONE;
-    const Dfs__ClusterStatusReply *reply = node->reply->cluster_status_reply;
+    const Dfs__ClusterStatusReply *reply = node->reply;
     for (size_t i = 0; i < reply->n_brokers; i++)
         if (strcmp (reply->brokers[i]->role, "leader") == 0)
             return strcmp (reply->brokers[i]->name, node->name) == 0 ? RANK_LEADER
@@ -194,7 +194,7 @@ void doctor_add_members (doctor_t *self)
         }
         return;
     }
-    const Dfs__ClusterStatusReply *reply = self->source->reply->cluster_status_reply;
+    const Dfs__ClusterStatusReply *reply = self->source->reply;
     for (size_t i = 0; i < reply->n_brokers; i++)
         add_broker (self, reply->brokers[i]);
     for (size_t i = 0; i < reply->n_workers; i++)
@@ -209,7 +209,7 @@ void doctor_clear (doctor_t *self)
 
         for (size_t k = 0; k < FAULTS; k++)
             free (node->faults[k]);
-        dfs__envelope__free_unpacked (node->reply, NULL);
+        message_free (&node->reply);
         dfs_status_clear (&node->status);
         free (node);
     }

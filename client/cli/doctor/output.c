@@ -224,8 +224,7 @@ static json_t *node_json (const doctor_node_t *node, bool for_report)
     if (for_report && (node->worker || node->reply))
         json_object_set_new (
             out, "counters",
-            counters_json (node->worker ? &node->worker->base
-                                        : &node->reply->cluster_status_reply->base));
+            counters_json (node->worker ? &node->worker->base : &node->reply->base));
     return out;
 }
 

@@ -12,7 +12,7 @@
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
-#include "client/tool/node_versions.h"
+#include "client/tool/admin/node_versions.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"

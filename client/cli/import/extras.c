@@ -11,7 +11,7 @@
 
 #include "client/cli/import/import.h"
 #include "client/gateway/s3/protocol/key_escape.h"
-#include "client/tool/folders.h"
+#include "client/tool/admin/folders.h"
 #include "common/memory.h"
 
 enum { SLOTS = 1 << 22, SEEN_MAX = SLOTS / 4 * 3 }; /* 32 MiB */

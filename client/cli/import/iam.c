@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Gives each MinIO user a user without a login, who owns the access keys. That name and
- * the lack of a login identify the users of an earlier import. */
+/* Gives each MinIO user a user without a login, who owns the access keys. That name,
+ * also as a former one, and the lack of a login identify the users of an earlier
+ * import. */
 #include "client/cli/import/iam.h"
 
 #include <ctype.h>
@@ -14,11 +15,12 @@
 #include "client/gateway/s3/protocol/bucket_name.h"
 #include "client/lib/dfs_account.h"
 #include "client/lib/internal.h"
-#include "client/tool/access_keys.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/access_keys.h"
+#include "client/tool/admin/credentials.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
+#include "common/clock.h"
 #include "common/memory.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
@@ -30,7 +32,9 @@ typedef struct importer {
     const import_args_t *args;
     dfs_t *dfs;
     json_t *buckets; /* the names of those that keys may reach */
-    json_t *users;   /* for each name: true if an import may use it */
+    json_t *foreign; /* the names of those that came from another server */
+    json_t *users; /* for each name that a user has or had: the present one, or false */
+    json_t *owners;  /* the present names of the users that an import may use */
     json_t *rows;    /* for --json */
     uint64_t server; /* the FIELD_SERVER of those buckets */
     access_keys_t keys;
@@ -58,18 +62,38 @@ static void report (importer_t *self, const char *action, const char *id,
 
 /* --- the state of the cluster --- */
 
-static int note_user (const dfs_user_t *user, void *arg)
+/* A present holder of NAME wins over an earlier one. */
+static void note_name (importer_t *self, const char *name, const Dfs__User *user)
+{
+    const bool usable =
+        !(user->admin || user->group || user->gateway || user->removed ||
+          user->disabled || user->external || user->has_key || user->n_keys ||
+          (user->web &&
+           (user->web->password || user->web->invited_until_ns > clock_wall ())));
+
+    if (strncmp (name, USER_PREFIX, strlen (USER_PREFIX)) != 0)
+        return;
+    if ((name == user->name && !user->removed) || !json_object_get (self->users, name))
+        json_object_set_new (self->users, name,
+                             usable ? json_string (user->name) : json_false ());
+    if (usable)
+        json_object_set_new (self->owners, user->name, json_true ());
+}
+
+static int note_users (const Dfs__UsersReply *page, void *arg)
 {
     importer_t *self = arg;
 
-    self->admin |= user->admin && dfs_user_is_self (user);
-    if (!user->owner && strncmp (user->name, USER_PREFIX, strlen (USER_PREFIX)) == 0 &&
-        !(user->removed && json_object_get (self->users, user->name)))
-        json_object_set_new (
-            self->users, user->name,
-            json_boolean (!(user->admin || user->group || user->gateway ||
-                            user->removed || user->disabled || user->n_keys ||
-                            user->password || user->invited)));
+    for (size_t i = 0; i < page->n_users; i++) {
+        const Dfs__User *user = page->users[i];
+
+        /* Brokers that do not name the asker are too old for the import. */
+        self->admin |= !page->has_asker || (user->admin && user->id == page->asker);
+        if (!user->owner)
+            note_name (self, user->name, user);
+        for (size_t k = 0; !user->owner && k < user->n_former_names; k++)
+            note_name (self, user->former_names[k], user);
+    }
     return 0;
 }
 
@@ -89,8 +113,10 @@ static int is_source_bucket (importer_t *self, const dfs_entry_t *entry,
     free (record.value);
     if (rc < 0 || !server)
         return rc < 0 ? rc : 0;
+    if (self->args->from && server == import_fingerprint ("%s", self->args->server.url))
+        return 1;
     if (self->args->from)
-        return server == import_fingerprint ("%s", self->args->server.url);
+        return json_object_set_new (self->foreign, entry->path, json_true ());
     if (self->server && self->server != server)
         return fail (err, DFS_ECONFLICT,
                      "%s has buckets that were imported from several URLs: name the "
@@ -122,8 +148,18 @@ static int find_buckets (importer_t *self, dfs_error_t *err)
 
 static bool is_imported (const importer_t *self, const access_key_t *key)
 {
-    return json_is_true (json_object_get (self->users, key->owner)) &&
+    return json_object_get (self->owners, key->owner) &&
            json_object_get (json_array_get (key->grants, 0), "s3");
+}
+
+/* Two servers can have the same ID, and neither export has the other one's keys. */
+static bool is_foreign (const importer_t *self, const access_key_t *key)
+{
+    const char *root = self->args->root;
+
+    return !iam_key_reaches (key->grants, root, NULL) ||
+           (iam_key_reaches (key->grants, root, self->foreign) &&
+            !iam_key_reaches (key->grants, root, self->buckets));
 }
 
 /* --- changes --- */
@@ -211,10 +247,10 @@ static int create_key (importer_t *self, const iam_account_t *account,
             return fail (err, DFS_EEXIST, "the key %s now has another ID", name);
     if (self->args->dry_run)
         return 0;
-    if (!json_object_get (self->users, owner) &&
+    if (!json_object_get (self->owners, owner) &&
         dfs_account_add (self->dfs, owner, false, err) < 0)
         return err->code;
-    json_object_set_new (self->users, owner, json_true ());
+    json_object_set_new (self->owners, owner, json_true ());
     const int rc = share_buckets (self, owner, &account->policy, err);
     return rc < 0 ? rc
                   : dfs_access_import (self->dfs, name, &options, account->id,
@@ -290,7 +326,7 @@ static bool limit_to_buckets (importer_t *self, iam_account_t *account)
                 "the key gets no access to the last buckets: " KEY_POLICY_LEVEL);
     if (!policy->rules && json_object_size (others) > 0) {
         policy->inexact = true;
-        fputs (" Deny: Resource!=/", policy->out); /* that of ListAllMyBuckets */
+        fputs (IAM_LIMIT, policy->out);
         json_object_foreach (self->buckets, name, value)
             fprintf (policy->out, ",%s/*", name);
     }
@@ -301,15 +337,23 @@ static bool limit_to_buckets (importer_t *self, iam_account_t *account)
 static int store_account (importer_t *self, const iam_account_t *account,
                           const access_key_t *old, dfs_error_t *err)
 {
-    char owner[KEY_USER];
+    char name[KEY_USER];
 
-    make_name (USER_PREFIX, account->user, owner);
-    if (json_is_false (json_object_get (self->users, owner)))
+    make_name (USER_PREFIX, account->user, name);
+    const json_t *known = json_object_get (self->users, name);
+    const char *owner = json_is_string (known) ? json_string_value (known) : name;
+    if (json_is_false (known))
         return fail (err, DFS_EEXIST,
                      "the user %s is disabled or removed, or has its own login or role",
                      owner);
     if (old && (!is_imported (self, old) || strcmp (old->owner, owner) != 0))
         return fail (err, DFS_EEXIST, "the key %s already has this ID", old->name);
+    if (old && is_foreign (self, old))
+        return fail (
+            err, DFS_EEXIST,
+            "the key %s has this ID, and belongs to other imported buckets; to "
+            "replace it, remove it first",
+            old->name);
     const int rc = old ? update_key (self, account, old, err)
                        : create_key (self, account, owner, err);
     if (rc >= 0)
@@ -345,7 +389,7 @@ static int import_account (importer_t *self, json_t *export, const char *id,
                 : account.inactive ? account.inactive
                                    : "it reaches no imported bucket");
         rc = !old ? 0
-             : is_imported (self, old)
+             : is_imported (self, old) && !is_foreign (self, old)
                  ? remove_key (self, old, err)
                  : fail (err, DFS_EEXIST, "the key %s has this ID, and remains",
                          old->name);
@@ -360,7 +404,8 @@ static int import_account (importer_t *self, json_t *export, const char *id,
 
 static int import_all (importer_t *self, json_t *export, dfs_error_t *err)
 {
-    int rc = dfs_users (self->dfs, note_user, self, err);
+    int rc = users_request_pages (self->dfs, (Dfs__Users)DFS__USERS__INIT, note_users,
+                                  self, err);
 
     if (rc == 0 && !self->admin)
         rc = fail (err, DFS_EPERM, "only an administrator can import users");
@@ -385,7 +430,9 @@ static int import_all (importer_t *self, json_t *export, dfs_error_t *err)
 
         if (!is_imported (self, key) || json_object_get (ids, key->id))
             continue;
-        if (self->args->delete_extra)
+        if (is_foreign (self, key))
+            report (self, "kept", key->id, "it belongs to other imported buckets");
+        else if (self->args->delete_extra)
             rc = remove_key (self, key, err);
         else
             report (self, "kept", key->id, "it is not in the export (see --delete)");
@@ -398,7 +445,9 @@ int iam_import (const import_args_t *args, const char *dir)
 {
     importer_t self = {.args = args,
                        .buckets = json_object (),
+                       .foreign = json_object (),
                        .users = json_object (),
+                       .owners = json_object (),
                        .rows = json_array ()};
     json_t *export = json_object ();
     dfs_error_t err = {0};
@@ -416,7 +465,9 @@ int iam_import (const import_args_t *args, const char *dir)
     dfs_close (&self.dfs);
     access_keys_clear (&self.keys);
     json_decref (self.buckets);
+    json_decref (self.foreign);
     json_decref (self.users);
+    json_decref (self.owners);
     json_decref (self.rows);
     json_decref (export);
     return rc < 0 ? tool_fail (NULL, &err) : self.incomplete;

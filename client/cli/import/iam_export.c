@@ -9,7 +9,7 @@
 #include "client/cli/import/iam.h"
 #include "client/gateway/s3/protocol/iso_time.h"
 #include "client/gateway/s3/protocol/policy_reader.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/credentials.h"
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/memory.h"

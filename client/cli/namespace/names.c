@@ -20,7 +20,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
 #include "client/lib/tree/move.h"
-#include "client/tool/bucket_remove.h"
+#include "client/tool/admin/bucket_remove.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/io.h"

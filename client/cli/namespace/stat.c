@@ -8,7 +8,7 @@
 #include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_encryption.h"
-#include "client/tool/buckets.h"
+#include "client/tool/admin/buckets.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"

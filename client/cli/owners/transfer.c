@@ -10,7 +10,7 @@
 #include "client/cli/owners/attributes.h"
 #include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
-#include "client/tool/access_keys.h"
+#include "client/tool/admin/access_keys.h"
 #include "client/tool/output.h"
 #include "msgs/auth/names.h"
 
@@ -18,6 +18,7 @@ typedef struct handover {
     const char *from, *to;
     enum dfs_right from_right, to_right; /* as set on the current directory */
     bool dry_run, admin;                 /* ADMIN: FROM is an active administrator */
+    bool has_uids, fits; /* a user is mapped; TO can use the files of FROM */
     uint64_t shares, keys, links_left;
 } handover_t;
 
@@ -61,6 +62,11 @@ static int move_key (dfs_t *dfs, handover_t *self, const access_key_t *key,
                     err->text);
         return 0;
     }
+    if (rc == DFS_EEXIST)
+        return fail (err, rc,
+                     "key %s: %s already has a key with this name: run 'dfs-client key "
+                     "remove %s', and repeat this command",
+                     key->name, self->to, key->name);
     if (rc < 0)
         return wrap (err, "key %s", key->name);
     self->keys++;
@@ -79,7 +85,48 @@ static int note_state (const dfs_user_t *user, void *arg)
 
     if (!user->removed && strcmp (user->name, self->from) == 0)
         self->admin = user->admin && !user->disabled;
+    self->fits |= !user->removed && user->admin && strcmp (user->name, self->to) == 0;
     return 0;
+}
+
+static int note_uid (const dfs_ids_t *user, void *arg)
+{
+    handover_t *self = arg;
+    const bool mapped = user->uid != DFS_ID_NONE;
+
+    self->has_uids |= mapped;
+    self->fits |= strcmp (user->name, mapped ? self->to : self->from) == 0;
+    return 0;
+}
+
+static int find_enforced (dfs_t *dfs, const char *path, void *, dfs_error_t *err)
+{
+    dfs_rights_t rights = {0};
+    const int rc = dfs_rights (dfs, path, NULL, &rights, NULL, NULL, err);
+
+    return rc < 0 ? rc : rights.enforces_modes != 0;
+}
+
+/* A file keeps its stored UID if its new owner has none, and enforced modes obey that
+ * number. */
+static int check_successor (dfs_t *dfs, handover_t *self, dfs_error_t *err)
+{
+    int rc = dfs_users (dfs, note_state, self, err);
+
+    if (rc == 0)
+        rc = dfs_ids (dfs, note_uid, self, err);
+    if (rc < 0 || !self->has_uids || self->fits)
+        return rc;
+    rc = settings_scan (dfs, "/", SETTING_SHARES, find_enforced, NULL, err);
+    if (rc == 0)
+        tool_error (self->to,
+                    "warning: this user has no UID, so the files keep that of %s",
+                    self->from);
+    return rc <= 0 ? rc
+                   : fail (err, DFS_EINVAL,
+                           "%s has no UID, so the files would keep that of %s: run "
+                           "'dfs-client admin id set', and repeat this command",
+                           self->to, self->from);
 }
 
 static int move_access (dfs_t *dfs, handover_t *self, dfs_error_t *err)
@@ -91,9 +138,9 @@ static int move_access (dfs_t *dfs, handover_t *self, dfs_error_t *err)
     if (rc == DFS_EPERM || (rc == 0 && !own.admin))
         rc = fail (err, DFS_EPERM, "only administrators can do this");
     if (rc == 0)
-        rc = settings_scan (dfs, "/", SETTING_SHARES, copy_share, self, err);
+        rc = check_successor (dfs, self, err);
     if (rc == 0)
-        rc = dfs_users (dfs, note_state, self, err);
+        rc = settings_scan (dfs, "/", SETTING_SHARES, copy_share, self, err);
     if (rc == 0)
         rc = access_keys_list (dfs, &keys, err);
     for (size_t i = 0; rc == 0 && i < keys.n; i++)

@@ -10,6 +10,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/lib/internal.h"
 #include "client/link/protection.h"
+#include "client/link/revocations.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -105,6 +106,18 @@ static const json_t *find_counterpart (const adoption_t *self, const json_t *ent
     return found;
 }
 
+/* Returns true if the takeover of another tree has put USER into the local GROUP. */
+static bool was_member (const adoption_t *self, const json_t *group, const json_t *user)
+{
+    for (size_t i = 0; i < json_array_size (self->earlier); i++)
+        if (link_group_includes (
+                credentials_find (json_array_get (self->earlier, i),
+                                  credentials_number (group, "number")),
+                credentials_number (user, "number")))
+            return true;
+    return false;
+}
+
 /* A group that the old primary does not define must already exist here, and must have
  * no further members. */
 static bool provide_group (adoption_t *self, const json_t *group)
@@ -131,7 +144,7 @@ static bool provide_group (adoption_t *self, const json_t *group)
             link_group_includes (local, credentials_number (same, "number"));
 
         surplus -= included;
-        if (same && (included || !foreign))
+        if (same && (included || (!foreign && !was_member (self, local, same))))
             names[n++] = credentials_text (same, "name");
         else if (user)
             adoption_warn (self, self->tree->path,
@@ -183,7 +196,7 @@ bool adoption_provide (adoption_t *self, const char *who, uint32_t id)
 int adoption_save (adoption_t *self, dfs_error_t *err)
 {
     json_t *names = json_object (), *holders = json_pack ("{s:o}", "names", names),
-           *keys = json_object (), *copies = NULL, *entry;
+           *keys = json_object (), *ids = json_object (), *copies = NULL, *entry;
     const char *id;
 
     json_decref (self->ours); /* it lacks the IDs of the new accounts */
@@ -191,13 +204,26 @@ int adoption_save (adoption_t *self, dfs_error_t *err)
     if (rc >= 0)
         rc = link_copies_find (&(tree_root_t){self->dfs, self->tree->path},
                                self->settings, self->theirs, &copies, err);
+    if (rc >= 0)
+        rc = link_copies_save_more (&(tree_root_t){self->dfs, self->tree->path},
+                                    self->hidden, err);
     json_object_set_new (self->adopted, LINK_COPIES, copies);
     json_object_foreach (self->ours, id, entry)
     {
+        const json_t *original =
+            credentials_find (self->theirs, credentials_number (entry, "origin"));
+
         if (link_principal_is_from (entry, self->tree->cluster) &&
-            json_array_size (json_object_get (entry, "grants")) > 0)
+            (json_array_size (json_object_get (entry, "grants")) > 0 ||
+             (json_object_get (entry, "members") &&
+              find_counterpart (self, original) == entry)))
             json_object_set (keys, id, entry);
+        if (!json_object_get (entry, "owner") &&
+            json_object_get (self->adopted, credentials_text (entry, "name")))
+            json_object_set (ids, credentials_text (entry, "name"),
+                             json_object_get (entry, "number"));
     }
+    json_object_set_new (self->adopted, LINK_IDS, ids);
     json_object_set_new (self->adopted, LINK_KEYS, keys);
     json_object_foreach (self->theirs, id, entry)
     {
@@ -205,9 +231,11 @@ int adoption_save (adoption_t *self, dfs_error_t *err)
 
         if (json_is_true (same))
             same = json_object_get (find_counterpart (self, entry), "number");
+        json_object_del (entry, "encrypted");
         json_object_set (holders, id, same);
         json_object_set (names, credentials_text (entry, "name"), same);
     }
+    json_object_set (self->adopted, LINK_LOST, self->theirs);
     if (self->tree->omitted) /* the record lacks some permissions */
         json_object_clear (holders);
     json_object_set_new (self->adopted, LINK_HOLDERS, holders);
@@ -217,6 +245,23 @@ int adoption_save (adoption_t *self, dfs_error_t *err)
 }
 
 /* --- access keys --- */
+
+/* The remote user can still have the name from before a rename. */
+static bool is_blocked (const adoption_t *self, uint32_t origin)
+{
+    const json_t *local;
+    const char *id;
+
+    json_object_foreach (self->ours, id, local)
+    {
+        if (link_principal_is_from (local, self->tree->cluster) &&
+            !json_object_get (local, "owner") &&
+            credentials_number (local, "origin") == origin &&
+            json_object_get (local, "disabled"))
+            return true;
+    }
+    return false;
+}
 
 /* Sets *NAME to the local owner of KEY. A remote user is never an
  * administrator, so the keys of an administrator go to the one who takes over. Any
@@ -228,12 +273,13 @@ static int provide_owner (adoption_t *self, const json_t *key, char **name,
         credentials_find (self->theirs, credentials_number (key, "owner"));
     const json_t *local = find_counterpart (self, user);
     const bool admin = json_object_get (user, "admin");
-    user_keys_t account = {.origin = (uint32_t)credentials_number (user, "number")};
+    const uint32_t origin = (uint32_t)credentials_number (user, "number");
 
     *name = admin ? memory_strdup (self->administrator)
                   : adoption_name (self, credentials_text (user, "name"));
     if (!user || json_object_get (user, "disabled") ||
-        json_object_get (local, "disabled"))
+        (local ? json_object_get (local, "disabled") != NULL
+               : is_blocked (self, origin)))
         return fail (err, DFS_EINVAL, "its owner is disabled");
     if (json_object_get (local, "admin") ||
         (!local && json_object_get (user, "origin")))
@@ -241,14 +287,12 @@ static int provide_owner (adoption_t *self, const json_t *key, char **name,
                      *name);
     if (admin || local)
         return 0;
-    snprintf (account.name, sizeof account.name, "%s", *name);
     int rc = keys_validate_guest (*name, err);
     if (rc == 0 && self->applies)
-        rc = remote_user_set (self->dfs, &account, err);
+        rc = remote_user_set (self->dfs, *name, origin, NULL, 0, err);
     if (rc == 0) {
-        json_object_set_new (
-            self->ours, *name,
-            json_pack ("{s:s, s:i}", "name", *name, "origin", account.origin));
+        json_object_set_new (self->ours, *name,
+                             json_pack ("{s:s, s:i}", "name", *name, "origin", origin));
         adoption_warn (self, self->tree->path,
                        "%s can use only access keys in this cluster", *name);
     }
@@ -288,7 +332,7 @@ static int adopt_grant (adoption_t *self, const json_t *grant, json_t *key,
     const int had = (int)credentials_number (grant, "owner_right");
     const uint32_t all = key_actions_parse (may, strlen (may));
     const int needed = key_actions_bound (all & key_actions_of (had));
-    char *dir = credentials_unescape (memory_strdup (credentials_text (grant, "dir")));
+    char *dir = codec_unescape (credentials_text (grant, "dir"), NULL);
     char *path =
         memory_printf ("%s%s/", self->tree->path, strcmp (dir, "/") ? dir : "");
     const bool escapes = *dir != '/' || strstr (path, "/../");
@@ -372,7 +416,7 @@ static void adopt_key (adoption_t *self, const json_t *original)
         credentials_number (local, "origin") == credentials_number (original, "number");
     const char *name = credentials_text (original, "name");
     char *what = memory_printf ("key %s", name);
-    json_t *grants = json_array (), *grant;
+    json_t *grants = json_array ();
     json_t *key = json_pack ("{s:s#++, s:O*, s:O*, s:O*, s:O*, s:o}", "name", name,
                              (int)strcspn (name, "@"), "@", self->tree->cluster,
                              "origin", json_object_get (original, "number"), "id",
@@ -380,13 +424,8 @@ static void adopt_key (adoption_t *self, const json_t *original)
                              json_object_get (original, "expires_ns"), "disabled",
                              json_object_get (original, "disabled"), "grants", grants);
     dfs_error_t err;
-    size_t n;
 
-    json_array_foreach (json_object_get (earlier ? local : NULL, "grants"), n, grant)
-    {
-        json_object_del (grant, "owner_right");
-        json_array_append (grants, grant);
-    }
+    json_array_extend (grants, json_object_get (earlier ? local : NULL, "grants"));
     if (json_array_size (json_object_get (original, "grants")) > 0) {
         const int rc = local && !earlier
                            ? fail (&err, DFS_EEXIST, "a key of this cluster has its ID")
@@ -402,19 +441,20 @@ void adoption_import_keys (adoption_t *self)
 {
     const mirror_record_t *tree = self->tree;
     const json_t *key, *grant;
-    bool hidden = false;
     const char *id;
     size_t i;
 
+    self->hidden = json_object_size (self->theirs) == 0;
     json_object_foreach (self->theirs, id, key)
     {
-        hidden |= json_object_get (key, "owner") && !json_object_get (key, "grants");
+        self->hidden |=
+            json_object_get (key, "owner") && !json_object_get (key, "grants");
         if (json_object_get (key, "owner") && !self->failure.code &&
             (!link_principal_is_from (key, self->own_name) ||
              (tree->rebuilt && !link_key_find (self->ours, key))))
             adopt_key (self, key);
     }
-    if (hidden || json_object_size (self->theirs) == 0)
+    if (self->hidden)
         adoption_warn (
             self, tree->path,
             "access keys not copied: that needs a current dfs-link, format level "
@@ -435,11 +475,17 @@ void adoption_import_keys (adoption_t *self)
             reaches |=
                 link_grant_is_in (grant, tree) || !credentials_text (grant, "dir")[1];
         }
-        if (reaches && json_object_get (key, "id") && !copy)
+        const bool stale =
+            reaches &&
+            (link_key_is_stale (self->rebuilt, self->ours, key) ||
+             link_key_find (json_object_get (self->rebuilt, LINK_KEYS), key));
+        if (reaches && (stale || json_object_get (key, "id")) && !copy)
             adoption_warn (
-                self, tree->path,
-                "key %s of this cluster stays valid, although cluster %s lacks it",
-                credentials_text (key, "name"), tree->cluster);
+                self, tree->path, "key %s of this cluster %s cluster %s lacks it",
+                credentials_text (key, "name"),
+                stale || json_object_get (key, "disabled") ? "is disabled, and"
+                                                           : "stays valid, although",
+                tree->cluster);
         if (link_principal_is_from (copy, self->own_name) &&
             (json_object_get (key, "disabled") ||
              (!reaches && json_array_size (json_object_get (copy, "grants")))))

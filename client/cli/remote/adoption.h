@@ -12,11 +12,14 @@ typedef struct adoption {
     const mirror_record_t *tree;
     bool applies; /* false: only name what a takeover would omit */
     bool imports; /* this cluster has the format level for groups and keys */
+    bool hidden;  /* the mirror could not read the grants of the old primary's keys */
     struct link_settings *settings;
     char *own_name;
-    char *administrator;   /* the current name of the user who takes over */
-    json_t *theirs, *ours; /* results of credentials_list */
-    json_t *adopted;       /* the next record LINK_ADOPTED */
+    char *administrator;           /* the current name of the user who takes over */
+    json_t *theirs, *ours;         /* results of credentials_list */
+    json_t *adopted;               /* the next record LINK_ADOPTED */
+    json_t *rebuilt;               /* the record LINK_REBUILT, or NULL */
+    json_t *earlier;               /* the result of link_keys_of_primaries */
     uint64_t quotas, shares, keys; /* the numbers that were applied */
     dfs_error_t failure;           /* the first one that a repetition can resolve */
 } adoption_t;

@@ -8,7 +8,6 @@
 
 #include "client/lib/dfs_past.h"
 #include "client/link/merge.h"
-#include "client/link/principals.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
 #include "msgs/path.h"
@@ -21,13 +20,6 @@ static int note_former (const tree_entry_t *entry, void *paths)
 
     spool_put (paths, KEY_OF (entry), &(tree_step_t){.to = *entry});
     return 0;
-}
-
-static void note_protection (const link_setting_t *setting, void *paths)
-{
-    spool_put (paths, setting->path,
-               &(tree_step_t){.to = {.is_private = setting->is_private,
-                                     .enforces_modes = setting->enforces_modes}});
 }
 
 /* Returns true if the entry at PATH still has the parent and the name of the path WAS.
@@ -169,7 +161,11 @@ static void add_guards (const spool_t *directories, const char *path,
         !(dir.first && path_is_within (other->path, dir.first))) {
         const tree_entry_t wide = {.mode = 0777, .gid = dir.from.gid};
         note->set |= link_guards (&dir.from, other);
-        note->to.mode |= closed_bits (&dir.from, moved ? &wide : &dir.to, true) & 0055;
+        const unsigned bits =
+            closed_bits (&dir.from, moved ? &wide : &dir.to, true) & 0055;
+        /* An ACL or another group divides the users differently than this mode does. */
+        note->to.mode |=
+            bits && (other->xattrs_hash || other->gid != dir.from.gid) ? 0055 : bits;
         note->unsure |= dir.from.shares != 0;
         add_guards (directories, parent, other, moved, note);
     }
@@ -288,21 +284,25 @@ static int place (merge_access_t *self, const pair_t *pair)
     const tree_entry_t *my = pair->my, *former = &pair->former;
     const tree_step_t *their = &pair->their;
     const tree_entry_t wide = {.mode = 0777, .gid = my->gid};
-    const tree_entry_t *my_base = pair->found && !their->unsure ? &their->to
-                                  : former->path                ? former
-                                                                : &wide,
+    /* The copy of an encrypted file has a further extended attribute. */
+    const bool comparable = !former->path || my->type != DFS_FILE || !my->key_id;
+    const tree_entry_t *my_base = pair->found && !their->unsure && comparable
+                                      ? &their->to
+                                  : former->path ? former
+                                                 : &wide,
                        *base = their->unsure && former->path ? former : &their->to;
     const char *dest = pair->found ? their->from.path : my->path,
                *name = basename (my->path);
+    const bool apart = pair->renamed || pair->moved;
     unsigned closed =
-        pair->found ? my->mode & closed_bits (&their->from, base, pair->renamed) : 0;
+        pair->found ? my->mode & closed_bits (&their->from, base, apart) : 0;
     const bool stray = is_stray (self, my, former, pair->found ? their : NULL);
     tree_step_t note = {0};
     char *enclosed = NULL;
 
     add_guards (&self->their_directories, dest, my, pair->moved, &note);
     const bool stays = my->type != DFS_DIRECTORY && (note.set || note.to.mode);
-    if (pair->found && !my->target && (pair->renamed || pair->moved)) {
+    if (pair->found && !my->target && apart) {
         const unsigned bits = note_exposed (self, pair, my_base, note.unsure && !stays);
 
         closed |= stays ? bits : 0;
@@ -326,7 +326,16 @@ static int place (merge_access_t *self, const pair_t *pair)
         spool_put (&self->gone, my->path, NULL);
     else
         self->unplaced |= note.first != NULL;
-    if ((note.to.mode |= closed) || note.set || stays)
+    note.to.mode |= closed;
+    /* A complete history shows that they have deleted it, or moved it out of the tree.
+     */
+    const bool deleted = (!pair->found || their->unsure) && self->primary->id &&
+                         !self->blind && former->path && *my->path;
+    if ((pair->found || deleted) && my->type == DFS_DIRECTORY &&
+        merge_namesake_exposes (self, my, deleted ? NULL : &their->from, pair->moved,
+                                &note))
+        note.from.path = my->path;
+    if (note.to.mode || note.set || note.from.path || stays)
         spool_put (&self->closed, my->path, &note);
     if (stays && pair->renamed && my->nlink < 2)
         tool_say ("%s stays in its protected directory; move it again\n", pair->shown);
@@ -375,7 +384,8 @@ static int merge_entry (const tree_entry_t *my, void *arg)
     self->denied |= my->denied || my->error;
     pair.renamed = strcmp (pair.was, my->path) != 0;
     self->survivors +=
-        known && (!pair.renamed || my->type == DFS_DIRECTORY || my->nlink < 2);
+        known && (!pair.renamed || my->type == DFS_DIRECTORY ||
+                  (my->nlink < 2 && my->version <= self->primary->version));
     pair.moved = pair.found && !my->target && strcmp (pair.was, dest) != 0;
     pair.mine = (tree_root_t){self->mine.dfs, mine};
     pair.theirs = (tree_root_t){self->theirs.dfs, theirs};
@@ -392,6 +402,8 @@ static int merge_entry (const tree_entry_t *my, void *arg)
     if (rc == 0 && (rc = self->err.code) == 0 && pair.found &&
         my->type == DFS_DIRECTORY && self->primary->id)
         rc = merge_directory (self, &pair);
+    if (rc == 0 && my->type == DFS_DIRECTORY)
+        rc = merge_name_omissions (self, my, pair.was);
     self->err.code = rc;
     free (pair.shown);
     free (theirs);
@@ -402,69 +414,26 @@ static int merge_entry (const tree_entry_t *my, void *arg)
     return rc < 0;
 }
 
-/* Repeats my revocations of the keys, groups and members that their takeover has
- * copied. */
-static int revoke_copies (const merge_access_t *self, dfs_error_t *err)
-{
-    dfs_t *dfs = self->theirs.dfs;
-    json_t *mine, *before = NULL, *after = NULL, *entry;
-    const char *id;
-    int rc = credentials_list (self->mine.dfs, "/", NULL, &mine, err);
-
-    if (rc == 0 && (rc = credentials_list (dfs, NULL, NULL, &before, err)) == 0 &&
-        (rc = link_principals_revoke (dfs, self->primary->cluster, self->primary->id,
-                                      mine, err)) == 0)
-        rc = credentials_list (dfs, NULL, NULL, &after, err);
-    json_object_foreach (before, id, entry)
-    {
-        if (rc == 0 && link_principal_is_from (entry, self->primary->cluster) &&
-            !json_equal (entry, json_object_get (after, id)))
-            tool_say ("removed %s%s in the new primary, as in this cluster\n",
-                      json_object_get (after, id) ? "members of " : "",
-                      credentials_text (entry, "name"));
-    }
-    json_decref (after);
-    json_decref (before);
-    json_decref (mine);
-    return rc < 0 && rc != DFS_EVERSION ? rc : 0;
-}
-
 #define TABLES(self)                                                                   \
     {                                                                                  \
         &self->closed, &self->carried, &self->pinned, &self->my_paths,                 \
             &self->their_paths, &self->my_directories, &self->their_directories,       \
             &self->strays, &self->exposed, &self->settled, &self->hidden, &self->gone, \
-            &self->guarded, &self->sealed, &self->opened_boxes, NULL                   \
+            &self->guarded, &self->sealed, &self->opened_boxes, &self->granted, NULL   \
     }
 
 int merge_access_prepare (merge_access_t *self, const mirror_record_t *primary,
                           dfs_error_t *err)
 {
     spool_t *tables[] = TABLES (self);
-    json_t *adopted = NULL, *id;
-    const char *my;
-    char their[24];
-    int rc = primary->id ? link_record_load (self->theirs.dfs, self->theirs.path,
-                                             LINK_ADOPTED, &adopted, err)
-                         : 0;
 
     self->primary = primary;
     self->holders = json_object ();
-    json_object_foreach (json_object_get (adopted, LINK_HOLDERS), my, id)
-    {
-        snprintf (their, sizeof their, "%lld", json_integer_value (id));
-        json_object_set_new (self->holders, their,
-                             json_is_integer (id) ? json_integer (atoll (my))
-                                                  : json_false ());
-    }
-    self->adopted = adopted;
-    if (rc == 0 && primary->id &&
-        !(self->base = link_settings_load (self->theirs.dfs, self->theirs.path, err)))
-        rc = err->code;
+    int rc = primary->id ? merge_load_base (self, err) : 0;
     for (spool_t **table = tables; *table; table++)
         (*table)->failure = &self->err;
     if (self->base)
-        link_settings_each (self->base, note_protection, &self->my_paths);
+        link_settings_each (self->base, merge_note_setting, &self->my_paths);
     if (rc == 0 &&
         (rc = find_former (&self->mine, primary->version, &self->my_paths, err)) == 0 &&
         (!primary->id || (rc = find_former (&self->theirs, primary->local_version,
@@ -473,17 +442,15 @@ int merge_access_prepare (merge_access_t *self, const mirror_record_t *primary,
         (rc = merge_choose_box (self, err)) == 0 &&
         (rc = tree_each (&self->mine, "", merge_entry, self, err)) > 0)
         rc = fail_from (err, self->err.code, &self->err);
-    /* After a restore, this cluster lacks accounts that nobody has revoked. */
-    if (rc == 0 && !self->dry_run && json_object_size (self->holders) > 0 &&
-        primary->incarnation == dfs_inode_epoch (self->mine.dfs))
-        rc = revoke_copies (self, err);
+    if (rc == 0 && !self->dry_run)
+        rc = merge_revoke (self, err);
     self->denied |= rc == DFS_EPERM;
     if (rc == DFS_EPERM)
         tool_say ("only an administrator of the new primary can merge permissions; "
                   "repeat each 'unshare' there\n");
     link_settings_destroy (&self->base);
     json_decref (self->holders);
-    json_decref (adopted);
+    json_decref (self->adopted);
     return rc == DFS_EPERM ? 0 : rc;
 }
 

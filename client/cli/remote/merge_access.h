@@ -24,12 +24,13 @@ typedef struct merge_access {
     uint64_t survivors;  /* as in link_merge_t */
     uint64_t box;        /* the number in the name of the directories for such files */
     spool_t opened_boxes; /* such names that their side has made accessible */
+    spool_t granted;      /* their directories that have grants of keys */
     spool_t closed, gone; /* the results for link_merge_t */
     /* By the former path, the deletions of their entries that have only moved with a
      * directory. They do not apply to their PINNED paths. */
     spool_t carried, pinned;
     /* By "/INODE", the entry at the takeover. By its path at that time, my table has a
-     * directory's protections, and theirs has the current and the former entry. */
+     * directory's settings, and theirs has the current and the former entry. */
     spool_t my_paths, their_paths;
     /* By the current path: the current and the former entry, and the pair as FIRST. */
     spool_t my_directories, their_directories;

@@ -21,7 +21,8 @@
 
 /* Notes that users may have access to their directory PATH. */
 void merge_note_opened (merge_access_t *self, const char *path);
-/* Then sets BOX to a number whose directories no user or key has been given. */
+/* Then fills GRANTED, and sets BOX to a number whose directories no user or key has
+ * been given. */
 int merge_choose_box (merge_access_t *self, dfs_error_t *err);
 
 /* Ends their permissions that would reach the content of MY private directory, although
@@ -29,6 +30,13 @@ int merge_choose_box (merge_access_t *self, dfs_error_t *err);
  * counterpart. Both may be NULL. Call it for a parent before its children. */
 int merge_seal (merge_access_t *self, const tree_entry_t *my, const char *was,
                 const tree_entry_t *their);
+/* Returns true if they have another directory than the counterpart THEIR at the path of
+ * MY directory, and that one would admit more users to my files. NEED is my entry for
+ * the table CLOSED, and MOVED says that they have moved the counterpart. THEIR is NULL
+ * if they have deleted it. */
+bool merge_namesake_exposes (const merge_access_t *self, const tree_entry_t *my,
+                             const tree_entry_t *their, bool moved,
+                             const tree_step_t *need);
 /* Gives DIR, whose entry is OWN, the protections of OTHER. */
 int merge_protect (const tree_root_t *dir, const tree_entry_t *own,
                    const tree_entry_t *other, dfs_error_t *err);
@@ -36,5 +44,17 @@ int merge_protect (const tree_root_t *dir, const tree_entry_t *own,
  */
 int merge_protect_mine (merge_access_t *self, const tree_root_t *dir,
                         const tree_entry_t *my, const tree_entry_t *their);
+
+/* Loads ADOPTED, BASE and HOLDERS, which the caller frees even after a failure. */
+int merge_load_base (merge_access_t *self, dfs_error_t *err);
+/* Repeats my revocations of the keys, groups and members that their takeover has
+ * copied, and of the copies of their keys that my last takeover has made. */
+int merge_revoke (const merge_access_t *self, dfs_error_t *err);
+/* Adds a SETTING that I had at the takeover to the spool MY_PATHS. */
+void merge_note_setting (const link_setting_t *setting, void *my_paths);
+/* Names the permissions, the bucket policy and the quota that MY directory has gained
+ * since the takeover, at which its path was WAS. */
+int merge_name_omissions (merge_access_t *self, const tree_entry_t *my,
+                          const char *was);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "client/cli/remote/merge_access_private.h"
 #include "client/link/check.h"
+#include "client/link/merge.h"
 #include "client/link/principals.h"
 #include "client/link/protection.h"
 #include "client/tool/tool.h"
@@ -103,6 +104,43 @@ int merge_seal (merge_access_t *self, const tree_entry_t *my, const char *was,
     return rc < 0 ? rc : 0;
 }
 
+/* The copy that an earlier attempt of the merge has made exposes nothing. Neither does
+ * a directory that only I have replaced, because it gets the attributes of mine. */
+bool merge_namesake_exposes (const merge_access_t *self, const tree_entry_t *my,
+                             const tree_entry_t *their, bool moved,
+                             const tree_step_t *need)
+{
+    tree_step_t found = {0}, then = {0};
+    const tree_entry_t *namesake = &found.from;
+    char key[KEY_SIZE];
+
+    if ((their && strcmp (their->path, my->path) == 0) ||
+        !spool_get (&self->their_directories, my->path, &found))
+        return false;
+    const uint64_t known_shares = their ? their->shares : 0;
+    their = their ? their : my;
+    const bool they_closed = need->set || need->to.mode || link_guards (their, my) ||
+                             json_object_get (self->adopted, KEY_OF (my));
+    const bool stayed = spool_get (&self->their_paths, KEY_OF (namesake), &then) &&
+                        strcmp (then.to.path, my->path) == 0;
+    const unsigned protections =
+        (need->set | tree_properties_of (their)) & KEEP_PROTECTION & ~KEEP_KEYS;
+    const unsigned denied =
+        namesake->xattrs_hash != my->xattrs_hash || namesake->gid != my->gid
+            ? 0055
+            : (need->to.mode | ~my->mode) & 0055;
+    const bool shared = (namesake->shares && namesake->shares != known_shares) ||
+                        spool_get (&self->granted, my->path, NULL);
+    const bool exposes =
+        (they_closed || !stayed) &&
+        (protections & ~tree_properties_of (namesake) || namesake->mode & denied ||
+         (shared && (moved || protections)));
+
+    tree_step_clear (&found);
+    tree_step_clear (&then);
+    return exposes;
+}
+
 static int note_deleted (const tree_step_t *step, void *settled, dfs_error_t *err)
 {
     (void)err;
@@ -155,7 +193,13 @@ int merge_choose_box (merge_access_t *self, dfs_error_t *err)
     json_object_foreach (keys, id, key)
     {
         json_array_foreach (json_object_get (key, "grants"), i, grant)
-            merge_note_opened (self, credentials_text (grant, "dir"));
+        {
+            char *dir = codec_unescape (credentials_text (grant, "dir"), NULL);
+
+            merge_note_opened (self, dir);
+            spool_put (&self->granted, dir + (*dir == '/'), NULL);
+            free (dir);
+        }
     }
     json_decref (keys);
     for (self->box = self->primary->local_version;; self->box++) {

@@ -11,8 +11,10 @@
 #include "client/lib/internal.h"
 #include "client/lib/tree/plan.h"
 #include "client/link/check.h"
+#include "client/link/fence.h"
 #include "client/link/mirror_record.h"
 #include "client/link/remote_clusters.h"
+#include "client/link/revocations.h"
 #include "client/link/settings.h"
 #include "client/link/throttle.h"
 #include "client/tool/paths.h"
@@ -133,6 +135,24 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
     return rc;
 }
 
+/* Also makes an existing tree read-only, because its first round would delete a new
+ * file. The first check keeps a mistaken command from disturbing the tree's users. */
+static int claim_destination (dfs_t *dfs, const char *name, const char *source,
+                              const char *path, bool dry_run, mirror_record_t *tree,
+                              dfs_error_t *err)
+{
+    int rc = check_destination (dfs, name, source, path, dry_run, tree, err);
+
+    if (rc < 0 || dry_run || tree->inode == MIRROR_NO_INODE ||
+        (rc = mirror_admin_ensure_user (dfs, err)) < 0)
+        return rc;
+    if ((rc = fence_block_writes (dfs, tool_common.config, path, name, source, err)) <
+            0 ||
+        (rc = check_destination (dfs, name, source, path, false, tree, err)) < 0)
+        fence_unblock (dfs, path);
+    return rc;
+}
+
 static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
                         const char *name, const char *source, const char *path,
                         dfs_error_t *err)
@@ -162,14 +182,16 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
                        "cluster instead, or add --merge if both are primaries",
                        path);
         else if (rc == 0)
-            rc = check_destination (dfs, name, source, path, args->dry_run, &tree, err);
+            rc = claim_destination (dfs, name, source, path, args->dry_run, &tree, err);
         if (rc >= 0 && tree.demoted && !tree.kept && !args->dry_run)
             rc = link_settings_keep (&(tree_root_t){dfs, path}, err);
+        if (rc >= 0 && !tree.demoted && !args->dry_run)
+            rc = link_takeover_end (&(tree_root_t){dfs, path}, name, err);
         tree.is_primary = tree.must_fence = tree.fenced = tree.kept = false;
         tree.went_back = false;
         mirror_record_set_text (&tree.error, NULL);
-        tree.version = tree.local_version = tree.time_ns = tree.omitted = tree.removed =
-            0;
+        tree.version = tree.local_version = tree.time_ns = tree.handed_over = 0;
+        tree.omitted = tree.removed = 0;
     } else if (other)
         rc = fail (
             err, DFS_EEXIST, "%s %s %s:%s; run 'dfs-client mirror remove' first", path,
@@ -282,10 +304,16 @@ static int forget (dfs_t *dfs, const mirror_admin_options_t *args, const char *p
     }
     if (rc < 0)
         return rc;
+    const bool is_primary = tree.is_primary;
     mirror_record_clear (&tree);
     rc = mirror_record_remove (dfs, path, err);
-    if (rc == 0)
-        rc = link_settings_remove (dfs, path, err);
+    if (rc == DFS_EROFS && !path[1] && /* below FEATURE_STRICT_MIRRORS */
+        (rc = remote_path_set_primary (dfs, path, "being removed", err)) == 0)
+        rc = mirror_record_remove (dfs, path, err);
+    if (rc == 0) { /* a running round would undo the changes of users */
+        fence_await_idle (dfs, path);
+        rc = link_records_forget (dfs, path, is_primary, err);
+    }
     if (rc == 0)
         rc = remote_path_set_primary (dfs, path, "", err);
     return rc == DFS_ENOENT ? 0 : rc;

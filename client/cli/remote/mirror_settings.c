@@ -5,6 +5,7 @@
 #include "client/cli/remote/merge_access_private.h"
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/remote/clusters_users.h"
+#include "client/link/revocations.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -24,6 +25,13 @@ static int find_share (const dfs_grant_t *grant, void *arg)
     const link_share_t *share = arg;
 
     return strcmp (grant->who, share->who) == 0 && grant->right == share->right;
+}
+
+static bool has_share (dfs_t *dfs, const char *path, const char *who,
+                       enum dfs_right right)
+{
+    return dfs_rights (dfs, path, NULL, &(dfs_rights_t){0}, find_share,
+                       &(link_share_t){who, right, 0}, NULL) == 1;
 }
 
 /* A local user or group of the same name is a different account, so only an
@@ -48,8 +56,8 @@ static void adopt_share (adoption_t *self, const char *path, link_share_t share)
             !(json_object_get (holder, "owns_our_key") && rights.right >= share.right))
             rc = adoption_share (self, path, name, share.right, &err);
         adoption_check (self, rc, path, "permission", &err);
-    } else if (dfs_rights (self->dfs, path, NULL, &rights, find_share, &share, NULL) !=
-               1)
+    } else if (!has_share (self->dfs, path, share.who, share.right) &&
+               !has_share (self->dfs, path, name, share.right))
         adoption_warn (self, path,
                        "permission not copied: %s had %s permission in cluster %s, but "
                        "%s in this cluster",
@@ -129,6 +137,17 @@ static int drop_access (const tree_entry_t *entry, void *arg)
     return rc < 0;
 }
 
+static int limit_rebuilt (const adoption_t *self, dfs_error_t *err)
+{
+    const tree_root_t tree = {self->dfs, self->tree->path};
+    const int rc = link_rebuilt_limit (&tree, NULL, self->rebuilt, self->theirs, err);
+
+    return rc < 0 ? rc
+                  : link_keys_limit (&tree, NULL, self->theirs,
+                                     json_object_get (self->rebuilt, LINK_KEYS), false,
+                                     0, err);
+}
+
 int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies,
                            dfs_error_t *err)
 {
@@ -153,6 +172,12 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
     json_decref (noted);
     if (rc == 0 && pending && applies)
         rc = link_principals_withdraw (dfs, tree, err);
+    if (rc == 0 && pending)
+        rc = link_keys_of_primaries (dfs, &self.earlier, err);
+    if (rc == 0 && pending && tree->rebuilt)
+        rc = link_record_load (dfs, tree->path, LINK_REBUILT, &self.rebuilt, err);
+    if (rc == 0 && self.rebuilt && applies) /* the import may have been repeated */
+        rc = limit_rebuilt (&self, err);
     if (rc == 0 && (pending || early) &&
         (rc = tree_each (&(tree_root_t){dfs, tree->path}, "", drop_access, &self,
                          err)) > 0)
@@ -185,6 +210,8 @@ int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, bool applies
     json_decref (self.theirs);
     json_decref (self.adopted);
     json_decref (self.ours);
+    json_decref (self.rebuilt);
+    json_decref (self.earlier);
     free (self.administrator);
     free (self.own_name);
     return rc;
@@ -227,9 +254,10 @@ static void send_omitted (const link_setting_t *setting, void *arg)
     char *source = tree_join (self->mine->path, setting->path);
     char *dest = tree_join (self->theirs->path, setting->path);
     const tree_root_t from = {self->mine->dfs, source}, to = {self->theirs->dfs, dest};
-    tree_job_t *job = tree_job_new (&(tree_options_t){
-        from, to, .requested = KEEP_FOR_MIRROR, .exact = true, .no_replace = true,
-        .compare = true, .only_new = true, .progress = progress_update});
+    tree_job_t *job = tree_job_new (
+        &(tree_options_t){from, to, .requested = KEEP_FOR_MIRROR, .exact = true,
+                          .no_replace = true, .compare = true, .only_new = true,
+                          .key_tree = self->theirs->path, .progress = progress_update});
     self->code = tree_plan (job, self->err);
     if (self->code == 0)
         self->code = tree_apply (job, 0, TREE_FINISH, self->err);

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The command coordinates with dfs-link by polling the mirror's record and its lock. */
 #include "client/cli/remote/clusters.h"
-#include "client/cli/remote/copy_remote.h"
-#include "client/cli/remote/merge_access.h"
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/remote/takeover.h"
 #include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
-#include "client/link/buckets/bucket_steps.h"
 #include "client/link/fence.h"
-#include "client/link/merge.h"
 #include "client/link/mirror_record.h"
-#include "client/link/precondition.h"
 #include "client/link/principals.h"
 #include "client/link/protection.h"
 #include "client/tool/output.h"
@@ -22,21 +17,14 @@
 #include "common/error.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/features.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#define POLL_US 200000
-/* the lock of a dead dfs-link has expired by then */
-#define UNLOCK_TIMEOUT  (45 * SEC)
+#define POLL_US         200000
 #define STALL_TIMEOUT   (60 * SEC) /* for a dfs-link that makes no progress */
 #define STARTUP_TIMEOUT (15 * SEC) /* a running dfs-link reports within this time */
-#define TRIES           10 /* attempts to merge while users write to the new primary */
-
-/* --- taking over --- */
 
 static int become_primary (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
@@ -55,7 +43,7 @@ static int become_primary (mirror_record_t *tree, void *arg, dfs_error_t *err)
 static int await_unlock (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
     dfs_lock_t lock = {.type = DFS_LOCK_READ, .owner = 2, .flock = true};
-    uint64_t until = clock_mono () + UNLOCK_TIMEOUT;
+    uint64_t until = clock_mono () + FENCE_UNLOCK_TIMEOUT;
     dfs_stat_t st = {0};
     int rc = dfs_stat (dfs, path, false, &st, err);
 
@@ -71,6 +59,32 @@ static int await_unlock (dfs_t *dfs, const char *path, dfs_error_t *err)
     return rc;
 }
 
+static int set_local_version (mirror_record_t *tree, void *version, dfs_error_t *err)
+{
+    (void)err;
+    tree->local_version = *(const uint64_t *)version;
+    return 0;
+}
+
+/* A demoted directory without a round has no records of its primary, or outdated ones.
+ * It is still as it was at the demotion, so the merge can use those of the other side.
+ */
+static int record_early (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    json_auto_t *adopted = NULL;
+    dfs_moment_t now = {0};
+    int rc = link_record_load (dfs, path, LINK_ADOPTED, &adopted, err);
+
+    json_object_update_new (adopted,
+                            json_pack ("{s:b, s:{}}", LINK_EARLY, true, LINK_COPIES));
+    if (rc == 0 &&
+        (rc = link_record_save (dfs, path, LINK_ADOPTED, adopted, err)) == 0 &&
+        (rc = link_record_save (dfs, path, LINK_PRINCIPALS, NULL, err)) == 0 &&
+        (rc = dfs_moment (dfs, "0s", &now, err)) == 0)
+        rc = mirror_record_update (dfs, path, set_local_version, &now.version, err);
+    return rc;
+}
+
 static int promote (dfs_t *dfs, const mirror_record_t *tree, bool lost,
                     dfs_error_t *err)
 {
@@ -83,6 +97,8 @@ static int promote (dfs_t *dfs, const mirror_record_t *tree, bool lost,
         rc = await_unlock (dfs, tree->path, err);
     if (rc == 0) /* before users can write */
         rc = mirror_settings_adopt (dfs, tree, true, err);
+    if (rc == 0 && tree->demoted && !tree->local_version)
+        rc = record_early (dfs, tree->path, err);
     return rc < 0 ? rc : remote_path_set_primary (dfs, tree->path, "", err);
 }
 
@@ -146,8 +162,14 @@ static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error
         int rc = mirror_record_load (dfs, path, &now, err);
         const bool runs = rc == 0 && now.seen_ns && fence_is_locked (dfs, path);
         const bool stuck = rc == 0 && now.error && !now.locked;
-        const bool waits = rc == 0 && (!runs || stuck) && clock_mono () < until;
-        if (rc == 0 && !runs)
+        const bool waits =
+            rc == 0 && !now.fenced && (!runs || stuck) && clock_mono () < until;
+        if (rc == 0 && now.fenced)
+            rc = fail (err, DFS_ECONFLICT,
+                       "cluster %.64s has accepted changes during the takeover; run "
+                       "'mirror create' there to merge them",
+                       name);
+        else if (rc == 0 && !runs)
             rc = fail (
                 err, DFS_EUNAVAIL,
                 "dfs-link is not running in cluster %.64s; in that cluster, 'mirror "
@@ -171,8 +193,33 @@ static int demote_old_primary (dfs_t *dfs, dfs_t *remote, const mirror_record_t 
     int rc = mirror_record_load (remote, tree->source, &remote_record, err);
 
     if ((rc == 0 || rc == DFS_ENOENT) && (rc = dfs_moment (dfs, "0s", &now, err)) == 0)
-        rc = fence_demote (remote, &remote_record, tree, config, now.version, err);
+        rc = fence_demote (remote, &remote_record, tree, config, now.version,
+                           dfs_inode_epoch (dfs), err);
     mirror_record_clear (&remote_record);
+    return rc;
+}
+
+/* A mirror stores no encrypted file as plaintext, and only an empty tree can get a key.
+ */
+static int check_way_back (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
+{
+    tree_entry_t ours = {0}, theirs = {0};
+    int rc = tree_stat (&(tree_root_t){dfs, tree->path}, "", 0, &ours, err);
+    dfs_t *remote = ours.key_id ? clusters_open (tree->cluster) : NULL;
+
+    if (remote &&
+        (rc = tree_stat (&(tree_root_t){remote, tree->source}, "", 0, &theirs, err)) ==
+            0 &&
+        theirs.type == DFS_DIRECTORY && !theirs.key_id)
+        rc = fail (
+            err, DFS_EINVAL,
+            "%.64s:%.200s is not encrypted, so it could not mirror this directory; to "
+            "take over "
+            "without a way back, stop its users, run 'mirror check', and add --lost",
+            tree->cluster, tree->source);
+    tree_entry_clear (&ours);
+    tree_entry_clear (&theirs);
+    dfs_close (&remote);
     return rc;
 }
 
@@ -186,6 +233,12 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
     primary = memory_printf ("%s:%s", name, tree->path);
     int rc = await_link (dfs, tree->path, name, err);
     progress_begin ("take", tool_common.quiet);
+    if (rc == 0 && !tree->source[1] &&
+        (rc = dfs_moment (remote, "0s", &(dfs_moment_t){0}, err)) == 0 &&
+        !client_has_level (remote, FEATURE_STRICT_MIRRORS))
+        rc = fail (err, DFS_EVERSION,
+                   "%s:/ could not take over again; run 'admin upgrade' there first",
+                   tree->cluster);
     if (rc == 0) /* it walks the tree, so users can still write meanwhile */
         rc = link_settings_keep (&(tree_root_t){remote, tree->source}, err);
     if (rc == 0)
@@ -200,15 +253,17 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
     else if (rc == 0) {
         dfs_moment_t last = {0};
         rc = catch_up (dfs, remote, tree, &last, err);
+        mirror_record_t current = *tree;
+        current.version = last.version;
         char *config = clusters_config (NULL);
         if (rc == 0)
             rc = link_principals_refresh (dfs, remote, config, tree, last.version, err);
         /* The old primary must not follow the record of an earlier takeover. */
         if (rc >= 0 && (rc = link_principals_withdraw (dfs, tree, err)) == 0)
-            rc = demote_old_primary (dfs, remote, tree, config, err);
+            rc = demote_old_primary (dfs, remote, &current, config, err);
         free (config);
-        if (rc < 0) /* the remote directory remains the primary */
-            remote_path_set_primary (remote, tree->source, "", NULL);
+        if (rc < 0)
+            fence_unblock (remote, tree->source);
     }
     progress_end ();
     if (rc < 0)
@@ -260,8 +315,8 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
     else if (tree.version == 0)
         rc = fail (err, DFS_EUNAVAIL,
                    "the mirror %s has not completed its initial sync", path);
-    else if (!lost)
-        rc = clusters_check_id (tree.cluster, tree.id, err);
+    else if (!lost && (rc = clusters_check_id (tree.cluster, tree.id, err)) == 0)
+        rc = check_way_back (dfs, &tree, err);
     if (rc == 0 && dry_run) {
         tool_say ("%s would replace %s:%s as the primary, %s the changes since %s\n",
                   path, tree.cluster, tree.source, lost ? "without" : "after copying",
@@ -285,209 +340,4 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
         report_old_primary (&tree);
     mirror_record_clear (&tree);
     return rc;
-}
-
-/* --- the return of an old primary --- */
-
-static void report_step (const link_buckets_t *buckets, const tree_step_t *step)
-{
-    char *path = tree_join (buckets->to->path, step->to.path),
-         *shown = tool_shown (path);
-
-    if (tree_step_deletes (step))
-        tool_say ("deleted %s%s in the new primary\n", shown,
-                  step->to.type == DFS_DIRECTORY ? "/" : "");
-    else if (step->phase == TREE_DIRECTORY && step->set & KEEP_PRIVATE)
-        tool_say ("%s/ becomes private in the new primary\n", shown);
-    free (shown);
-    free (path);
-}
-
-static int check_step (const tree_step_t *step, void *arg, dfs_error_t *err)
-{
-    const link_buckets_t *buckets = arg;
-    const merge_access_t *settings = buckets->arg;
-    const int rc = precondition_check (settings->planned, buckets->to, step, err);
-
-    if (rc >= 0)
-        report_step (buckets, step);
-    return rc == 0 ? merge_access_carry (settings, step, err) : rc;
-}
-
-/* An obstacle that has appeared since the plan was made is a conflict. */
-static int recover_step (const tree_step_t *step, void *buckets, dfs_error_t *err)
-{
-    const int rc = link_buckets_recover (step, buckets, err);
-
-    if (rc == 0)
-        report_step (buckets, step);
-    return rc == DFS_EEXIST || rc == DFS_ENOTEMPTY || rc == DFS_EISDIR ||
-                   rc == DFS_ENOTDIR || (rc == DFS_ENOENT && !tree_step_deletes (step))
-               ? DFS_ECONFLICT
-               : rc;
-}
-
-/* Merges the local changes into the new primary. PLANNED is a second handle for the
- * REMOTE cluster. It is fixed at the current version, because users keep working
- * there. */
-static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
-                         const mirror_record_t *remote_record, const char *path,
-                         bool dry_run, dfs_error_t *err)
-{
-    dfs_t *then = tool_open_now ();
-    const tree_root_t base = {remote_record->version ? then : NULL, path},
-                      mine = {dfs, path};
-    const tree_root_t theirs = {remote, remote_record->path},
-                      known = {planned, remote_record->path};
-    merge_access_t settings = {mine, theirs, planned, .dry_run = dry_run};
-    link_bucket_set_t set = {0};
-    link_buckets_t buckets = {.set = remote_buckets_supported (remote) ? &set : NULL,
-                              .arg = &settings,
-                              .progress = progress_update,
-                              .from = &mine,
-                              .to = &theirs,
-                              .base = then,
-                              .send_all = !remote_record->copies_versions};
-    char *name = clusters_own_name ();
-    link_merge_t merge = {base, mine, known, name, .buckets = &buckets};
-    tree_job_t *job = tree_job_new (&(tree_options_t){
-        mine, theirs, .requested = KEEP_FOR_MIRROR, .exact = true, .guarded = true,
-        .compare = true, .base = &merge.base, .before = check_step,
-        .recover = recover_step, .progress = progress_update, .arg = &buckets});
-    dfs_moment_t now = {0};
-
-    merge.closed = &settings.closed;
-    merge.gone = &settings.gone;
-    merge.version = remote_record->version;
-    const int64_t removed = mirror_record_removed (remote_record);
-    merge.removed = removed > 0 ? (uint64_t)removed : 0;
-    dfs_read_at (then, merge.version);
-    int rc = merge_access_prepare (&settings, remote_record, err);
-    merge.survivors = settings.survivors;
-    if (rc == 0)
-        rc = dfs_moment (remote, "0s", &now, err);
-    dfs_read_at (planned, now.version);
-    if (rc == 0 && (rc = link_merge (&merge, job, err)) == 0)
-        rc = merge_access_finish (&settings, job, merge.base.dfs && !merge.withheld,
-                                  err);
-    if (rc == 0 && dry_run)
-        rc = copy_remote_preview (job, theirs.path, false, err);
-    else if (rc == 0)
-        rc = link_buckets_apply (&buckets, job, err);
-    for (size_t i = 0; rc == 0 && dry_run && i < set.n; i++) {
-        char *bucket = tree_join (theirs.path, set.all[i].path),
-             *shown = tool_shown (bucket);
-        tool_say ("would unite the versions of %s\n", shown);
-        free (shown);
-        free (bucket);
-    }
-    if (rc == 0 && merge.withheld)
-        tool_say ("the deletion of %" PRIu64
-                  " entries here exceeds the limit, so the merge "
-                  "deletes nothing; repeat any intended deletion in the new primary\n",
-                  merge.withheld);
-    else if (rc == 0 && !merge.base.dfs)
-        tool_say (
-            "the history has no common state of both directories, so the merge "
-            "deletes nothing, and keeps both versions of each file that differs\n");
-    if (rc == 0 && (settings.unplaced || settings.hidden.count))
-        tool_say ("an old entry becomes private if the history does not show its "
-                  "counterpart; check each one before you share or move it\n");
-    const uint64_t files = tree_result (job)->progress.files + buckets.totals.copied;
-    if (rc == 0 && !dry_run)
-        tool_say ("sent %" PRIu64
-                  " locally changed file%s to the new primary, with %zu "
-                  "conflict%s (marked with '(from …)' in the file name)\n",
-                  files, files == 1 ? "" : "s", merge.conflicts,
-                  merge.conflicts == 1 ? "" : "s");
-    else if (rc == DFS_EPERM)
-        rc = fail (err, rc, "cannot send the local changes to the new primary: %.300s",
-                   err->text);
-    tree_job_destroy (&job);
-    free (name);
-    link_bucket_set_clear (&set);
-    merge_access_clear (&settings);
-    dfs_close (&then);
-    return rc;
-}
-
-/* The record of a primary outlives its takeover. Once PATH has been its mirror or was
- * forgotten, a merge would send the deletion of that old copy to the primary. */
-static bool awaits_merge (dfs_t *dfs, const char *path, const mirror_record_t *primary)
-{
-    mirror_record_t own = {0};
-    const bool awaits =
-        primary->must_fence ||
-        (mirror_record_load (dfs, path, &own, &(dfs_error_t){0}) == 0 && own.fenced);
-
-    mirror_record_clear (&own);
-    return awaits;
-}
-
-int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                     mirror_record_t *tree, bool unite, bool dry_run, dfs_error_t *err)
-{
-    dfs_t *remote = clusters_open (name), *planned = NULL;
-    mirror_record_t remote_record = {0};
-    char id[33], *primary = NULL, *own_name = clusters_own_name ();
-    dfs_error_t why = {0};
-    int rc = clusters_id (NULL, id, err);
-
-    if (rc == 0 && mirror_record_load (remote, source, &remote_record, &why) < 0 &&
-        why.code != DFS_ENOENT && why.code != DFS_EPERM)
-        rc = fail_from (err, why.code, &why);
-    const bool taken = rc == 0 && remote_record.is_primary && remote_record.id &&
-                       strcmp (remote_record.source, path) == 0;
-    const bool same = taken && strcmp (remote_record.id, id) == 0;
-    bool ours = same && awaits_merge (dfs, path, &remote_record);
-
-    tree->rebuilt = taken && !same && strcmp (remote_record.cluster, own_name) == 0;
-    tree->demoted = same || tree->rebuilt;
-    /* A rebuilt cluster may lack a protection that came from the lost one. */
-    tree->closed = ours ? remote_record.closed
-                   : tree->rebuilt
-                       ? remote_record.closed & (LINK_PRIVATE_ABOVE | LINK_MODES_ABOVE)
-                       : 0;
-    if (tree->rebuilt && !dry_run)
-        rc = link_limit_everyone (&(tree_root_t){dfs, path},
-                                  &(tree_root_t){remote, source}, err);
-    free (own_name);
-    unite &= !tree->is_primary || remote_record.is_primary;
-    if (rc == 0 && unite && !ours) { /* a record without a version means no base */
-        mirror_record_clear (&remote_record);
-        mirror_record_set_text (&remote_record.path, source);
-        ours = true;
-    }
-    if (ours && (rc = mirror_record_check_base (&remote_record, dfs, err)) < 0)
-        ours = false;
-    if (ours)
-        planned = clusters_open (name);
-    if (ours && dry_run)
-        rc = send_changes (dfs, remote, planned, &remote_record, path, true, err);
-    else if (ours) {
-        primary = memory_printf ("%s:%s", name, source);
-        progress_begin ("follow", tool_common.quiet);
-        /* block local changes during the merge */
-        rc = remote_path_set_primary (dfs, path, primary, err);
-        if (rc == 0 && remote_record.omitted)
-            rc = mirror_settings_send_omitted (
-                &(tree_root_t){dfs, path}, &(tree_root_t){remote, remote_record.path},
-                err);
-        for (int i = 1; rc == 0; i++) {
-            rc = send_changes (dfs, remote, planned, &remote_record, path, false, err);
-            if (rc != DFS_ECONFLICT || i == TRIES)
-                break;
-            rc = 0; /* a user changed the new primary in the meantime */
-        }
-        if (rc < 0 && !tree->fenced)
-            remote_path_set_primary (dfs, path, "", NULL);
-        progress_end ();
-        if (rc < 0)
-            progress_finish_signal ();
-        free (primary);
-    }
-    mirror_record_clear (&remote_record);
-    dfs_close (&planned);
-    dfs_close (&remote);
-    return rc < 0 ? rc : ours;
 }

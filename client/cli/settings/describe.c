@@ -111,7 +111,7 @@ static void describe_account (settings_job_t *self, const Dfs__User *from,
         if (is_account (member))
             message_add (self->arena, to, members, member->name);
     }
-    settings_sort (self, to);
+    codec_sort (CODEC (self), to);
     if (!from->group)
         message_add (self->arena, self->now, users, to);
     else if (to->n_members > 0 || to->external)
@@ -183,7 +183,7 @@ void settings_read_cluster (settings_job_t *self)
         &dfs__admin_reply__descriptor);
     for (size_t i = 0; i < self->policies->n_policies; i++)
         describe_policy (self, self->policies->policies[i]);
-    settings_sort (self, now);
+    codec_sort (CODEC (self), now);
 
     dfs_link_limits_t limits = {0};
     SETTINGS_TRY (self, dfs_link_limits (self->dfs, NULL, &limits, &why));
@@ -270,12 +270,12 @@ Dfs__Doc__Directory *settings_read_directory (settings_job_t *self, const char *
     if (attr->shares_hash)
         read_grants (self, attr->inode, to);
     if (attr->tracked) {
-        to->bucket = client_raw_copy (self->arena, &attr->tracked->settings->base);
+        to->bucket = message_copy (self->arena, &attr->tracked->settings->base);
         if (to->bucket->lifecycle)
             to->bucket->lifecycle->has_day_ns = false;
     }
     for (size_t i = 0; i < attr->n_xattrs; i++) {
-        const Dfs__Xattr *xattr = client_raw_copy (self->arena, &attr->xattrs[i]->base);
+        const Dfs__Xattr *xattr = message_copy (self->arena, &attr->xattrs[i]->base);
         char *name = arena_dup (self->arena, xattr->name.data, xattr->name.len);
         if (settings_is_attribute (name)) {
             Dfs__Doc__Attribute *row = ADD (to, attributes, attribute);
@@ -283,6 +283,6 @@ Dfs__Doc__Directory *settings_read_directory (settings_job_t *self, const char *
             row->value = xattr->value;
         }
     }
-    settings_sort (self, to);
+    codec_sort (CODEC (self), to);
     return to;
 }

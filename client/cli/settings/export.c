@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "client/cli/settings/job.h"
-#include "client/tool/access_keys.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/access_keys.h"
+#include "client/tool/admin/credentials.h"
 #include "client/tool/paths.h"
 #include "common/io.h"
 #include "common/memory.h"
@@ -150,7 +150,7 @@ static void review_principals (exporter_t *self)
     settings_export_reserved (job);
     if (!job->options->secrets)
         job->now->n_key_limits = 0;
-    settings_sort (job, job->now);
+    codec_sort (CODEC (job), job->now);
 }
 
 /* --- the tree --- */
@@ -203,7 +203,7 @@ static void write_entry (exporter_t *self, char *path, const Dfs__Attr *attr)
                      strlen (PUBLIC_ACL_XATTR)) &&
             attr->type != DFS__FILE_TYPE__FILE_SYMLINK)
             entry->public_acl = read_acl (self, path);
-    write_line (job, &self->entries, settings_encode (entry), 0);
+    write_line (job, &self->entries, codec_encode (entry), 0);
     message_set (job->now, entries, job->now->entries + 1);
 }
 
@@ -215,8 +215,7 @@ static bool add_directory (exporter_t *self, char *path, const Dfs__Attr *attr,
     settings_job_t *job = &self->job;
     Dfs__Doc__Directory *dir = settings_read_directory (job, path, attr, parent);
 
-    if (!settings_differs (dir,
-                           MESSAGE (Doc__Directory, doc__directory, .path = path)) &&
+    if (!codec_differs (dir, MESSAGE (Doc__Directory, doc__directory, .path = path)) &&
         !(job->options->allow_missing && json_object_get (self->key_dirs, path)))
         return false;
     if (dir->bucket && dir->bucket->versioning)
@@ -282,13 +281,13 @@ static void walk_tree (exporter_t *self)
 }
 
 /* The grants of keys have current paths, which must mean the same in the snapshot. */
-static void check_key_paths (settings_job_t *job, const json_t *keys, json_t *dirs)
+static void check_key_paths (settings_job_t *job, json_t *dirs)
 {
-    for (size_t i = 0; job->options->at && i < json_array_size (keys); i++) {
-        const json_t *grants = json_object_get (json_array_get (keys, i), "grants");
-        for (size_t k = 0; k < json_array_size (grants); k++) {
-            const char *path = credentials_unescape (settings_text (
-                job, "%s", credentials_text (json_array_get (grants, k), "dir")));
+    const Dfs__Doc__Credentials *all = job->now->credentials;
+
+    for (size_t i = 0; all && job->options->at && i < all->n_keys; i++) {
+        for (size_t k = 0; k < all->keys[i]->n_grants; k++) {
+            const char *path = all->keys[i]->grants[k]->dir;
             json_object_set_new_nocheck (dirs, path, json_true ());
             dfs_read_at (job->dfs, job->options->at);
             const Dfs__Attr *then = settings_stat (job, path);
@@ -333,7 +332,6 @@ int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
         .omitted = json_object (),
         .key_dirs = json_object ()};
     settings_job_t *job = &self.job;
-    json_t *credentials = NULL;
     output_t out = {0};
 
     dfs_read_at (dfs, 0);
@@ -346,19 +344,17 @@ int settings_export (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
         settings_fail (job, DFS_EUSAGE, "--entries needs a file of its own");
     settings_read_cluster (job);
     if (options->secrets)
-        SETTINGS_TRY (job,
-                      credentials_export (dfs, &credentials, add_omission, job, &why));
-    check_key_paths (job, json_object_get (credentials, "keys"), self.key_dirs);
+        SETTINGS_TRY (job, credentials_export (dfs, job->arena, &job->now->credentials,
+                                               add_omission, job, &why));
+    check_key_paths (job, self.key_dirs);
     review_principals (&self);
     walk_tree (&self);
     settings_read_audit (job, options->at ? options->at : start->index,
                          refuse_access_change);
     list_omissions (&self);
-    settings_sort (job, job->now);
+    codec_sort (CODEC (job), job->now);
 
-    json_t *json = settings_encode (job->now);
-    if (credentials)
-        json_object_set_new (json, "credentials", credentials);
+    json_t *json = codec_encode (job->now);
     if (json_dumpb (json, NULL, 0, JSON_INDENT (2)) >= SETTINGS_SIZE_MAX)
         settings_fail (job, DFS_ETOOBIG, "the settings exceed the limit of 64 MiB");
     flush_output (job, &self.entries);

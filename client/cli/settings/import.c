@@ -6,9 +6,8 @@
 #include <string.h>
 
 #include "client/cli/settings/job.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/credentials.h"
 #include "common/config/text.h"
-#include "common/hash/digest.h"
 #include "msgs/auth/user_name.h"
 #include "msgs/auth/user_numbers.h"
 #include "msgs/features.h"
@@ -19,19 +18,27 @@ static void report_omission (const char *what, void *arg)
     settings_omit (arg, NULL, what);
 }
 
-static bool has_machine (const settings_job_t *self, const json_t *machine)
+static bool has_machine (const settings_job_t *self, ProtobufCBinaryData wanted)
 {
     const Dfs__User *user;
-    uint8_t wanted[32] = {0};
 
-    digest_unhex (credentials_text (machine, "public_key"), wanted, sizeof wanted);
     for (size_t cursor = 0; (user = map_next (self->principals, &cursor));)
         for (size_t i = 0; i < user->n_keys + user->has_key; i++) {
             const ProtobufCBinaryData key =
                 i < user->n_keys ? user->keys[i]->key : user->key;
-            if (key.len == sizeof wanted && memcmp (key.data, wanted, key.len) == 0)
+            if (key.len == wanted.len && memcmp (key.data, wanted.data, key.len) == 0)
                 return true;
         }
+    return false;
+}
+
+static bool has_password (const settings_job_t *self, const char *name)
+{
+    const Dfs__User *user;
+
+    for (size_t cursor = 0; (user = map_next (self->principals, &cursor));)
+        if (user->web && user->web->password && strcmp (user->name, name) == 0)
+            return true;
     return false;
 }
 
@@ -55,43 +62,55 @@ static bool begins_with_name (const char *text, const char *name)
 }
 
 /* Only the audit log records a revocation, and it does not identify the public key. It
- * has the name as it was typed, which after a rename can stand for any user. */
-static void drop_revoked_machines (settings_job_t *self, const Dfs__AuditRow *row)
+ * has the name as it was typed, which after a rename can stand for any user. A new key
+ * from reset-admin-key revokes all credentials of its user. The brokers know the reset
+ * of a password only until its invitation is revoked. */
+static void drop_revoked (settings_job_t *self, const Dfs__AuditRow *row)
 {
-    static const char command[] = "admin user revoke ";
-    const json_t *users = json_object_get (self->credentials, "users"), *user;
+    const bool reset = row->reason == REASON_AUDIT_USER_KEY;
+    const char *command = reset ? "key of user " : "admin user revoke ";
+    const Dfs__Doc__Credentials *all = self->wanted->credentials;
 
-    if ((row->reason != REASON_AUDIT_USER_FORGET &&
+    if ((!reset && row->reason != REASON_AUDIT_USER_FORGET &&
          row->reason != REASON_AUDIT_MACHINE_KEYS) ||
         strncmp (row->what, command, strlen (command)) != 0)
         return;
-    const bool renamed = has_renamed_user (self);
-    for (size_t i = 0; (user = json_array_get (users, i)); i++) {
-        const char *name = credentials_text (user, "name");
-        json_t *machines = json_object_get (user, "machines");
+    const bool renamed = !reset && has_renamed_user (self);
+    for (size_t i = 0; i < all->n_users; i++) {
+        Dfs__Doc__Credential *user = all->users[i];
+        size_t kept = 0;
 
-        if (!renamed && !begins_with_name (row->what + strlen (command), name))
+        if (!renamed && !begins_with_name (row->what + strlen (command), user->name))
             continue;
-        for (size_t k = json_array_size (machines); k-- > 0;)
-            if (!has_machine (self, json_array_get (machines, k))) {
-                json_array_remove (machines, k);
-                report_omission (
-                    settings_text (
-                        self, "a machine of %s: it may have been revoked here", name),
-                    self);
-            }
+        if (user->password && !has_password (self, user->name)) {
+            user->password = NULL;
+            settings_omit (
+                self, NULL,
+                settings_text (self, "the password of %s: it may have been reset here",
+                               user->name));
+        }
+        for (size_t k = 0; k < user->n_machines; k++)
+            if (has_machine (self, user->machines[k]->public_key))
+                user->machines[kept++] = user->machines[k];
+            else
+                settings_omit (
+                    self, NULL,
+                    settings_text (self,
+                                   "a machine of %s: it may have been revoked here",
+                                   user->name));
+        user->n_machines = kept;
     }
 }
 
 static void import_credentials (settings_job_t *self)
 {
-    if (!self->credentials || self->pass == PASS_CHECK)
+    if (!self->wanted->credentials || self->pass == PASS_CHECK)
         return;
-    settings_read_audit (self, 0, drop_revoked_machines);
+    settings_read_audit (self, 0, drop_revoked);
     if (self->pass == PASS_SHOW)
         tool_say ("would add the passwords and keys that are missing\n");
     else {
-        SETTINGS_TRY (self, credentials_import (self->dfs, self->credentials,
+        SETTINGS_TRY (self, credentials_import (self->dfs, self->wanted->credentials,
                                                 report_omission, self, &why));
         settings_read_cluster (self);
     }
@@ -170,11 +189,9 @@ static void load_file (settings_job_t *self)
     if (format < 1)
         settings_fail (self, DFS_EINVAL,
                        "the file is not from 'admin settings export'");
-    self->credentials = json_incref (json_object_get (json, "credentials"));
-    json_object_del (json, "credentials");
-    self->wanted = settings_decode (self, json, &dfs__doc__settings__descriptor);
-    if (self->credentials)
-        SETTINGS_TRY (self, credentials_check (self->credentials, &why));
+    self->wanted = codec_decode (CODEC (self), json, &dfs__doc__settings__descriptor);
+    if (self->wanted->credentials)
+        SETTINGS_TRY (self, credentials_check (self->wanted->credentials, &why));
     json_decref (json);
     free (text);
 }
@@ -219,7 +236,6 @@ int settings_import (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
         tool_say ("%s %" PRIu64 " setting%s\n",
                   options->dry_run ? "would change" : "changed", self.changes,
                   self.changes == 1 ? "" : "s");
-    json_decref (self.credentials);
     json_decref (self.dropped);
     return settings_finish (&self, err);
 }

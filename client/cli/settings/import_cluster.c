@@ -83,7 +83,7 @@ static void import_policy (settings_job_t *self, Dfs__Doc__Policy policy,
     }
     if (now)
         policy.retention = now->retention; /* it follows after the files */
-    if (!settings_differs (&policy, now))
+    if (!codec_differs (&policy, now))
         return;
     Dfs__Policy *request =
         MESSAGE (Policy, policy, .id = settings_policy_id (self, policy.name),
@@ -172,7 +172,7 @@ void settings_import_retention (settings_job_t *self)
                            settings_policy_id (self, name), name);
         if (wanted && !wanted->keep && now && now->retention)
             now->retention->keep = NULL; /* the cluster keeps its schedule */
-        if (settings_differs (wanted, now ? now->retention : NULL))
+        if (codec_differs (wanted, now ? now->retention : NULL))
             settings_change (self, "set the retention",
                              MESSAGE (OpPolicyPast, op_policy_past,
                                       .id = settings_policy_id (self, name),
@@ -404,13 +404,13 @@ static void set_rate_limit (settings_job_t *self, char *name, Dfs__RateLimit lim
 static void limit_account (settings_job_t *self, account_t *wanted, account_t *now,
                            bool group)
 {
-    if (!group && settings_differs (wanted->quota, now->quota))
+    if (!group && codec_differs (wanted->quota, now->quota))
         settings_change (self, "set the quota",
                          MESSAGE (OpQuotaSet, op_quota_set, .path = BYTES ("/"),
                                   .who = wanted->name,
                                   WITH (bytes, wanted->quota->bytes),
                                   WITH (files, wanted->quota->files)));
-    if (settings_differs (wanted->rate_limit, now->rate_limit))
+    if (codec_differs (wanted->rate_limit, now->rate_limit))
         set_rate_limit (self, wanted->name, *wanted->rate_limit);
 }
 
@@ -419,7 +419,7 @@ void settings_import_limits (settings_job_t *self)
     const Dfs__Doc__Links *links = self->wanted->links;
 
     each_account (self, limit_account);
-    if (!settings_differs (links, self->now->links))
+    if (!codec_differs (links, self->now->links))
         return;
     settings_enter (self, "links", "");
     if (links->who)
@@ -451,8 +451,7 @@ void settings_import_key_limits (settings_job_t *self)
         const Dfs__Doc__KeyLimit *wanted =
             SETTINGS_FIND (self->wanted, key_limits, settings_key_name (self, key));
         settings_enter (self, "key ", key->name);
-        if (wanted && !key->removed &&
-            settings_differs (wanted->rate_limit, key->limit))
+        if (wanted && !key->removed && codec_differs (wanted->rate_limit, key->limit))
             set_rate_limit (self, key->name, *wanted->rate_limit);
     }
 }

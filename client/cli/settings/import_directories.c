@@ -246,7 +246,7 @@ static void set_versioning (settings_job_t *self, const directory_t *dir)
                          BUCKET (self, dir, WITH (versioning, wanted->versioning),
                                  .has_object_lock = wanted->object_lock,
                                  .object_lock = wanted->object_lock));
-    if (settings_differs (wanted->retention, now->retention))
+    if (codec_differs (wanted->retention, now->retention))
         settings_offer (self, "set the default retention",
                         BUCKET (self, dir, WITH (object_lock, wanted->object_lock),
                                 .retention = wanted->retention));
@@ -265,8 +265,8 @@ void settings_import_buckets (settings_job_t *self)
             if (!settings_is_attribute (wanted->name))
                 settings_fail (self, DFS_EINVAL, "unknown attribute '%s'",
                                wanted->name);
-            if (settings_differs (wanted,
-                                  SETTINGS_FIND (dir->now, attributes, wanted->name)))
+            if (codec_differs (wanted,
+                               SETTINGS_FIND (dir->now, attributes, wanted->name)))
                 settings_change (self, "set an attribute",
                                  MESSAGE (OpSetattr, op_setattr, .path = dir->path,
                                           .n_xattrs = 1, .xattrs = &xattr));
@@ -281,7 +281,7 @@ void settings_import_dir_limits (settings_job_t *self)
         const Dfs__Doc__Quota *quota = dir->wanted->quota;
         Dfs__Lifecycle *rules =
             dir->wanted->bucket ? dir->wanted->bucket->lifecycle : NULL;
-        if (settings_differs (quota, dir->now->quota))
+        if (codec_differs (quota, dir->now->quota))
             settings_change (self, "set the quota",
                              MESSAGE (OpQuotaSet, op_quota_set, .path = dir->path,
                                       WITH (bytes, quota->bytes),
@@ -289,15 +289,14 @@ void settings_import_dir_limits (settings_job_t *self)
         if (rules && self->lacks_locks && dir->wanted->bucket->object_lock)
             settings_omit (self, dir->now->path,
                            "the lifecycle rules, because objects may lack their locks");
-        else if (settings_differs (rules, dir->now->bucket ? dir->now->bucket->lifecycle
-                                                           : NULL))
+        else if (codec_differs (rules,
+                                dir->now->bucket ? dir->now->bucket->lifecycle : NULL))
             settings_change (self, "set the lifecycle rules",
                              BUCKET (self, dir, .lifecycle = rules));
         Dfs__Notifications *notifications =
             dir->wanted->bucket ? dir->wanted->bucket->notifications : NULL;
-        if (settings_differs (notifications, dir->now->bucket
-                                                 ? dir->now->bucket->notifications
-                                                 : NULL))
+        if (codec_differs (notifications,
+                           dir->now->bucket ? dir->now->bucket->notifications : NULL))
             settings_offer (self, "set the notification rules",
                             BUCKET (self, dir, .notifications = notifications));
     }
@@ -310,7 +309,7 @@ void settings_import_grants (settings_job_t *self)
         settings_enter (self, "", dir->now->path);
         const Dfs__Doc__Public *wanted = dir->wanted->public_;
         set_permissions (self, dir, dir->wanted, dir->now);
-        if (!settings_differs (wanted, dir->now->public_))
+        if (!codec_differs (wanted, dir->now->public_))
             continue;
         SETTINGS_NEED (self, users, wanted->author);
         settings_change (self, "set the public grants",

@@ -47,14 +47,13 @@ static int send_change (dfs_t *dfs, void *arg, dfs_error_t *err)
     change_t *change = arg;
     const Dfs__Op set = settings_op (&change->set), lock = settings_op (&change->lock),
                   hold = settings_op (&change->hold);
-    int rc = change->set.owner || change->set.policy
-                 ? client_raw_change (dfs, &set, err)
-                 : 0;
+    int rc =
+        change->set.owner || change->set.policy ? client_change (dfs, &set, err) : 0;
 
     if (rc == 0 && change->hold.hold)
-        rc = client_raw_change (dfs, &hold, err);
+        rc = client_change (dfs, &hold, err);
     if (rc == 0 && change->lock.mode)
-        change->refused = (rc = client_raw_change (dfs, &lock, err)) == DFS_EINVAL;
+        change->refused = (rc = client_change (dfs, &lock, err)) == DFS_EINVAL;
     return rc;
 }
 
@@ -216,7 +215,7 @@ static void read_batch (reader_t *self, FILE *file)
         json_t *json = settings_parse (
             job, line + (strncmp (line, "\xef\xbb\xbf", 3) ? 0 : 3), self->lines);
         Dfs__Doc__Entry *entry =
-            settings_decode (job, json, &dfs__doc__entry__descriptor);
+            codec_decode (CODEC (job), json, &dfs__doc__entry__descriptor);
         json_decref (json);
         if (job->err.code)
             break;

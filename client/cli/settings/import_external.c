@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "client/cli/settings/job.h"
-#include "client/tool/credentials.h"
+#include "client/tool/admin/credentials.h"
 #include "msgs/auth/user_name.h"
 #include "msgs/auth/user_numbers.h"
 

@@ -2,6 +2,7 @@
 /* Sends the requests of an export or import, and records its first failure. */
 #include "client/cli/settings/job.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -26,28 +27,30 @@ void settings_enter (settings_job_t *self, const char *kind, const char *name)
     path_escape (name, strlen (name), end, sizeof self->place - strlen (kind));
 }
 
-void settings_fail (settings_job_t *self, int code, const char *format, ...)
+json_t *settings_parse (settings_job_t *self, const char *text, uint64_t line)
 {
-    char text[sizeof self->err.text], shown[sizeof text];
-    va_list args;
+    json_error_t error;
+    json_t *json = json_loads (text, JSON_REJECT_DUPLICATES, &error);
 
-    va_start (args, format);
-    vsnprintf (text, sizeof text, format, args);
-    va_end (args);
-    if (!self->err.code)
-        fail (&self->err, code ? code : DFS_EINTERNAL, "%s%s%s", self->place,
-              *self->place ? ": " : "",
-              path_escape (text, strlen (text), shown, sizeof shown));
+    if (json)
+        return json;
+    char *quote = strstr (error.text, " near '"); /* it could show a secret */
+    if (quote)
+        *quote = 0;
+    settings_fail (self, DFS_EINVAL, "invalid JSON in line %" PRIu64 ", column %d: %s",
+                   line + (uint64_t)error.line - 1, error.column, error.text);
+    return NULL;
 }
 
 void *settings_ask (settings_job_t *self, const void *request,
                     const ProtobufCMessageDescriptor *type)
 {
-    void *reply = arena_message (self->arena, type);
+    SCOPED ProtobufCMessage *reply = NULL;
 
-    SETTINGS_TRY (
-        self, client_raw_query (self->dfs, request, type, self->arena, &reply, &why));
-    return reply;
+    SETTINGS_TRY (self,
+                  client_ask (self->dfs, (void *)(uintptr_t)request, &reply, &why));
+    return reply ? message_copy (self->arena, reply)
+                 : arena_message (self->arena, type);
 }
 
 const Dfs__Attr *settings_found (settings_job_t *self, const Dfs__StatResult *result)
@@ -103,7 +106,7 @@ void settings_change (settings_job_t *self, const char *what, const void *body)
     if (((const ProtobufCMessage *)body)->descriptor != &dfs__admin__descriptor) {
         const Dfs__Op op = settings_op (body);
         SETTINGS_TRY (self, self->pass == PASS_APPLY
-                                ? client_raw_change (self->dfs, &op, &why)
+                                ? client_change (self->dfs, &op, &why)
                                 : check_op (&op, false, &why));
     } else if (self->pass == PASS_APPLY)
         settings_ask (self, body, &dfs__admin_reply__descriptor);

@@ -9,10 +9,11 @@
 
 #include "client/cli/settings/settings.h"
 #include "client/lib/internal.h"
+#include "client/tool/document/codec.h"
 #include "common/map.h"
 #include "common/units.h"
+#include "msgs/message.h"
 #include "msgs/path.h"
-#include "msgs/settings.pb-c.h"
 #include "msgs/transport/envelope.h"
 
 /* The host in the record of a synchronization that an import has left without one. */
@@ -28,7 +29,7 @@ typedef struct settings_job {
     const settings_options_t *options;
     arena_t *arena;
     dfs_error_t err;
-    char place[256]; /* the prefix of messages */
+    char place[CODEC_PLACE]; /* the prefix of messages */
     /* settings_read_cluster sets these members. */
     Dfs__Doc__Settings *now; /* without directories */
     Dfs__AdminReply *policies;
@@ -36,7 +37,6 @@ typedef struct settings_job {
     const char *user;  /* the administrator who runs the job */
     /* Only an import uses the remaining members. */
     Dfs__Doc__Settings *wanted;
-    json_t *credentials;
     json_t
         *dropped; /* its keys are the accounts that settings_drop_removed has removed */
     struct settings_directory *directories;
@@ -50,11 +50,6 @@ typedef struct settings_job {
     dfs_error_t first_skipped;
 } settings_job_t;
 
-/* A temporary message, and the initializer of one of its optional fields. */
-#define MESSAGE(Type, kind, ...)                                                       \
-    (&(Dfs__##Type){.base = {.descriptor = &dfs__##kind##__descriptor}, __VA_ARGS__})
-#define WITH(field, value) .has_##field = true, .field = (value)
-#define BYTES(text)        ((ProtobufCBinaryData){strlen (text), (uint8_t *)(uintptr_t)(text)})
 #define EDIT_USER(account, kind, ...)                                                  \
     MESSAGE (OpUserEdit, op_user_edit, .name = (account)->name,                        \
              .step = DFS__USER_STEP__USER_##kind, __VA_ARGS__)
@@ -64,8 +59,8 @@ typedef struct settings_job {
 #define SETTINGS_PRINTF(n) __attribute__ ((format (printf, n, (n) + 1)))
 char *settings_text (settings_job_t *self, const char *format, ...) SETTINGS_PRINTF (2);
 void settings_enter (settings_job_t *self, const char *kind, const char *name);
-void settings_fail (settings_job_t *self, int code, const char *format, ...)
-    SETTINGS_PRINTF (3);
+#define CODEC(job)               (&(codec_t){(job)->arena, &(job)->err, (job)->place})
+#define settings_fail(self, ...) codec_fail (CODEC (self), __VA_ARGS__)
 /* Makes CALL, which reports to `&why`, unless the job has failed. */
 #define SETTINGS_TRY(self, call)                                                       \
     do {                                                                               \
@@ -91,22 +86,10 @@ void settings_omit (settings_job_t *self, const char *place, const char *why);
 Dfs__Op settings_op (const void *body);
 /* Frees the job, and returns its result. */
 int settings_finish (settings_job_t *self, dfs_error_t *err);
-
-/* --- codec.c --- */
-
-json_t *settings_encode (const void *message);
-/* Validates and sorts JSON. The result is incomplete after a failure. */
-void *settings_decode (settings_job_t *self, json_t *json,
-                       const ProtobufCMessageDescriptor *type);
 /* Returns the owned JSON in TEXT, which starts at LINE of its file, or NULL. */
 json_t *settings_parse (settings_job_t *self, const char *text, uint64_t line);
-/* Returns true if the message WANTED is not NULL, and NOW differs or is NULL. */
-bool settings_differs (const void *wanted, const void *now);
-/* Sorts the lists of MESSAGE for SETTINGS_FIND, and refuses duplicates. */
-void settings_sort (settings_job_t *self, void *message);
-void *settings_find (const void *list, size_t n, const char *name);
 #define SETTINGS_FIND(message, list, name)                                             \
-    settings_find ((message)->list, (message)->n_##list, name)
+    codec_find ((message)->list, (message)->n_##list, name)
 
 /* --- describe.c --- */
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "client/cli/settings/job.h"
-#include "client/tool/credentials.h"
 #include "common/hash/digest.h"
 #include "msgs/auth/user_numbers.h"
 
@@ -116,35 +115,33 @@ void settings_export_reserved (settings_job_t *self)
             add_placeholder (self, taken, user->group, &user->former_numbers[i], NULL);
     }
     for (size_t i = 0; i < self->now->n_groups; i++)
-        settings_sort (self, self->now->groups[i]);
+        codec_sort (CODEC (self), self->now->groups[i]);
     json_decref (taken);
 }
 
 /* --- importing --- */
 
-bool settings_drop_credentials (settings_job_t *self, const char *name)
+/* Returns true if an element of NAME in LIST had a credential. */
+static bool drop_from (Dfs__Doc__Credential **list, size_t *n, const char *name)
 {
+    size_t kept = 0;
     bool had = false;
 
-    for (int keys = 0; keys < 2; keys++) {
-        json_t *rows = json_object_get (self->credentials, keys ? "keys" : "users");
-
-        for (size_t i = json_array_size (rows); i-- > 0;) {
-            const json_t *row = json_array_get (rows, i);
-            if (strcmp (credentials_text (row, keys ? "owner" : "name"), name) != 0)
-                continue;
-            had |= keys || json_object_get (row, "password") ||
-                   json_array_size (json_object_get (row, "machines")) > 0;
-            json_array_remove (rows, i);
-        }
-    }
+    for (size_t i = 0; i < *n; i++)
+        if (strcmp (list[i]->owner ? list[i]->owner : list[i]->name, name) != 0)
+            list[kept++] = list[i];
+        else
+            had |= list[i]->owner || list[i]->password || list[i]->n_machines > 0;
+    *n = kept;
     return had;
 }
 
-static void report (settings_job_t *self, const char *name, const char *what)
+bool settings_drop_credentials (settings_job_t *self, const char *name)
 {
-    self->incomplete = true;
-    tool_error (name, "not imported: %s", what);
+    Dfs__Doc__Credentials *all = self->wanted->credentials;
+    const bool had = all && drop_from (all->users, &all->n_users, name);
+
+    return (all && drop_from (all->keys, &all->n_keys, name)) || had;
 }
 
 /* Sets the keys of LEFT to the external IDs and local names that a user has lost, and
@@ -182,15 +179,16 @@ static bool has_left (settings_job_t *self, const json_t *left, const json_t *pr
          */
         if (lost && !account->external &&
             settings_drop_credentials (self, account->name))
-            report (
+            settings_omit (
                 self, account->name,
                 "the password and the keys, because another user has had this name");
         return false;
     }
     if (lost && !account->disabled)
-        report (self, account->name,
-                "this user was removed or renamed here: 'dfs-client admin user add' "
-                "creates the user again");
+        settings_omit (
+            self, account->name,
+            "this user was removed or renamed here: 'dfs-client admin user add' "
+            "creates the user again");
     if (lost || strncmp (account->name, PLACEHOLDER, strlen (PLACEHOLDER)) != 0 ||
         !(group ? account->has_gid : account->disabled && account->has_uid) ||
         !settings_number_holder (

@@ -11,7 +11,7 @@
 #include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/lib/internal.h"
-#include "client/tool/buckets.h"
+#include "client/tool/admin/buckets.h"
 #include "client/tool/output.h"
 #include "client/tool/output_storage.h"
 #include "client/tool/paths.h"

@@ -10,7 +10,7 @@
 
 #include "client/cli/util/error_path.h"
 #include "client/cli/util/omitted.h"
-#include "client/tool/buckets.h"
+#include "client/tool/admin/buckets.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"

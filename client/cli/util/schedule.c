@@ -7,12 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/util/child.h"
 #include "client/lib/internal.h"
 #include "client/tool/paths.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "common/process.h"
 #include "msgs/config/cluster.h"
 #include "msgs/path.h"
 
@@ -97,12 +97,10 @@ int schedule_report (dfs_t *dfs, const json_t *schedule, uint64_t max_age_ns,
 
 static int systemctl (const char *command, const char *unit, dfs_error_t *err)
 {
-    const pid_t pid = child_start (WORDS ("systemctl", "--quiet", command, unit), NULL,
-                                   STDERR_FILENO, STDERR_FILENO, err);
+    subprocess_t run = {.argv = WORDS ("systemctl", "--quiet", command, unit),
+                        .out.fd = STDERR_FILENO};
 
-    if (pid > 0 && child_wait (pid) != 0)
-        return fail (err, DFS_ESYS, "'systemctl %s %s' has failed", command, unit);
-    return pid < 0 ? pid : 0;
+    return process_run (&run, err) < 0 ? wrap (err, "cannot %s %s", command, unit) : 0;
 }
 
 static int remove_timer (const schedule_names_t *names, dfs_error_t *err)

@@ -157,9 +157,6 @@ static void run_in_process (const cluster_t *cluster, const char *handler,
 int exchange_run (const cluster_t *cluster, const char *handler, exchange_t *all,
                   size_t n, unsigned timeout_ms)
 {
-    char *file = tool_quoted (strrchr (cluster->path, '/'));
-    char *script = memory_printf (
-        "exec dfs-cluster " EXCHANGE_COMMAND " %s \"$dir\"%s $mode", handler, file);
     const bool needs_sudo = host_mode_is_service (cluster) && geteuid () != 0;
     remote_t *remotes = memory_calloc (n + 1, sizeof *remotes);
     size_t count = 0;
@@ -169,15 +166,15 @@ int exchange_run (const cluster_t *cluster, const char *handler, exchange_t *all
         json_decref (at->reply);
         *at = (exchange_t){.host = at->host,
                            .request = at->request ? at->request : json_object ()};
-        if (!needs_sudo && node_runs_here (cluster, at->host)) {
+        if (!needs_sudo && at->host && node_runs_here (cluster, at->host)) {
             run_in_process (cluster, handler, at);
             continue;
         }
         json_t *input = json_pack ("{s:O, s:b}", "request", at->request, "quiet",
                                    tool_common.quiet);
-        remotes[count++] = (remote_t){.host = at->host,
-                                      .command = remote_script (cluster, script),
-                                      .text = serialize (input)};
+        char *command = remote_script (cluster, WORDS (SH (run_handler), handler));
+        remotes[count++] =
+            (remote_t){.host = at->host, .command = command, .text = serialize (input)};
         json_decref (input);
     }
     if (count > 0)
@@ -188,8 +185,6 @@ int exchange_run (const cluster_t *cluster, const char *handler, exchange_t *all
         rc = rc < 0 ? rc : all[i].err.code;
     }
     hosts_free (&remotes, count);
-    free (script);
-    free (file);
     return rc;
 }
 

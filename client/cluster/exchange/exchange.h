@@ -19,7 +19,7 @@
 /* One request to one host. The caller sets the first two members, and zeroes the rest.
  */
 typedef struct exchange {
-    const char *host; /* borrowed */
+    const char *host; /* borrowed; NULL means another process on this machine */
     json_t *request;  /* an owned object; NULL means an empty one */
     json_t *reply;    /* owned; NULL exactly if ERR is set */
     dfs_error_t err;  /* DFS_EVERSION if the host has no dfs with this handler */

@@ -5,6 +5,7 @@
 
 #include "client/cluster/exchange/exchange.h"
 #include "client/cluster/membership/disks.h"
+#include "client/cluster/recovery/query.h"
 #include "client/cluster/service/address.h"
 #include "client/cluster/service/preflight.h"
 #include "client/cluster/service/tls_files.h"
@@ -26,6 +27,7 @@ static const struct handler {
     {"get-certificate", tls_files_get, true},
     {"programs", upgrade_compare, true},
     {"put-certificate", tls_files_put, true},
+    {"recover", query_handler, true},
     {"destroy", destroy_host, false},
     {0},
 };

@@ -8,7 +8,7 @@
 
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
-#include "client/tool/node_versions.h"
+#include "client/tool/admin/node_versions.h"
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"

@@ -32,73 +32,28 @@ static const char *relative (const cluster_t *cluster, const char *path)
     return path + strlen (cluster->dir) + 1;
 }
 
-char *host_files_enter (const cluster_t *cluster)
+char *host_files_as_dfs (const cluster_t *cluster, bool adopt, const char *const *words)
 {
-    char id[2 * sizeof cluster->id + 1];
-    char *name = deploy_master_key (cluster);
-    char *path = name ? node_path (cluster->keys_dir, name, "") : NULL;
-    char *words[] = {tool_quoted (strrchr (cluster->path, '/') + 1),
-                     tool_quoted (relative (cluster, cluster->keys_dir)),
-                     tool_quoted (path ? relative (cluster, path) : "/dev/null")};
+    const char *keys = relative (cluster, cluster->keys_dir);
 
-    digest_hex (cluster->id, sizeof cluster->id, id);
-    char *script = memory_printf (
-        "set -e; cd \"$dir\"; config=%s keys=%s master=%s; "
-        "if test -e \"$config\" && ! grep -qi '^ *id *= *\"*%s' \"$config\"; then "
-        "test -r \"$config\" || exit 1; "
-        "echo \"$(pwd) already holds another cluster\" >&2; exit 4; fi; "
-        "show () { test ! -e \"$1\" || tr -d '\\0' <\"$1\"; }; "
-        "state=$({ show \"$config\"; show \"$master\"; "
-        "for f in \"$keys\"/tls-*; do show \"$f\"; done; } | sha256sum); "
-        "state=${state%%%% *}; ",
-        words[0], words[1], words[2], id);
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        free (words[i]);
-    free (path);
-    free (name);
-    return script;
+    return remote_words (
+        remote_script (cluster, WORDS (SH (as_dfs), SH_FLAG (adopt), keys)), words);
 }
 
-char *host_files_list (const cluster_t *cluster)
+char *host_files_command (const cluster_t *cluster, bool adopt,
+                          const char *const *function)
 {
-    char *enter = host_files_enter (cluster);
-    char *master = deploy_master_key (cluster);
+    const char *keys = relative (cluster, cluster->keys_dir);
+    char *name = deploy_master_key (cluster);
+    char *master = name ? node_path (keys, name, "") : NULL;
+    char *command = remote_words (host_files_as_dfs (cluster, adopt, function),
+                                  WORDS (keys, master ? master : "/dev/null"));
 
     if (master)
         memory_disable_core_dumps ();
     free (master);
-    char *script = memory_printf (
-        "end () { printf '\\0'; }; end; "
-        "test -e \"$dir\" || { sha256sum </dev/null; "
-        "end; end; end; end; end; exit; }; %s"
-        "for f in \"$config\" \"$keys\"/* " HOST_CLUSTERS "/*/keys/* " HOST_CLUSTERS
-        "/*/cluster.cfg " HOST_CLUSTERS "/*/" HOST_DEPLOYED "; do "
-        "test ! -f \"$f\" || set -- \"$@\" \"$f\"; done; echo $state; end; "
-        "test $# = 0 || stat -L -c '%%Y %%n' -- \"$@\"; end; "
-        "sha256sum -- /dev/null \"$@\" 2>/dev/null || :; end; "
-        "show \"$config\"; end; show \"$master\"; end",
-        enter);
-
-    free (enter);
-    return script;
-}
-
-char *host_files_as_dfs (const cluster_t *cluster, char *script, bool adopt)
-{
-    char *words[] = {tool_quoted (strrchr (cluster->path, '/') + 1),
-                     tool_quoted (relative (cluster, cluster->keys_dir)),
-                     tool_quoted (script), script};
-    char *text = memory_printf (
-        "as=; case $mode:$(stat -L -c %%U \"$dir\" 2>&1) in service:* | new:dfs) "
-        "as='setpriv --reuid dfs --regid dfs --init-groups'; "
-        "(%s && cd \"$dir\" || exit; set -- %s %s .deploy " HOST_CLUSTERS "; "
-        "chown -fhR dfs:dfs -- \"$@\"; $as chmod -fR u+rX -- \"$@\") ;; esac; "
-        "exec $as sh -c %s",
-        adopt ? "true" : "false", words[0], words[1], words[2]);
-
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        free (words[i]);
-    return text;
+    free (name);
+    return command;
 }
 
 /* --- questions to the cluster --- */
@@ -118,7 +73,7 @@ static int check_retired (const cluster_t *cluster, uint64_t id, dfs_error_t *er
     bool retired = false;
 
     request.step = DFS__MASTER_KEY_STEP__MASTER_KEY_STATUS;
-    const bool answered = dfs && master_key_request (dfs, &request, &status, &why) == 0;
+    const bool answered = dfs && client_ask (dfs, &request, &status, &why) == 0;
     if (answered) {
         for (size_t i = 0; i < status->keys->n_retired; i++)
             retired |= status->keys->retired[i] == id && status->keys->previous != id;
@@ -307,7 +262,7 @@ int host_files_check (host_files_t *self, remote_t *listed, dfs_error_t *err)
     self->has_master_key = *parts[MASTER] != 0;
     for (char *line, *name; rc == 0 && (line = strsep (&parts[TIMES], "\n"));) {
         const long long seconds = strtoll (line, &name, 10);
-        if (*name == ' ')
+        if (name > line && *name == ' ')
             rc = check_file (self, name + 1, seconds, parts, err);
     }
     explicit_bzero (listed->out, listed->out_len);

@@ -23,16 +23,14 @@ typedef struct host_files {
     bool has_master_key;
 } host_files_t;
 
-/* These return code for remote_script, which the caller frees. The first enters the cluster's
- * directory, and exits if another cluster is there. It sets $config, $keys, $master and
- * $state. The second does the same, and prints the input of host_files_check. */
-char *host_files_enter (const cluster_t *cluster);
-char *host_files_list (const cluster_t *cluster);
-/* Frees SCRIPT, and returns code that runs it as dfs in a service directory, so that
- * root follows no link of a node. With ADOPT, dfs first gets the files of root. */
-char *host_files_as_dfs (const cluster_t *cluster, char *script, bool adopt);
-/* Fails if the deployment would destroy something newer. Erases the output in LISTED.
- */
+/* Returns a command that runs WORDS through as_dfs of host.sh. The caller frees it. */
+char *host_files_as_dfs (const cluster_t *cluster, bool adopt,
+                         const char *const *words);
+/* Does the same for a FUNCTION that takes the arguments of open_directory. */
+char *host_files_command (const cluster_t *cluster, bool adopt,
+                          const char *const *function);
+/* Fails if the deployment would destroy something newer. Erases the output of
+ * list_files in LISTED. */
 int host_files_check (host_files_t *self, remote_t *listed, dfs_error_t *err);
 /* Fails if THEIRS has a master key that the local file lacks, unless the running
  * cluster confirms that it has retired that key. */

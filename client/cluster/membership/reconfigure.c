@@ -62,10 +62,8 @@ static const probed_host_t *find_probed (const char *host)
 
 static void probe (remote_t *hosts, size_t n)
 {
-    for (size_t i = 0; i < n; i++) {
-        free (hosts[i].command);
+    for (size_t i = 0; i < n; i++)
         hosts[i].command = memory_strdup ("true");
-    }
     if (n > 0)
         remote_run (hosts, n, ANSWER_MS);
     for (size_t i = 0; i < n; i++) {
@@ -94,7 +92,7 @@ static void choose_reachable (nodes_t *nodes)
 
     for (node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
         node->chosen = !find_probed (node->config->host);
-    remote_t *hosts = hosts_plan (nodes, NULL, "", "", "", &n);
+    remote_t *hosts = hosts_script (nodes, NULL, &n);
     probe (hosts, n);
     for (size_t i = 0; i < n; i++)
         if (!hosts[i].answered)

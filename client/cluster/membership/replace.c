@@ -34,13 +34,10 @@ int disks_take_over_handler (const exchange_host_t *host, json_t *request,
     (void)reply;
     if (!program)
         return err->code;
-    char *quoted = tool_quoted (program), *config = tool_quoted (host->config);
     EACH_CHOSEN (node, host->nodes)
-        rc = remote_here (memory_printf ("%s --config %s --node %s --take-over", quoted,
-                                         config, node->config->name),
+        rc = remote_here (WORDS (program, "--config", host->config, "--node",
+                                 node->config->name, "--take-over"),
                           0, NULL, err);
-    free (config);
-    free (quoted);
     free (program);
     return rc;
 }

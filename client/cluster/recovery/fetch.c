@@ -20,12 +20,6 @@
 #include "msgs/crypto/key_source.h"
 
 #define CONFIG "cluster.cfg"
-/* A file is sent as its name, its time and mode, and its content in hexadecimal. A NUL
- * byte precedes each part, because a login script may print a banner. */
-#define SEND                                                                           \
-    "send () { test -r \"$1\" || { echo \"cannot read $PWD/$1\" >&2; exit 5; }; "      \
-    "printf '\\0%%s\\0' \"$1\"; stat -L -c '%%Y %%a' -- \"$1\"; printf '\\0'; "        \
-    "hex=$(od -An -v -tx1 <\"$1\") || exit; echo \"$hex\" | tr -d ' \\n'; }; "
 
 enum { FETCH_MS = 120000, FILES_MAX = 16384 };
 
@@ -44,12 +38,12 @@ typedef struct fetch {
     size_t n;
 } fetch_t;
 
-/* Decodes the file after the offset *AT in place. Returns 1, 0 at the end, or an error.
- */
+/* Decodes the output of send_file after the offset *AT in place. Returns 1, 0 at the
+ * end, or an error. */
 static int next_file (const remote_t *host, size_t *at, fetched_t *file,
                       dfs_error_t *err)
 {
-    char *parts[3], *mode;
+    char *parts[3], *mode, *end;
 
     if (*at == 0 && host->out)
         *at = strlen (host->out);
@@ -63,8 +57,9 @@ static int next_file (const remote_t *host, size_t *at, fetched_t *file,
     *file = (fetched_t){
         host->host, parts[0], data, strlen (data) / 2, strtoll (parts[1], &mode, 10),
         0600};
-    file->mode |= strtoul (mode, NULL, 8) & 044;
-    if (strlen (data) % 2 || data[strspn (data, "0123456789abcdef")])
+    file->mode |= strtoul (mode, &end, 8) & 044;
+    if (end == mode || mode == parts[1] || strlen (data) % 2 ||
+        data[strspn (data, "0123456789abcdef")])
         return fail (err, DFS_EPROTO, "the list of files is malformed");
     for (size_t i = 0; i < file->len; i++)
         data[i] = (char)strtoul ((char[]){data[2 * i], data[2 * i + 1], 0}, NULL, 16);
@@ -205,19 +200,11 @@ static void skip_host (nodes_t *nodes, const char *host)
 
 static int fetch_files (fetch_t *self, const char *keys)
 {
-    char *quoted = tool_quoted (keys);
-    char *script = memory_printf (
-        SEND "cd \"$dir\" && ls -- %s >/dev/null || exit; send " CONFIG "; "
-             "grep -qi $id " CONFIG " || { echo \"$dir holds another cluster\" >&2; "
-             "exit 4; }; for f in %s/* " HOST_CLUSTERS "/*/* " HOST_CLUSTERS
-             "/*/keys/*; do if test -L \"$f\"; then echo \"warning: skipping the "
-             "symbolic link $(uname -n):$dir/$f\" >&2; "
-             "elif test -f \"$f\"; then send \"$f\"; fi; done",
-        quoted, quoted);
-    script = host_files_as_dfs (self->nodes->cluster, script, !self->dry_run);
+    char *command = host_files_as_dfs (self->nodes->cluster, !self->dry_run,
+                                       WORDS (SH (send_files), keys));
     dfs_error_t err = {0};
     size_t n, failed = 0;
-    remote_t *all = hosts_script (self->nodes, script, &n);
+    remote_t *all = hosts_script (self->nodes, command, &n);
     int status = 0;
 
     remote_run (all, n, FETCH_MS);
@@ -237,30 +224,16 @@ static int fetch_files (fetch_t *self, const char *keys)
         if (store (self, &self->files[i], &err) < 0)
             status = tool_fail (NULL, &err);
     hosts_free (&all, n);
-    free (script);
-    free (quoted);
     return status;
 }
 
-/* Reads the configuration from DIR on HOST, unless only the service directory has one,
- * or that one is of the same cluster. */
 static cluster_t *fetch_config (fetch_t *self, remote_t *host, const char *dir,
                                 dfs_error_t *err)
 {
-    char *send = memory_printf (SEND "cd \"$0\" && send " CONFIG);
-    char *words[] = {tool_quoted (dir), tool_quoted (send)};
     size_t at = 0;
 
-    host->command = remote_sh (memory_printf (
-        "d=%s; id=$(grep -is '^ *id *=' \"$d/" CONFIG "\"); "
-        "for s in /etc/dfs /usr/local/etc/dfs; do test -L $s || continue; "
-        "test -r $s/" CONFIG " && as= || as='sudo -n'; "
-        "! $as grep -qsF \"$id\" $s/" CONFIG " || exec $as sh -c %s $s; done; "
-        "test -e \"$d/" CONFIG "\" && exec sh -c %s \"$d\"",
-        words[0], words[1], words[1]));
-    free (words[0]);
-    free (words[1]);
-    free (send);
+    host->command =
+        remote_words (NULL, WORDS (SH (find_config), dir, SH (send_config)));
     remote_run (host, 1, FETCH_MS);
     if (!host->answered) {
         fail (err, DFS_EUNAVAIL, "cannot fetch " CONFIG ": name another host");

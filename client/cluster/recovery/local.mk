@@ -2,6 +2,8 @@ client_cluster_libcluster_a_SOURCES += \
 	client/cluster/recovery/commands.c \
 	client/cluster/recovery/commands.h \
 	client/cluster/recovery/fetch.c \
+	client/cluster/recovery/query.c \
+	client/cluster/recovery/query.h \
 	client/cluster/recovery/recover.c \
 	client/cluster/recovery/recover.h \
 	client/cluster/recovery/recover_keys.c \

@@ -18,6 +18,7 @@
 #include "client/cluster/membership/reconfigure.h"
 #include "client/cluster/recovery/commands.h"
 #include "client/cluster/recovery/sources.h"
+#include "client/tool/broker/report.h"
 #include "common/io.h"
 #include "common/memory.h"
 
@@ -183,8 +184,13 @@ static int run_step (recovery_t *self, const finding_t *broker, const char *opti
 
     host.input = input;
     const int status = hosts_run (&host, 1, 0);
-    if (input) /* only this step can verify the content of an encrypted backup */
-        self->rejected = sources_reject (&self->sources, self->source, &host);
+    if (input) { /* only this step can verify the content of an encrypted backup */
+        json_t *report = report_parse (json_object (), host.out, "", "entry_fails");
+        const answer_t answer = {name_of (broker), .is_old = broker->is_old,
+                                 .status = host.status, .report = report};
+        self->rejected = sources_reject (&self->sources, self->source, &answer);
+        json_decref (report);
+    }
     remote_clear (&host);
     return status;
 }
@@ -201,7 +207,8 @@ static int restore_backup (recovery_t *self)
         sources_step (self->nodes, self->source->node,
                       self->source->previous ? "--read --previous" : "--read", 0);
     char *read = remote_shell (from.host, from.command);
-    char *input = memory_printf ("cat %s && (%s)", keys ? keys : "/dev/null", read);
+    char *input =
+        remote_words (NULL, WORDS (SH (after_file), keys ? keys : "/dev/null", read));
     snprintf (options, sizeof options, "--write %" PRIu64 "%s%s",
               self->source->ends[self->source->previous], keys ? " --with-keys" : "",
               self->first->has_files ? " --set-aside" : "");
@@ -370,30 +377,18 @@ static int coordinate (recovery_t *self, const char *key_file)
     return status;
 }
 
-enum step {
-    STEP_ALL,
-    STEP_SCAN,
-    STEP_CHECK,
-    STEP_READ,
-    STEP_WRITE,
-    STEP_INSPECT,
-    STEP_REPLAY,
-    STEP_SOLE_VOTER
-};
-
 typedef struct recover_args {
-    bool apply, dry_run, here, with_keys, set_aside, previous;
+    bool apply, dry_run, here;
     const char *from, *key_file;
-    enum step step;
-    uint64_t index, before;
+    step_t step;
 } recover_args_t;
 
 static void parse_write (const tool_value_t *value)
 {
     recover_args_t *args = value->args;
 
-    args->step = STEP_WRITE;
-    args->index = strtoull (value->text, NULL, 10);
+    args->step.kind = STEP_WRITE;
+    args->step.index = tool_number ("--write", value->text, INT64_MAX);
 }
 
 const tool_option_t recover_options[] = {
@@ -406,49 +401,48 @@ const tool_option_t recover_options[] = {
      "checked",
      TOOL_TEXT (recover_args_t, from)},
     {0, "before", "ENTRY", "give up this log entry and all later ones",
-     TOOL_NUMBER (recover_args_t, before, 2, INT64_MAX)},
+     TOOL_NUMBER (recover_args_t, step.before, 2, INT64_MAX)},
     {0, "recovery-key", "FILE",
      "open an encrypted backup with the recovery key in FILE, and replace the master "
      "key if it is lost",
      TOOL_TEXT (recover_args_t, key_file)},
     {0, "here", NULL, NODE_HERE_HELP, TOOL_FLAG (recover_args_t, here)},
     /* The coordinating dfs-cluster passes these options to run one step on a host. */
-    {0, "look", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_SCAN)},
-    {0, "check", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_CHECK)},
-    {0, "read", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_READ)},
+    {0, "look", NULL, NULL, TOOL_SET (recover_args_t, step.kind, STEP_SCAN)},
+    {0, "check", NULL, NULL, TOOL_SET (recover_args_t, step.kind, STEP_CHECK)},
+    {0, "read", NULL, NULL, TOOL_SET (recover_args_t, step.kind, STEP_READ)},
     {0, "write", "VERSION", NULL, TOOL_CALL (recover_args_t, parse_write)},
-    {0, "with-keys", NULL, NULL, TOOL_FLAG (recover_args_t, with_keys)},
-    {0, "inspect", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_INSPECT)},
-    {0, "test-replay", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_REPLAY)},
-    {0, "previous", NULL, NULL, TOOL_FLAG (recover_args_t, previous)},
-    {0, "sole-voter", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_SOLE_VOTER)},
-    {0, "set-aside", NULL, NULL, TOOL_FLAG (recover_args_t, set_aside)},
+    {0, "with-keys", NULL, NULL, TOOL_FLAG (recover_args_t, step.with_keys)},
+    {0, "inspect", NULL, NULL, TOOL_SET (recover_args_t, step.kind, STEP_INSPECT)},
+    {0, "test-replay", NULL, NULL, TOOL_SET (recover_args_t, step.kind, STEP_REPLAY)},
+    {0, "previous", NULL, NULL, TOOL_FLAG (recover_args_t, step.previous)},
+    {0, "sole-voter", NULL, NULL,
+     TOOL_SET (recover_args_t, step.kind, STEP_SOLE_VOTER)},
+    {0, "set-aside", NULL, NULL, TOOL_FLAG (recover_args_t, step.set_aside)},
     {0},
 };
 
 int verb_recover (tool_call_t *call)
 {
     const recover_args_t *args = TOOL_ARGS (call, recover_args_t);
-    const uint64_t before = args->before;
-    const char *name = args->previous ? "names.previous" : "names";
-    recovery_t self = {
-        .apply = args->apply && !args->dry_run, .from = args->from, .before = before};
-    const enum step step = args->step;
-    const bool changes_node = args->set_aside || step == STEP_SOLE_VOTER;
-    tool_operands (call, changes_node ? 2 : 1, step || args->set_aside ? INT32_MAX : 1);
+    const step_t *step = &args->step;
+    recovery_t self = {.apply = args->apply && !args->dry_run,
+                       .from = args->from,
+                       .before = step->before};
+    const bool is_step = step->kind || step->set_aside;
+    tool_operands (call, step->set_aside || step->kind == STEP_SOLE_VOTER ? 2 : 1,
+                   is_step ? INT32_MAX : 1);
     nodes_t *nodes = self.nodes =
         nodes_new (call->operands[0], call->operands + 1, call->n - 1, args->here);
-    const int status =
-        step == STEP_SCAN         ? recover_scan (nodes)
-        : step == STEP_CHECK      ? recover_check (nodes, name, before)
-        : step == STEP_READ       ? recover_read (nodes, name)
-        : step == STEP_WRITE      ? recover_write (nodes, args->index, args->with_keys,
-                                                   args->set_aside, before)
-        : step == STEP_INSPECT    ? recover_run_broker (nodes, "--inspect", 0)
-        : step == STEP_REPLAY     ? recover_run_broker (nodes, "--replay", before)
-        : step == STEP_SOLE_VOTER ? recover_run_broker (nodes, "--sole-voter", before)
-        : args->set_aside         ? recover_run_broker (nodes, "--set-aside", 0)
-                                  : coordinate (&self, args->key_file);
+    int status = is_step ? TOOL_EXIT_FAILED : coordinate (&self, args->key_file);
+
+    for (const node_t *node = nodes->all; is_step && node < nodes->all + nodes->n;
+         node++)
+        if (node->chosen && node->local) {
+            status = recover_step (nodes->cluster, node, step, &(subprocess_t){0});
+            if (step->kind != STEP_SCAN)
+                break;
+        }
     nodes_destroy (&nodes);
     return status;
 }

@@ -1,30 +1,44 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Declares the steps of "recover" that run on the host of a node. They run on the
- * main thread, and act only on chosen nodes of this machine. */
+ * main thread. */
 #ifndef CLUSTER_RECOVER_H
 #define CLUSTER_RECOVER_H
 
 #include "client/cluster/node.h"
 #include "client/lib/dfs.h"
+#include "common/process.h"
 #include "msgs/crypto/key_list.h"
 
-/* Each function prints its errors on stderr, and returns an exit status. */
-/* Prints "NODE names INDEX" for each worker that has a metadata backup, "NODE previous
- * INDEX" for its earlier generation, and "NODE log 0" for each broker that has files.
- */
-int recover_scan (const nodes_t *nodes);
-/* Verifies the backup NAME of the chosen worker, and prints the output of "dfs-broker
- * --check-backup". Here and below, BEFORE is the first log entry to leave out, or 0. */
-int recover_check (const nodes_t *nodes, const char *name, uint64_t before);
-/* Writes the backup NAME of the chosen worker to stdout. */
-int recover_read (const nodes_t *nodes, const char *name);
-/* Labels the data directory of the chosen broker as new, and restores the backup on
- * stdin into it. The backup must end at the log entry INDEX. With WITH_KEYS, a key
- * record precedes it. SET_ASIDE accepts existing metadata. */
-int recover_write (const nodes_t *nodes, uint64_t index, bool with_keys, bool set_aside,
-                   uint64_t before);
-/* Runs dfs-broker for the chosen broker, with the already quoted OPTIONS. */
-int recover_run_broker (const nodes_t *nodes, const char *options, uint64_t before);
+/* The exchange uses these numbers. */
+enum step_kind {
+    STEP_NONE,
+    /* Prints "NODE names INDEX" for a worker that has a metadata backup, "NODE previous
+     * INDEX" for its earlier generation, and "NODE log 0" for a broker that has files.
+     */
+    STEP_SCAN,
+    STEP_CHECK, /* verifies the backup of a worker */
+    STEP_INSPECT,
+    STEP_REPLAY,
+    STEP_READ, /* writes the backup of a worker to stdout */
+    /* Labels the data directory of a broker as new, and restores the backup on stdin.
+     */
+    STEP_WRITE,
+    STEP_SOLE_VOTER,
+};
+
+typedef struct step {
+    enum step_kind kind;
+    uint64_t before; /* the first log entry to leave out, or 0 */
+    bool previous;   /* selects the earlier generation of a backup */
+    uint64_t index;  /* the last log entry of the backup on stdin */
+    bool with_keys;  /* a key record precedes that backup */
+    bool set_aside;  /* moves existing metadata away; may be the only action */
+} step_t;
+
+/* Runs STEP for a local NODE, and returns an exit status. RUN may capture the output of
+ * the steps up to STEP_REPLAY. The caller passes it to process_clear. */
+int recover_step (const cluster_t *cluster, const node_t *node, const step_t *step,
+                  subprocess_t *run);
 
 /* The recovery keys travel to the broker's host as a *key record* of a fixed length,
  * and are never written to a disk. The next two functions return the path of a file in

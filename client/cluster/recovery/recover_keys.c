@@ -9,7 +9,7 @@
 
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
-#include "client/tool/master_key.h"
+#include "client/tool/admin/master_key.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
 #include "common/memory.h"

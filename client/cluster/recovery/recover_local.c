@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "client/cluster/program.h"
-#include "client/cluster/remote.h"
 #include "client/cluster/seed.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
@@ -36,10 +35,11 @@ static uint64_t index_of (const char *path)
     return found.index;
 }
 
-/* Returns the path of the newest backup NAME on the disks of a worker, or NULL. The
- * caller frees the result. */
-static char *find_backup (const cluster_node_t *node, const char *name, uint64_t *index)
+/* Returns the path of the newest backup on the disks of a worker, or NULL. The caller
+ * frees the result. */
+static char *find_backup (const cluster_node_t *node, bool previous, uint64_t *index)
 {
+    const char *name = previous ? "names.previous" : "names";
     char *best = NULL;
 
     *index = 0;
@@ -74,78 +74,47 @@ static bool has_log (const cluster_node_t *node)
     return exists;
 }
 
-int recover_scan (const nodes_t *nodes)
+static int scan (const node_t *node, process_output_t *out)
 {
-    for (size_t i = 0; i < nodes->n; i++) {
-        const node_t *node = &nodes->all[i];
-        uint64_t index;
+    FILE *file = out->limit ? open_memstream (&out->text, &out->len) : stdout;
+    uint64_t index;
 
-        if (!node->chosen || !node->local)
-            continue;
-        if (strcmp (node->role, "broker") == 0 && has_log (node->config))
-            printf ("%s log 0\n", node->config->name);
-        if (strcmp (node->role, "worker") != 0)
-            continue;
-        char *path = find_backup (node->config, "names", &index);
-        if (path)
-            printf ("%s names %" PRIu64 "\n", node->config->name, index);
-        free (path);
-        path = find_backup (node->config, "names.previous", &index);
-        if (path)
-            printf ("%s previous %" PRIu64 "\n", node->config->name, index);
-        free (path);
+    if (strcmp (node->role, "broker") == 0 && has_log (node->config))
+        fprintf (file, "%s log 0\n", node->config->name);
+    for (int i = 0; i < 2 && strcmp (node->role, "worker") == 0; i++) {
+        free (find_backup (node->config, i, &index));
+        if (index)
+            fprintf (file, "%s %s %" PRIu64 "\n", node->config->name,
+                     i ? "previous" : "names", index);
     }
-    return 0;
+    return (file == stdout ? fflush (file) : fclose (file)) ? TOOL_EXIT_FAILED : 0;
 }
 
-static const node_t *chosen_node (const nodes_t *nodes)
-{
-    for (size_t i = 0; i < nodes->n; i++)
-        if (nodes->all[i].chosen && nodes->all[i].local)
-            return &nodes->all[i];
-    return NULL;
-}
-
-/* Runs dfs-broker with the already quoted ARGS, and forwards its output. */
-static int run_broker (const char *args, uint64_t before)
+/* Runs dfs-broker with OPTIONS, for NODE unless that is NULL. */
+static int run_broker (const cluster_t *cluster, const node_t *node,
+                       const char *const *options, uint64_t before, subprocess_t *run)
 {
     dfs_error_t err = {0};
-    char *program = program_find ("broker", &err);
-    remote_t run = {0};
+    char *program = program_find ("broker", &err), entry[24];
+    const char *argv[16] = {
+        program,  "--config", cluster->path, "--node", node ? node->config->name : NULL,
+        "--quiet"};
+    size_t n = node ? 6 : 1;
 
     if (!program)
         return tool_fail (NULL, &err);
-    char *quoted = tool_quoted (program);
-    run.command =
-        before ? memory_printf ("exec %s %s --before %" PRIu64, quoted, args, before)
-               : memory_printf ("exec %s %s", quoted, args);
-    remote_run (&run, 1, 0);
-    if (run.out_len)
-        fwrite (run.out, 1, run.out_len, stdout);
-    if (run.err_len)
-        fwrite (run.err, 1, run.err_len, stderr);
-    int status = run.status;
-    remote_clear (&run);
-    free (quoted);
+    while (*options)
+        argv[n++] = *options++;
+    snprintf (entry, sizeof entry, "%" PRIu64, before);
+    argv[n++] = before ? "--before" : NULL;
+    argv[n++] = entry;
+    argv[n] = NULL;
+    run->argv = argv;
+    run->detached = run->closes_files = true;
+    process_run (run, &err);
+    run->argv = NULL;
     free (program);
-    return status;
-}
-
-int recover_check (const nodes_t *nodes, const char *name, uint64_t before)
-{
-    const node_t *node = chosen_node (nodes);
-    uint64_t index;
-    char *path = node ? find_backup (node->config, name, &index) : NULL, *args = NULL;
-
-    if (!path)
-        return TOOL_EXIT_FAILED;
-    char *quoted = tool_quoted (path);
-    args = memory_printf ("--check-backup %s", quoted);
-    int status = run_broker (args, before);
-    free (args);
-    free (quoted);
-    free (path);
-    return status;
+    return run->status < 0 ? tool_fail (NULL, &err) : run->status;
 }
 
 /* Copies data from FROM to TO until the end of the input. */
@@ -163,72 +132,78 @@ static int copy (int from, int to, dfs_error_t *err)
     return n < 0 ? fail_errno (err, "cannot read the metadata backup") : 0;
 }
 
-int recover_read (const nodes_t *nodes, const char *name)
+static int read_backup (const node_t *node, const char *path)
 {
-    const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
-    uint64_t index;
-    char *path = node ? find_backup (node->config, name, &index) : NULL;
-    int fd = path ? io_open (path, O_RDONLY, 0, &err) : DFS_ENOENT;
+    int fd = io_open (path, O_RDONLY, 0, &err);
     int rc = fd < 0 ? fd : copy (fd, STDOUT_FILENO, &err);
 
     if (fd >= 0)
         io_close (fd);
-    free (path);
-    return rc < 0 ? tool_fail (node ? node->config->name : NULL, &err) : 0;
+    return rc < 0 ? tool_fail (node->config->name, &err) : 0;
 }
 
-int recover_run_broker (const nodes_t *nodes, const char *options, uint64_t before)
+static int write_backup (const cluster_t *cluster, const node_t *node,
+                         const step_t *step, subprocess_t *run)
 {
-    const node_t *node = chosen_node (nodes);
-
-    if (!node)
-        return TOOL_EXIT_FAILED;
-    char *config = tool_quoted (nodes->cluster->path);
-    char *args = memory_printf ("--config %s --node %s --quiet %s", config,
-                                node->config->name, options);
-    int status = run_broker (args, before);
-    free (args);
-    free (config);
-    return status;
-}
-
-int recover_write (const nodes_t *nodes, uint64_t index, bool with_keys, bool set_aside,
-                   uint64_t before)
-{
-    const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
     char *keys = NULL;
 
-    if (!node || strcmp (node->role, "broker") != 0)
+    if (strcmp (node->role, "broker") != 0)
         return TOOL_EXIT_FAILED;
-    if (seed_marks (nodes->cluster, node->role, node->config, true, &err) < 0)
+    if (seed_marks (cluster, node->role, node->config, true, &err) < 0)
         return tool_fail (node->config->name, &err);
     /* The helper of an interrupted recovery may still be running. A file without a
      * name keeps two helpers from overwriting each other's input. */
-    char *name = node_path (nodes->cluster->run_dir, node->config->name, ".XXXXXX");
+    char *name = node_path (cluster->run_dir, node->config->name, ".XXXXXX");
     char file[64];
     int fd = mkostemp (name, O_CLOEXEC);
     int rc =
         fd < 0 ? fail_errno (&err, "cannot create %s", name) : io_unlink (name, &err);
     snprintf (file, sizeof file, "/proc/%d/fd/%d", (int)getpid (), fd);
-    if (rc == 0 && with_keys && !(keys = recover_record_from_stdin (&err)))
+    if (rc == 0 && step->with_keys && !(keys = recover_record_from_stdin (&err)))
         rc = err.code;
     if (rc == 0)
         rc = copy (STDIN_FILENO, fd, &err);
-    if (rc == 0 && index_of (file) != index)
+    if (rc == 0 && index_of (file) != step->index)
         rc = fail (&err, DFS_EIO,
                    "the metadata backup was incomplete or changed during the transfer: "
                    "run the command again");
-    char *options =
-        memory_printf ("--restore %s%s%s%s", file, keys ? " --recovery-key " : "",
-                       keys ? keys : "", set_aside ? " --set-aside" : "");
+    const char *aside = step->set_aside ? "--set-aside" : NULL;
+    const char *const *options =
+        keys ? WORDS ("--restore", file, "--recovery-key", keys, aside)
+             : WORDS ("--restore", file, aside);
     int status = rc < 0 ? tool_fail (node->config->name, &err)
-                        : recover_run_broker (nodes, options, before);
-    free (options);
+                        : run_broker (cluster, node, options, step->before, run);
     if (fd >= 0)
         close (fd);
     free (keys);
     free (name);
+    return status;
+}
+
+int recover_step (const cluster_t *cluster, const node_t *node, const step_t *step,
+                  subprocess_t *run)
+{
+    static const char *const options[] = {[STEP_NONE] = "--set-aside",
+                                          [STEP_INSPECT] = "--inspect",
+                                          [STEP_REPLAY] = "--replay",
+                                          [STEP_SOLE_VOTER] = "--sole-voter"};
+    uint64_t index;
+
+    if (options[step->kind])
+        return run_broker (cluster, node, WORDS (options[step->kind]), step->before,
+                           run);
+    if (step->kind == STEP_WRITE)
+        return write_backup (cluster, node, step, run);
+    if (step->kind == STEP_SCAN)
+        return scan (node, &run->out);
+    char *path = find_backup (node->config, step->previous, &index);
+    const int status = !path ? TOOL_EXIT_FAILED
+                       : step->kind == STEP_READ
+                           ? read_backup (node, path)
+                           : run_broker (cluster, NULL, WORDS ("--check-backup", path),
+                                         step->before, run);
+    free (path);
     return status;
 }

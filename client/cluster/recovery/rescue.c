@@ -60,28 +60,20 @@ static int send_key (nodes_t *nodes, const char *name)
 {
     const cluster_t *cluster = nodes->cluster;
     const char *below = node_path_below (cluster->dir, cluster->keys_dir);
-    char *ours = tool_quoted (cluster->keys_dir);
-    char *theirs = tool_quoted (below ? below : cluster->keys_dir);
-    char *script = memory_printf (
-        "set -e; cd \"$dir\"; cd -- %s; name=%s new=$(mktemp -d .rescue.XXXXXX); "
-        "trap 'rm -r $new' EXIT; tar -C $new -x -p -o -f -; "
-        "test $(id -u) != 0 || chown -h --reference=. $new/$name; sync $new/$name; "
-        "rm -f rescue-admin; mv -fT $new/$name $name; sync .",
-        theirs, name);
+    char *command = remote_script (
+        cluster, WORDS (SH (install_key), below ? below : cluster->keys_dir, name));
     size_t n;
-    remote_t *all = hosts_script (nodes, script, &n);
+    remote_t *all = hosts_script (nodes, command, &n);
 
     for (size_t k = 0; k < n; k++)
-        all[k].input = memory_printf ("tar -C %s -c -f - %s", ours, name);
+        all[k].input = remote_words (
+            NULL, WORDS ("tar", "-C", cluster->keys_dir, "-c", "-f", "-", name));
     const int status = n ? hosts_run (all, n, HOST_MS) : 0;
     for (size_t k = 0; k < n; k++)
         for (size_t i = 0; all[k].status && i < nodes->n; i++)
             nodes->all[i].chosen &=
                 strcmp (nodes->all[i].config->host, all[k].host) != 0;
     hosts_free (&all, n);
-    free (script);
-    free (theirs);
-    free (ours);
     return status;
 }
 

@@ -14,7 +14,7 @@
 #include "client/cluster/membership/reconfigure.h"
 #include "client/cluster/recovery/commands.h"
 #include "client/lib/internal.h"
-#include "client/tool/access_keys.h"
+#include "client/tool/admin/access_keys.h"
 #include "msgs/auth/names.h"
 #include "msgs/features.h"
 

@@ -17,9 +17,21 @@
 #include "common/net/tcp_probe.h"
 #include "msgs/backup/backup.h"
 
-#define VERB "resurrect" /* hosts with an earlier release know only this name */
 enum { SCAN_MS = 600000, LEADER_MS = 5000, PROBE_MS = 2000 };
-enum { STATUS_NOT_FOUND = 3, STATUS_DAMAGED = 7, STATUS_NO_PROGRAM = 127 };
+enum { STATUS_NOT_FOUND = 3, STATUS_DAMAGED = 7 };
+
+/* Unpacks the report in ANSWER. Prints an error and yields false if a field is missing.
+ */
+#define QUERY_READ(answer, ...)                                                        \
+    (json_unpack ((answer).report, __VA_ARGS__) == 0 ||                                \
+     (tool_error ((answer).name, "the report of this node is incomplete"), false))
+
+static nodes_t *choose (nodes_t *nodes, const node_t *only)
+{
+    for (size_t i = 0; i < nodes->n; i++)
+        nodes->all[i].chosen = !only || &nodes->all[i] == only;
+    return nodes;
+}
 
 remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options,
                        uint64_t before)
@@ -29,131 +41,80 @@ remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options,
 
     snprintf (limited, sizeof limited, "%s --before %" PRIu64, options, before);
     options = before ? limited : options;
-    for (size_t i = 0; i < nodes->n; i++)
-        nodes->all[i].chosen = &nodes->all[i] == node;
-    if (node->local)
-        return (remote_t){.command = hosts_local_command (nodes, VERB, options)};
-    remote_t *all = hosts_plan (nodes, NULL, VERB, options, "", &n), one = *all;
+    remote_t *all = hosts_plan_all (choose (nodes, node), RECOVER_VERB, options, &n);
+    const remote_t one = *all;
     free (all);
     return one;
 }
 
-/* Returns the text after the first KEY in the output, or an empty string. */
-static const char *text_after (const remote_t *host, const char *key)
-{
-    const char *at = host->out ? strstr (host->out, key) : NULL;
-
-    return at ? at + strlen (key) : "";
-}
-
-static uint64_t number_after (const remote_t *host, const char *key)
-{
-    return strtoull (text_after (host, key), NULL, 10);
-}
-
-static void print_errors (const remote_t *host)
-{
-    if (host->answered && host->err)
-        fputs (host->err, stderr);
-}
-
-/* A reinstalled host may still have its data disks, so it does not count as empty. */
-static void print_scan_errors (const cluster_t *cluster, const remote_t *host)
-{
-    const bool no_program = host->status == STATUS_NO_PROGRAM;
-
-    if (!host->host || (!no_program && host->status != STATUS_NOT_FOUND))
-        print_errors (host);
-    else
-        tool_error (host->host,
-                    "this host lacks %s; if it was reinstalled, %srun 'dfs-cluster "
-                    "deploy %s %s'",
-                    no_program ? "dfs" : "the configuration",
-                    no_program ? "install the packages and " : "", cluster->dir,
-                    host->host);
-}
-
-static void read_scan (finding_t *found, const remote_t *host)
-{
-    const char *name = found->node->config->name;
-    const size_t len = strlen (name);
-
-    if (host->status != 0)
-        found->state = host->answered ? FOUND_ERROR : FOUND_UNREACHABLE;
-    for (const char *line = host->status ? NULL : host->out; line;
-         line = strchr (line, '\n')) {
-        line += *line == '\n';
-        if (strncmp (line, name, len) != 0)
-            continue;
-        found->has_files |= strncmp (line + len, " log ", 5) == 0;
-        if (strncmp (line + len, " names ", 7) == 0)
-            found->ends[0] = strtoull (line + len + 7, NULL, 10);
-        if (strncmp (line + len, " previous ", 10) == 0)
-            found->ends[1] = strtoull (line + len + 10, NULL, 10);
-    }
-}
-
 static void scan_hosts (sources_t *self)
 {
-    nodes_t *nodes = self->nodes;
-    size_t n;
-    remote_t *all = hosts_plan (nodes, NULL, VERB, "--look", "", &n);
-    char *here = hosts_local_command (nodes, VERB, "--look");
+    json_t *answers =
+        query_run (choose (self->nodes, NULL), (step_t){.kind = STEP_SCAN}, SCAN_MS);
+    json_t *log, *ends[2];
 
-    if (here) /* the array has an element for each node */
-        all[n++].command = here;
-    remote_run (all, n, SCAN_MS);
-    for (size_t k = 0; k < n; k++) {
-        print_scan_errors (nodes->cluster, &all[k]);
-        for (size_t i = 0; i < nodes->n; i++)
-            if (all[k].host ? strcmp (all[k].host, nodes->all[i].config->host) == 0
-                            : nodes->all[i].local)
-                read_scan (&self->all[i], &all[k]);
+    for (finding_t *found = self->all; found < self->all + self->nodes->n; found++) {
+        const answer_t answer = query_answer (answers, found->node);
+        fputs (answer.errors, stderr);
+        found->is_old = answer.is_old;
+        if (answer.status || !QUERY_READ (answer, "{so so so}", "log", &log, "names",
+                                          &ends[0], "previous", &ends[1])) {
+            found->state = answer.reached ? FOUND_ERROR : FOUND_UNREACHABLE;
+            continue;
+        }
+        found->has_files = !json_is_null (log);
+        for (size_t i = 0; i < 2; i++)
+            found->ends[i] = (uint64_t)json_integer_value (ends[i]);
     }
-    hosts_free (&all, n);
+    json_decref (answers);
 }
 
-static void read_inspection (finding_t *found, const remote_t *host)
+static bool read_inspection (finding_t *found, answer_t answer)
 {
-    const char *voters = text_after (host, " voters=");
+    json_int_t incarnation, term, index, time_ns, superseded, entry_fails = 0,
+                                                              log_damaged = 0;
+    const char *voters;
 
-    *found = (finding_t){.node = found->node, .has_files = true};
-    if (host->status == STATUS_DAMAGED)
-        found->fault = FAULT_NAMESPACE;
-    else if (host->status != 0 || !*voters)
-        found->state = FOUND_ERROR;
-    else {
-        found->fault = number_after (host, " entry_fails=")   ? FAULT_ENTRY
-                       : number_after (host, " log_damaged=") ? FAULT_LOG
-                                                              : FAULT_NONE;
-        found->incarnation = number_after (host, " incarnation=");
-        found->term = found->fault == FAULT_LOG ? 0 : number_after (host, " term=");
-        found->index = number_after (host, " version=");
-        found->time_ns = number_after (host, " time_ns=");
-        found->superseded = number_after (host, " superseded=");
-        snprintf (found->voters, sizeof found->voters, ",%.*s,",
-                  (int)strcspn (voters, "\n"), voters);
-    }
+    if (!QUERY_READ (answer, "{sI sI sI sI sI ss s?I s?I}", "incarnation", &incarnation,
+                     "term", &term, "version", &index, "time_ns", &time_ns,
+                     "superseded", &superseded, "voters", &voters, "entry_fails",
+                     &entry_fails, "log_damaged", &log_damaged))
+        return false;
+    found->fault = entry_fails ? FAULT_ENTRY : log_damaged ? FAULT_LOG : FAULT_NONE;
+    found->incarnation = incarnation;
+    found->term = found->fault == FAULT_LOG ? 0 : term;
+    found->index = index;
+    found->time_ns = time_ns;
+    found->superseded = superseded;
+    snprintf (found->voters, sizeof found->voters, ",%s,", voters);
+    return true;
 }
 
 static void inspect (const sources_t *self, finding_t *found, bool replay)
 {
-    const uint64_t before = replay ? self->before : 0;
-    remote_t host = sources_step (self->nodes, found->node,
-                                  replay ? "--test-replay" : "--inspect", before);
+    const step_t step = {replay ? STEP_REPLAY : STEP_INSPECT,
+                         .before = replay ? self->before : 0};
+    json_t *answers =
+        query_run (choose (self->nodes, found->node), step, replay ? 0 : SCAN_MS);
+    const answer_t answer = query_answer (answers, found->node);
+    const finding_t blank = {
+        .node = found->node, .is_old = found->is_old, .has_files = true};
 
-    remote_run (&host, 1, replay ? 0 : SCAN_MS);
-    if (replay && !before && host.status == TOOL_EXIT_USAGE)
+    if (replay && !step.before && answer.status == TOOL_EXIT_USAGE)
         tool_error (found->node->config->name,
                     "warning: the release on this host cannot verify the metadata");
-    else if (before && host.status == STATUS_NOT_FOUND)
-        *found =
-            (finding_t){.node = found->node, .has_files = true, .fault = FAULT_TOO_NEW};
-    else {
-        print_errors (&host);
-        read_inspection (found, &host);
+    else if (step.before && answer.status == STATUS_NOT_FOUND) {
+        *found = blank;
+        found->fault = FAULT_TOO_NEW;
+    } else {
+        *found = blank;
+        fputs (answer.errors, stderr);
+        if (answer.status == STATUS_DAMAGED)
+            found->fault = FAULT_NAMESPACE;
+        else if (answer.status || !read_inspection (found, answer))
+            found->state = FOUND_ERROR;
     }
-    remote_clear (&host);
+    json_decref (answers);
 }
 
 /* A broker that accepts connections is not lost, and may have the newest metadata. */
@@ -291,14 +252,19 @@ void sources_find (sources_t *self, nodes_t *nodes, uint64_t before)
     rank (self);
 }
 
-bool sources_reject (sources_t *self, const finding_t *worker, const remote_t *step)
+bool sources_reject (sources_t *self, const finding_t *worker, const answer_t *answer)
 {
-    const int status = step->status;
+    /* A backup whose entry fails is intact, and --before loses less than an older
+     * source. */
+    const bool is_damaged = answer->status == STATUS_DAMAGED && !answer->is_old &&
+                            json_is_object (answer->report) &&
+                            !json_object_get (answer->report, "entry_fails");
 
-    /* Such a backup is intact, and --before loses less than an older source. */
-    if (!step->answered || (step->err && strstr (step->err, "cannot apply log entry")))
-        return false;
-    if (status != STATUS_DAMAGED && !(self->before && status == STATUS_NOT_FOUND))
+    if (answer->status == STATUS_DAMAGED && answer->is_old)
+        tool_error (answer->name,
+                    "the release on this host cannot skip an unusable backup: upgrade "
+                    "dfs there, or name another source with --from");
+    if (!is_damaged && !(self->before && answer->status == STATUS_NOT_FOUND))
         return false;
     tool_error (
         worker->node->config->name,
@@ -313,31 +279,32 @@ bool sources_reject (sources_t *self, const finding_t *worker, const remote_t *s
  * verified. */
 int sources_check_backup (sources_t *self, const finding_t *worker, bool *rejected)
 {
-    remote_t host = sources_step (self->nodes, worker->node,
-                                  worker->previous ? "--check --previous" : "--check",
-                                  self->before);
+    const step_t step = {STEP_CHECK, self->before, .previous = worker->previous};
+    json_t *answers = query_run (choose (self->nodes, worker->node), step, 0);
+    const answer_t answer = query_answer (answers, worker->node);
+    json_int_t time_ns = 0, files = 0, encrypted = 0;
+    int status = answer.status;
     char when[64];
     size_t n = 0;
 
     for (size_t i = self->nodes->cluster->n_brokers; i < self->nodes->n; i++)
         n += self->all[i].index > 0;
-    remote_run (&host, 1, 0);
-    out_time_zone (number_after (&host, " time_ns="), when, sizeof when);
-    char *summary = number_after (&host, " encrypted=")
-                        ? memory_printf ("encrypted, last written %s", when)
-                        : memory_printf ("%s, %" PRIu64 " files", when,
-                                         number_after (&host, " files="));
-    const int status = host.answered ? host.status : TOOL_EXIT_FAILED;
+    if (status == 0 && !QUERY_READ (answer, "{sI sI s?I}", "time_ns", &time_ns, "files",
+                                    &files, "encrypted", &encrypted))
+        status = TOOL_EXIT_FAILED;
+    out_time_zone (time_ns, when, sizeof when);
+    char *summary = encrypted ? memory_printf ("encrypted, last written %s", when)
+                              : memory_printf ("%s, %lld files", when, files);
     if (status == 0)
         tool_say ("%s metadata backup: %s, on worker %s (workers with a backup: %zu)\n",
                   worker->previous         ? "earlier generation of the"
                   : worker == self->backup ? "newest"
                                            : "chosen",
                   summary, worker->node->config->name, n);
-    print_errors (&host);
+    fputs (answer.errors, stderr);
     if (rejected)
-        *rejected = sources_reject (self, worker, &host);
+        *rejected = sources_reject (self, worker, &answer);
     free (summary);
-    remote_clear (&host);
+    json_decref (answers);
     return status;
 }

@@ -4,7 +4,7 @@
 #ifndef CLIENT_CLUSTER_RECOVERY_SOURCES_H
 #define CLIENT_CLUSTER_RECOVERY_SOURCES_H
 
-#include "client/cluster/node.h"
+#include "client/cluster/recovery/query.h"
 #include "client/cluster/remote.h"
 
 typedef struct finding {
@@ -13,6 +13,7 @@ typedef struct finding {
     uint64_t index;   /* of the last usable entry of the log or the backup, or 0 */
     uint64_t ends[2]; /* of a worker's backup, and of its earlier generation */
     bool previous;    /* INDEX is that of the earlier generation */
+    bool is_old;      /* as in answer_t */
     /* The other members describe a broker. */
     bool has_files, superseded;
     enum {
@@ -37,9 +38,9 @@ typedef struct sources {
 
 /* Prints the state of each broker. The caller frees SELF->all. */
 void sources_find (sources_t *self, nodes_t *nodes, uint64_t before);
-/* Drops the backup of WORKER, and returns true, if the result of STEP, its check or its
- * restore, means that only another source can help. */
-bool sources_reject (sources_t *self, const finding_t *worker, const remote_t *step);
+/* Drops the backup of WORKER, and returns true, if ANSWER, the result of its check or
+ * its restore, means that only another source can help. */
+bool sources_reject (sources_t *self, const finding_t *worker, const answer_t *answer);
 /* Returns true if A has newer metadata than B. */
 bool sources_is_newer (const finding_t *a, const finding_t *b);
 /* Verifies the backup on WORKER, and prints a summary. Returns an exit status. Unless

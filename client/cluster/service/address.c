@@ -54,12 +54,11 @@ int address_probe_handler (const exchange_host_t *host, json_t *request, json_t 
             0 ||
         interface_find (address, &interface, err) < 0)
         return err->code;
-    if (remote_here (memory_printf ("grep -qwF %s /run/dfs-address-*/release", address),
-                     HOST_MS, NULL, NULL) == 0)
+    if (remote_here (WORDS (SH (manages_address), address), HOST_MS, NULL, NULL) == 0)
         return json_object_set_new (reply, "ours", json_true ());
-    remote_here (memory_printf ("ip neigh flush to %s", address), HOST_MS, NULL, NULL);
+    remote_here (WORDS ("ip", "neigh", "flush", "to", address), HOST_MS, NULL, NULL);
     tcp_probe (address, (uint16_t)port, PROBE_MS);
-    int rc = remote_here (memory_printf ("ip neigh show to %s", address), HOST_MS,
+    int rc = remote_here (WORDS ("ip", "neigh", "show", "to", address), HOST_MS,
                           &neighbor, err);
     const char *owner = strstr (neighbor, "lladdr ");
     if (interface.has_address || owner)
@@ -81,11 +80,12 @@ int address_start_handler (const exchange_host_t *host, json_t *request, json_t 
         cluster_check_name (name, err) < 0 ||
         interface_find (address, &interface, err) < 0)
         return err->code;
+    char *unit = memory_printf ("dfs-address@%s", name);
     const int rc =
-        remote_here (memory_printf ("unit=dfs-address@%s; systemctl -q is-active $unit "
-                                    "|| { systemctl start $unit; false; }",
-                                    name),
-                     HOST_MS, NULL, NULL);
+        remote_here (WORDS ("systemctl", "-q", "is-active", unit), HOST_MS, NULL, NULL);
+    if (rc < 0)
+        remote_here (WORDS ("systemctl", "start", unit), HOST_MS, NULL, NULL);
+    free (unit);
     json_object_set_new (reply, "runs", json_boolean (rc == 0));
     json_object_set_new (reply, "holds", json_boolean (interface.has_address));
     return DFS_OK;

@@ -287,17 +287,14 @@ static int move_hosts (apply_t *self, bool all)
  */
 static int check_gateway (const cluster_t *cluster, const node_t *node)
 {
-    char *file = tool_quoted (strrchr (cluster->path, '/'));
-    char *script =
-        memory_printf ("exec dfs-gateway --config \"$dir\"%s --node %s --check", file,
-                       node->config->name);
-    remote_t host = {.host = node->config->host,
-                     .command = remote_script (cluster, script)};
+    remote_t host = {
+        .host = node->config->host,
+        .command = remote_script (cluster, WORDS (SH (with_config), "dfs-gateway",
+                                                  "--config", "{}", "--node",
+                                                  node->config->name, "--check"))};
     const int status = hosts_run (&host, 1, RELOAD_MS);
 
     remote_clear (&host);
-    free (script);
-    free (file);
     return status;
 }
 

@@ -212,14 +212,13 @@ void host_check_kept (const nodes_t *nodes, json_t *findings)
             host_finding (findings, "fatal", "%s", err.text);
 }
 
-void host_check_service (const char *obstacle, json_t *findings)
+void host_check_service (const char *obstacle, bool occupied, json_t *findings)
 {
     if (obstacle && *obstacle)
         host_finding (findings, "error", "cannot use systemd, because %s%s", obstacle,
-                      strstr (obstacle, "destroy")
-                          ? ""
-                          : "; to run the nodes without systemd, delete "
-                            "'service-directory' in cluster.cfg");
+                      occupied ? ""
+                               : "; to run the nodes without systemd, delete "
+                                 "'service-directory' in cluster.cfg");
 }
 
 void host_check_nodes (const nodes_t *nodes, unsigned guard, json_t *findings)
@@ -391,7 +390,8 @@ int host_check_handler (const exchange_host_t *host, json_t *request, json_t *re
     host_check_kept (&nodes, findings);
     if (!only_kept) {
         const bool service = mode && strcmp (mode, "plain") != 0;
-        host_check_service (getenv ("why"), findings);
+        const char *occupied = getenv ("occupied");
+        host_check_service (getenv ("why"), occupied && *occupied, findings);
         host_check_nodes (&nodes,
                           (service ? DISK_GUARD_SERVICE : 0U) |
                               (inherited ? DISK_GUARD_INHERITED : 0U),

@@ -12,92 +12,41 @@
 #include "client/cluster/node.h"
 #include "client/cluster/program.h"
 #include "client/cluster/remote.h"
-#include "client/tool/tool.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
 
 #define SYSTEMD_RUNS "/run/systemd/system"
 #define LOCAL_MS     60000
 
-/* `foreign DIR` succeeds if DIR holds the configuration of another cluster. */
-#define FOREIGN                                                                        \
-    "foreign () { test -r \"$1/cluster.cfg\" && "                                      \
-    "! tr -d '\\0' <\"$1/cluster.cfg\" | grep -qi \"$id\"; }; "
-
-#define REMOVE(dir)                                                                    \
-    " (to remove that cluster, run 'sudo dfs-cluster destroy --here " dir "' there)"
-
-static const char decide[] = FOREIGN
-    "mode=plain why= link=; "
-    "case $(command -v dfs-cluster) in "
-    "/usr/bin/* | /bin/*) link=/etc/dfs ;; "
-    "/usr/local/bin/*) link=/usr/local/etc/dfs ;; esac; "
-    "if test ! -d " SYSTEMD_RUNS "; then :; "
-    /* A copy of the cluster with its own data, as in a recovery drill, is no service.
-     */
-    "elif { test \"$link\" -ef \"$dir\" || { test -L \"$link\" && "
-    "{ test \"$link\" -ef \"$want\" || test -r \"$link/cluster.cfg\"; } && "
-    "{ test \"$dir/run/moved\" -ef \"$dir\" || "
-    "! ls \"$dir\"/data/*/dfs-mark >/dev/null 2>&1; }; }; } && ! foreign \"$link\" && "
-    "test \"$(stat -L -c %U \"$link\" 2>&1)\" = dfs && test \"$(id -un)\" != dfs; "
-    "then mode=service dir=$(readlink -f \"$link\"); "
-    "elif test -z \"$want\"; then :; "
-    "elif test -z \"$link\" || test -e \"$dir/bin/dfs-cluster\" || "
-    "! id dfs >/dev/null 2>&1; "
-    "then why='dfs-server is not installed in /usr or /usr/local'; "
-    "elif foreign \"$want\"; then why=\"$want holds another cluster" REMOVE ("$want") "\"; "
-    "elif test -L \"$link\" && test ! -e \"$link\"; "
-    "then why=\"$link leads to a missing directory, whose disk is not mounted or whose "
-    "cluster was deleted" REMOVE ("$link") "\"; "
-    "elif { test ! \"$link\" -ef \"$want\" || test ! \"$link\" -ef \"$dir\"; } && "
-    "{ test -L \"$link\" || test -n \"$(ls -A \"$link\" 2>/dev/null)\"; }; "
-    "then why=\"$link is in use for another directory" REMOVE ("$link") "\"; "
-    "elif test $(id -u) != 0 && test -O \"$want/keys/user-admin_secret\"; "
-    "then why=\"$want is the administration directory of $(id -un)\"; "
-    "elif test $(id -u) != 0 && ! sudo -n true 2>/dev/null; "
-    "then why=\"$(id -un) cannot use sudo without a password\"; "
-    "elif ls \"$dir\"/run/*.marks >/dev/null 2>&1; then mode=move; "
-    "else mode=new dir=$want; fi; ";
-
-/* The PATH of sudo may lack /usr/local/bin. Only root may have been able to read the
- * configuration. */
-static const char as_root[] =
-    FOREIGN "case $link in /usr/local/*) PATH=/usr/local/bin:$PATH ;; esac; "
-            "if foreign \"$dir\"; then "
-            "echo \"$dir already holds another cluster" REMOVE ("$dir") "\" >&2; exit 4; fi; cd /; ";
-
-static char *decide_and (const cluster_t *cluster, const char *script)
+/* Returns a command that calls FUNCTION with the arguments of decide_mode. */
+static char *with_cluster (const cluster_t *cluster, const char *const *function)
 {
-    char id[2 * sizeof cluster->id + 1], *own = program_directory ();
-    char *programs = tool_quoted (own), *dir = tool_quoted (cluster->dir);
-    char *want = tool_quoted (cluster->service_dir ? cluster->service_dir : "");
+    char id[2 * sizeof cluster->id + 1], *programs = program_directory ();
 
     digest_hex (cluster->id, sizeof cluster->id, id);
-    char *text = memory_printf ("PATH=\"$PATH\":%s dir=%s want=%s id=%s; %s%s",
-                                programs, dir, want, id, decide, script);
-    free (want);
-    free (dir);
+    char *command =
+        remote_words (remote_words (NULL, function),
+                      WORDS (programs, cluster->dir,
+                             cluster->service_dir ? cluster->service_dir : "", id));
     free (programs);
-    free (own);
-    return text;
+    return command;
 }
 
-char *host_mode_script (const cluster_t *cluster, const char *script, bool moving)
+static int run_here (const cluster_t *cluster, const char *const *function, char **out,
+                     dfs_error_t *err)
 {
-    char *quoted = tool_quoted (script), *check = tool_quoted (as_root);
-    char *run = memory_printf (
-        "%sscript=%s sudo=; case $mode in service | new%s) script=%s$script; "
-        "test $(id -u) = 0 || sudo='sudo -n' ;; "
-        "*) as_owner \"$dir\"; script='PATH=$dir/bin:$PATH; '$script ;; esac; "
-        "exec $sudo env dir=\"$dir\" want=\"$want\" link=\"$link\" id=$id mode=$mode "
-        "why=\"$why\" sh -c \"$script\"",
-        HOST_AS_OWNER, quoted, moving ? " | move" : "", check);
-    char *text = decide_and (cluster, run);
+    char *command = with_cluster (cluster, function);
+    const int rc = remote_here (WORDS ("/bin/sh", "-c", command), LOCAL_MS, out, err);
 
-    free (run);
-    free (check);
-    free (quoted);
-    return text;
+    free (command);
+    return rc;
+}
+
+char *host_mode_command (const cluster_t *cluster, bool moving)
+{
+    return remote_words (
+        with_cluster (cluster, WORDS (SH (switch_account))),
+        WORDS (strrchr (cluster->path, '/') + 1, SH_FLAG (moving), SH (in_account)));
 }
 
 bool host_mode_has_systemd (void)
@@ -111,7 +60,7 @@ bool host_mode_is_own_directory (const cluster_t *cluster)
 
     if (!host_mode_has_systemd ())
         return true;
-    remote_here (decide_and (cluster, "readlink -mn \"$dir\""), LOCAL_MS, &dir, NULL);
+    run_here (cluster, WORDS (SH (print_directory)), &dir, NULL);
     const bool own = !*dir || strcmp (dir, cluster->dir) == 0;
     free (dir);
     return own;
@@ -122,8 +71,7 @@ int host_mode_claim (const cluster_t *cluster, dfs_error_t *err)
     if (!host_mode_has_systemd () || !cluster->service_dir || geteuid () != 0 ||
         host_mode_is_service (cluster) || !host_mode_is_own_directory (cluster))
         return DFS_OK;
-    return remote_here (decide_and (cluster, "test $mode = new || exit 0; " HOST_CLAIM),
-                        LOCAL_MS, NULL, err);
+    return run_here (cluster, WORDS (SH (claim_if_new)), NULL, err);
 }
 
 bool host_mode_is_service (const cluster_t *cluster)

@@ -15,93 +15,47 @@
 
 enum { FIND_MS = 120000 };
 
-/* In both scripts, the arguments are the data directories inside $dir. */
-static const char find_script[] =
-    "to=$want need=0; until test -e \"$to\"; do to=$(dirname \"$to\"); done; "
-    "for data; do test \"$dir\" -ef \"$want\" || test ! -e \"$data\" || test -e "
-    "\"$want/$data\" || "
-    "same_mount \"$data\" \"$to\" || need=$((need + $(du -skD \"$data\" | cut -f 1))); "
-    "done; "
-    "test $need = 0 || test $((need + need / 10)) -lt $(df -k --output=avail \"$to\" | "
-    "tail -n 1) || "
-    "{ echo \"$want has no space for the $((need / 1024)) MiB in $dir: set "
-    "'service-directory' to "
-    "a path on the disk with the data\" >&2; exit 1; }; printf '\\0'";
-
-static const char move_script[] =
-    "umask 022; mkdir -p \"$want/run\"; exec 9>\"$want/run/move.lock\"; flock 9; "
-    "test \"$dir\" -ef \"$want\" || { "
-    "for data; do to=$want/$data; "
-    "test -e \"$data/dfs-mark\" || continue; mkdir -p \"${to%/*}\"; "
-    "if test -e \"$to/dfs-mark\"; then diff -rq \"$data\" \"$to\" >&2 || "
-    "{ echo \"$to already holds other data: move it away\" >&2; exit 4; }; "
-    "elif same_mount \"$data\" \"${to%/*}\"; then mv -T \"$data\" \"$to\"; continue; "
-    "else rm -rf \"$to.incomplete\"; cp -aT \"$data/\" \"$to.incomplete\"; sync -f "
-    "\"$to.incomplete\"; "
-    "mv -T \"$to.incomplete\" \"$to\"; sync -f \"$to\"; fi; "
-    "mv \"$data/dfs-mark\" \"$data/dfs-mark.copied\"; "
-    "echo \"copied $dir/$data to $to; you can delete the original\"; done; "
-    /* A disk that is missing now must not get a new label later. */
-    "for marks in run/*.marks; do while IFS= read -r data; do case $data in "
-    "\"$dir\"/*) data=$want/${data#\"$dir\"/} ;; esac; printf '%s\\n' \"$data\"; "
-    "done <\"$marks\" >\"$want/$marks\"; done; copy_files; "
-    /* Directories of removed nodes may remain, and must not look like a cluster. */
-    "ln -sfT \"$dir\" run/moved; sync -f . \"$want\"; "
-    "}; " HOST_CLAIM;
-
 static bool shares_host (const node_t *node, const char *host)
 {
     return strcmp (node->config->host, host) == 0 ||
            (node->local && node_is_local (host));
 }
 
-static void print_inside (FILE *file, const cluster_t *cluster, const char *path)
+/* Appends PATH if it is inside the directory of CLUSTER. */
+static char *add_inside (char *command, const cluster_t *cluster, const char *path)
 {
-    const char *name = node_path_below (cluster->dir, path);
-    char *quoted = name ? tool_quoted (name) : NULL;
+    return remote_words (command, WORDS (node_path_below (cluster->dir, path)));
+}
 
-    if (quoted)
-        fprintf (file, " %s", quoted);
-    free (quoted);
+/* Returns a command that calls FUNCTION with the data directories of HOST. */
+static char *command_for (const nodes_t *nodes, const char *host,
+                          const char *const *function)
+{
+    char *command = remote_words (host_mode_command (nodes->cluster, true), function);
+
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
+        for (size_t i = 0; shares_host (node, host) && i < node->config->n_data; i++)
+            command = add_inside (command, nodes->cluster, node->config->data[i]);
+    return command;
 }
 
 /* The keys follow with the next deployment, so the administrator's key stays behind. */
-static char *command_for (const nodes_t *nodes, const char *host, const char *body)
+static char *add_files (char *command, const nodes_t *nodes, const char *host)
 {
     const cluster_t *cluster = nodes->cluster;
-    const node_t *end = nodes->all + nodes->n;
     const char *files[NODE_FILES];
-    char *script = NULL;
-    size_t len;
-    FILE *file = open_memstream (&script, &len);
 
-    if (!file)
-        abort ();
-    fputs ("set -e; test $mode = move || exit 0; cd \"$dir\"; same_mount () { test ! "
-           "-L \"$1\" && "
-           "test \"$(stat -c %m \"$1\")\" = \"$(stat -L -c %m \"$2\")\"; }; copy_files "
-           "() { for f in",
-           file);
-    print_inside (file, cluster, cluster->path);
-    for (const node_t *node = nodes->all; node < end; node++) {
+    command = add_inside (remote_words (command, WORDS ("/")), cluster, cluster->path);
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
         if (!shares_host (node, host))
             continue;
         for (size_t i = node_files (cluster, node, files); i-- > 0;)
-            print_inside (file, cluster, files[i]);
+            command = add_inside (command, cluster, files[i]);
         if (strcmp (node->role, "broker") == 0)
-            fputs (" keys/master-key", file);
+            command = remote_words (command, WORDS ("keys/master-key"));
         if (strcmp (node->role, "link") == 0 && !node->local)
-            fputs (" " HOST_CLUSTERS, file);
+            command = remote_words (command, WORDS (HOST_CLUSTERS));
     }
-    fputs ("; do test ! -e \"$f\" || cp -a --parents \"$f\" \"$want\"; done; }; set --",
-           file);
-    for (const node_t *node = nodes->all; node < end; node++)
-        for (size_t i = 0; shares_host (node, host) && i < node->config->n_data; i++)
-            print_inside (file, cluster, node->config->data[i]);
-    fprintf (file, "; %s", body);
-    fclose (file);
-    char *command = remote_sh (host_mode_script (cluster, script, true));
-    free (script);
     return command;
 }
 
@@ -141,14 +95,14 @@ int move_find (const nodes_t *nodes, const node_view_t *views, size_t *moves)
             k++;
         if (k == n && node->chosen && !views[i].systemd &&
             (views[i].labeled || views[i].pid || !views[i].differs))
-            hosts[n++] = (remote_t){
-                .host = node->config->host,
-                .command = command_for (nodes, node->config->host, find_script)};
+            hosts[n++] = (remote_t){.host = node->config->host,
+                                    .command = command_for (nodes, node->config->host,
+                                                            WORDS (SH (check_move)))};
     }
     if (n > 0)
         remote_run (hosts, n, FIND_MS);
     for (const remote_t *host = hosts; host < hosts + n; host++) {
-        if (host->status && host->answered && host->err)
+        if (host->status && host->answered && host->err_len)
             fprintf (stderr, "%s: %s", host->host, host->err);
         status |= host->status != 0;
         for (size_t i = 0;
@@ -165,7 +119,8 @@ int move_find (const nodes_t *nodes, const node_view_t *views, size_t *moves)
 
 int move_host (const nodes_t *nodes, const char *host)
 {
-    remote_t remote = {.host = host, .command = command_for (nodes, host, move_script)};
+    char *command = command_for (nodes, host, WORDS (SH (move_nodes)));
+    remote_t remote = {.host = host, .command = add_files (command, nodes, host)};
     const int status = hosts_run (&remote, 1, 0); /* ssh notices a silent host */
 
     remote_clear (&remote);

@@ -147,7 +147,6 @@ static void check_this_machine (const nodes_t *nodes, json_t *findings)
 {
     const cluster_t *cluster = nodes->cluster;
     const node_t *loopback = NULL, *elsewhere = NULL, *local = NULL;
-    char *obstacle = NULL;
 
     for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
         const cluster_node_t *config = node->config;
@@ -169,15 +168,18 @@ static void check_this_machine (const nodes_t *nodes, json_t *findings)
                       "a service cannot use %s: set 'service-directory' to a path "
                       "such as " HOST_SERVICE_DIR,
                       cluster->service_dir);
-    if (local && cluster->service_dir)
-        remote_here (remote_script (cluster, "printf %s \"$why\""), CHECK_MS, &obstacle,
-                     NULL);
-    host_check_service (obstacle, findings);
+    if (local && cluster->service_dir) {
+        char *command = remote_script (cluster, WORDS (SH (print_obstacle))), *obstacle;
+        const int rc =
+            remote_here (WORDS ("/bin/sh", "-c", command), CHECK_MS, &obstacle, NULL);
+        host_check_service (obstacle, rc < 0, findings);
+        free (obstacle);
+        free (command);
+    }
     host_check_nodes (nodes, host_mode_is_service (cluster) ? DISK_GUARD_SERVICE : 0,
                       findings);
     if (elsewhere)
         host_check_peers (nodes, findings);
-    free (obstacle);
 }
 
 int preflight_hosts (nodes_t *nodes, unsigned flags)

@@ -32,8 +32,9 @@ void host_check_nodes (const nodes_t *nodes, unsigned guard, json_t *findings);
 void host_check_kept (const nodes_t *nodes, json_t *findings);
 /* Checks that this machine reaches the ports that its chosen nodes need. */
 void host_check_peers (const nodes_t *nodes, json_t *findings);
-/* Reports the OBSTACLE to systemd, unless it is NULL or empty. */
-void host_check_service (const char *obstacle, json_t *findings);
+/* Reports the OBSTACLE to systemd, unless it is NULL or empty. OCCUPIED means that it
+ * is another cluster, and names its own remedy. */
+void host_check_service (const char *obstacle, bool occupied, json_t *findings);
 exchange_handler_f host_check_handler;
 
 #endif

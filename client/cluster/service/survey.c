@@ -134,14 +134,9 @@ static bool read_host (const nodes_t *nodes, const remote_t *host, node_view_t *
 node_view_t *survey_take (const nodes_t *nodes, int *status)
 {
     node_view_t *views = memory_zalloc (nodes->n * sizeof *views);
-    char *file = tool_quoted (strrchr (nodes->cluster->path, '/'));
-    /* The command names no nodes, because the host's file may lack some of ours. */
-    char *script =
-        memory_printf ("file=$dir%s; printf '\\0'; test -e \"$file\" || exec echo {}; "
-                       "exec dfs-cluster status --here --json \"$file\"",
-                       file);
     size_t n;
-    remote_t *hosts = hosts_script (nodes, script, &n);
+    remote_t *hosts = hosts_script (
+        nodes, remote_script (nodes->cluster, WORDS (SH (print_status))), &n);
 
     for (size_t i = 0; i < nodes->n; i++) {
         views[i].state = "silent";
@@ -154,13 +149,11 @@ node_view_t *survey_take (const nodes_t *nodes, int *status)
         remote_run (hosts, n, HOST_MS);
     for (size_t k = 0; k < n; k++)
         if (!read_host (nodes, &hosts[k], views)) {
-            if (hosts[k].answered && hosts[k].err)
+            if (hosts[k].answered && hosts[k].err_len)
                 fprintf (stderr, "%s: %s", hosts[k].host, hosts[k].err);
             tool_worst (status, TOOL_EXIT_FAILED);
         }
     hosts_free (&hosts, n);
-    free (script);
-    free (file);
     return views;
 }
 

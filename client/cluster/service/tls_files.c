@@ -76,6 +76,7 @@ static json_int_t installed_at (const certificate_t *pair, bool *manual)
 
     *manual = !pair->pem[TLS_CHAIN] ||
               strncmp (key, INSTALLED, strlen (INSTALLED)) != 0 ||
+              !strspn (key + strlen (INSTALLED), "0123456789") ||
               (chain_time > key_time &&
                !strstr (key, (const char *)pair->files[TLS_CHAIN].data));
     return *manual ? MAX (chain_time, key_time)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The installed units are the same for every cluster. A drop-in for each node adds the
- * paths that follow from cluster.cfg. Node names need no quoting. */
+ * paths that follow from cluster.cfg. */
 #include "client/cluster/service/unit.h"
 
 #include <ctype.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,12 +26,27 @@
 #define DROP_INS      "/etc/systemd/system/" UNIT ".d"
 #define DROP_IN       DROP_INS "/10-dfs-cluster.conf"
 
-enum { CONTROL_MS = 120000, TEXT_MAX = 1024 * 1024 };
+enum { CONTROL_MS = 120000, TEXT_MAX = 1024 * 1024, UNIT_MAX = 256 };
+
+/* The result is valid until the end of the caller's block. */
+#define NAME_OF(node) unit_name (node, (char[UNIT_MAX]){0})
+
+static const char *unit_name (const node_t *node, char name[UNIT_MAX])
+{
+    snprintf (name, UNIT_MAX, UNIT, UNIT_OF (node));
+    return name;
+}
+
+#define SYSTEMCTL(...) WORDS ("systemctl", "--no-ask-password", "-q", __VA_ARGS__)
 
 int unit_control (const node_t *node, const char *action, dfs_error_t *err)
 {
-    return remote_here (memory_printf ("systemctl --no-ask-password -q %s " UNIT,
-                                       action, UNIT_OF (node)),
+    return remote_here (SYSTEMCTL (action, NAME_OF (node)), CONTROL_MS, NULL, err);
+}
+
+int unit_stop (const node_t *node, bool wait, dfs_error_t *err)
+{
+    return remote_here (SYSTEMCTL ("stop", NAME_OF (node), wait ? NULL : "--no-block"),
                         CONTROL_MS, NULL, err);
 }
 
@@ -38,7 +54,7 @@ pid_t unit_pid (const node_t *node)
 {
     char *text = NULL;
 
-    remote_here (memory_printf ("systemctl show -P MainPID " UNIT, UNIT_OF (node)),
+    remote_here (WORDS ("systemctl", "show", "-P", "MainPID", NAME_OF (node)),
                  CONTROL_MS, &text, NULL);
     const pid_t pid = (pid_t)strtol (text, NULL, 10);
     free (text);
@@ -52,17 +68,16 @@ bool unit_supervises (const node_t *node, pid_t pid)
 
 int unit_start (const node_t *node, unsigned timeout_ms, dfs_error_t *err)
 {
-    const long long since = time (NULL);
-    char *log = NULL;
-    const int rc = remote_here (
-        memory_printf ("systemctl --no-ask-password -q start " UNIT, UNIT_OF (node)),
-        timeout_ms, NULL, err);
+    char since[32], match[UNIT_MAX], *log = NULL;
 
+    snprintf (since, sizeof since, "@%lld", (long long)time (NULL));
+    const int rc =
+        remote_here (SYSTEMCTL ("start", NAME_OF (node)), timeout_ms, NULL, err);
     if (rc == 0)
         return DFS_OK;
-    remote_here (memory_printf ("journalctl --sync; journalctl -q -o cat -n 1 -S @%lld "
-                                "_SYSTEMD_UNIT=" UNIT,
-                                since, UNIT_OF (node)),
+    snprintf (match, sizeof match, "_SYSTEMD_UNIT=" UNIT, UNIT_OF (node));
+    remote_here (WORDS ("journalctl", "--sync"), CONTROL_MS, NULL, NULL);
+    remote_here (WORDS ("journalctl", "-q", "-o", "cat", "-n", "1", "-S", since, match),
                  CONTROL_MS, &log, NULL);
     log[strcspn (log, "\n")] = 0;
     fail (err, rc, UNIT " has not started%s%.350s", UNIT_OF (node),
@@ -71,24 +86,29 @@ int unit_start (const node_t *node, unsigned timeout_ms, dfs_error_t *err)
     return rc;
 }
 
-FILE *unit_journal (const nodes_t *nodes, bool follow, long lines)
+FILE *unit_journal (const nodes_t *nodes, bool follow, long lines, subprocess_t *run)
 {
-    char *command = memory_printf (lines < 0 ? "exec journalctl -qa -o cat%s -n all"
-                                             : "exec journalctl -qa -o cat%s -n %ld",
-                                   follow ? " -f" : "", lines);
+    char word[UNIT_MAX];
     bool any = false;
+    int ends[2];
 
+    snprintf (word, sizeof word, lines < 0 ? "all" : "%ld", lines);
+    char *command = remote_words (NULL, WORDS ("journalctl", "-qa", "-o", "cat", "-n",
+                                               word, follow ? "-f" : NULL));
     for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
         if (node->chosen && node->local) {
-            char *longer =
-                memory_printf ("%s _SYSTEMD_UNIT=" UNIT, command, UNIT_OF (node));
-            free (command);
-            command = longer;
+            snprintf (word, sizeof word, "_SYSTEMD_UNIT=" UNIT, UNIT_OF (node));
+            command = remote_words (command, WORDS (word));
             any = true;
         }
-    FILE *stream = any ? popen (command, "re") : NULL;
+    if ((any = any && pipe2 (ends, O_CLOEXEC) == 0)) {
+        *run =
+            (subprocess_t){.argv = WORDS ("/bin/sh", "-c", command), .out.fd = ends[1]};
+        process_start (run, NULL);
+        close (ends[1]);
+    }
     free (command);
-    return stream;
+    return any ? fdopen (ends[0], "r") : NULL;
 }
 
 /* --- ownership --- */
@@ -97,11 +117,8 @@ FILE *unit_journal (const nodes_t *nodes, bool follow, long lines)
  * so the result is ignored. A node reports each file that it cannot open. */
 static void give (const char *options, const char *path)
 {
-    char *quoted = tool_quoted (path);
-
-    remote_here (memory_printf ("chown %s dfs:dfs -- %s", options, quoted), CONTROL_MS,
-                 NULL, NULL);
-    free (quoted);
+    remote_here (WORDS ("chown", options, "dfs:dfs", "--", path), CONTROL_MS, NULL,
+                 NULL);
 }
 
 /* Gives away PATH and its parents, if it is in the cluster's directory. */
@@ -142,7 +159,7 @@ static void give_index (const cluster_t *cluster, const char *path)
     if (dir)
         closedir (dir);
     if (!foreign)
-        give ("", path);
+        give ("--dereference", path);
 }
 
 void unit_own_files (const cluster_t *cluster, const node_t *node)
@@ -262,7 +279,8 @@ static char *drop_in_text (const cluster_t *cluster, const node_t *node)
     fputs ("# dfs-cluster writes this file. Add your settings with 'systemctl edit'.\n"
            "[Unit]\n",
            file);
-    /* A missing directory on the system disk was deleted, and is not merely unmounted. */
+    /* A missing directory on the system disk was deleted, and is not merely unmounted.
+     */
     struct stat dir, system;
     if (stat (cluster->dir, &dir) == 0 && stat ("/var/lib", &system) == 0 &&
         dir.st_dev == system.st_dev)
@@ -311,11 +329,12 @@ int unit_install (const cluster_t *cluster, const node_t *node, dfs_error_t *err
     return rc;
 }
 
-char *unit_removal (const node_t *node)
+char *unit_removal (const cluster_t *cluster, const node_t *node)
 {
-    return memory_printf ("rm -f \"$dir\"/run/%s" DISK_RECORD "; "
-                          "test $mode = service || exit 0; unit=" UNIT " file=" DROP_IN
-                          "; rm -f $file; { rmdir ${file%%/*}; systemctl reset-failed "
-                          "$unit; } 2>/dev/null; systemctl -q disable $unit",
-                          node->config->name, UNIT_OF (node), UNIT_OF (node));
+    char record[UNIT_MAX], drop_in[2 * UNIT_MAX];
+
+    snprintf (record, sizeof record, "%s" DISK_RECORD, node->config->name);
+    snprintf (drop_in, sizeof drop_in, DROP_IN, UNIT_OF (node));
+    return remote_script (cluster,
+                          WORDS (SH (retire_node), record, NAME_OF (node), drop_in));
 }

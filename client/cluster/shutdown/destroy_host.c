@@ -70,12 +70,11 @@ static bool is_our_id (const removal_t *self, const uint8_t id[16])
 /* rm follows no link, even if another process replaces a directory meanwhile. */
 static void delete_entry (const removal_t *self, const char *dir, const char *name)
 {
-    char *path = node_path (dir, name, ""), *quoted = tool_quoted (path);
+    char *path = node_path (dir, name, "");
 
     if (self->deleting && !self->err->code && unlink (path) < 0 && errno != ENOENT)
-        remote_here (memory_printf ("rm -rf --one-file-system -- %s", quoted), 0, NULL,
+        remote_here (WORDS ("rm", "-rf", "--one-file-system", "--", path), 0, NULL,
                      self->err);
-    free (quoted);
     free (path);
 }
 
@@ -237,13 +236,7 @@ static void remove_units (const removal_t *self, bool now)
     if (!now || self->err->code)
         return;
     syslog (LOG_NOTICE, "cluster_destroy id=%s dir=%s", self->id, self->dir);
-    remote_here (
-        memory_strdup (
-            "set -ef; units='dfs-gateway@* dfs-link@* dfs-broker@* dfs-worker@*'; "
-            "sync -f " UNITS "; systemctl stop $units; "
-            "systemctl stop dfs-shutdown*; systemctl daemon-reload; "
-            "systemctl reset-failed $units"),
-        0, NULL, self->err);
+    remote_here (WORDS (SH (stop_all_nodes)), 0, NULL, self->err);
 }
 
 static void remove_configuration (const removal_t *self, const nodes_t *nodes)

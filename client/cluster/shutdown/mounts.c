@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "client/cluster/hosts.h"
@@ -24,29 +25,8 @@ enum {
     SKEW_S = 3, /* between hosts that power off together */
     REQUEST_MS = 10000,
     RESUME_MS = 30000,
-    SCRIPT_MAX = 24000, /* fits into one argument after quoting */
+    COMMAND_MAX = 30000, /* fits into one argument after quoting */
 };
-
-/* `consider HOST PATH` adds a mount of this host and its users to $units. */
-static const char stop_functions[] =
-    "test $mode = service || exit 0; set -f; units= host=$(uname -n); "
-    "show () { systemctl show --value -p $1 -- \"$2\"; }; "
-    "add () { case \"$units \" in *\" $1 \"*) return ;; esac; "
-    "case $(show ActiveState \"$1\") in inactive | failed) return ;; esac; "
-    "units=\"$units $1\"; "
-    "for user in $(systemctl show --value -p RequiredBy,BoundBy,ConsistsOf -- \"$1\" | "
-    "sed 's/\"//g; s/\\\\\\\\/\\\\/g'); do add \"$user\"; done; }; "
-    "consider () { test \"$1\" = \"$host\" && "
-    "findmnt -C -t fuse.dfs -M \"$2\" >/dev/null && "
-    "unit=$(systemd-escape -p --suffix=mount -- \"$2\") && "
-    "test -n \"$(show FragmentPath \"$unit\")\" && add \"$unit\"; }; ";
-
-static const char stop_units[] =
-    "printf '%s\\n' $units >>" STOPPED_UNITS "; "
-    "if timeout $wait systemctl stop -- $units; "
-    "then test $quiet = 1 || printf '%s\\n' \"$host: stopped$units\"; "
-    "else printf '%s\\n' \"$host: cannot stop all of these units:$units\" >&2; exit 1; "
-    "fi";
 
 /* A server has only the keys of its nodes, and a workstation may have none of them. */
 dfs_t *mounts_connect (const cluster_t *cluster)
@@ -64,15 +44,16 @@ dfs_t *mounts_connect (const cluster_t *cluster)
     return dfs;
 }
 
-remote_t *mounts_hosts (const nodes_t *nodes, const char *script, size_t *n)
+remote_t *mounts_hosts (const nodes_t *nodes, char *command, size_t *n)
 {
-    remote_t *hosts = hosts_script (nodes, script, n);
+    remote_t *hosts = hosts_script (nodes, memory_strdup (command), n);
 
     for (size_t i = 0; i < nodes->n; i++)
         if (nodes->all[i].local) {
-            hosts[(*n)++].command = remote_script (nodes->cluster, script);
+            hosts[(*n)++].command = memory_strdup (command);
             break;
         }
+    free (command);
     return hosts;
 }
 
@@ -134,28 +115,25 @@ int mounts_list (const cluster_t *cluster)
     return n;
 }
 
-static char *stop_script (const Dfs__FlushReply *list, unsigned wait_s, bool dry_run)
+static char *stop_command (const cluster_t *cluster, const Dfs__FlushReply *list,
+                           unsigned wait_s, bool dry_run)
 {
-    char *script = NULL;
-    size_t len;
-    FILE *file = open_memstream (&script, &len);
+    char seconds[16];
 
-    if (!file)
-        abort ();
-    fprintf (file, "wait=%u quiet=%d; %s", wait_s, tool_common.quiet, stop_functions);
-    for (size_t i = 0; i < list->n_mounts && ftell (file) < SCRIPT_MAX; i++) {
+    snprintf (seconds, sizeof seconds, "%u", wait_s);
+    char *command =
+        remote_script (cluster, WORDS (SH (stop_mounts), STOPPED_UNITS, seconds,
+                                       SH_FLAG (tool_common.quiet), SH_FLAG (dry_run)));
+    for (size_t i = 0; i < list->n_mounts && strlen (command) < COMMAND_MAX; i++) {
         if (!list->mounts[i]->state)
             continue;
-        char *host = escaped (list->mounts[i]->state->host, tool_quoted);
-        char *path = escaped (list->mounts[i]->state->path, tool_quoted);
-        fprintf (file, "consider %s %s; ", host, path);
+        char *host = escaped (list->mounts[i]->state->host, memory_strdup);
+        char *path = escaped (list->mounts[i]->state->path, memory_strdup);
+        command = remote_words (command, WORDS (host, path));
         free (host);
         free (path);
     }
-    fprintf (file, "test -n \"$units\" || exit 0; %s",
-             dry_run ? "printf '%s\\n' \"$host: would stop$units\"" : stop_units);
-    fclose (file);
-    return script;
+    return command;
 }
 
 int mounts_stop (dfs_t *dfs, const nodes_t *nodes, unsigned wait_s, bool dry_run)
@@ -165,8 +143,8 @@ int mounts_stop (dfs_t *dfs, const nodes_t *nodes, unsigned wait_s, bool dry_run
 
     if (!list)
         return TOOL_EXIT_FAILED;
-    char *script = stop_script (list, wait_s, dry_run);
-    remote_t *hosts = mounts_hosts (nodes, script, &n);
+    remote_t *hosts =
+        mounts_hosts (nodes, stop_command (nodes->cluster, list, wait_s, dry_run), &n);
     const int status = list->n_mounts ? hosts_run (hosts, n, wait_s * 1000) : 0;
     for (size_t i = 0; dry_run && i < list->n_mounts; i++) {
         char *name = describe (list->mounts[i]);
@@ -176,7 +154,6 @@ int mounts_stop (dfs_t *dfs, const nodes_t *nodes, unsigned wait_s, bool dry_run
         free (name);
     }
     hosts_free (&hosts, n);
-    free (script);
     dfs__flush_reply__free_unpacked (list, NULL);
     return status;
 }
@@ -230,9 +207,7 @@ void mounts_resume (const cluster_t *cluster)
     if (!host_mode_is_service (cluster) || access (STOPPED_UNITS, F_OK) < 0)
         return;
     tool_say ("starting the mounts and services that the shutdown has stopped\n");
-    /* The other hosts may not have started yet, so the jobs are not awaited. */
-    char *command = memory_strdup ("systemctl start --no-block -- $(cat " STOPPED_UNITS
-                                   "); status=$?; rm " STOPPED_UNITS "; exit $status");
-    if (remote_here (command, RESUME_MS, NULL, &err) < 0)
+    if (remote_here (WORDS (SH (resume_mounts), STOPPED_UNITS), RESUME_MS, NULL, &err) <
+        0)
         tool_error (NULL, "warning: %s", err.text);
 }

@@ -11,9 +11,8 @@
 dfs_t *mounts_connect (const cluster_t *cluster);
 /* Names each mount on stderr. Returns their number, or -1 if it is unknown. */
 int mounts_list (const cluster_t *cluster);
-/* Returns a command for the host of each chosen node, which runs SCRIPT. Unlike
- * hosts_script, this includes local nodes. */
-struct remote *mounts_hosts (const nodes_t *nodes, const char *script, size_t *n);
+/* Works like hosts_script, but includes this machine if it has nodes. */
+struct remote *mounts_hosts (const nodes_t *nodes, char *command, size_t *n);
 /* Stops the permanent mounts on the hosts of the chosen nodes, and the systemd units
  * that require them. DRY_RUN also lists all other mounts. */
 int mounts_stop (dfs_t *dfs, const nodes_t *nodes, unsigned wait_s, bool dry_run);

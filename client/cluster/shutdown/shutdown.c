@@ -16,8 +16,8 @@ enum { WAIT_S = 90, SSH_MS = 20000, STOP_MS = 30000 };
 static int check_hosts (nodes_t *nodes, bool *running)
 {
     size_t n;
-    remote_t *hosts =
-        mounts_hosts (nodes, "ls \"$dir\"/run/*.ready 2>/dev/null; true", &n);
+    remote_t *hosts = mounts_hosts (
+        nodes, remote_script (nodes->cluster, WORDS (SH (list_ready_nodes))), &n);
     int status = 0;
 
     remote_run (hosts, n, SSH_MS);
@@ -67,21 +67,12 @@ static int secure_writes (const nodes_t *nodes, unsigned wait_s, bool dry_run)
     return status;
 }
 
-#define IF_SERVICE                                                                     \
-    "test $mode = service || { echo \"$(uname -n): cannot power off a host whose "     \
-    "nodes do not run under systemd\" >&2; exit 1; }; "
-
-/* The delay lets ssh and this program finish, even on one of the hosts. */
 static int power_off (const nodes_t *nodes, bool dry_run)
 {
     size_t n;
-    remote_t *hosts = mounts_hosts (
-        nodes,
-        dry_run ? IF_SERVICE "echo \"$(uname -n): would power off\""
-                : IF_SERVICE
-            "systemd-run -q --on-active=10 --timer-property=AccuracySec=1 "
-            "systemctl poweroff && echo \"$(uname -n): powers off in 10 s\"",
-        &n);
+    char *command =
+        remote_script (nodes->cluster, WORDS (SH (power_off), SH_FLAG (dry_run)));
+    remote_t *hosts = mounts_hosts (nodes, command, &n);
     const int status = hosts_run (hosts, n, SSH_MS);
 
     hosts_free (&hosts, n);

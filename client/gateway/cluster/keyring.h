@@ -8,7 +8,7 @@
 #define CLIENT_GATEWAY_CLUSTER_KEYRING_H
 
 #include "client/gateway/cluster/backend.h"
-#include "client/tool/access_keys.h"
+#include "client/tool/admin/access_keys.h"
 #include "msgs/auth/token.h"
 
 typedef struct keyring keyring_t;

@@ -10,7 +10,7 @@
 
 #include "client/gateway/http/send.h"
 #include "client/gateway/web/api.h"
-#include "client/tool/bucket_remove.h"
+#include "client/tool/admin/bucket_remove.h"
 #include "client/tool/output.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"

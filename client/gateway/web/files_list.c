@@ -9,7 +9,7 @@
 #include "client/gateway/web/files.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/internal.h"
-#include "client/tool/bucket_remove.h"
+#include "client/tool/admin/bucket_remove.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "msgs/path.h"

@@ -6,10 +6,10 @@
 #include "client/gateway/web/files.h"
 #include "client/gateway/web/manage.h"
 #include "client/lib/dfs_people.h"
-#include "client/tool/anonymous.h"
+#include "client/tool/admin/anonymous.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
-#include "client/tool/who.h"
+#include "client/tool/admin/who.h"
 #include "common/units.h"
 
 typedef struct grants {

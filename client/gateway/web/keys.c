@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "client/gateway/web/api.h"
-#include "client/tool/access_keys.h"
+#include "client/tool/admin/access_keys.h"
 #include "client/tool/output.h"
 #include "msgs/auth/key_grant.h"
 

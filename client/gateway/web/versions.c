@@ -4,7 +4,7 @@
 
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/files.h"
-#include "client/tool/buckets.h"
+#include "client/tool/admin/buckets.h"
 
 enum { VERSIONS_MAX = 1000 }; /* in one reply */
 

@@ -19,48 +19,6 @@
 
 enum { INVITATION_LEN = 24 };
 
-#define TEXT(text)  ((char *)(uintptr_t)(text))
-#define BYTES(text) ((ProtobufCBinaryData){strlen (text), (uint8_t *)TEXT (text)})
-
-static int submit (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
-{
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    rc = call_change (&call, op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
-}
-
-static int change (dfs_t *dfs, Dfs__AccountStep step, Dfs__OpAccount *body,
-                   dfs_error_t *err)
-{
-    Dfs__Op op = DFS__OP__INIT;
-
-    body->step = step;
-    op.op_case = DFS__OP__OP_ACCOUNT;
-    op.account = body;
-    return submit (dfs, &op, err);
-}
-
-/* The caller frees *REPLY after a success. */
-static int look_up (dfs_t *dfs, Dfs__Account *body, Dfs__Envelope **reply,
-                    dfs_error_t *err)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-
-    envelope_put (&env, &body->base);
-    *reply = NULL;
-    int rc = client_query (dfs, &env, reply, err);
-    if (rc == 0 && (*reply)->body_case != DFS__ENVELOPE__BODY_ACCOUNT_REPLY)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    if (rc < 0 && *reply)
-        dfs__envelope__free_unpacked (*reply, NULL);
-    return rc;
-}
-
 /* --- passwords --- */
 
 /* Puts the HASH of PASSWORD for the user NAME (NULL: the caller) into BODY. A name
@@ -68,22 +26,18 @@ static int look_up (dfs_t *dfs, Dfs__Account *body, Dfs__Envelope **reply,
 static int prove (dfs_t *dfs, const char *name, const char *password,
                   uint8_t hash[DIGEST_LEN], Dfs__OpAccount *body, dfs_error_t *err)
 {
-    Dfs__Account query = DFS__ACCOUNT__INIT;
-    Dfs__Envelope *reply;
+    SCOPED Dfs__AccountReply *found = NULL;
     new_password_t decoy;
+    const int rc = client_ask (
+        dfs, MESSAGE (Account, account, .name = message_text (name)), &found, err);
 
-    query.name = TEXT (name);
-    int rc = look_up (dfs, &query, &reply, err);
     if (rc < 0)
         return rc;
-    const Dfs__AccountReply *found = reply->account_reply;
     password_choose_salt (&decoy);
-    rc = password_hash (password, found->password ? found->password : &decoy.record,
-                        hash, err);
     message_set (body, user, found->user);
-    message_set (body, secret, ((ProtobufCBinaryData){DIGEST_LEN, hash}));
-    dfs__envelope__free_unpacked (reply, NULL);
-    return rc;
+    message_set (body, secret, DATA (hash, DIGEST_LEN));
+    return password_hash (password, found->password ? found->password : &decoy.record,
+                          hash, err);
 }
 
 int dfs_account_change_password (dfs_t *dfs, const char *current, const char *password,
@@ -94,11 +48,12 @@ int dfs_account_change_password (dfs_t *dfs, const char *current, const char *pa
     new_password_t next;
     int rc = password_make (&next, password, err);
 
+    body.step = DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD;
     body.password = &next.record;
     if (rc == 0)
         rc = prove (dfs, NULL, current, hash, &body, err);
     if (rc == 0)
-        rc = change (dfs, DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD, &body, err);
+        rc = client_change (dfs, OP_OF (account, &body), err);
     explicit_bzero (hash, sizeof hash);
     return rc;
 }
@@ -107,8 +62,6 @@ int dfs_account_change_password (dfs_t *dfs, const char *current, const char *pa
 
 int dfs_account_add (dfs_t *dfs, const char *name, bool admin, dfs_error_t *err)
 {
-    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
-    Dfs__Op op = DFS__OP__INIT;
     int rc = user_name_check (name, USER_NAME_LOCAL, err);
 
     /* No session has the ID 0. The attempt shows whether the user could be invited. */
@@ -116,48 +69,43 @@ int dfs_account_add (dfs_t *dfs, const char *name, bool admin, dfs_error_t *err)
         rc = dfs_account_end_session (dfs, 0, err);
     if (rc != DFS_ENOENT)
         return rc;
-    body.name = TEXT (name);
-    body.step = DFS__USER_STEP__USER_ADD;
-    body.has_admin = body.admin = admin;
-    op.op_case = DFS__OP__OP_USER_EDIT;
-    op.user_edit = &body;
-    return submit (dfs, &op, err);
+    return client_change (dfs, USER_EDIT (name, ADD, NONZERO (admin, admin)), err);
 }
 
 int dfs_account_invite (dfs_t *dfs, const char *name, uint64_t for_ns, char *secret,
                         dfs_error_t *err)
 {
-    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
     uint8_t raw[INVITATION_LEN];
 
     rng_secret (raw, sizeof raw);
     digest_hex (raw, sizeof raw, secret);
     explicit_bzero (raw, sizeof raw);
-    body.name = TEXT (name);
-    message_set (&body, secret, BYTES (secret));
-    message_set (&body, for_ns, for_ns ? for_ns : INVITATION_LIFETIME);
-    return change (dfs, DFS__ACCOUNT_STEP__ACCOUNT_INVITE, &body, err);
+    return client_change (dfs,
+                          OP (account, .step = DFS__ACCOUNT_STEP__ACCOUNT_INVITE,
+                              .name = message_text (name),
+                              WITH (secret, BYTES (secret)),
+                              WITH (for_ns, for_ns ? for_ns : INVITATION_LIFETIME)),
+                          err);
 }
 
 static int find_invited (dfs_t *dfs, const char *secret, uint32_t *user, char *name,
                          dfs_error_t *err)
 {
-    Dfs__Account query = DFS__ACCOUNT__INIT;
-    Dfs__Envelope *reply;
+    SCOPED Dfs__AccountReply *found = NULL;
     uint8_t digest[DIGEST_LEN];
 
     digest_sha256 (secret, strlen (secret), digest);
-    message_set (&query, invitation, ((ProtobufCBinaryData){sizeof digest, digest}));
-    int rc = look_up (dfs, &query, &reply, err);
+    const int rc = client_ask (
+        dfs,
+        MESSAGE (Account, account, WITH (invitation, DATA (digest, sizeof digest))),
+        &found, err);
     if (rc < 0)
         return rc;
-    *user = reply->account_reply->user;
-    if (reply->account_reply->name)
-        snprintf (name, DFS_ACCOUNT_TEXT, "%s", reply->account_reply->name);
-    else
-        rc = fail_reason (err, DFS_EPERM, REASON_INVITATION_LINK_INVALID);
-    dfs__envelope__free_unpacked (reply, NULL);
-    return rc;
+    if (!found->name)
+        return fail_reason (err, DFS_EPERM, REASON_INVITATION_LINK_INVALID);
+    *user = found->user;
+    snprintf (name, DFS_ACCOUNT_TEXT, "%s", found->name);
+    return 0;
 }
 
 int dfs_account_invited (dfs_t *dfs, const char *secret, char *name, dfs_error_t *err)
@@ -187,11 +135,12 @@ static int start_session (dfs_t *dfs, Dfs__AccountStep step, Dfs__OpAccount body
     token_parse (made.token, &session.id, &session.expires);
     digest_sha256 (made.token, strlen (made.token), digest);
     message_set (&session, digest, ((ProtobufCBinaryData){sizeof digest, digest}));
-    session.address = TEXT (options->address);
-    session.browser = TEXT (options->browser);
-    body.gateway = TEXT (options->gateway);
+    session.address = message_text (options->address);
+    session.browser = message_text (options->browser);
+    body.gateway = message_text (options->gateway);
     body.session = &session;
-    rc = change (dfs, step, &body, err);
+    body.step = step;
+    rc = client_change (dfs, OP_OF (account, &body), err);
     if (rc == 0)
         *login = made;
     explicit_bzero (key, sizeof key);
@@ -249,22 +198,19 @@ int dfs_account_login_link (dfs_t *dfs, const char *token,
 int dfs_account_find_external (dfs_t *dfs, const char *name, const char *id,
                                dfs_external_account_t *account, dfs_error_t *err)
 {
-    Dfs__Account query = DFS__ACCOUNT__INIT;
-    Dfs__Envelope *reply;
+    SCOPED Dfs__AccountReply *found = NULL;
+    const int rc = client_ask (dfs,
+                               MESSAGE (Account, account, .name = message_text (name),
+                                        .external = name ? NULL : message_text (id)),
+                               &found, err);
 
-    query.name = TEXT (name);
-    query.external = name ? NULL : TEXT (id);
-    int rc = look_up (dfs, &query, &reply, err);
     if (rc < 0)
         return rc;
-    const Dfs__AccountReply *found = reply->account_reply;
-    if (found->external && found->name) {
-        *account = (dfs_external_account_t){.user = found->user, .uid = found->uid};
-        snprintf (account->name, sizeof account->name, "%s", found->name);
-    } else
-        rc = fail (err, DFS_ENOENT, "no active external user has this name or ID");
-    dfs__envelope__free_unpacked (reply, NULL);
-    return rc;
+    if (!found->external || !found->name)
+        return fail (err, DFS_ENOENT, "no active external user has this name or ID");
+    *account = (dfs_external_account_t){.user = found->user, .uid = found->uid};
+    snprintf (account->name, sizeof account->name, "%s", found->name);
+    return 0;
 }
 
 int dfs_account_login_external (dfs_t *dfs, const dfs_external_account_t *account,
@@ -284,14 +230,11 @@ int dfs_account_sessions (dfs_t *dfs,
                           int (*each) (const dfs_web_session_t *session, void *arg),
                           void *arg, dfs_error_t *err)
 {
-    Dfs__Account query = DFS__ACCOUNT__INIT;
-    Dfs__Envelope *reply;
-    int rc = look_up (dfs, &query, &reply, err);
+    SCOPED Dfs__AccountReply *reply = NULL;
+    int rc = client_ask (dfs, MESSAGE (Account, account), &reply, err);
 
-    if (rc < 0)
-        return rc;
-    for (size_t i = 0; rc == 0 && i < reply->account_reply->n_sessions; i++) {
-        const Dfs__WebSession *from = reply->account_reply->sessions[i];
+    for (size_t i = 0; rc == 0 && i < reply->n_sessions; i++) {
+        const Dfs__WebSession *from = reply->sessions[i];
         const dfs_web_session_t session = {
             .id = from->id,
             .made_ns = from->made_ns,
@@ -301,36 +244,31 @@ int dfs_account_sessions (dfs_t *dfs,
             .link = from->has_machine};
         rc = each (&session, arg);
     }
-    dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 
 int dfs_account_end_session (dfs_t *dfs, uint64_t id, dfs_error_t *err)
 {
-    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
-
-    message_set (&body, session_id, id);
-    return change (dfs, DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION, &body, err);
+    return client_change (dfs,
+                          OP (account, .step = DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION,
+                              WITH (session_id, id)),
+                          err);
 }
 
 int dfs_account_shared (dfs_t *dfs,
                         int (*each) (const char *path, enum dfs_right right, void *arg),
                         void *arg, dfs_error_t *err)
 {
-    Dfs__Account query = DFS__ACCOUNT__INIT;
-    Dfs__Envelope *reply;
+    SCOPED Dfs__AccountReply *reply = NULL;
+    int rc =
+        client_ask (dfs, MESSAGE (Account, account, WITH (shared, true)), &reply, err);
 
-    message_set (&query, shared, true);
-    int rc = look_up (dfs, &query, &reply, err);
-    if (rc < 0)
-        return rc;
-    for (size_t i = 0; rc == 0 && i < reply->account_reply->n_shared; i++) {
-        const Dfs__SharedDir *dir = reply->account_reply->shared[i];
+    for (size_t i = 0; rc == 0 && i < reply->n_shared; i++) {
+        const Dfs__SharedDir *dir = reply->shared[i];
         char *path = memory_printf ("%.*s", (int)dir->path.len, (char *)dir->path.data);
 
         rc = each (path, (enum dfs_right)dir->right, arg);
         free (path);
     }
-    dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }

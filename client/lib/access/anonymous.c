@@ -9,7 +9,6 @@
 #include "client/lib/access/users.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
-#include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/memory.h"
 #include "msgs/public_grant.h"
@@ -73,27 +72,20 @@ static int report_page (search_t *self, const Dfs__OutsideGrants *page,
 
 static int query (search_t *self, const char *path, uint32_t scope)
 {
-    Dfs__Rights body = DFS__RIGHTS__INIT;
+    Dfs__Rights *request =
+        MESSAGE (Rights, rights, .path = BYTES (path), WITH (outside, scope));
     int rc;
 
-    body.path = at_path ((dfs_at_t){0, path});
-    body.has_outside = true;
-    body.outside = scope;
     do {
-        Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+        SCOPED Dfs__RightsReply *reply = NULL;
 
-        env.body_case = DFS__ENVELOPE__BODY_RIGHTS;
-        env.rights = &body;
-        if ((rc = client_query (self->dfs, &env, &reply, &self->why)) == 0)
-            rc = reply->body_case == DFS__ENVELOPE__BODY_RIGHTS_REPLY &&
-                         reply->rights_reply->outside
-                     ? report_page (self, reply->rights_reply->outside, &body)
+        if ((rc = client_ask (self->dfs, request, &reply, &self->why)) == 0)
+            rc = reply->outside
+                     ? report_page (self, reply->outside, request)
                      : fail (&self->why, DFS_EVERSION,
                              "brokers before dfs 0.5.0 do not list public ACLs and "
                              "download links");
-        if (reply)
-            dfs__envelope__free_unpacked (reply, NULL);
-    } while (rc == 0 && body.has_outside_after);
+    } while (rc == 0 && request->has_outside_after);
     return rc;
 }
 
@@ -137,33 +129,15 @@ int dfs_anonymous_list (dfs_t *dfs, const char *path, enum dfs_scope scope,
                          : self.partial;
 }
 
-static int change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
-{
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    rc = call_change (&call, op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
-}
-
 int dfs_anonymous_revoke (dfs_t *dfs, const dfs_anonymous_t *grant, dfs_error_t *err)
 {
-    Dfs__Xattr xattr = DFS__XATTR__INIT, *list = &xattr;
-    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
-    Dfs__Op op = DFS__OP__INIT;
-
-    xattr.name = at_path ((dfs_at_t){0, PUBLIC_ACL_XATTR});
-    xattr.has_if_present = xattr.if_present = true;
-    body.path = at_path ((dfs_at_t){0, grant->path});
-    body.xattrs = &list;
-    body.n_xattrs = 1;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = &body;
+    Dfs__Xattr *acl = MESSAGE (Xattr, xattr, .name = BYTES (PUBLIC_ACL_XATTR),
+                               WITH (if_present, true));
+    const Dfs__Op *op =
+        OP (setattr, .path = BYTES (grant->path), .xattrs = &acl, .n_xattrs = 1);
     const int rc = grant->link ? dfs_program_remove (dfs, grant->link, err)
-                               : change (dfs, &op, err);
+                               : client_change (dfs, op, err);
+
     return rc != DFS_EPERM ? rc
                            : fail (err, rc,
                                    "you may not revoke %s of %s: ask %s or a manager "
@@ -176,19 +150,13 @@ int dfs_anonymous_revoke (dfs_t *dfs, const dfs_anonymous_t *grant, dfs_error_t 
 static int find_link (dfs_t *dfs, Dfs__Users body, const char *password,
                       dfs_web_link_t *link, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    SCOPED Dfs__UsersReply *found = NULL;
     uint8_t hash[DIGEST_LEN];
-
-    envelope_put (&env, &body.base);
-    int rc = client_query (dfs, &env, &reply, err);
-    const Dfs__UsersReply *found =
-        rc == 0 && reply->body_case == DFS__ENVELOPE__BODY_USERS_REPLY
-            ? reply->users_reply
-            : NULL;
+    int rc = client_ask (dfs, &body, &found, err);
     const Dfs__OutsideGrant *row = found ? found->web_link : NULL;
     if (!row || !row->terms || !row->link || !found->secret || !found->identity ||
         found->n_users != 1)
-        rc = rc < 0 ? rc : fail (err, DFS_EPROTO, "unexpected reply type from broker");
+        rc = rc < 0 ? rc : fail_reply (err);
     else if (password && row->terms->password) {
         message_set (&body, link_password, ((ProtobufCBinaryData){sizeof hash, hash}));
         if ((rc = password_hash (password, row->terms->password, hash, err)) == 0)
@@ -207,47 +175,36 @@ static int find_link (dfs_t *dfs, Dfs__Users body, const char *password,
         link->suspended = row->suspended;
         link->terms = terms_of (row);
     }
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 
 int dfs_web_link_find (dfs_t *dfs, const char *id, const char *password,
                        dfs_web_link_t *link, dfs_error_t *err)
 {
-    Dfs__Users body = DFS__USERS__INIT;
-
     *link = (dfs_web_link_t){0};
-    body.web_link = (char *)(uintptr_t)id;
-    return find_link (dfs, body, password, link, err);
+    return find_link (dfs, *MESSAGE (Users, users, .web_link = message_text (id)),
+                      password, link, err);
 }
 
 int dfs_web_link_add (dfs_t *dfs, const char *name, const char *path,
                       const dfs_link_terms_t *terms, const char *password,
                       uint64_t expires_ns, dfs_web_link_t *link, dfs_error_t *err)
 {
-    Dfs__LinkTerms wanted = DFS__LINK_TERMS__INIT;
-    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
-    Dfs__Op op = DFS__OP__INIT;
     char id[PROGRAM_KEY_ID_LEN + 1];
     new_password_t hashed;
     int rc = password ? password_make (&hashed, password, err) : 0;
 
     *link = (dfs_web_link_t){0};
     program_keys_make_id (id);
-    wanted.kind = terms->kind;
-    wanted.password = password ? &hashed.record : NULL;
-    message_tell (&wanted, max_bytes, terms->max_bytes);
-    message_tell (&wanted, max_files, terms->max_files);
-    body.name = (char *)(uintptr_t)name;
-    body.access = id;
-    body.link = &wanted;
-    message_set (&body, path, at_path ((dfs_at_t){0, path}));
-    message_set (&body, most, DFS__RIGHT__RIGHT_READ);
-    message_set (&body, expires_ns, expires_ns);
-    op.op_case = DFS__OP__OP_KEY_EDIT;
-    op.key_edit = &body;
-    if (rc < 0 || (rc = change (dfs, &op, err)) < 0)
+    Dfs__LinkTerms *wanted = MESSAGE (LinkTerms, link_terms, .kind = terms->kind,
+                                      .password = password ? &hashed.record : NULL,
+                                      NONZERO (max_bytes, terms->max_bytes),
+                                      NONZERO (max_files, terms->max_files));
+    const Dfs__Op *op =
+        OP (key_edit, .name = message_text (name), .access = id, .link = wanted,
+            WITH (path, BYTES (path)), WITH (most, DFS__RIGHT__RIGHT_READ),
+            WITH (expires_ns, expires_ns));
+    if (rc < 0 || (rc = client_change (dfs, op, err)) < 0)
         return rc;
     if ((rc = dfs_web_link_find (dfs, id, NULL, link, err)) < 0)
         dfs_program_remove (dfs, name, &(dfs_error_t){0});
@@ -258,20 +215,13 @@ int dfs_link_limits (dfs_t *dfs, const dfs_link_limits_t *wanted,
                      dfs_link_limits_t *limits, dfs_error_t *err)
 {
     search_t self = {.dfs = dfs, .limits = wanted ? *wanted : (dfs_link_limits_t){0}};
-    Dfs__RateLimit none = DFS__RATE_LIMIT__INIT;
-    Dfs__LinkLimits links = DFS__LINK_LIMITS__INIT;
-    Dfs__OpLimitSet body = DFS__OP_LIMIT_SET__INIT;
-    Dfs__Op op = DFS__OP__INIT;
+    Dfs__LinkLimits *links =
+        MESSAGE (LinkLimits, link_limits, WITH (lifetime_ns, self.limits.lifetime_ns),
+                 WITH (forbidden, self.limits.forbidden));
+    const Dfs__Op *op = OP (limit_set, .name = self.limits.who, .links = links,
+                            .limit = MESSAGE (RateLimit, rate_limit));
+    int rc = wanted ? client_change (dfs, op, &self.why) : 0;
 
-    links.has_lifetime_ns = links.has_forbidden = true;
-    links.lifetime_ns = self.limits.lifetime_ns;
-    links.forbidden = self.limits.forbidden;
-    body.name = self.limits.who;
-    body.limit = &none;
-    body.links = &links;
-    op.op_case = DFS__OP__OP_LIMIT_SET;
-    op.limit_set = &body;
-    int rc = wanted ? change (dfs, &op, &self.why) : 0;
     if (rc == 0)
         rc = query (&self, "/", OUTSIDE_ACL);
     *limits = self.limits;

@@ -191,19 +191,9 @@ static int find_newest (const described_t *key, const char *path, vault_t *out,
 static int submit (dfs_t *dfs, Dfs__OpDirKey *request, const char *path, bool *unsure,
                    dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    request->path = at_path ((dfs_at_t){0, path});
-    op.op_case = DFS__OP__OP_DIR_KEY;
-    op.dir_key = request;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    if (unsure)
-        *unsure = call.unsure;
-    call_end (&call);
+    request->path = BYTES (path);
+    const int rc =
+        client_change_with (dfs, OP_OF (dir_key, request), NULL, NULL, unsure, err);
     if (rc == 0)
         client_ask_policies (dfs);
     return rc;

@@ -8,18 +8,10 @@
 int dfs_map_ids (dfs_t *dfs, const char *name, uint32_t uid, uint32_t gid,
                  dfs_error_t *err)
 {
-    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
-    Dfs__Op op = DFS__OP__INIT;
-
-    body.name = (char *)(uintptr_t)name;
-    body.step = DFS__USER_STEP__USER_MAP;
-    body.has_uid = uid != DFS_ID_NONE;
-    body.uid = uid;
-    body.has_gid = gid != DFS_ID_NONE;
-    body.gid = gid;
-    op.op_case = DFS__OP__OP_USER_EDIT;
-    op.user_edit = &body;
-    return at_change (dfs, &op, (dfs_at_t){0}, NULL, err);
+    return at_change (dfs,
+                      USER_EDIT (name, MAP, UNLESS (DFS_ID_NONE, uid, uid),
+                                 UNLESS (DFS_ID_NONE, gid, gid)),
+                      err);
 }
 
 typedef struct listener {

@@ -38,8 +38,6 @@ static int change (dfs_t *dfs, Dfs__OpKeyEdit body,
                    dfs_error_t *err)
 {
     Dfs__KeyGrant grants[KEY_GRANTS_MAX], *list[KEY_GRANTS_MAX];
-    Dfs__Op op = DFS__OP__INIT;
-    call_t call;
 
     body.grants = list;
     body.n_grants = options ? options->n_grants : 0;
@@ -50,15 +48,10 @@ static int change (dfs_t *dfs, Dfs__OpKeyEdit body,
         grants[i].prefix = (char *)(uintptr_t)options->grants[i].prefix;
         grants[i].s3 = (char *)(uintptr_t)options->grants[i].s3;
     }
-    int rc = body.n_grants ? key_grant_check (&body, err) : 0;
-    if (rc < 0 || (rc = call_begin (&call, dfs, err)) < 0)
-        return rc;
-    op.op_case = DFS__OP__OP_KEY_EDIT;
-    op.key_edit = &body;
-    rc = call_change (&call, &op, note_result, outcome, err);
-    outcome->unsure = call.unsure;
-    call_end (&call);
-    return rc;
+    const int rc = body.n_grants ? key_grant_check (&body, err) : 0;
+    return rc < 0 ? rc
+                  : client_change_with (dfs, OP_OF (key_edit, &body), note_result,
+                                        outcome, &outcome->unsure, err);
 }
 
 void program_keys_make_id (char id[PROGRAM_KEY_ID_LEN + 1])
@@ -97,18 +90,16 @@ static const dfs_program_options_t none = {0};
 static Dfs__OpKeyEdit describe_key (const char *name,
                                     const dfs_program_options_t *options)
 {
-    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
-    const char *dir = options->dir ? options->dir : "/";
+    const Dfs__Right most =
+        options->most ? (Dfs__Right)options->most : DFS__RIGHT__RIGHT_WRITE;
 
-    body.name = (char *)(uintptr_t)name;
-    body.has_path = body.has_most = options->n_grants == 0;
-    body.path = (ProtobufCBinaryData){strlen (dir), (uint8_t *)(uintptr_t)dir};
-    body.most = options->most ? (Dfs__Right)options->most : DFS__RIGHT__RIGHT_WRITE;
-    body.has_mount = body.mount = options->mount;
-    body.owner = (char *)(uintptr_t)options->owner;
-    body.has_expires_ns = options->expires_ns != 0;
-    body.expires_ns = options->expires_ns;
-    return body;
+    return *MESSAGE (OpKeyEdit, op_key_edit, .name = message_text (name),
+                     .has_path = options->n_grants == 0,
+                     .path = BYTES (options->dir ? options->dir : "/"),
+                     .has_most = options->n_grants == 0, .most = most,
+                     NONZERO (mount, options->mount),
+                     .owner = message_text (options->owner),
+                     NONZERO (expires_ns, options->expires_ns));
 }
 
 int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
@@ -194,18 +185,19 @@ int dfs_program_invite (dfs_t *dfs, const char *name,
     return rc;
 }
 
+#define KEY_UPDATE(key, ...)                                                           \
+    (*MESSAGE (OpKeyEdit, op_key_edit, .name = message_text (key),                     \
+               WITH (update, true), __VA_ARGS__))
+
 int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
                      uint64_t expires_ns, dfs_error_t *err)
 {
-    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
+    const Dfs__OpKeyEdit body =
+        KEY_UPDATE (name, .owner = message_text (owner),
+                    UNLESS (UINT64_MAX, expires_ns, expires_ns));
 
     if (!owner && expires_ns == UINT64_MAX)
         return fail (err, DFS_EINVAL, "give a new owner or a new expiry time");
-    body.name = (char *)(uintptr_t)name;
-    body.owner = (char *)(uintptr_t)owner;
-    body.has_update = body.update = true;
-    body.has_expires_ns = expires_ns != UINT64_MAX;
-    body.expires_ns = expires_ns;
     return change (dfs, body, NULL, &(outcome_t){0}, err);
 }
 
@@ -213,29 +205,22 @@ int dfs_program_set_grants (dfs_t *dfs, const char *name, const dfs_key_grant_t 
                             size_t n, dfs_error_t *err)
 {
     const dfs_program_options_t options = {.grants = grants, .n_grants = n};
-    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
 
-    body.name = (char *)(uintptr_t)name;
-    body.has_update = body.update = true;
-    return n ? change (dfs, body, &options, &(outcome_t){0}, err)
+    return n ? change (dfs, KEY_UPDATE (name), &options, &(outcome_t){0}, err)
              : fail (err, DFS_EINVAL, "a key needs at least one grant");
 }
 
 int dfs_access_renew (dfs_t *dfs, const char *name, const char *id, const char *secret,
                       dfs_access_t *access, dfs_error_t *err)
 {
-    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
     char generated[ID_LEN + 1];
 
     if (!id != !secret)
         return fail (err, DFS_EINVAL, "give both an ID and a secret, or neither");
     program_keys_make_id (generated);
-    body.name = (char *)(uintptr_t)name;
-    body.has_update = body.update = body.has_renew = body.renew = true;
-    body.access = id ? (char *)(uintptr_t)id : generated;
-    body.has_secret = secret != NULL;
-    body.secret.data = (uint8_t *)(uintptr_t)secret;
-    body.secret.len = secret ? strlen (secret) : 0;
+    const Dfs__OpKeyEdit body = KEY_UPDATE (
+        name, WITH (renew, true), .access = id ? message_text (id) : generated,
+        .has_secret = secret != NULL, .secret = BYTES (secret));
     const int rc = change (dfs, body, NULL, &(outcome_t){0}, err);
     if (rc < 0 || id || dfs_access_find (dfs, generated, access, err) == 0)
         return rc;
@@ -270,19 +255,14 @@ int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
 int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
                        dfs_credential_t *credential, dfs_error_t *err)
 {
-    Dfs__Users body = DFS__USERS__INIT;
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    SCOPED Dfs__UsersReply *result = NULL;
+    int rc = client_ask (dfs, MESSAGE (Users, users, .access = message_text (id)),
+                         &result, err);
 
     *access = (dfs_access_t){0};
-    body.access = (char *)(uintptr_t)id;
-    env.body_case = DFS__ENVELOPE__BODY_USERS;
-    env.users = &body;
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc == 0 && (reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY ||
-                    !reply->users_reply->secret || reply->users_reply->n_paths != 1))
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (rc == 0 && (!result->secret || result->n_paths != 1))
+        rc = fail_reply (err);
     if (rc == 0) {
-        const Dfs__UsersReply *result = reply->users_reply;
         snprintf (credential->identity, sizeof credential->identity, "%s",
                   result->identity ? result->identity : id);
         snprintf (credential->secret, sizeof credential->secret, "%s", result->secret);
@@ -299,8 +279,6 @@ int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
         access->owner = key ? key->owner : 0;
         explicit_bzero (result->secret, strlen (result->secret));
     }
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 
@@ -321,62 +299,45 @@ int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error
     return rc;
 }
 
-/* Sends BODY, whose reply has no content, and frees TEXT. */
-static int query_permission (dfs_t *dfs, Dfs__Users *body, char *text, dfs_error_t *err)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-
-    env.body_case = DFS__ENVELOPE__BODY_USERS;
-    env.users = body;
-    const int rc = client_query (dfs, &env, &reply, err);
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
-    free (text);
-    return rc;
-}
-
 int dfs_object_may (dfs_t *dfs, const char *path, bool list, dfs_error_t *err)
 {
     Dfs__Users body = DFS__USERS__INIT;
     char *name = memory_printf ("%s%s", path, list ? "/" OBJECT_PLAIN : "");
 
     *(list ? &body.may_list : &body.may_write) = name;
-    return query_permission (dfs, &body, name, err);
+    const int rc = client_ask (dfs, &body, NULL, err);
+    free (name);
+    return rc;
 }
 
 int dfs_s3_may (dfs_t *dfs, const char *action, const char *bucket, const char *key,
                 dfs_error_t *err)
 {
-    Dfs__Users body = DFS__USERS__INIT;
+    char *text = memory_printf ("%s:%s/%s", action, bucket, key);
+    const int rc = client_ask (dfs, MESSAGE (Users, users, .may_s3 = text), NULL, err);
 
-    body.may_s3 = memory_printf ("%s:%s/%s", action, bucket, key);
-    return query_permission (dfs, &body, body.may_s3, err);
+    free (text);
+    return rc;
 }
 
 int dfs_setting_get (dfs_t *dfs, const char *path, const char *name, char **value,
                      dfs_error_t *err)
 {
-    Dfs__Users body = DFS__USERS__INIT;
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    SCOPED Dfs__UsersReply *reply = NULL;
+    /* With this FROM, an older broker lists no users. */
+    const int rc = client_ask (dfs,
+                               MESSAGE (Users, users, WITH (from, UINT32_MAX),
+                                        WITH (settings_of, BYTES (path))),
+                               &reply, err);
 
     *value = NULL;
-    body.from = UINT32_MAX; /* an older broker then lists no users */
-    body.has_from = body.has_settings_of = true;
-    body.settings_of = (ProtobufCBinaryData){strlen (path), (uint8_t *)(uintptr_t)path};
-    env.body_case = DFS__ENVELOPE__BODY_USERS;
-    env.users = &body;
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (size_t i = 0; rc == 0 && !*value && i < reply->users_reply->n_settings; i++) {
-        const Dfs__Xattr *xattr = reply->users_reply->settings[i];
+    for (size_t i = 0; rc == 0 && !*value && i < reply->n_settings; i++) {
+        const Dfs__Xattr *xattr = reply->settings[i];
         if (xattr->value.len > 0 && xattr->name.len == strlen (name) &&
             memcmp (xattr->name.data, name, xattr->name.len) == 0) {
             *value = memory_strndup ((const char *)xattr->value.data, xattr->value.len);
         }
     }
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 

@@ -9,33 +9,19 @@ int dfs_rate_limit_set (dfs_t *dfs, const char *name, const dfs_rate_limit_t *li
                         dfs_error_t *err)
 {
     static const dfs_rate_limit_t none = {0};
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpLimitSet body = DFS__OP_LIMIT_SET__INIT;
-    Dfs__RateLimit wire = DFS__RATE_LIMIT__INIT;
-    call_t call;
 
     if (!name)
         return fail (err, DFS_EINVAL, "cannot set a rate limit: the name is NULL");
-    int rc = call_begin (&call, dfs, err);
-    if (rc < 0)
-        return rc;
     if (!limit)
         limit = &none;
-    wire.has_read_bytes = limit->read_bytes != DFS_RATE_KEEP;
-    wire.read_bytes = limit->read_bytes;
-    wire.has_write_bytes = limit->write_bytes != DFS_RATE_KEEP;
-    wire.write_bytes = limit->write_bytes;
-    wire.has_ops = limit->ops != DFS_RATE_KEEP;
-    wire.ops = limit->ops;
-    wire.has_priority = limit->priority != DFS_PRIORITY_KEEP;
-    wire.priority = (Dfs__Priority)limit->priority;
-    body.name = (char *)(uintptr_t)name;
-    body.limit = &wire;
-    op.op_case = DFS__OP__OP_LIMIT_SET;
-    op.limit_set = &body;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
+    Dfs__RateLimit *wire = MESSAGE (
+        RateLimit, rate_limit, UNLESS (DFS_RATE_KEEP, read_bytes, limit->read_bytes),
+        UNLESS (DFS_RATE_KEEP, write_bytes, limit->write_bytes),
+        UNLESS (DFS_RATE_KEEP, ops, limit->ops),
+        .has_priority = limit->priority != DFS_PRIORITY_KEEP,
+        .priority = (Dfs__Priority)limit->priority);
+    return client_change (
+        dfs, OP (limit_set, .name = message_text (name), .limit = wire), err);
 }
 
 typedef struct listener {

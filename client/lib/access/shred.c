@@ -9,7 +9,6 @@
 #include "client/lib/session/at.h"
 #include "common/memory.h"
 #include "msgs/path.h"
-#include "msgs/transport/envelope.h"
 
 typedef struct survey {
     char path[PATH_MAX_LEN + 1];
@@ -31,14 +30,14 @@ static int result_error (int code, const char *text, dfs_error_t *err)
 }
 
 /* The reply describes the directory and its parent. */
-static int on_stat (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+static int on_stat (void *arg, const void *body, dfs_error_t *err)
 {
     shred_plan_t *plan = ((survey_t *)arg)->plan;
+    const Dfs__StatReply *reply = body;
 
-    if (reply->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
-        reply->stat_reply->n_results != 2)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    Dfs__StatResult *const *results = reply->stat_reply->results;
+    if (reply->n_results != 2)
+        return fail_reply (err);
+    Dfs__StatResult *const *results = reply->results;
     for (int i = 0; i < 2; i++)
         if (results[i]->code < 0 || !results[i]->attr)
             return result_error (results[i]->code < 0 ? results[i]->code : DFS_EPROTO,
@@ -57,13 +56,14 @@ static int on_stat (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
 }
 
 /* The reply to an Open of a directory is a refusal, but it describes the key. */
-static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+static int on_opened (void *arg, const void *body, dfs_error_t *err)
 {
     survey_t *self = arg;
+    const Dfs__Opened *reply = body;
 
-    if (reply->body_case != DFS__ENVELOPE__BODY_OPENED || reply->opened->n_results != 1)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    const Dfs__OpenResult *result = reply->opened->results[0];
+    if (reply->n_results != 1)
+        return fail_reply (err);
+    const Dfs__OpenResult *result = reply->results[0];
     if (result->code == DFS_ENOKEY)
         return 0;
     if (result->code < 0 && result->code != DFS_EISDIR)
@@ -85,24 +85,18 @@ static int describe (dfs_t *dfs, survey_t *self, uint64_t at, dfs_error_t *err)
     ProtobufCBinaryData paths[2] = {
         {strlen (self->path), (uint8_t *)self->path},
         {parent_len ? parent_len : 1, (uint8_t *)self->path}};
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Stat stat = DFS__STAT__INIT;
-    Dfs__Open open = DFS__OPEN__INIT;
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
     if (rc < 0)
         return rc;
-    stat.paths = open.paths = paths;
-    stat.n_paths = 2;
-    open.n_paths = 1;
-    message_tell (&stat, at, at);
-    message_tell (&open, at, at);
-    envelope_put (&env, &stat.base);
-    rc = call_ask (&call, &env, 0, on_stat, self, err);
-    envelope_put (&env, &open.base);
+    rc = call_ask (&call,
+                   MESSAGE (Stat, stat, .paths = paths, .n_paths = 2, NONZERO (at, at)),
+                   on_stat, self, err);
     if (rc == 0)
-        rc = call_ask (&call, &env, 0, on_opened, self, err);
+        rc = call_ask (
+            &call, MESSAGE (Open, open, .paths = paths, .n_paths = 1, NONZERO (at, at)),
+            on_opened, self, err);
     call_end (&call);
     return rc;
 }
@@ -210,26 +204,19 @@ int shred_examine (dfs_t *dfs, const char *path, shred_plan_t *plan, shred_note_
 int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
                    dfs_erase_report_t *report, dfs_error_t *err)
 {
-    const dfs_at_t at = {0, path};
-    Dfs__OpDirKey shred = DFS__OP_DIR_KEY__INIT;
-    Dfs__OpUnlink removal = DFS__OP_UNLINK__INIT;
-    Dfs__Op op = DFS__OP__INIT;
+    int rc = at_change (dfs,
+                        OP (dir_key, .step = DFS__DIR_KEY_STEP__DIR_KEY_SHRED,
+                            .path = BYTES (path), WITH (inode, plan->inode)),
+                        err);
 
     *report = (dfs_erase_report_t){0};
-    shred.step = DFS__DIR_KEY_STEP__DIR_KEY_SHRED;
-    shred.path = removal.path = at_path (at);
-    message_set (&shred, inode, plan->inode);
-    op.op_case = DFS__OP__OP_DIR_KEY;
-    op.dir_key = &shred;
-    int rc = at_change (dfs, &op, at, NULL, err);
     if (rc < 0)
         return rc;
-    message_set (&removal, recursive, true);
-    message_set (&removal, expected_version, plan->version);
-    op.op_case = DFS__OP__OP_UNLINK;
-    op.unlink = &removal;
     if (plan->exists) /* a mirror would refuse even the removal of a missing name */
-        rc = at_change (dfs, &op, at, NULL, err);
+        rc = at_change (dfs,
+                        OP (unlink, .path = BYTES (path), WITH (recursive, true),
+                            WITH (expected_version, plan->version)),
+                        err);
     if (rc == 0 || rc == DFS_ENOENT)
         rc = dfs_erase_and_wait (dfs, path, 0, report, err);
     if (report->state != DFS_ERASE_NOT_STARTED)

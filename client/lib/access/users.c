@@ -19,6 +19,7 @@
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
 #include "msgs/auth/user_name.h"
+#include "msgs/transport/envelope.h"
 
 /* --- listing users --- */
 
@@ -115,37 +116,21 @@ static int report_user (const Dfs__User *from, const char *dir, bool self,
 int users_list_pages (dfs_t *dfs, bool keys, users_page_f *on_page, void *arg,
                       dfs_error_t *err)
 {
-    Dfs__Users body = DFS__USERS__INIT;
-
-    body.has_keys = body.keys = keys;
-    return users_request_pages (dfs, body, on_page, arg, err);
+    return users_request_pages (dfs, *MESSAGE (Users, users, NONZERO (keys, keys)),
+                                on_page, arg, err);
 }
 
 int users_request_pages (dfs_t *dfs, Dfs__Users body, users_page_f *on_page, void *arg,
                          dfs_error_t *err)
 {
-    bool more = true;
-    int rc = 0;
+    for (;;) {
+        SCOPED Dfs__UsersReply *page = NULL;
+        int rc = client_ask (dfs, &body, &page, err);
 
-    while (rc == 0 && more) {
-        Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-        env.body_case = DFS__ENVELOPE__BODY_USERS;
-        env.users = &body;
-        rc = client_query (dfs, &env, &reply, err);
-        if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY)
-            rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-        const Dfs__UsersReply *page = rc == 0 ? reply->users_reply : NULL;
-        if (page)
-            rc = on_page (page, arg);
-        more = page && page->more && page->n_users > 0;
-        if (more) {
-            body.has_from = true;
-            body.from = page->users[page->n_users - 1]->id;
-        }
-        if (reply)
-            dfs__envelope__free_unpacked (reply, NULL);
+        if (rc < 0 || (rc = on_page (page, arg)) || !page->more || page->n_users == 0)
+            return rc;
+        message_set (&body, from, page->users[page->n_users - 1]->id);
     }
-    return rc;
 }
 
 typedef struct listener {
@@ -244,23 +229,6 @@ void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
     }
 }
 
-int users_edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *err)
-{
-    Dfs__Op op = DFS__OP__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    op.op_case = DFS__OP__OP_USER_EDIT;
-    op.user_edit = body;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    if (unsure)
-        *unsure = call.unsure;
-    call_end (&call);
-    return rc;
-}
-
 /* The token contains the broker addresses that this machine uses. */
 int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation,
                            char **token, dfs_error_t *err)
@@ -337,7 +305,6 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
                 const dfs_user_options_t *options, char **token, dfs_error_t *err)
 {
     static const dfs_user_options_t none = {0};
-    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
     keypair_t pair, old;
     bool unsure = false;
     int rc = client_check (dfs, err);
@@ -359,15 +326,12 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
         rc = make_key (dfs, name, options, &pair, token, err);
     if (rc < 0)
         return rc;
-    body.name = (char *)(uintptr_t)name;
-    body.step = step;
-    body.has_key = true;
-    body.key = (ProtobufCBinaryData){32, pair.public_key};
-    body.has_admin = body.admin = options->admin;
-    body.has_gateway = body.gateway = options->gateway;
-    body.has_for_ns = *token != NULL;
-    body.for_ns = options->for_ns ? options->for_ns : INVITATION_LIFETIME;
-    rc = users_edit (dfs, &body, &unsure, err);
+    const Dfs__Op *op =
+        OP (user_edit, .name = message_text (name), .step = step,
+            WITH (key, DATA (pair.public_key, 32)), NONZERO (admin, options->admin),
+            NONZERO (gateway, options->gateway), .has_for_ns = *token != NULL,
+            .for_ns = options->for_ns ? options->for_ns : INVITATION_LIFETIME);
+    rc = client_change_with (dfs, op, NULL, NULL, &unsure, err);
     explicit_bzero (&pair, sizeof pair);
     if (rc < 0) {
         free (*token);
@@ -390,37 +354,24 @@ int dfs_user_invite (dfs_t *dfs, const char *name, const dfs_user_options_t *opt
     return add (dfs, name, DFS__USER_STEP__USER_INVITE, options, invitation, err);
 }
 
-static int change (dfs_t *dfs, const char *name, Dfs__UserStep step, dfs_error_t *err)
-{
-    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
-
-    body.name = (char *)(uintptr_t)name;
-    body.step = step;
-    return users_edit (dfs, &body, NULL, err);
-}
-
 int dfs_user_disable (dfs_t *dfs, const char *name, bool disable, dfs_error_t *err)
 {
-    return change (dfs, name,
-                   disable ? DFS__USER_STEP__USER_DISABLE : DFS__USER_STEP__USER_ENABLE,
-                   err);
+    return client_change (
+        dfs, disable ? USER_EDIT (name, DISABLE) : USER_EDIT (name, ENABLE), err);
 }
 
 int dfs_user_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
-    return change (dfs, name, DFS__USER_STEP__USER_REMOVE, err);
+    return client_change (dfs, USER_EDIT (name, REMOVE), err);
 }
 
 static int forget (dfs_t *dfs, const char *name, const char *machine, bool keep_keys,
                    dfs_error_t *err)
 {
-    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
-
-    body.name = (char *)(uintptr_t)name;
-    body.step = DFS__USER_STEP__USER_FORGET;
-    body.has_keep_keys = body.keep_keys = keep_keys;
-    body.label = *machine ? (char *)(uintptr_t)machine : NULL;
-    return users_edit (dfs, &body, NULL, err);
+    return client_change (dfs,
+                          USER_EDIT (name, FORGET, NONZERO (keep_keys, keep_keys),
+                                     .label = *machine ? message_text (machine) : NULL),
+                          err);
 }
 
 int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
@@ -437,46 +388,22 @@ int dfs_user_retire (dfs_t *dfs, const char *name, const char *machine,
 
 int users_commit_hmac (dfs_t *dfs, uint64_t id, dfs_error_t *err)
 {
-    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
-
-    body.name = (char *)(uintptr_t)KEYS_EVERYONE;
-    body.step = DFS__USER_STEP__USER_FORGET;
-    body.has_hmac_id = true;
-    body.hmac_id = id;
-    return users_edit (dfs, &body, NULL, err);
+    return client_change (dfs, USER_EDIT (KEYS_EVERYONE, FORGET, WITH (hmac_id, id)),
+                          err);
 }
 
 int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
                     dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpQuotaSet body = DFS__OP_QUOTA_SET__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    body.who = (char *)(uintptr_t)name;
-    body.path = (ProtobufCBinaryData){1, (uint8_t *)(uintptr_t) "/"};
-    body.has_bytes = bytes != UINT64_MAX;
-    body.bytes = bytes;
-    body.has_files = files != UINT64_MAX;
-    body.files = files;
-    op.op_case = DFS__OP__OP_QUOTA_SET;
-    op.quota_set = &body;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
+    return client_change (dfs,
+                          OP (quota_set, .who = message_text (name),
+                              .path = BYTES ("/"), UNLESS (UINT64_MAX, bytes, bytes),
+                              UNLESS (UINT64_MAX, files, files)),
+                          err);
 }
 
 int dfs_at_chown (dfs_t *dfs, dfs_at_t at, const char *owner, dfs_error_t *err)
 {
-    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
-    Dfs__Op op = DFS__OP__INIT;
-
-    AT_PUT (body, path, at);
-    body.owner = (char *)(uintptr_t)owner;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = &body;
-    return at_change (dfs, &op, at, NULL, err);
+    return at_change (dfs, OP (setattr, AT (path, at), .owner = message_text (owner)),
+                      err);
 }

@@ -24,9 +24,10 @@ void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
 /* Makes the invitation *TOKEN with which USER connects by PAIR. The caller frees it. */
 int users_make_token (const cluster_t *cluster, const char *user, const keypair_t *pair,
                       char **token, dfs_error_t *err);
-/* Sets *UNSURE, if UNSURE is not NULL, when the change failed but may still have been
- * applied. */
-int users_edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *err);
+/* Returns the operation that applies a UserStep to USER. */
+#define USER_EDIT(user, STEP, ...)                                                     \
+    OP (user_edit, .name = message_text (user), .step = DFS__USER_STEP__USER_##STEP,   \
+        __VA_ARGS__)
 
 enum { PROGRAM_KEY_ID_LEN = 20 };
 /* Generates a random access key ID. */

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "client/lib/dfs_people.h"
-#include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/memory.h"
 #include "msgs/access.h"
@@ -127,36 +126,25 @@ int dfs_who (dfs_t *dfs, const char *path, const char *who, dfs_who_info_t *info
              int (*each) (const dfs_holder_t *holder, void *arg), void *arg,
              dfs_error_t *err)
 {
-    Dfs__Rights body = DFS__RIGHTS__INIT;
+    Dfs__Rights *request = MESSAGE (Rights, rights, .path = BYTES (path),
+                                    .who = message_text (who), WITH (explain, true));
     int rc;
 
     *info = (dfs_who_info_t){0};
-    body.path = at_path ((dfs_at_t){0, path});
-    body.who = (char *)(uintptr_t)who;
-    body.has_explain = body.explain = true;
     do {
-        Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+        SCOPED Dfs__RightsReply *page = NULL;
 
-        env.body_case = DFS__ENVELOPE__BODY_RIGHTS;
-        env.rights = &body;
-        rc = client_query (dfs, &env, &reply, err);
-        if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_RIGHTS_REPLY)
-            rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-        if (rc == 0 && !reply->rights_reply->explained)
-            rc =
-                fail (err, DFS_EVERSION,
-                      "the brokers are too old to report who has access: upgrade them");
-        if (rc == 0) {
-            const Dfs__RightsReply *page = reply->rights_reply;
-
-            describe (page, info);
-            for (size_t i = 0; rc == 0 && i < page->n_access; i++)
-                rc = report (page->access[i], each, arg);
-            body.has_after = page->has_next;
-            body.after = page->next;
-        }
-        if (reply)
-            dfs__envelope__free_unpacked (reply, NULL);
-    } while (rc == 0 && body.has_after);
+        if ((rc = client_ask (dfs, request, &page, err)) < 0)
+            return rc;
+        if (!page->explained)
+            return fail (
+                err, DFS_EVERSION,
+                "the brokers are too old to report who has access: upgrade them");
+        describe (page, info);
+        for (size_t i = 0; rc == 0 && i < page->n_access; i++)
+            rc = report (page->access[i], each, arg);
+        request->has_after = page->has_next;
+        request->after = page->next;
+    } while (rc == 0 && request->has_after);
     return rc;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What an operator does: workers that leave, policies. */
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,31 +7,60 @@
 
 #include "client/lib/internal.h"
 #include "client/lib/session/client.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/policy_change.h"
 
 #define ERRAND_POLL (200 * MS)
 #define ERRAND_EACH 5 /* polls */
+#define NAME_LEN_MAX 63 /* of a node */
 
-typedef struct answer {
-    dfs_policy_t *policies;
-    size_t n;
-    bool going;
-} answer_t;
-
-static int take (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int ask_about_worker (dfs_t *dfs, Dfs__Admin *request, const char *worker,
+                             dfs_error_t *err)
 {
-    answer_t *answer = arg;
-    const Dfs__AdminReply *reply = env->admin_reply;
+    if (!worker || strlen (worker) > NAME_LEN_MAX)
+        return fail (err, DFS_EINVAL, "the worker name is missing or too long");
+    request->worker = message_text (worker);
+    return client_ask (dfs, request, NULL, err);
+}
 
-    if (env->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    answer->going = reply->has_going && reply->going;
-    answer->policies = calloc (reply->n_policies + 1, sizeof *answer->policies);
-    assert (answer->policies);
-    for (size_t i = 0; i < reply->n_policies; i++) {
+int dfs_worker_maintenance (dfs_t *dfs, const char *worker, uint64_t duration_ns,
+                            dfs_error_t *err)
+{
+    return ask_about_worker (dfs, ADMIN (MAINTENANCE, WITH (duration_ns, duration_ns)),
+                             worker, err);
+}
+
+int dfs_worker_drain (dfs_t *dfs, const char *worker, bool drain, dfs_error_t *err)
+{
+    return ask_about_worker (dfs, drain ? ADMIN (DRAIN) : ADMIN (UNDRAIN), worker, err);
+}
+
+int dfs_worker_remove (dfs_t *dfs, const char *worker, dfs_error_t *err)
+{
+    return ask_about_worker (dfs, ADMIN (REMOVE), worker, err);
+}
+
+int dfs_worker_abandon (dfs_t *dfs, const char *worker, dfs_error_t *err)
+{
+    return ask_about_worker (dfs, ADMIN (REMOVE, WITH (force, true)), worker, err);
+}
+
+int dfs_repair_resume (dfs_t *dfs, dfs_error_t *err)
+{
+    return client_ask (dfs, ADMIN (REPAIR_RESUME), NULL, err);
+}
+
+int dfs_policies (dfs_t *dfs, dfs_policy_t **policies, size_t *n, dfs_error_t *err)
+{
+    SCOPED Dfs__AdminReply *reply = NULL;
+    const int rc = client_ask (dfs, ADMIN (POLICIES), &reply, err);
+
+    *n = reply ? reply->n_policies : 0;
+    *policies = reply ? memory_calloc (*n + 1, sizeof **policies) : NULL;
+    for (size_t i = 0; i < *n; i++) {
         const Dfs__Policy *from = reply->policies[i];
-        dfs_policy_t *to = &answer->policies[answer->n++];
+        dfs_policy_t *to = &(*policies)[i];
 
         to->id = from->id;
         snprintf (to->name, sizeof to->name, "%s",
@@ -45,94 +73,7 @@ static int take (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
         to->history_ns = from->history_ns;
         to->removing = from->removing > 0;
     }
-    return 0;
-}
-
-static int ask (dfs_t *dfs, Dfs__Admin *body, answer_t *answer, dfs_error_t *err)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    answer_t none = {0};
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
-    env.admin = body;
-    rc = call_ask (&call, &env, 0, take, answer ? answer : &none, err);
-    free (none.policies);
-    call_end (&call);
     return rc;
-}
-
-static int ask_about_worker (dfs_t *dfs, Dfs__Admin body, const char *worker,
-                             dfs_error_t *err)
-{
-    char name[64];
-
-    if (!worker || snprintf (name, sizeof name, "%s", worker) >= (int)sizeof name)
-        return fail (err, DFS_EINVAL, "the worker name is missing or too long");
-    body.worker = name;
-    return ask (dfs, &body, NULL, err);
-}
-
-static int ask_worker (dfs_t *dfs, Dfs__AdminAction action, const char *worker,
-                       dfs_error_t *err)
-{
-    Dfs__Admin body = DFS__ADMIN__INIT;
-
-    body.action = action;
-    return ask_about_worker (dfs, body, worker, err);
-}
-
-int dfs_worker_maintenance (dfs_t *dfs, const char *worker, uint64_t duration_ns,
-                            dfs_error_t *err)
-{
-    Dfs__Admin body = DFS__ADMIN__INIT;
-
-    body.action = DFS__ADMIN_ACTION__ADMIN_MAINTENANCE;
-    body.has_duration_ns = true;
-    body.duration_ns = duration_ns;
-    return ask_about_worker (dfs, body, worker, err);
-}
-
-int dfs_worker_drain (dfs_t *dfs, const char *worker, bool drain, dfs_error_t *err)
-{
-    return ask_worker (
-        dfs, drain ? DFS__ADMIN_ACTION__ADMIN_DRAIN : DFS__ADMIN_ACTION__ADMIN_UNDRAIN,
-        worker, err);
-}
-
-int dfs_worker_remove (dfs_t *dfs, const char *worker, dfs_error_t *err)
-{
-    return ask_worker (dfs, DFS__ADMIN_ACTION__ADMIN_REMOVE, worker, err);
-}
-
-int dfs_repair_resume (dfs_t *dfs, dfs_error_t *err)
-{
-    Dfs__Admin body = DFS__ADMIN__INIT;
-
-    body.action = DFS__ADMIN_ACTION__ADMIN_REPAIR_RESUME;
-    return ask (dfs, &body, NULL, err);
-}
-
-int dfs_policies (dfs_t *dfs, dfs_policy_t **policies, size_t *n, dfs_error_t *err)
-{
-    Dfs__Admin body = DFS__ADMIN__INIT;
-    answer_t answer = {0};
-    int rc;
-
-    *policies = NULL;
-    *n = 0;
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
-    rc = ask (dfs, &body, &answer, err);
-    if (rc < 0) {
-        free (answer.policies);
-        return rc;
-    }
-    *policies = answer.policies;
-    *n = answer.n;
-    return 0;
 }
 
 int dfs_policy_set (dfs_t *dfs, const dfs_policy_t *policy, dfs_error_t *err)
@@ -154,8 +95,8 @@ static int send_policy (dfs_t *dfs, const dfs_policy_t *policy,
                         dfs_error_t *err)
 {
     Dfs__PolicyStorage wire = DFS__POLICY_STORAGE__INIT;
-    Dfs__Admin body = DFS__ADMIN__INIT;
     Dfs__Policy p = DFS__POLICY__INIT;
+    Dfs__Admin *request = ADMIN (POLICY_SET, .policy = &p);
     char name[sizeof policy->name];
 
     memccpy (name, policy->name, 0, sizeof name - 1);
@@ -178,15 +119,13 @@ static int send_policy (dfs_t *dfs, const dfs_policy_t *policy,
         p.storage = &wire;
     }
     if (changes) {
-        body.has_policy_changes = true;
-        body.policy_changes = *changes & ~(unsigned)TOLERANCE_FLAGS;
+        request->has_policy_changes = true;
+        request->policy_changes = *changes & ~(unsigned)TOLERANCE_FLAGS;
         wire.has_accepted_replicas = (*changes & TOLERANCE_FLAGS) != 0;
         if (*changes & DFS_POLICY_ACCEPT_LOWER_TOLERANCE)
             wire.accepted_replicas = policy->replicas;
     }
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;
-    body.policy = &p;
-    return ask (dfs, &body, NULL, err);
+    return client_ask (dfs, request, NULL, err);
 }
 
 int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
@@ -210,36 +149,18 @@ int dfs_policy_update (dfs_t *dfs, const dfs_policy_t *policy,
 
 int dfs_policy_remove (dfs_t *dfs, uint32_t policy, dfs_error_t *err)
 {
-    Dfs__Admin body = DFS__ADMIN__INIT;
-    Dfs__Policy p = DFS__POLICY__INIT;
-
-    p.id = policy;
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE;
-    body.policy = &p;
-    return ask (dfs, &body, NULL, err);
+    return client_ask (
+        dfs, ADMIN (POLICY_REMOVE, .policy = MESSAGE (Policy, policy, .id = policy)),
+        NULL, err);
 }
 
 static int assign (dfs_t *dfs, uint64_t base, const char *path, uint32_t policy,
                    dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    body.path =
-        (ProtobufCBinaryData){path ? strlen (path) : 0, (uint8_t *)(uintptr_t)path};
-    body.has_path_base = base != 0;
-    body.path_base = base;
-    body.has_policy = true;
-    body.policy = policy;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = &body;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
+    return client_change (dfs,
+                          OP (setattr, .path = BYTES (path), NONZERO (path_base, base),
+                              WITH (policy, policy)),
+                          err);
 }
 
 int dfs_policy_assign (dfs_t *dfs, const char *path, uint32_t policy, dfs_error_t *err)
@@ -261,19 +182,16 @@ int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t
 static int errand (dfs_t *dfs, Dfs__AdminAction action, const char *broker,
                    int (*each) (void *arg), void *arg, dfs_error_t *err)
 {
-    char name[64];
+    Dfs__Admin *request =
+        MESSAGE (Admin, admin, .action = action, .broker = message_text (broker));
 
-    if (!broker || snprintf (name, sizeof name, "%s", broker) >= (int)sizeof name)
+    if (!broker || strlen (broker) > NAME_LEN_MAX)
         return fail (err, DFS_EINVAL, "the broker name is missing or too long");
     for (unsigned polls = 1;; polls++) {
-        Dfs__Admin body = DFS__ADMIN__INIT;
-        answer_t answer = {0};
+        SCOPED Dfs__AdminReply *reply = NULL;
+        int rc = client_ask (dfs, request, &reply, err);
 
-        body.action = action;
-        body.broker = name;
-        int rc = ask (dfs, &body, &answer, err);
-        free (answer.policies);
-        if (rc < 0 || !answer.going)
+        if (rc < 0 || !reply->going)
             return rc;
         if (each && polls % ERRAND_EACH == 0 && (rc = each (arg)) != 0)
             return rc;

@@ -13,20 +13,12 @@
  * up to date, or a negative code. */
 static int step (dfs_t *dfs, backup_t *backup, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    SCOPED Dfs__BackupReply *reply = NULL;
     Dfs__Backup request;
 
     backup_next_request (backup, &request);
-    env.body_case = DFS__ENVELOPE__BODY_BACKUP;
-    env.backup = &request;
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc == 0)
-        rc = reply->body_case == DFS__ENVELOPE__BODY_BACKUP_REPLY
-                 ? backup_append_reply (backup, reply->backup_reply, err)
-                 : fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
-    return rc;
+    const int rc = client_ask (dfs, &request, &reply, err);
+    return rc < 0 ? rc : backup_append_reply (backup, reply, err);
 }
 
 /* Makes the written data durable. A pipe cannot be synced, which is not an error. */

@@ -107,33 +107,24 @@ static int resolve_all (dfs_t *dfs, const char *const *names, size_t n, failures
 static int add_page (dfs_t *dfs, failures_t *failures, uint8_t from[32],
                      dfs_census_t *census, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-    Dfs__Census body = DFS__CENSUS__INIT;
+    SCOPED Dfs__CensusReply *page = NULL;
+    const int rc =
+        client_ask (dfs,
+                    MESSAGE (Census, census, WITH (from, DATA (from, 32)),
+                             .failures = failures->pointers, .n_failures = failures->n),
+                    &page, err);
 
-    body.has_from = true;
-    body.from = (ProtobufCBinaryData){.len = 32, .data = from};
-    body.failures = failures->pointers;
-    body.n_failures = failures->n;
-    env.body_case = DFS__ENVELOPE__BODY_CENSUS;
-    env.census = &body;
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_CENSUS_REPLY)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    if (rc == 0) {
-        const Dfs__CensusReply *page = reply->census_reply;
-
-        SUMS (ADD);
-        census->workers_left = page->workers_left;
-        census->bytes_free = page->bytes_free;
-        if (page->has_next &&
-            (page->next.len != 32 || memcmp (page->next.data, from, 32) <= 0))
-            rc = fail (err, DFS_EPROTO, "the broker's census does not advance");
-        else if ((rc = page->has_next))
-            memcpy (from, page->next.data, 32);
-    }
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
-    return rc;
+    if (rc < 0)
+        return rc;
+    SUMS (ADD);
+    census->workers_left = page->workers_left;
+    census->bytes_free = page->bytes_free;
+    if (!page->has_next)
+        return 0;
+    if (page->next.len != 32 || memcmp (page->next.data, from, 32) <= 0)
+        return fail (err, DFS_EPROTO, "the broker's census does not advance");
+    memcpy (from, page->next.data, 32);
+    return 1;
 }
 
 static uint64_t chunks_counted (const dfs_census_t *census)

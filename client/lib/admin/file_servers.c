@@ -11,20 +11,8 @@
 int client_watch_file_server (dfs_t *dfs, const char *name, bool watch,
                               dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpFileServer body = DFS__OP_FILE_SERVER__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    body.name = (char *)(uintptr_t)name;
-    body.remove = !watch;
-    op.op_case = DFS__OP__OP_FILE_SERVER;
-    op.file_server = &body;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
+    return client_change (
+        dfs, OP (file_server, .name = message_text (name), .remove = !watch), err);
 }
 
 bool client_reaches_workers (dfs_t *dfs)

@@ -11,6 +11,7 @@
 #include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "msgs/features.h"
+#include "msgs/transport/envelope.h"
 
 #define FOREVER (UINT64_C (1) << 62)
 
@@ -26,23 +27,11 @@ static int check_support (dfs_t *dfs, dfs_error_t *err)
 int flush_request (dfs_t *dfs, uint32_t number, Dfs__FlushReply **reply,
                    dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *answer = NULL;
-    Dfs__Flush body = DFS__FLUSH__INIT;
-    int rc = check_support (dfs, err);
+    const int rc = check_support (dfs, err);
 
-    body.number = number;
-    env.body_case = DFS__ENVELOPE__BODY_FLUSH;
-    env.flush = &body;
-    if (rc == 0)
-        rc = client_query (dfs, &env, &answer, err);
-    if (rc == 0 && answer->body_case != DFS__ENVELOPE__BODY_FLUSH_REPLY)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    if (rc == 0) {
-        *reply = answer->flush_reply;
-        answer->body_case = DFS__ENVELOPE__BODY__NOT_SET;
-    }
-    dfs__envelope__free_unpacked (answer, NULL);
-    return rc;
+    return rc < 0
+               ? rc
+               : client_ask (dfs, MESSAGE (Flush, flush, .number = number), reply, err);
 }
 
 /* --- the side of a mount, in the I/O thread --- */
@@ -82,8 +71,7 @@ static void report (op_t *op)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
 
-    env.body_case = DFS__ENVELOPE__BODY_MOUNT_STATE;
-    env.mount_state = ((listener_t *)op)->state;
+    envelope_put (&env, &((listener_t *)op)->state->base);
     env.mount_state->has_lost = env.mount_state->lost = op->dfs->early.lost;
     if (check_support (op->dfs, NULL) == 0)
         requests_send (op->dfs->requests, op, &env, 0, on_reply, op);

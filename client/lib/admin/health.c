@@ -31,13 +31,12 @@ static void read_lists (const Dfs__ClusterStatusReply *reply, dfs_status_t *stat
 
 int dfs_status (dfs_t *dfs, dfs_status_t *status, dfs_error_t *err)
 {
-    Dfs__Envelope *env;
-    int rc = client_status_reply (dfs, &env, err);
+    SCOPED Dfs__ClusterStatusReply *reply = NULL;
+    int rc = client_status_reply (dfs, &reply, err);
 
     memset (status, 0, sizeof *status);
     if (rc < 0)
         return rc;
-    Dfs__ClusterStatusReply *reply = env->cluster_status_reply;
     COPY_TEXT (status->cluster, reply->cluster);
     COPY_TEXT (status->health, reply->health);
     COPY_TEXT (status->security, reply->security);
@@ -55,7 +54,6 @@ int dfs_status (dfs_t *dfs, dfs_status_t *status, dfs_error_t *err)
         status->min_replicas = reply->policy->min_replicas;
         status->chunk_size = reply->policy->chunk_size;
     }
-    dfs__envelope__free_unpacked (env, NULL);
     return 0;
 }
 
@@ -77,30 +75,13 @@ void dfs_status_clear (dfs_status_t *status)
 
 /* --- scrub --- */
 
-static int take_scrub (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
-{
-    if (env->body_case != DFS__ENVELOPE__BODY_SCRUB_REPLY)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    *(unsigned *)arg = (unsigned)env->scrub_reply->n_workers;
-    return 0;
-}
-
 int dfs_scrub (dfs_t *dfs, const char *worker, unsigned *workers, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Scrub body = DFS__SCRUB__INIT;
-    unsigned told = 0;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
+    SCOPED Dfs__ScrubReply *reply = NULL;
+    const int rc = client_ask (
+        dfs, MESSAGE (Scrub, scrub, .worker = message_text (worker)), &reply, err);
 
-    if (rc < 0)
-        return rc;
-    body.worker = (char *)(uintptr_t)worker;
-    env.body_case = DFS__ENVELOPE__BODY_SCRUB;
-    env.scrub = &body;
-    rc = call_ask (&call, &env, 0, take_scrub, &told, err);
-    call_end (&call);
     if (workers)
-        *workers = told;
+        *workers = reply ? (unsigned)reply->n_workers : 0;
     return rc;
 }

@@ -35,7 +35,6 @@ typedef struct located {
 /* What the workers are asked about by one question. */
 typedef struct batch {
     ask_t ask;
-    Dfs__Envelope env;
     Dfs__Verify body;
     located_t *chunks; /* owned */
     size_t n;
@@ -67,13 +66,14 @@ typedef struct locate {
     uint64_t bytes; /* of all that are asked about */
 } locate_t;
 
-static int take_open (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int take_open (void *arg, const void *body, dfs_error_t *err)
 {
     locate_t *self = arg;
+    const Dfs__Opened *reply = body;
 
-    if (env->body_case != DFS__ENVELOPE__BODY_OPENED || env->opened->n_results != 1)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    const Dfs__OpenResult *result = env->opened->results[0];
+    if (reply->n_results != 1)
+        return fail_reply (err);
+    const Dfs__OpenResult *result = reply->results[0];
     if (result->code < 0)
         return fail (err, result->code, "%s",
                      result->text ? result->text : dfs_error_text (result->code));
@@ -87,21 +87,11 @@ static int take_open (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 static int open_path (locate_t *self, const char *path, const char *id,
                       dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Open body = DFS__OPEN__INIT;
-    ProtobufCBinaryData name = {.data = (uint8_t *)(uintptr_t)path,
-                                .len = strlen (path)};
-
-    body.paths = &name;
-    body.n_paths = 1;
-    body.has_verify = true;
-    body.verify = true;
-    body.has_version_id = id != NULL;
-    if (id)
-        body.version_id = (ProtobufCBinaryData){strlen (id), (uint8_t *)(uintptr_t)id};
-    env.body_case = DFS__ENVELOPE__BODY_OPEN;
-    env.open = &body;
-    return call_ask (&self->call, &env, 0, take_open, self, err);
+    return call_ask (&self->call,
+                     MESSAGE (Open, open, .paths = &BYTES (path), .n_paths = 1,
+                              WITH (verify, true), .has_version_id = id != NULL,
+                              .version_id = BYTES (id)),
+                     take_open, self, err);
 }
 
 /* Returns the row of CHUNK for WORKER and PART, which is added if necessary, or
@@ -170,13 +160,13 @@ static void take_chunk (locate_t *self, const Dfs__LocatedChunk *from)
     }
 }
 
-static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int take_page (void *arg, const void *body, dfs_error_t *err)
 {
     locate_t *self = arg;
-    const Dfs__Located *page = env->located;
+    const Dfs__Located *page = body;
 
-    if (env->body_case != DFS__ENVELOPE__BODY_LOCATED || page->n_chunks > 10000)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (page->n_chunks > 10000)
+        return fail_reply (err);
     free (self->chunks);
     self->n = self->at = 0;
     self->chunks = calloc (page->n_chunks + 1, sizeof *self->chunks);
@@ -190,17 +180,11 @@ static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 
 static int ask_page (locate_t *self, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Locate body = DFS__LOCATE__INIT;
-
-    body.handle.data = self->handle;
-    body.handle.len = self->handle_len;
-    body.offset = self->offset;
-    body.has_limit = true;
-    body.limit = LOCATE_PAGE;
-    env.body_case = DFS__ENVELOPE__BODY_LOCATE;
-    env.locate = &body;
-    return call_ask (&self->call, &env, 0, take_page, self, err);
+    return call_ask (&self->call,
+                     MESSAGE (Locate, locate,
+                              .handle = DATA (self->handle, self->handle_len),
+                              .offset = self->offset, WITH (limit, LOCATE_PAGE)),
+                     take_page, self, err);
 }
 
 /* --- what the workers say --- */
@@ -226,14 +210,13 @@ static void take_replica (located_t *chunk, const Dfs__VerifiedReplica *from,
         replica->verified_at_ns = from->verified_at_ns;
 }
 
-static int take_verified (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int take_verified (void *arg, const void *body, dfs_error_t *err)
 {
     batch_t *self = arg;
-    const Dfs__VerifyReply *reply = env->verify_reply;
+    const Dfs__VerifyReply *reply = body;
     copykey_t key;
 
-    if (env->body_case != DFS__ENVELOPE__BODY_VERIFY_REPLY)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    (void)err;
     for (size_t i = 0; i < reply->n_replicas; i++) {
         if (check_copykey (reply->replicas[i]->key, &key, NULL) < 0)
             continue;
@@ -294,23 +277,17 @@ static void start (locate_t *self, batch_t *batch)
     uint64_t bytes = UINT64_MAX;
     size_t taken;
 
-    dfs__envelope__init (&batch->env);
-    dfs__verify__init (&batch->body);
-    batch->body.handle.data = self->handle;
-    batch->body.handle.len = self->handle_len;
-    batch->body.offset = batch->chunks[0].info.offset;
-    batch->body.has_limit = true;
-    batch->body.limit = measure (batch->chunks, batch->n, &bytes, &taken);
-    batch->body.has_peek = batch->body.peek = self->peek;
-    batch->body.has_shards = batch->body.shards = self->receiver.layout != NULL;
-    batch->env.body_case = DFS__ENVELOPE__BODY_VERIFY;
-    batch->env.verify = &batch->body;
+    batch->body = *MESSAGE (
+        Verify, verify, .handle = DATA (self->handle, self->handle_len),
+        .offset = batch->chunks[0].info.offset,
+        WITH (limit, measure (batch->chunks, batch->n, &bytes, &taken)),
+        NONZERO (peek, self->peek), NONZERO (shards, self->receiver.layout != NULL));
     batch->end = UINT64_MAX;
     for (size_t i = 0; i < batch->n; i++)
         for (size_t j = 0; j < batch->chunks[i].n; j++)
             batch->chunks[i].replicas[j].code = NOT_ASKED;
     memset (&batch->ask, 0, sizeof batch->ask);
-    batch->ask = (ask_t){.env = &batch->env,
+    batch->ask = (ask_t){.request = &batch->body,
                          .retry_ns = VERIFY_RETRY,
                          .use = take_verified,
                          .arg = batch};

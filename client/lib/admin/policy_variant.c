@@ -7,19 +7,12 @@
 #include "client/lib/history/policy_list.h"
 #include "client/lib/session/client.h"
 #include "common/error.h"
-#include "msgs/transport/envelope.h"
 
-static int admin_request (dfs_t *dfs, Dfs__Admin *body, Dfs__Envelope **reply,
-                          dfs_error_t *err)
+/* The empty policy marks a search, which ordinary users may send too. */
+static int search (dfs_t *dfs, Dfs__AdminReply **all, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-
-    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
-    env.admin = body;
-    int rc = client_query (dfs, &env, reply, err);
-    return rc == 0 && (*reply)->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY
-               ? fail (err, DFS_EPROTO, "unexpected reply type from broker")
-               : rc;
+    return client_ask (dfs, ADMIN (POLICIES, .policy = MESSAGE (Policy, policy)), all,
+                       err);
 }
 
 static bool is_taken (const Dfs__AdminReply *all, const char *name)
@@ -33,9 +26,6 @@ static bool is_taken (const Dfs__AdminReply *all, const char *name)
 static int create (dfs_t *dfs, const Dfs__AdminReply *all, const Dfs__Policy *base,
                    uint32_t replicas, dfs_error_t *err)
 {
-    Dfs__Admin body = DFS__ADMIN__INIT;
-    Dfs__Policy policy = DFS__POLICY__INIT;
-    Dfs__Envelope *reply = NULL;
     char name[64];
     const char *prefix = base->id == 1 || !base->name ? "" : base->name;
     int len = snprintf (name, sizeof name, "%.32s%scopies-%u", prefix,
@@ -43,19 +33,13 @@ static int create (dfs_t *dfs, const Dfs__AdminReply *all, const Dfs__Policy *ba
 
     for (unsigned n = 2; is_taken (all, name); n++)
         snprintf (name + len, sizeof name - (size_t)len, ".%u", n);
-    policy.name = name;
-    policy.replicas = replicas;
     const uint32_t minimum = base->min_replicas > 2 ? base->min_replicas : 2;
-    policy.min_replicas = replicas < minimum ? replicas : minimum;
-    policy.chunk_size = base->chunk_size;
-    policy.history_ns = base->history_ns;
-    message_set (&policy, variant_of, base->id);
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;
-    body.policy = &policy;
-    int rc = admin_request (dfs, &body, &reply, err);
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
-    return rc;
+    Dfs__Policy *policy =
+        MESSAGE (Policy, policy, .name = name, .replicas = replicas,
+                 .min_replicas = replicas < minimum ? replicas : minimum,
+                 .chunk_size = base->chunk_size, .history_ns = base->history_ns,
+                 WITH (variant_of, base->id));
+    return client_ask (dfs, ADMIN (POLICY_SET, .policy = policy), NULL, err);
 }
 
 /* Returns 1 and sets *VARIANT if the variant exists. Otherwise, if MAY_CREATE is true,
@@ -63,17 +47,10 @@ static int create (dfs_t *dfs, const Dfs__AdminReply *all, const Dfs__Policy *ba
 static int find (dfs_t *dfs, uint32_t policy, uint32_t replicas, bool may_create,
                  uint32_t *variant, dfs_error_t *err)
 {
-    Dfs__Admin body = DFS__ADMIN__INIT;
-    Dfs__Policy wanted = DFS__POLICY__INIT;
-    Dfs__Envelope *reply = NULL;
+    SCOPED Dfs__AdminReply *all = NULL;
+    int rc = search (dfs, &all, err);
+    const Dfs__Policy *base = all ? policy_list_base (all, policy) : NULL;
 
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
-    body.policy = &wanted; /* marks a search, which ordinary users may send too */
-    int rc = admin_request (dfs, &body, &reply, err);
-    const Dfs__AdminReply *all = rc == 0 ? reply->admin_reply : NULL;
-    const Dfs__Policy *base = all ? policy_list_find (all, policy) : NULL;
-    if (base && base->variant_of)
-        base = policy_list_find (all, base->variant_of);
     for (size_t i = 0; base && rc == 0 && i < all->n_policies; i++) {
         const Dfs__Policy *other = all->policies[i];
         *variant = other->id;
@@ -87,8 +64,6 @@ static int find (dfs_t *dfs, uint32_t policy, uint32_t replicas, bool may_create
                         : fail (err, DFS_EVERSION,
                                 "a policy variant with a different number of replicas "
                                 "needs format level 3");
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 
@@ -106,23 +81,13 @@ int client_policy_schedule (dfs_t *dfs, uint32_t id, uint32_t counts[5],
                             dfs_error_t *err)
 {
     static const Dfs__PolicyKeep none = DFS__POLICY_KEEP__INIT;
-    Dfs__Admin body = DFS__ADMIN__INIT;
-    Dfs__Policy wanted = DFS__POLICY__INIT;
-    Dfs__Envelope *reply = NULL;
-
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
-    body.policy = &wanted; /* as in find */
-    const int rc = admin_request (dfs, &body, &reply, err);
-    const Dfs__Policy *policy =
-        rc == 0 ? policy_list_find (reply->admin_reply, id) : NULL;
-    if (policy && policy->variant_of)
-        policy = policy_list_find (reply->admin_reply, policy->variant_of);
+    SCOPED Dfs__AdminReply *reply = NULL;
+    const int rc = search (dfs, &reply, err);
+    const Dfs__Policy *policy = reply ? policy_list_base (reply, id) : NULL;
     const Dfs__PolicyKeep *keep = policy && policy->keep ? policy->keep : &none;
     const uint32_t all[] = {keep->hourly, keep->daily, keep->weekly, keep->monthly,
                             keep->yearly};
     memcpy (counts, all, sizeof all);
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 
@@ -142,22 +107,15 @@ static dfs_policy_storage_t storage_of (const Dfs__Policy *policy)
 static int read_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
                          uint32_t *accepted, dfs_error_t *err)
 {
-    Dfs__Admin body = DFS__ADMIN__INIT;
-    Dfs__Envelope *reply = NULL;
+    SCOPED Dfs__AdminReply *reply = NULL;
+    int rc = client_ask (dfs, ADMIN (POLICIES), &reply, err);
+    const Dfs__Policy *policy = reply ? policy_list_base (reply, id) : NULL;
 
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
-    int rc = admin_request (dfs, &body, &reply, err);
-    const Dfs__Policy *policy =
-        rc == 0 ? policy_list_find (reply->admin_reply, id) : NULL;
-    if (policy && policy->variant_of)
-        policy = policy_list_find (reply->admin_reply, policy->variant_of);
     *accepted = policy && policy->storage ? policy->storage->accepted_replicas : 0;
     if (policy)
         *storage = storage_of (policy);
     else if (rc == 0)
         rc = fail (err, DFS_ENOENT, "policy %u does not exist", id);
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 

@@ -22,24 +22,13 @@ int client_report_backup (dfs_t *dfs, const char *name, bool directory,
                           Dfs__BackupEvent event, uint64_t max_age_ns,
                           const char *error, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpBackupReport report = DFS__OP_BACKUP_REPORT__INIT;
     char name_text[TEXT_SIZE], error_text[TEXT_SIZE];
-    call_t call;
+    Dfs__Op *op =
+        OP (backup_report, .name = printable (name, name_text), .event = event,
+            NONZERO (directory, directory), .max_age_ns = max_age_ns);
 
-    report.name = printable (name, name_text);
-    report.event = event;
-    report.has_directory = report.directory = directory;
-    report.max_age_ns = max_age_ns;
     if (event == DFS__BACKUP_EVENT__BACKUP_FAILED)
-        report.error =
+        op->backup_report->error =
             printable (error && *error ? error : "unknown error", error_text);
-    op.op_case = DFS__OP__OP_BACKUP_REPORT;
-    op.backup_report = &report;
-    int rc = call_begin (&call, dfs, err);
-    if (rc < 0)
-        return rc;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
+    return client_change (dfs, op, err);
 }

@@ -14,13 +14,12 @@ int dfs_programs (dfs_t *dfs, dfs_level_t *level,
                   int (*each) (const dfs_program_t *program, void *arg), void *arg,
                   dfs_error_t *err)
 {
-    Dfs__Envelope *env;
+    SCOPED Dfs__ClusterStatusReply *reply = NULL;
     bool more = each != NULL;
-    int rc = client_status_reply (dfs, &env, err);
+    int rc = client_status_reply (dfs, &reply, err);
 
     if (rc < 0)
         return rc;
-    const Dfs__ClusterStatusReply *reply = env->cluster_status_reply;
     if (level)
         *level = (dfs_level_t){.now = reply->has_level ? reply->level : LEVEL_FIRST,
                                .next = reply->level_next};
@@ -49,33 +48,10 @@ int dfs_programs (dfs_t *dfs, dfs_level_t *level,
 
         more = each (&program, arg) == 0;
     }
-    dfs__envelope__free_unpacked (env, NULL);
     return 0;
-}
-
-static int check_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
-{
-    (void)arg;
-    return env->body_case == DFS__ENVELOPE__BODY_ADMIN_REPLY
-               ? 0
-               : fail (err, DFS_EPROTO, "unexpected reply type from broker");
 }
 
 int dfs_upgrade (dfs_t *dfs, uint32_t level, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Admin body = DFS__ADMIN__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    body.action = DFS__ADMIN_ACTION__ADMIN_UPGRADE;
-    body.has_level = true;
-    body.level = level;
-    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
-    env.admin = &body;
-    rc = call_ask (&call, &env, 0, check_reply, NULL, err);
-    call_end (&call);
-    return rc;
+    return client_ask (dfs, ADMIN (UPGRADE, WITH (level, level)), NULL, err);
 }

@@ -212,18 +212,13 @@ int dfs_version_stat (dfs_t *dfs, const char *path, const char *id, dfs_xattr_t 
 static int copy_version (dfs_t *dfs, const dfs_attr_t *source, dfs_at_t to,
                          dfs_version_info_t *info, dfs_error_t *err)
 {
-    Dfs__OpClone body = DFS__OP_CLONE__INIT;
-    Dfs__Op op = DFS__OP__INIT;
     const dfs_at_t from = {source->inode, ""};
+    const uint64_t at = dfs->at;
+    const Dfs__Op *op =
+        OP (clone, AT (from, from), AT (to, to), NONZERO (at, at),
+            WITH (expected_version, source->version), WITH (object, true));
 
-    AT_PUT (body, from, from);
-    AT_PUT (body, to, to);
-    message_tell (&body, at, dfs->at);
-    message_set (&body, expected_version, source->version);
-    message_set (&body, object, true);
-    op.op_case = DFS__OP__OP_CLONE;
-    op.clone = &body;
-    return at_change_version (dfs, &op, to, NULL, info, err);
+    return at_change_version (dfs, op, to, NULL, info, err);
 }
 
 int dfs_version_restore (dfs_t *dfs, const char *path, const char *id,

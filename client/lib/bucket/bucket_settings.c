@@ -126,26 +126,21 @@ void dfs_bucket_clear (dfs_bucket_t *bucket)
 
 /* --- changing --- */
 
-static ProtobufCBinaryData bytes_of (const char *text)
-{
-    return at_path ((dfs_at_t){0, text});
-}
-
 static Dfs__LifecycleRule *describe_rule (const dfs_rule_t *from, arena_t *arena)
 {
     Dfs__LifecycleRule *to = arena_need (arena, sizeof *to);
 
     dfs__lifecycle_rule__init (to);
     to->id = from->id && *from->id ? from->id : NULL;
-    to->prefix = bytes_of (from->prefix);
+    to->prefix = BYTES (from->prefix);
     to->has_prefix = to->prefix.len > 0;
     to->n_tags = from->n_tags;
     to->tags = arena_need (arena, (from->n_tags + 1) * sizeof *to->tags);
     for (size_t i = 0; i < from->n_tags; i++) {
         Dfs__LifecycleTag *tag = to->tags[i] = arena_need (arena, sizeof *tag);
         dfs__lifecycle_tag__init (tag);
-        tag->key = bytes_of (from->tags[i].key);
-        tag->value = bytes_of (from->tags[i].value);
+        tag->key = BYTES (from->tags[i].key);
+        tag->value = BYTES (from->tags[i].value);
     }
     to->size_above = from->size_above;
     to->has_size_above = from->has_size_above || from->size_above;
@@ -205,12 +200,11 @@ static Dfs__Notifications *describe_notifications (dfs_t *dfs, const dfs_bucket_
 int dfs_bucket_set (dfs_t *dfs, const char *path, const dfs_bucket_t *bucket,
                     int fields, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
     Dfs__OpBucket body = DFS__OP_BUCKET__INIT;
     Dfs__DefaultRetention retention = DFS__DEFAULT_RETENTION__INIT;
     arena_t *arena = arena_new (SIZE_MAX);
 
-    body.path = bytes_of (path);
+    body.path = BYTES (path);
     body.has_versioning = (fields & DFS_BUCKET_VERSIONING) != 0;
     body.versioning = (Dfs__Versioning)bucket->versioning;
     body.has_object_lock = (fields & DFS_BUCKET_OBJECT_LOCK) != 0;
@@ -227,9 +221,7 @@ int dfs_bucket_set (dfs_t *dfs, const char *path, const dfs_bucket_t *bucket,
     body.has_split_links = body.split_links = (fields & DFS_BUCKET_SPLIT_LINKS) != 0;
     body.has_expected_version = (fields & DFS_BUCKET_IF_VERSION) != 0;
     body.expected_version = bucket->version;
-    op.op_case = DFS__OP__OP_BUCKET;
-    op.bucket = &body;
-    const int rc = at_change (dfs, &op, (dfs_at_t){0, path}, NULL, err);
+    const int rc = at_change (dfs, OP_OF (bucket, &body), err);
     arena_destroy (&arena);
     return rc;
 }

@@ -10,7 +10,7 @@
 typedef struct batch {
     dfs_events_t events;
     arena_t *arena;         /* holds the batch */
-    Dfs__Envelope *message; /* holds the texts */
+    Dfs__EventsReply *reply; /* holds the texts */
 } batch_t;
 
 static const char *text_of (const char *text)
@@ -39,19 +39,12 @@ static dfs_object_event_t take_event (const Dfs__ObjectEvent *from)
 static dfs_events_t *query (dfs_t *dfs, Dfs__Events *request, uint64_t after,
                             unsigned wait_ms, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *message;
+    Dfs__EventsReply *reply;
 
     message_tell (request, after, after);
     message_tell (request, wait_ms, wait_ms);
-    envelope_put (&env, &request->base);
-    if (client_query (dfs, &env, &message, err) < 0)
+    if (client_ask (dfs, request, &reply, err) < 0)
         return NULL;
-    if (message->body_case != DFS__ENVELOPE__BODY_EVENTS_REPLY) {
-        dfs__envelope__free_unpacked (message, NULL);
-        fail (err, DFS_EPROTO, "unexpected reply type from broker");
-        return NULL;
-    }
-    const Dfs__EventsReply *reply = message->events_reply;
     arena_t *arena = arena_new (SIZE_MAX);
     dfs_object_event_t **items =
         arena_need (arena, (reply->n_events + 1) * sizeof *items);
@@ -62,17 +55,15 @@ static dfs_events_t *query (dfs_t *dfs, Dfs__Events *request, uint64_t after,
         *items[i] = take_event (reply->events[i]);
     }
     *batch =
-        (batch_t){{items, reply->n_events, reply->next, reply->lost}, arena, message};
+        (batch_t){{items, reply->n_events, reply->next, reply->lost}, arena, reply};
     return &batch->events;
 }
 
 dfs_events_t *dfs_events_watch (dfs_t *dfs, const char *bucket, uint64_t after,
                                 unsigned wait_ms, dfs_error_t *err)
 {
-    Dfs__Events request = DFS__EVENTS__INIT;
-
-    message_set (&request, path, at_path ((dfs_at_t){0, bucket}));
-    return query (dfs, &request, after, wait_ms, err);
+    return query (dfs, MESSAGE (Events, events, WITH (path, BYTES (bucket))), after,
+                  wait_ms, err);
 }
 
 dfs_events_t *dfs_events_read (dfs_t *dfs, const char *target, uint64_t after,
@@ -112,7 +103,7 @@ void dfs_events_destroy (dfs_events_t **events_p)
         return;
     batch_t batch = *(batch_t *)*events_p;
 
-    dfs__envelope__free_unpacked (batch.message, NULL);
+    message_free (&batch.reply);
     arena_destroy (&batch.arena);
     *events_p = NULL;
 }
@@ -122,22 +113,17 @@ static void take_remaining (void *arg, const Dfs__OpResult *result)
     *(uint64_t *)arg = result->size;
 }
 
-static int change (dfs_t *dfs, const char *target, Dfs__OpEventQueue body,
-                   dfs_error_t *err)
+/* Repeats OP until the brokers have finished it. */
+static int change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
     uint64_t remaining = 1;
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
     if (rc < 0)
         return rc;
-    body.base.descriptor = &dfs__op_event_queue__descriptor;
-    body.target = (char *)(uintptr_t)target;
-    op.op_case = DFS__OP__OP_EVENT_QUEUE;
-    op.event_queue = &body;
     while (rc == 0 && remaining > 0)
-        rc = call_change (&call, &op, take_remaining, &remaining, err);
+        rc = call_change (&call, op, take_remaining, &remaining, err);
     call_end (&call);
     return rc;
 }
@@ -145,17 +131,18 @@ static int change (dfs_t *dfs, const char *target, Dfs__OpEventQueue body,
 int dfs_events_register (dfs_t *dfs, const char *target, uint32_t limit,
                          dfs_error_t *err)
 {
-    return change (dfs, target, (Dfs__OpEventQueue){.has_limit = true, .limit = limit},
-                   err);
+    return change (
+        dfs, OP (event_queue, .target = message_text (target), WITH (limit, limit)),
+        err);
 }
 
 int client_events_finish (dfs_t *dfs, const char *target, uint64_t sequence,
                           bool refused, dfs_error_t *err)
 {
-    Dfs__OpEventQueue body = {.has_acknowledged = true, .acknowledged = sequence};
-
-    message_tell (&body, refused, refused);
-    return change (dfs, target, body, err);
+    return change (dfs,
+                   OP (event_queue, .target = message_text (target),
+                       WITH (acknowledged, sequence), NONZERO (refused, refused)),
+                   err);
 }
 
 int dfs_events_acknowledge (dfs_t *dfs, const char *target, uint64_t sequence,
@@ -166,8 +153,9 @@ int dfs_events_acknowledge (dfs_t *dfs, const char *target, uint64_t sequence,
 
 int dfs_events_remove (dfs_t *dfs, const char *target, dfs_error_t *err)
 {
-    const Dfs__OpEventQueue body = {.has_remove = true, .remove = true};
+    const Dfs__Op *op =
+        OP (event_queue, .target = message_text (target), WITH (remove, true));
     const int rc = probe (dfs, target, false, err);
 
-    return rc < 0 ? rc : change (dfs, target, body, err);
+    return rc < 0 ? rc : change (dfs, op, err);
 }

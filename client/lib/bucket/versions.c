@@ -138,22 +138,15 @@ int dfs_versions_remove (dfs_t *dfs, dfs_removal_t *removals, size_t n,
 int dfs_version_set_lock (dfs_t *dfs, const char *path, const char *id,
                           const dfs_object_lock_t *lock, int fields, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpObjectLock body = DFS__OP_OBJECT_LOCK__INIT;
-    const dfs_at_t at = {0, path};
+    const bool retention = fields & DFS_OBJECT_RETENTION;
+    const bool retains = retention && lock->mode != DFS_RETENTION_NONE;
+    const Dfs__Op *op =
+        OP (object_lock, .path = BYTES (path), .has_version_id = id != NULL,
+            .version_id = BYTES (id), NONZERO (set_retention, retention),
+            .has_mode = retains, .mode = (Dfs__RetentionMode)lock->mode,
+            .has_until_ns = retains, .until_ns = lock->until_ns,
+            .has_hold = (fields & DFS_OBJECT_LEGAL_HOLD) != 0, .hold = lock->legal_hold,
+            NONZERO (bypass, (fields & DFS_OBJECT_BYPASS) != 0));
 
-    AT_PUT (body, path, at);
-    body.has_version_id = id != NULL;
-    body.version_id = at_path ((dfs_at_t){0, id});
-    body.has_set_retention = body.set_retention = (fields & DFS_OBJECT_RETENTION) != 0;
-    body.has_mode = body.has_until_ns =
-        body.set_retention && lock->mode != DFS_RETENTION_NONE;
-    body.mode = (Dfs__RetentionMode)lock->mode;
-    body.until_ns = lock->until_ns;
-    body.has_hold = (fields & DFS_OBJECT_LEGAL_HOLD) != 0;
-    body.hold = lock->legal_hold;
-    body.has_bypass = body.bypass = (fields & DFS_OBJECT_BYPASS) != 0;
-    op.op_case = DFS__OP__OP_OBJECT_LOCK;
-    op.object_lock = &body;
-    return at_change (dfs, &op, at, NULL, err);
+    return at_change (dfs, op, err);
 }

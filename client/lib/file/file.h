@@ -75,7 +75,7 @@ struct dfs_file {
     /* The lock of the file table guards these members. */
     TAILQ_ENTRY (dfs_file) link; /* in the file table, if INODE is set */
     unsigned refs;
-    bool kept; /* the file is unlinked, and the session keeps it alive */
+    atomic_bool kept; /* the file is unlinked, and the session keeps it alive */
 
     pthread_mutex_t lock;      /* guards the remaining members */
     dfs_attr_t attr;           /* of the newest known version */

@@ -12,11 +12,10 @@
 
 #define RELOADS_MAX 8 /* retries after the source version has expired */
 
-static int on_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_extents (void *arg, const void *reply, dfs_error_t *err)
 {
-    if (env->body_case != DFS__ENVELOPE__BODY_EXTENTS_REPLY)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    const Dfs__ExtentsReply *body = env->extents_reply;
+    const Dfs__ExtentsReply *body = reply;
+
     return extents_add (arg, body->extents, body->n_extents, body->inline_,
                         body->n_inline_, body->has_more && body->more, err);
 }
@@ -24,21 +23,11 @@ static int on_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 int file_fetch_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
                         extents_t *extents, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Extents body = DFS__EXTENTS__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
+    const ProtobufCBinaryData handle = DATA (version->handle, version->handle_len);
 
-    if (rc < 0)
-        return rc;
-    body.handle.data = (uint8_t *)(uintptr_t)version->handle;
-    body.handle.len = version->handle_len;
-    body.offset = offset;
-    env.body_case = DFS__ENVELOPE__BODY_EXTENTS;
-    env.extents = &body;
-    rc = call_ask (&call, &env, 0, on_extents, extents, err);
-    call_end (&call);
-    return rc;
+    return client_ask_with (
+        dfs, MESSAGE (Extents, extents, .handle = handle, .offset = offset), on_extents,
+        extents, err);
 }
 
 /* Gets the newest version of FROM, or the fixed version of a file of dfs_file_open. */

@@ -116,9 +116,7 @@ void file_entry_build (file_commit_t *self)
     if (runs->append || self->if_version) /* these overwrite nothing */
         entry->pending.fence.version = 0;
     pthread_mutex_unlock (&self->file->lock);
-    dfs__op__init (&entry->op);
-    entry->op.op_case = DFS__OP__OP_WRITE;
-    entry->op.write = &entry->body;
+    entry->op = *OP_OF (write, &entry->body);
     entry->pending.request = &entry->op;
     entry->pending.locks_lost = &self->file->locks_lost;
     dfs__op_write__init (&entry->body);

@@ -90,18 +90,14 @@ int64_t dfs_file_seek (dfs_file_t *self, uint64_t offset, bool hole, dfs_error_t
 static int extend_in_cluster (dfs_file_t *self, uint64_t size, dfs_error_t *err)
 {
     const dfs_at_t at = {self->inode, ""};
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpWrite body = DFS__OP_WRITE__INIT;
 
-    AT_PUT (body, path, at);
-    body.has_min_size = body.has_expected_generation = true;
-    body.min_size = size;
     pthread_mutex_lock (&self->lock);
-    body.expected_generation = self->attr.generation;
+    const uint64_t generation = self->attr.generation;
     pthread_mutex_unlock (&self->lock);
-    op.op_case = DFS__OP__OP_WRITE;
-    op.write = &body;
-    int rc = at_change (self->dfs, &op, at, NULL, err);
+    int rc = at_change (self->dfs,
+                        OP (write, AT (path, at), WITH (min_size, size),
+                            WITH (expected_generation, generation)),
+                        err);
     return rc < 0 ? rc : file_reload (self, err);
 }
 

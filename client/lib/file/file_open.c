@@ -91,15 +91,9 @@ int file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX
 
 void file_release (dfs_t *dfs, uint64_t inode)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
     dfs_error_t err;
 
-    body.inodes = &inode;
-    body.n_inodes = 1;
-    op.op_case = DFS__OP__OP_RELEASE;
-    op.release = &body;
-    if (at_change (dfs, &op, (dfs_at_t){inode, ""}, NULL, &err) < 0)
+    if (at_change (dfs, OP (release, .inodes = &inode, .n_inodes = 1), &err) < 0)
         client_log (dfs, LOG_WARN, "release inode=%llu err=\"%s\"",
                     (unsigned long long)inode, err.text);
 }

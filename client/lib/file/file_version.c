@@ -29,18 +29,12 @@ void file_note_draft (dfs_file_t *self)
 
 int dfs_file_end_version (dfs_file_t *self, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
-
     if (!self->has_draft)
         return 0;
     const bool wrote = atomic_exchange (&self->wrote_draft, false);
-    body.inodes = &self->inode;
-    body.n_inodes = 1;
-    body.has_drafts = body.drafts = true;
-    op.op_case = DFS__OP__OP_RELEASE;
-    op.release = &body;
-    const int rc = at_change (self->dfs, &op, (dfs_at_t){self->inode, ""}, NULL, err);
+    const int rc = at_change (
+        self->dfs,
+        OP (release, .inodes = &self->inode, .n_inodes = 1, WITH (drafts, true)), err);
     if (rc < 0 && wrote)
         self->wrote_draft = true;
     else if (rc == 0)

@@ -10,6 +10,7 @@
 #include "client/lib/get/get.h"
 #include "client/lib/session/conn_private.h"
 #include "client/lib/session/loop.h"
+#include "msgs/transport/envelope.h"
 
 /* The background tasks of the old process use a few more IDs before it ends, and their
  * replies can reach the new one. */
@@ -106,14 +107,12 @@ static void begin_closing (op_t *op)
 static void close_old_streams (op_t *op, bool new_session)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Cancel everything = DFS__CANCEL__INIT;
     zmq_msg_t msg;
 
     env.version = 1;
     env.has_session = true;
     env.session = op->dfs->session;
-    env.body_case = DFS__ENVELOPE__BODY_CANCEL;
-    env.cancel = &everything;
+    envelope_put (&env, &MESSAGE (Cancel, cancel)->base); /* cancels everything */
     zmq_msg_init_size (&msg, dfs__envelope__get_packed_size (&env));
     dfs__envelope__pack (&env, zmq_msg_data (&msg));
     if (new_session || conn_send (op->dfs->conn, &msg) < 0)

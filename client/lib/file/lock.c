@@ -14,7 +14,6 @@
 #include "common/units.h"
 #include "msgs/features.h"
 #include "msgs/reason.h"
-#include "msgs/transport/envelope.h"
 
 #define BACKOFF_MIN   (2 * MS)
 #define BACKOFF_MAX   (500 * MS)
@@ -23,14 +22,9 @@
 
 int lock_release_inodes (dfs_t *dfs, uint64_t *inodes, size_t n, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
-
-    op.op_case = DFS__OP__OP_RELEASE;
-    op.release = &body;
-    for (body.inodes = inodes;; body.inodes += RELEASE_MAX, n -= RELEASE_MAX) {
-        body.n_inodes = n < RELEASE_MAX ? n : RELEASE_MAX;
-        const int rc = at_change (dfs, &op, (dfs_at_t){0, ""}, NULL, err);
+    for (;; inodes += RELEASE_MAX, n -= RELEASE_MAX) {
+        const int rc = at_change (
+            dfs, OP (release, .inodes = inodes, .n_inodes = MIN (n, RELEASE_MAX)), err);
         if (rc < 0 || n <= RELEASE_MAX)
             return rc;
     }
@@ -127,13 +121,15 @@ static int send_lock (call_t *call, const Dfs__Op *op, attempt_t *attempt,
     return rc == DFS_ESTALE && unlocks ? 0 : rc; /* the file was removed */
 }
 
-static int on_test_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_test_reply (void *arg, const void *body, dfs_error_t *err)
 {
-    if (env->body_case != DFS__ENVELOPE__BODY_STAT_REPLY || !env->stat_reply->lock)
+    const Dfs__StatReply *reply = body;
+
+    if (!reply->lock)
         return fail (err, DFS_EVERSION, "the broker has ignored a lock test");
-    if (env->stat_reply->lock->type == DFS__LOCK_TYPE__LOCK_NONE)
+    if (reply->lock->type == DFS__LOCK_TYPE__LOCK_NONE)
         return 0;
-    copy_lock (env->stat_reply->lock, arg);
+    copy_lock (reply->lock, arg);
     return fail_reason (err, DFS_EINUSE, REASON_FILE_LOCKED);
 }
 
@@ -141,19 +137,14 @@ static int on_test_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 static int test_by_read (call_t *call, Dfs__OpLock *test, dfs_lock_t *conflict,
                          dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Stat body = DFS__STAT__INIT;
-    ProtobufCBinaryData path = at_path ((dfs_at_t){0, ""});
+    const uint32_t uid = call->caller.author_only ? 0 : call->caller.uid;
+    Dfs__Stat *request = MESSAGE (Stat, stat, .paths = &BYTES (""), .n_paths = 1,
+                                  .path_bases = &test->inode, .n_path_bases = 1,
+                                  .lock = test->lock, NONZERO (lock_uid, uid));
 
     if (client_facts (call->dfs).level_max < FEATURE_LOCK_READS || call->dfs->at)
         return DFS_EVERSION;
-    body.paths = &path;
-    body.path_bases = &test->inode;
-    body.n_paths = body.n_path_bases = 1;
-    body.lock = test->lock;
-    message_tell (&body, lock_uid, call->caller.author_only ? 0 : call->caller.uid);
-    envelope_put (&env, &body.base);
-    return call_ask (call, &env, 0, on_test_reply, conflict, err);
+    return call_ask (call, request, on_test_reply, conflict, err);
 }
 
 /* GRANT is NULL for a test. FORMER is as in lock_take. */
@@ -161,8 +152,6 @@ static int request_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait
                          const lock_proof_t *former, lock_grant_t *grant,
                          dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpLock body = DFS__OP_LOCK__INIT;
     Dfs__Lock wanted;
     const dfs_lock_t requested = *lock;
     attempt_t attempt = {.dfs = dfs,
@@ -177,19 +166,16 @@ static int request_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait
     if (rc < 0)
         return rc;
     lock_to_message (lock, &wanted);
-    body.inode = inode;
-    body.lock = &wanted;
-    message_tell (&body, test, !grant);
-    message_tell (&body, former_session, former ? former->session : 0);
-    message_tell (&body, former_token, former ? former->token : 0);
-    op.op_case = DFS__OP__OP_LOCK;
-    op.lock = &body;
+    const Dfs__Op *op =
+        OP (lock, .inode = inode, .lock = &wanted, NONZERO (test, !grant),
+            NONZERO (former_session, former ? former->session : 0),
+            NONZERO (former_token, former ? former->token : 0));
     if (!grant && !wait &&
-        (rc = test_by_read (&call, &body, lock, err)) != DFS_EVERSION) {
+        (rc = test_by_read (&call, op->lock, lock, err)) != DFS_EVERSION) {
         call_end (&call);
         return rc;
     }
-    while ((rc = send_lock (&call, &op, &attempt, err)) == DFS_EINUSE && wait) {
+    while ((rc = send_lock (&call, op, &attempt, err)) == DFS_EINUSE && wait) {
         if (!call_pause (&call, backoff)) {
             rc = fail (err, DFS_ECANCELED, "canceled");
             break;
@@ -223,22 +209,4 @@ int dfs_lock_stat (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, dfs_attr_t *att
 
     *attr = grant.attr;
     return rc;
-}
-
-int lock_list (dfs_t *dfs, uint64_t inode, Dfs__Envelope **reply, dfs_error_t *err)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Stat body = DFS__STAT__INIT;
-    ProtobufCBinaryData path = at_path ((dfs_at_t){0, ""});
-
-    body.paths = &path;
-    body.path_bases = &inode;
-    body.n_paths = body.n_path_bases = 1;
-    message_set (&body, lock_holders, true);
-    envelope_put (&env, &body.base);
-    const int rc = client_query (dfs, &env, reply, err);
-    if (rc < 0 || (*reply)->body_case == DFS__ENVELOPE__BODY_STAT_REPLY)
-        return rc;
-    dfs__envelope__free_unpacked (*reply, NULL);
-    return fail (err, DFS_EPROTO, "unexpected reply type from broker");
 }

@@ -406,12 +406,10 @@ static void check_token (dfs_t *dfs)
 static void send_ping (dfs_t *dfs)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Ping body = DFS__PING__INIT;
     zmq_msg_t msg;
 
     env.version = ENVELOPE_VERSION;
-    env.body_case = DFS__ENVELOPE__BODY_PING;
-    env.ping = &body;
+    envelope_put (&env, &MESSAGE (Ping, ping)->base);
     zmq_msg_init_size (&msg, dfs__envelope__get_packed_size (&env));
     dfs__envelope__pack (&env, zmq_msg_data (&msg));
     if (conn_send (dfs->conn, &msg) < 0)

@@ -11,6 +11,7 @@ static file_state_t get_state (const dfs_file_t *self)
 {
     return (file_state_t){.rewriting = self->dirty.emptied,
                           .rewritten = self->rewritten,
+                          .orphan = self->kept && self->attr.nlink == 0,
                           .write_error = self->write_error,
                           .failed_end = self->failed_end,
                           .commit_error = self->commit_error,

@@ -400,7 +400,7 @@ static void fetch_done (void *arg, int code, const Dfs__Envelope *reply,
         next = TAILQ_NEXT (piece, link);
         if (piece->seq == reply->seq)
             nowhere (piece, code < 0 ? code : DFS_EPROTO,
-                     code < 0 ? err->text : "unexpected reply type from broker");
+                     code < 0 ? err->text : WRONG_REPLY);
     }
 }
 

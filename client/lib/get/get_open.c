@@ -76,7 +76,8 @@ static void opened (get_file_t *file, const Dfs__OpenResult *result)
     else
         file->get->progress.bytes_total += file->end - file->begin;
     file->target.hooks = file->get->hooks;
-    file->target.stored = &file->stored;
+    if (file->get->hooks && file->get->hooks->sets_attributes)
+        file->target.stored = &file->stored;
     get_file_stage (file, FILE_CUTTING);
     get_file_step (file);
 }
@@ -98,8 +99,7 @@ static void open_done (void *arg, int code, const Dfs__Envelope *reply,
         if (!good) {
             get->opened_items++;
             get_file_failed (file, code < 0 ? code : DFS_EPROTO,
-                             code < 0 ? err->text
-                                      : "unexpected reply type from broker");
+                             code < 0 ? err->text : WRONG_REPLY);
             get_file_stage (file, FILE_CUTTING);
             get_file_step (file);
         } else if (i < reply->opened->n_results)
@@ -179,7 +179,7 @@ static void extents_done (void *arg, int code, const Dfs__Envelope *reply,
     else if (code < 0)
         get_file_failed (file, code, err->text);
     else if (reply->body_case != DFS__ENVELOPE__BODY_EXTENTS_REPLY)
-        get_file_failed (file, DFS_EPROTO, "unexpected reply type from broker");
+        get_file_failed (file, DFS_EPROTO, WRONG_REPLY);
     else {
         const Dfs__ExtentsReply *body = reply->extents_reply;
         extents_trim (&file->extents, file->next);
@@ -225,7 +225,7 @@ static void handle_done (void *arg, int code, const Dfs__Envelope *reply,
         get_file_failed (file, code, err->text);
     else if (reply->body_case != DFS__ENVELOPE__BODY_OPENED ||
              reply->opened->n_results != 1)
-        get_file_failed (file, DFS_EPROTO, "unexpected reply type from broker");
+        get_file_failed (file, DFS_EPROTO, WRONG_REPLY);
     else if (take_result (file, reply->opened->results[0], &local) < 0)
         get_file_failed (file, local.code, local.text);
     file->stale = false;

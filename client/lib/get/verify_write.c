@@ -285,7 +285,7 @@ static int set_attributes (target_t *self, uint64_t size, uint32_t mode,
         return rc;
     if (mode == UINT32_MAX)
         mode = 0666 & ~io_umask ();
-    if (fchmod (self->fd, mode & (self->hooks ? 0700 : 0777)) != 0)
+    if (fchmod (self->fd, mode & (self->stored ? 0700 : 0777)) != 0)
         return fail_errno (err, "set the mode of %s", self->path);
     if (mtime_ns != UINT64_MAX) {
         struct timespec times[2] = {

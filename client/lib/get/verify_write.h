@@ -30,7 +30,7 @@ typedef struct target {
     uint8_t *memory;  /* borrowed */
     dfs_take_f *take; /* not NULL: TARGET_STREAM is this function */
     void *take_arg;
-    /* If not NULL, HOOKS give a TARGET_FILE its permissions, according to STORED. */
+    /* If STORED is not NULL, HOOKS give a TARGET_FILE its permissions from it. */
     const archive_get_hooks_t *hooks;
     const archive_attributes_t *stored;
 } target_t;

@@ -13,7 +13,6 @@
 #include "common/clock.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
-#include "msgs/transport/envelope.h"
 
 #define POLL_MIN (1 * MS)
 #define POLL_MAX (250 * MS)
@@ -32,20 +31,9 @@ static void save_job (void *job, const Dfs__OpResult *result)
 int erase_start (dfs_t *dfs, const char *path, uint64_t up_to, uint64_t *job,
                  dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpErase body = DFS__OP_ERASE__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    op.op_case = DFS__OP__OP_ERASE;
-    op.erase = &body;
-    body.path = at_path ((dfs_at_t){0, path});
-    message_tell (&body, up_to, up_to);
-    rc = call_change (&call, &op, save_job, job, err);
-    call_end (&call);
-    return rc;
+    return client_change_with (dfs,
+                               OP (erase, .path = BYTES (path), NONZERO (up_to, up_to)),
+                               save_job, job, NULL, err);
 }
 
 int dfs_erase (dfs_t *dfs, const char *path, uint64_t up_to, dfs_error_t *err)
@@ -77,13 +65,12 @@ static void copy_report (const Dfs__EraseReport *from, const char *top,
 }
 
 /* Runs in the I/O thread. */
-static int on_job_state (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+static int on_job_state (void *arg, const void *body, dfs_error_t *err)
 {
     job_progress_t *progress = arg;
+    const Dfs__JobStateReply *state = body;
 
-    if (reply->body_case != DFS__ENVELOPE__BODY_JOB_STATE_REPLY)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    const Dfs__JobStateReply *state = reply->job_state_reply;
+    (void)err;
     progress->running = state->running;
     progress->has_report = state->erasure != NULL;
     if (state->erasure)
@@ -97,13 +84,10 @@ static int poll_job (call_t *call, uint64_t job, job_progress_t *progress,
                      dfs_error_t *err)
 {
     const uint64_t began = clock_mono ();
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__JobState body = DFS__JOB_STATE__INIT;
+    Dfs__JobState *request = MESSAGE (JobState, job_state, .job = job);
 
-    body.job = job;
-    envelope_put (&env, &body.base);
     for (;;) {
-        int rc = call_ask (call, &env, 0, on_job_state, progress, err);
+        int rc = call_ask (call, request, on_job_state, progress, err);
         const uint64_t waited = clock_mono () - began;
         if (rc < 0 || !progress->running)
             return rc;
@@ -119,11 +103,10 @@ static int poll_job (call_t *call, uint64_t job, job_progress_t *progress,
 /* Stores the name of the policy, or its ID if the name cannot be found. */
 static void name_policy (dfs_t *dfs, dfs_erase_report_t *report)
 {
-    Dfs__Envelope *reply = NULL;
-    const Dfs__Policy *policy =
-        policy_list_query (dfs, &reply, NULL) == 0
-            ? policy_list_find (reply->admin_reply, report->policy)
-            : NULL;
+    SCOPED Dfs__AdminReply *reply = NULL;
+    const Dfs__Policy *policy = client_ask (dfs, ADMIN (POLICIES), &reply, NULL) == 0
+                                    ? policy_list_find (reply, report->policy)
+                                    : NULL;
 
     if (policy)
         snprintf (report->lock_name, sizeof report->lock_name, "%s",
@@ -131,8 +114,6 @@ static void name_policy (dfs_t *dfs, dfs_erase_report_t *report)
     else
         snprintf (report->lock_name, sizeof report->lock_name, "%" PRIu32,
                   report->policy);
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
 }
 
 static int fail_locked (const dfs_erase_report_t *report, dfs_error_t *err)

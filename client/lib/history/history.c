@@ -41,24 +41,15 @@ static int history_local (dfs_t *dfs, const char *path, bool by_name, size_t max
                           int (*each) (const dfs_event_t *event, void *arg), void *arg,
                           dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__History body = DFS__HISTORY__INIT;
-    Dfs__Envelope *reply = NULL;
+    SCOPED Dfs__HistoryReply *reply = NULL;
+    const uint32_t limit = (uint32_t)(max < UINT32_MAX ? max : UINT32_MAX);
+    int rc = client_ask (dfs,
+                         MESSAGE (History, history, .path = BYTES (path),
+                                  NONZERO (name, by_name), NONZERO (limit, limit)),
+                         &reply, err);
 
-    body.path.data = (uint8_t *)(uintptr_t)path;
-    body.path.len = strlen (path);
-    body.has_name = body.name = by_name;
-    body.has_limit = max > 0;
-    body.limit = (uint32_t)(max < UINT32_MAX ? max : UINT32_MAX);
-    env.body_case = DFS__ENVELOPE__BODY_HISTORY;
-    env.history = &body;
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_HISTORY_REPLY)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (size_t i = 0; rc == 0 && i < reply->history_reply->n_rows; i++)
-        rc = report_event (reply->history_reply->rows[i], each, arg);
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
+    for (size_t i = 0; rc == 0 && i < reply->n_rows; i++)
+        rc = report_event (reply->rows[i], each, arg);
     return rc;
 }
 
@@ -74,11 +65,6 @@ int dfs_history (dfs_t *dfs, const char *path, bool by_name, size_t max,
 }
 
 /* --- removed names --- */
-
-typedef struct page {
-    uint8_t cursor[8192];
-    size_t len;
-} page_t;
 
 static int report_removed (const Dfs__Listing *page,
                            int (*each) (const dfs_removed_t *removed, void *arg),
@@ -106,40 +92,20 @@ int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
                  int (*each) (const dfs_removed_t *removed, void *arg), void *arg,
                  dfs_error_t *err)
 {
-    page_t *at = memory_zalloc (sizeof *at);
-    bool more = true, omits = false;
-    int rc = 0;
+    Dfs__List *request = MESSAGE (List, list, .path = BYTES (path),
+                                  WITH (recursive, recursive), WITH (removed, true));
+    SCOPED Dfs__Listing *page = NULL;
+    bool omits = false;
 
-    while (rc == 0 && more) {
-        Dfs__Envelope env = DFS__ENVELOPE__INIT;
-        Dfs__List body = DFS__LIST__INIT;
-        Dfs__Envelope *reply = NULL;
+    do {
+        SCOPED Dfs__Listing *previous = page; /* holds the cursor */
+        int rc = client_ask (dfs, request, &page, err);
 
-        body.path.data = (uint8_t *)(uintptr_t)path;
-        body.path.len = strlen (path);
-        body.has_recursive = body.has_removed = body.removed = true;
-        body.recursive = recursive;
-        body.has_cursor = at->len > 0;
-        body.cursor.data = at->cursor;
-        body.cursor.len = at->len;
-        env.body_case = DFS__ENVELOPE__BODY_LIST;
-        env.list = &body;
-        rc = client_query (dfs, &env, &reply, err);
-        if (rc == 0 && (reply->body_case != DFS__ENVELOPE__BODY_LISTING ||
-                        reply->listing->cursor.len > sizeof at->cursor))
-            rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-        if (rc == 0) {
-            const Dfs__Listing *page = reply->listing;
-            more = page->has_cursor;
-            omits |= page->has_overlong;
-            at->len = page->cursor.len;
-            if (at->len > 0)
-                memcpy (at->cursor, page->cursor.data, at->len);
-            rc = report_removed (page, each, arg);
-        }
-        if (reply)
-            dfs__envelope__free_unpacked (reply, NULL);
-    }
-    free (at);
-    return rc || !omits ? rc : fail (err, DFS_ENAMETOOLONG, "omitted overlong paths");
+        if (rc < 0 || (rc = report_removed (page, each, arg)))
+            return rc;
+        omits |= page->has_overlong;
+        request->has_cursor = page->cursor.len > 0;
+        request->cursor = page->cursor;
+    } while (page->has_cursor);
+    return omits ? fail (err, DFS_ENAMETOOLONG, "omitted overlong paths") : 0;
 }

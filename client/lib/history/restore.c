@@ -93,8 +93,7 @@ static int undo_rewrite (rewrites_t *self, const char *path)
     const uint64_t point = self->step->rewrites_after;
     const bool dry = self->options->flags & DFS_RESTORE_DRY_RUN;
     const dfs_at_t at = {0, path};
-    Dfs__OpClone clone = DFS__OP_CLONE__INIT;
-    Dfs__Op op = DFS__OP__INIT;
+    const Dfs__Op *op = OP (clone, AT (from, at), AT (to, at), WITH (at, point));
     dfs_attr_t attr;
     int rc = dfs_at_stat (self->dfs, at, false, &attr, &self->failure);
 
@@ -104,11 +103,7 @@ static int undo_rewrite (rewrites_t *self, const char *path)
         !dry && attr.version == self->step->version && attr.generation <= point;
     if (!attr.key_id || attr.layout <= point || (attr.version > point && !revived))
         return 0;
-    clone.from = clone.to = at_path (at);
-    message_set (&clone, at, point);
-    op.op_case = DFS__OP__OP_CLONE;
-    op.clone = &clone;
-    rc = dry ? 0 : at_change (self->dfs, &op, at, NULL, &self->failure);
+    rc = dry ? 0 : at_change (self->dfs, op, &self->failure);
     if (rc == 0 && !revived && self->options->report)
         self->options->report->changed++;
     /* The broker has already reported the mirrors and the files that it has skipped. */
@@ -151,37 +146,27 @@ int dfs_restore (dfs_t *dfs, const char *path, const dfs_restore_options_t *opti
                  uint64_t *version, dfs_error_t *err)
 {
     static const dfs_restore_options_t none = {0};
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpRestore body = DFS__OP_RESTORE__INIT;
     step_t step = {0};
     call_t call;
 
     if (!options)
         options = &none;
     const char *to = options->to ? options->to : path;
-    op.op_case = DFS__OP__OP_RESTORE;
-    op.restore = &body;
-    body.path.data = (uint8_t *)(uintptr_t)path;
-    body.path.len = strlen (path);
-    body.to.data = (uint8_t *)(uintptr_t)to;
-    body.to.len = strlen (to);
-    body.has_at = options->at != 0;
-    body.at = options->at;
-    body.has_no_replace = body.no_replace = options->no_replace;
-    body.max_records = STEP_RECORDS;
-    message_tell (&body, partial, (options->flags & DFS_RESTORE_PARTIAL) != 0);
-    message_tell (&body, dry_run, (options->flags & DFS_RESTORE_DRY_RUN) != 0);
-    message_tell (&body, permissions, (options->flags & DFS_RESTORE_PERMISSIONS) != 0);
+    Dfs__Op *op =
+        OP (restore, .path = BYTES (path), .to = BYTES (to), NONZERO (at, options->at),
+            NONZERO (no_replace, options->no_replace), .max_records = STEP_RECORDS,
+            NONZERO (partial, (options->flags & DFS_RESTORE_PARTIAL) != 0),
+            NONZERO (dry_run, (options->flags & DFS_RESTORE_DRY_RUN) != 0),
+            NONZERO (permissions, (options->flags & DFS_RESTORE_PERMISSIONS) != 0));
     if (options->report)
         *options->report = (dfs_restore_report_t){0};
     int rc = call_begin (&call, dfs, err);
     if (rc < 0)
         return rc;
     do {
-        rc = call_change (&call, &op, use_step, &step, err);
+        rc = call_change (&call, op, use_step, &step, err);
         pass_report (&step, options);
-        body.has_job = true;
-        body.job = step.job;
+        message_set (op->restore, job, step.job);
     } while (rc == 0 && step.job);
     call_end (&call);
     if (rc < 0 && step.job & RESTORE_DECIDED)

@@ -8,6 +8,7 @@
 #include "client/lib/history/policy_list.h"
 #include "client/lib/history/time_spec.h"
 #include "client/lib/session/client.h"
+#include "msgs/transport/envelope.h"
 
 static void use_version (void *arg, const Dfs__OpResult *result)
 {
@@ -16,15 +17,8 @@ static void use_version (void *arg, const Dfs__OpResult *result)
 
 static int change (dfs_t *dfs, const Dfs__Op *op, uint64_t *version, dfs_error_t *err)
 {
-    uint64_t ignored;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    rc = call_change (&call, op, use_version, version ? version : &ignored, err);
-    call_end (&call);
-    return rc;
+    return client_change_with (dfs, op, use_version, version ? version : &(uint64_t){0},
+                               NULL, err);
 }
 
 int dfs_snapshot_create (dfs_t *dfs, const char *name,
@@ -32,9 +26,6 @@ int dfs_snapshot_create (dfs_t *dfs, const char *name,
                          dfs_error_t *err)
 {
     static const dfs_snapshot_options_t none = {0};
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpSnapshot body = DFS__OP_SNAPSHOT__INIT;
-    uint32_t policy;
 
     if (time_spec_is_keyword (name))
         return fail (err, DFS_EINVAL,
@@ -43,30 +34,18 @@ int dfs_snapshot_create (dfs_t *dfs, const char *name,
                      name);
     if (!options)
         options = &none;
-    policy = options->policy;
-    op.op_case = DFS__OP__OP_SNAPSHOT;
-    op.snapshot = &body;
-    body.name = (char *)(uintptr_t)name;
-    body.has_at = options->at != 0;
-    body.at = options->at;
-    body.n_policies = policy != 0;
-    body.policies = &policy;
-    body.has_for_ns = options->for_ns != 0;
-    body.for_ns = options->for_ns;
-    body.has_lock_ns = options->lock_ns != 0;
-    body.lock_ns = options->lock_ns;
-    return change (dfs, &op, version, err);
+    uint32_t policy = options->policy;
+    return change (dfs,
+                   OP (snapshot, .name = message_text (name), NONZERO (at, options->at),
+                       .policies = &policy, .n_policies = policy != 0,
+                       NONZERO (for_ns, options->for_ns),
+                       NONZERO (lock_ns, options->lock_ns)),
+                   version, err);
 }
 
 int dfs_snapshot_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpSnapshotRemove body = DFS__OP_SNAPSHOT_REMOVE__INIT;
-
-    op.op_case = DFS__OP__OP_SNAPSHOT_REMOVE;
-    op.snapshot_remove = &body;
-    body.name = (char *)(uintptr_t)name;
-    return change (dfs, &op, NULL, err);
+    return change (dfs, OP (snapshot_remove, .name = message_text (name)), NULL, err);
 }
 
 static int report_snapshot (const Dfs__SnapshotRow *row,
@@ -90,48 +69,26 @@ static int report_snapshot (const Dfs__SnapshotRow *row,
 int dfs_snapshots (dfs_t *dfs, int (*each) (const dfs_snapshot_t *snapshot, void *arg),
                    void *arg, dfs_error_t *err)
 {
-    Dfs__Snapshots body = DFS__SNAPSHOTS__INIT;
+    Dfs__Snapshots request = DFS__SNAPSHOTS__INIT;
     char name[256] = "";
-    bool more = true;
     int rc = 0;
 
-    while (rc == 0 && more) {
-        Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-        env.body_case = DFS__ENVELOPE__BODY_SNAPSHOTS;
-        env.snapshots = &body;
-        rc = client_query (dfs, &env, &reply, err);
-        if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_SNAPSHOTS_REPLY)
-            rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-        const Dfs__SnapshotsReply *page = rc == 0 ? reply->snapshots_reply : NULL;
-        for (size_t i = 0; page && rc == 0 && i < page->n_rows; i++) {
+    for (bool more = true; more;) {
+        SCOPED Dfs__SnapshotsReply *page = NULL;
+
+        rc = client_ask (dfs, &request, &page, err);
+        for (size_t i = 0; rc == 0 && i < page->n_rows; i++) {
             rc = report_snapshot (page->rows[i], each, arg);
-            body.has_from = true;
-            body.from = page->rows[i]->index;
+            message_set (&request, from, page->rows[i]->index);
             memccpy (name, page->rows[i]->name, 0, sizeof name - 1);
-            body.from_name = name;
+            request.from_name = name;
         }
-        more = page && page->more && page->n_rows > 0;
-        if (reply)
-            dfs__envelope__free_unpacked (reply, NULL);
+        more = rc == 0 && page->more && page->n_rows > 0;
     }
     return rc;
 }
 
 /* --- retention settings --- */
-
-int policy_list_query (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Admin body = DFS__ADMIN__INIT;
-
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
-    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
-    env.admin = &body;
-    int rc = client_query (dfs, &env, reply, err);
-    return rc == 0 && (*reply)->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY
-               ? fail (err, DFS_EPROTO, "unexpected reply type from broker")
-               : rc;
-}
 
 const Dfs__Policy *policy_list_find (const Dfs__AdminReply *all, uint32_t id)
 {
@@ -139,6 +96,14 @@ const Dfs__Policy *policy_list_find (const Dfs__AdminReply *all, uint32_t id)
         if (all->policies[i]->id == id)
             return all->policies[i];
     return NULL;
+}
+
+const Dfs__Policy *policy_list_base (const Dfs__AdminReply *all, uint32_t id)
+{
+    const Dfs__Policy *found = policy_list_find (all, id);
+
+    return found && found->variant_of ? policy_list_find (all, found->variant_of)
+                                      : found;
 }
 
 /* Describes the former locks of POLICY that are still in force at the time RUNNING. */
@@ -158,21 +123,19 @@ static void describe_former_locks (const Dfs__Policy *policy, uint64_t running,
 int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
                      dfs_error_t *err)
 {
-    Dfs__Envelope *reply = NULL;
-    int rc = policy_list_query (dfs, &reply, err);
-    const Dfs__Policy *found =
-        rc == 0 ? policy_list_find (reply->admin_reply, policy) : NULL;
-    const uint32_t base = found ? found->variant_of : 0;
-    if (base)
-        found = policy_list_find (reply->admin_reply, base);
+    SCOPED Dfs__AdminReply *reply = NULL;
+    int rc = client_ask (dfs, ADMIN (POLICIES), &reply, err);
+    const Dfs__Policy *found = reply ? policy_list_base (reply, policy) : NULL;
+
     if (rc == 0 && !found)
         rc = fail (err, DFS_ENOENT, "policy %u does not exist", policy);
     if (rc == 0) {
         *past = (dfs_policy_past_t){.history_ns = found->history_ns,
                                     .lock_ns = found->lock_ns,
                                     .history_max_ns = found->history_max_ns,
-                                    .variant_of = base};
-        describe_former_locks (found, reply->admin_reply->running_ns, past);
+                                    .variant_of =
+                                        policy_list_find (reply, policy)->variant_of};
+        describe_former_locks (found, reply->running_ns, past);
         if (found->keep) {
             past->hourly = found->keep->hourly;
             past->daily = found->keep->daily;
@@ -181,36 +144,22 @@ int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
             past->yearly = found->keep->yearly;
         }
     }
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 
 int dfs_policy_past_set (dfs_t *dfs, uint32_t policy, const dfs_policy_past_t *past,
                          dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpPolicyPast body = DFS__OP_POLICY_PAST__INIT;
-    Dfs__PolicyKeep keep = DFS__POLICY_KEEP__INIT;
+    const uint32_t yearly =
+        past->yearly < UINT32_MAX ? (uint32_t)past->yearly : UINT32_MAX;
+    Dfs__PolicyKeep *keep =
+        MESSAGE (PolicyKeep, policy_keep, WITH (hourly, past->hourly),
+                 WITH (daily, past->daily), WITH (weekly, past->weekly),
+                 WITH (monthly, past->monthly), NONZERO (yearly, yearly));
+    const Dfs__Op *op = OP (policy_past, .id = policy, .keep = past->keep ? keep : NULL,
+                            UNLESS (UINT64_MAX, history_ns, past->history_ns),
+                            UNLESS (UINT64_MAX, lock_ns, past->lock_ns),
+                            UNLESS (UINT64_MAX, history_max_ns, past->history_max_ns));
 
-    op.op_case = DFS__OP__OP_POLICY_PAST;
-    op.policy_past = &body;
-    body.id = policy;
-    body.has_history_ns = past->history_ns != UINT64_MAX;
-    body.history_ns = past->history_ns;
-    body.has_lock_ns = past->lock_ns != UINT64_MAX;
-    body.lock_ns = past->lock_ns;
-    body.has_history_max_ns = past->history_max_ns != UINT64_MAX;
-    body.history_max_ns = past->history_max_ns;
-    if (past->keep) {
-        keep.has_hourly = keep.has_daily = keep.has_weekly = keep.has_monthly = true;
-        keep.hourly = past->hourly;
-        keep.daily = past->daily;
-        keep.weekly = past->weekly;
-        keep.monthly = past->monthly;
-        keep.has_yearly = past->yearly > 0;
-        keep.yearly = past->yearly < UINT32_MAX ? (uint32_t)past->yearly : UINT32_MAX;
-        body.keep = &keep;
-    }
-    return change (dfs, &op, NULL, err);
+    return change (dfs, op, NULL, err);
 }

@@ -7,7 +7,6 @@
 #include "client/lib/session/at.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
-#include "msgs/transport/envelope.h"
 
 enum { BATCH = 128 }; /* paths of PATH_MAX_LEN bytes that fit into one message */
 
@@ -17,16 +16,15 @@ typedef struct progress {
     size_t done, asked;
 } progress_t;
 
-static int on_reply (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+static int on_reply (void *arg, const void *body, dfs_error_t *err)
 {
     progress_t *self = arg;
+    const Dfs__KeyLookupReply *reply = body;
 
-    if (reply->body_case != DFS__ENVELOPE__BODY_KEY_LOOKUP_REPLY ||
-        reply->key_lookup_reply->n_results == 0 ||
-        reply->key_lookup_reply->n_results > self->asked)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (size_t i = 0; i < reply->key_lookup_reply->n_results; i++)
-        self->each (self->done++, reply->key_lookup_reply->results[i], self->arg);
+    if (reply->n_results == 0 || reply->n_results > self->asked)
+        return fail_reply (err);
+    for (size_t i = 0; i < reply->n_results; i++)
+        self->each (self->done++, reply->results[i], self->arg);
     return 0;
 }
 
@@ -35,7 +33,6 @@ static int on_reply (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
 static int ask_batch (call_t *call, const dfs_at_t *paths, size_t n,
                       Dfs__KeyLookup body, progress_t *progress, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
     ProtobufCBinaryData names[BATCH];
     uint64_t bases[BATCH];
     size_t asked = 0;
@@ -55,9 +52,7 @@ static int ask_batch (call_t *call, const dfs_at_t *paths, size_t n,
     body.paths = names;
     body.path_bases = bases;
     body.n_paths = body.n_path_bases = progress->asked = asked;
-    env.body_case = DFS__ENVELOPE__BODY_KEY_LOOKUP;
-    env.key_lookup = &body;
-    return call_ask (call, &env, 0, on_reply, progress, err);
+    return call_ask (call, &body, on_reply, progress, err);
 }
 
 /* BODY has the options of the requests. */
@@ -93,23 +88,23 @@ static int ask_all (dfs_t *dfs, const dfs_at_t *paths, size_t n,
 int key_lookup (dfs_t *dfs, const dfs_at_t *paths, size_t n, unsigned flags,
                 key_lookup_f *each, void *arg, dfs_error_t *err)
 {
-    Dfs__KeyLookup body = DFS__KEY_LOOKUP__INIT;
+    const Dfs__KeyLookup *body = MESSAGE (
+        KeyLookup, key_lookup, NONZERO (follow, (flags & KEY_LOOKUP_FOLLOW) != 0),
+        NONZERO (object, (flags & KEY_LOOKUP_OBJECT) != 0));
 
-    body.has_follow = body.follow = (flags & KEY_LOOKUP_FOLLOW) != 0;
-    body.has_object = body.object = (flags & KEY_LOOKUP_OBJECT) != 0;
-    return ask_all (dfs, paths, n, &body, each, arg, err);
+    return ask_all (dfs, paths, n, body, each, arg, err);
 }
 
 int key_lookup_upload (dfs_t *dfs, const dfs_at_t *paths, size_t n,
                        const dfs_put_options_t *options, key_lookup_f *each, void *arg,
                        dfs_error_t *err)
 {
-    Dfs__KeyLookup body = DFS__KEY_LOOKUP__INIT;
+    const Dfs__KeyLookup *body =
+        MESSAGE (KeyLookup, key_lookup, WITH (policy, options->policy),
+                 NONZERO (append, (options->flags & DFS_PUT_APPEND) != 0),
+                 NONZERO (object, (options->flags & DFS_PUT_OBJECT) != 0));
 
-    message_set (&body, policy, options->policy);
-    body.has_append = body.append = (options->flags & DFS_PUT_APPEND) != 0;
-    body.has_object = body.object = (options->flags & DFS_PUT_OBJECT) != 0;
-    return ask_all (dfs, paths, n, &body, each, arg, err);
+    return ask_all (dfs, paths, n, body, each, arg, err);
 }
 
 int key_lookup_error (const Dfs__KeyLookupResult *result, dfs_error_t *err)

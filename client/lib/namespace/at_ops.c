@@ -46,25 +46,17 @@ ssize_t dfs_at_readlink (dfs_t *dfs, dfs_at_t at, char *buf, size_t size,
 int dfs_at_setattr (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, int fields,
                     dfs_attr_t *after, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpWrite write = DFS__OP_WRITE__INIT;
     SETS (set, attr, fields);
 
-    if (fields & DFS_ATTR_SIZE) {
-        if (check_file_range (attr->size, 0, err) < 0)
-            return DFS_ETOOBIG;
-        AT_PUT (write, path, at);
-        write.has_size = true;
-        write.size = attr->size;
-        write.set = &set;
-        op.op_case = DFS__OP__OP_WRITE;
-        op.write = &write;
-    } else {
+    if (!(fields & DFS_ATTR_SIZE)) {
         AT_PUT (set, path, at);
-        op.op_case = DFS__OP__OP_SETATTR;
-        op.setattr = &set;
+        return at_change_version (dfs, OP_OF (setattr, &set), at, after, NULL, err);
     }
-    return at_change (dfs, &op, at, after, err);
+    if (check_file_range (attr->size, 0, err) < 0)
+        return DFS_ETOOBIG;
+    return at_change_version (
+        dfs, OP (write, AT (path, at), WITH (size, attr->size), .set = &set), at, after,
+        NULL, err);
 }
 
 static void make_type (uint32_t mode, Dfs__OpMake *make)
@@ -96,27 +88,18 @@ int at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target
              bool exclusive, dfs_attr_t *after, dfs_version_info_t *draft,
              dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpMake make = DFS__OP_MAKE__INIT;
     SETS (set, attr,
           DFS_ATTR_MODE | (attr->uid != UINT32_MAX ? DFS_ATTR_UID : 0) |
               (attr->gid != UINT32_MAX ? DFS_ATTR_GID : 0));
+    Dfs__Op *op =
+        OP (make, AT (path, at), WITH (exclusive, exclusive),
+            .has_rdev = S_ISCHR (attr->mode) || S_ISBLK (attr->mode),
+            .rdev = attr->rdev, .has_target = target != NULL, .target = BYTES (target),
+            .set = &set, NONZERO (masked_bits, MODE_MASKED_BITS (attr->mode)),
+            NONZERO (draft, draft != NULL));
 
-    make_type (attr->mode, &make);
-    AT_PUT (make, path, at);
-    make.has_exclusive = true;
-    make.exclusive = exclusive;
-    make.has_rdev = S_ISCHR (attr->mode) || S_ISBLK (attr->mode);
-    make.rdev = attr->rdev;
-    make.has_target = target != NULL;
-    if (target)
-        make.target = at_path ((dfs_at_t){0, target});
-    make.set = &set;
-    message_tell (&make, masked_bits, MODE_MASKED_BITS (attr->mode));
-    make.has_draft = make.draft = draft != NULL;
-    op.op_case = DFS__OP__OP_MAKE;
-    op.make = &make;
-    return at_change_version (dfs, &op, at, after, draft, err);
+    make_type (attr->mode, op->make);
+    return at_change_version (dfs, op, at, after, draft, err);
 }
 
 int dfs_at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target,
@@ -128,12 +111,6 @@ int dfs_at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *ta
 int dfs_at_link (dfs_t *dfs, dfs_at_t from, dfs_at_t to, dfs_attr_t *after,
                  dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpLink body = DFS__OP_LINK__INIT;
-
-    AT_PUT (body, from, from);
-    AT_PUT (body, to, to);
-    op.op_case = DFS__OP__OP_LINK;
-    op.link = &body;
-    return at_change (dfs, &op, to, after, err);
+    return at_change_version (dfs, OP (link, AT (from, from), AT (to, to)), to, after,
+                              NULL, err);
 }

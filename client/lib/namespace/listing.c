@@ -49,15 +49,14 @@ listing_t *listing_open_path (dfs_t *dfs, const char *path,
     return self;
 }
 
-static int on_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_page (void *arg, const void *body, dfs_error_t *err)
 {
     listing_t *self = arg;
+    Dfs__Listing *page = (void *)(uintptr_t)body; /* its memory becomes ours below */
 
-    if (env->body_case != DFS__ENVELOPE__BODY_LISTING)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    if (self->strict && self->query.index && env->listing->index != self->query.index)
+    if (self->strict && self->query.index && page->index != self->query.index)
         return fail (err, DFS_ESTALE, "the broker has continued in another version");
-    self->arrived = env->listing;
+    self->arrived = page;
     loop_keep_message (self->route.dfs, self->spare);
     return 0;
 }
@@ -77,10 +76,7 @@ int listing_request (listing_t *self, dfs_error_t *err)
     request->has_index = request->index != 0;
     request->has_part = request->part > 0;
     request->has_part_lost = request->part_lost > 0;
-    dfs__envelope__init (&self->env);
-    self->env.body_case = DFS__ENVELOPE__BODY_LIST;
-    self->env.list = request;
-    self->ask = (ask_t){.env = &self->env, .use = on_page, .arg = self};
+    self->ask = (ask_t){.request = request, .use = on_page, .arg = self};
     self->calling = self->in_flight = true;
     call_ask_start (&self->call, &self->ask);
     return 0;

@@ -31,7 +31,6 @@ typedef struct listing {
     ProtobufCBinaryData after;
     call_t call;
     ask_t ask;
-    Dfs__Envelope env;
     Dfs__List request;
     Dfs__Listing *arrived;
     arena_t *arena, *spare; /* hold PAGE and ARRIVED */

@@ -36,12 +36,6 @@ typedef struct many {
     dfs_error_t err; /* of the first that failed */
 } many_t;
 
-static ProtobufCBinaryData bytes_of (const char *text)
-{
-    return (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)text,
-                                 .len = strlen (text)};
-}
-
 #define BODY(kind, KIND, type)                                                         \
     type *body = arena_alloc (arena, sizeof *body);                                    \
     assert (body);                                                                     \
@@ -56,12 +50,12 @@ void names_build_remove (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
 
     if (what->kind == DFS_CHANGE_RMDIR || (slash && !slash[1])) {
         BODY (rmdir, RMDIR, Dfs__OpRmdir);
-        body->path = bytes_of (what->path);
+        body->path = BYTES (what->path);
         body->has_object = body->object = object;
     } else {
         BODY (unlink, UNLINK, Dfs__OpUnlink);
         body->has_object = body->object = object;
-        body->path = bytes_of (what->path);
+        body->path = BYTES (what->path);
         body->has_recursive = true;
         body->recursive = what->option;
         body->has_expected_version = what->if_version != 0;
@@ -72,8 +66,8 @@ void names_build_remove (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
 static void build_rename (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
 {
     BODY (rename, RENAME, Dfs__OpRename);
-    body->from = bytes_of (what->path);
-    body->to = bytes_of (what->other);
+    body->from = BYTES (what->path);
+    body->to = BYTES (what->other);
     body->has_no_replace = true;
     body->no_replace = what->option;
 }
@@ -82,8 +76,8 @@ static void build_clone (const dfs_change_t *what, uint64_t at, arena_t *arena,
                          Dfs__Op *op)
 {
     BODY (clone, CLONE, Dfs__OpClone);
-    body->from = bytes_of (what->path);
-    body->to = bytes_of (what->other);
+    body->from = BYTES (what->path);
+    body->to = BYTES (what->other);
     body->has_no_replace = true;
     body->no_replace = what->option;
     body->at = at;
@@ -93,7 +87,7 @@ static void build_clone (const dfs_change_t *what, uint64_t at, arena_t *arena,
 static void build_mkdir (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
 {
     BODY (mkdir, MKDIR, Dfs__OpMkdir);
-    body->path = bytes_of (what->path);
+    body->path = BYTES (what->path);
     body->has_mode = body->has_parents = true;
     body->mode = attr_wire_mode (what->mode, &body->setuid);
     body->has_setuid = body->setuid;
@@ -104,8 +98,8 @@ static void build_mkdir (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
 static void build_symlink (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
 {
     BODY (symlink, SYMLINK, Dfs__OpSymlink);
-    body->path = bytes_of (what->path);
-    body->target = bytes_of (what->other);
+    body->path = BYTES (what->path);
+    body->target = BYTES (what->other);
     body->has_replace = true;
     body->replace = what->option;
 }
@@ -113,7 +107,7 @@ static void build_symlink (const dfs_change_t *what, arena_t *arena, Dfs__Op *op
 static void build_setattr (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
 {
     BODY (setattr, SETATTR, Dfs__OpSetattr);
-    body->path = bytes_of (what->path);
+    body->path = BYTES (what->path);
     body->has_mode = what->mode != UINT32_MAX;
     body->mode = attr_wire_mode (what->mode, &body->setuid);
     body->has_setuid = body->has_mode && body->setuid;

@@ -7,18 +7,12 @@
 int dfs_object_clone (dfs_t *dfs, dfs_at_t from, uint64_t if_version, const char *path,
                       dfs_attr_t *after, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpClone body = DFS__OP_CLONE__INIT;
-    dfs_at_t to = {0, path};
+    const dfs_at_t to = {0, path};
+    const Dfs__Op *op =
+        OP (clone, AT (from, from), AT (to, to), NONZERO (expected_version, if_version),
+            WITH (object, true));
 
-    AT_PUT (body, from, from);
-    AT_PUT (body, to, to);
-    body.has_expected_version = if_version != 0;
-    body.expected_version = if_version;
-    body.has_object = body.object = true;
-    op.op_case = DFS__OP__OP_CLONE;
-    op.clone = &body;
-    return at_change (dfs, &op, to, after, err);
+    return at_change_version (dfs, op, to, after, NULL, err);
 }
 
 int dfs_object_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
@@ -29,13 +23,5 @@ int dfs_object_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 
 int dfs_object_folder (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpMkdir body = DFS__OP_MKDIR__INIT;
-    dfs_at_t at = {0, path};
-
-    AT_PUT (body, path, at);
-    body.has_object = body.object = true;
-    op.op_case = DFS__OP__OP_MKDIR;
-    op.mkdir = &body;
-    return at_change (dfs, &op, at, NULL, err);
+    return at_change (dfs, OP (mkdir, .path = BYTES (path), WITH (object, true)), err);
 }

@@ -23,15 +23,15 @@ typedef struct batch {
     void *arg;
 } batch_t;
 
-static int on_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_reply (void *arg, const void *body, dfs_error_t *err)
 {
     const batch_t *batch = arg;
+    const Dfs__StatReply *reply = body;
 
-    if (env->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
-        env->stat_reply->n_results != batch->n)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (reply->n_results != batch->n)
+        return fail_reply (err);
     for (size_t i = 0; i < batch->n; i++) {
-        const Dfs__StatResult *result = env->stat_reply->results[i];
+        const Dfs__StatResult *result = reply->results[i];
         batch->on_result (batch->first + i, result->code,
                           result->code < 0 ? NULL : result->attr, batch->arg);
     }
@@ -41,28 +41,18 @@ static int on_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 static int query_batch (dfs_t *dfs, const ProtobufCBinaryData *paths, uint64_t base,
                         batch_t *batch, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Stat body = DFS__STAT__INIT;
-    Dfs__Caller caller = DFS__CALLER__INIT;
-    call_t call;
-    int rc = at_begin (&call, dfs, err);
+    Dfs__Caller *caller = MESSAGE (Caller, caller, .uid = client_caller ().uid);
+    Dfs__Stat *request =
+        MESSAGE (Stat, stat, .paths = (ProtobufCBinaryData *)(uintptr_t)paths,
+                 .n_paths = batch->n, .path_bases = &base, .n_path_bases = base != 0,
+                 WITH (follow, true), WITH (quotas, true));
+    const int rc = at_check (dfs, err);
 
     if (rc < 0)
         return rc;
-    body.paths = (ProtobufCBinaryData *)(uintptr_t)paths;
-    body.n_paths = batch->n;
-    body.path_bases = &base;
-    body.n_path_bases = base != 0;
-    body.has_follow = body.has_quotas = true;
-    body.follow = body.quotas = true;
-    caller.uid = client_caller ().uid;
-    if (caller.uid && client_facts (dfs).level >= FEATURE_MAPPED_CALLERS)
-        body.caller = &caller;
-    env.body_case = DFS__ENVELOPE__BODY_STAT;
-    env.stat = &body;
-    rc = call_ask (&call, &env, 0, on_reply, batch, err);
-    call_end (&call);
-    return rc;
+    if (caller->uid && client_facts (dfs).level >= FEATURE_MAPPED_CALLERS)
+        request->caller = caller;
+    return client_ask_with (dfs, request, on_reply, batch, err);
 }
 
 int quota_query (dfs_t *dfs, const char *const *paths, size_t n,
@@ -287,15 +277,8 @@ bool dfs_has_quotas (dfs_t *dfs)
 int dfs_quota_set (dfs_t *dfs, dfs_at_t at, uint64_t bytes, uint64_t files,
                    dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpQuotaSet body = DFS__OP_QUOTA_SET__INIT;
-
-    AT_PUT (body, path, at);
-    body.has_bytes = bytes != UINT64_MAX;
-    body.bytes = bytes;
-    body.has_files = files != UINT64_MAX;
-    body.files = files;
-    op.op_case = DFS__OP__OP_QUOTA_SET;
-    op.quota_set = &body;
-    return at_change (dfs, &op, at, NULL, err);
+    return at_change (dfs,
+                      OP (quota_set, AT (path, at), UNLESS (UINT64_MAX, bytes, bytes),
+                          UNLESS (UINT64_MAX, files, files)),
+                      err);
 }

@@ -12,6 +12,7 @@
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
 #include "common/memory.h"
+#include "msgs/transport/envelope.h"
 
 #define STAT_BATCH     512 /* paths in one request */
 #define STAT_BYTES     (512 * 1024)
@@ -86,7 +87,7 @@ static void stat_done (void *arg, int code, const Dfs__Envelope *reply,
     stats->done += batch->n;
     if (code == 0 && (reply->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
                       reply->stat_reply->n_results != batch->n))
-        stat_end (stats, DFS_EPROTO, "unexpected reply type from broker");
+        stat_end (stats, DFS_EPROTO, WRONG_REPLY);
     else if (code < 0)
         stat_end (stats, code, err->text);
     else {
@@ -104,7 +105,6 @@ static void stat_done (void *arg, int code, const Dfs__Envelope *reply,
 static bool stat_send (stats_t *stats)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Stat body = DFS__STAT__INIT;
     ProtobufCBinaryData paths[STAT_BATCH];
     size_t n = 0, bytes = 0;
 
@@ -116,12 +116,9 @@ static bool stat_send (stats_t *stats)
     }
     stat_batch_t *batch = memory_zalloc (sizeof *batch);
     *batch = (stat_batch_t){.stats = stats, .first = stats->next, .n = n};
-    body.paths = paths;
-    body.n_paths = n;
-    body.has_follow = true;
-    body.follow = stats->follow;
-    env.body_case = DFS__ENVELOPE__BODY_STAT;
-    env.stat = &body;
+    Dfs__Stat *request = MESSAGE (Stat, stat, .paths = paths, .n_paths = n,
+                                  WITH (follow, stats->follow));
+    envelope_put (&env, &request->base);
     stats->next += n;
     stats->in_flight++;
     if (requests_send (stats->op.dfs->requests, &stats->op, &env, 0, stat_done,

@@ -9,6 +9,7 @@
 
 #include "client/lib/session/at.h"
 #include "common/memory.h"
+#include "msgs/transport/envelope.h"
 
 #define INODES_MAX 65536 /* queued for the application */
 #define FOREVER    (UINT64_C (1) << 62)
@@ -62,11 +63,8 @@ static void subscribe (op_t *op)
 {
     watch_t *self = (watch_t *)op;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Watch body = DFS__WATCH__INIT;
 
-    env.body_case = DFS__ENVELOPE__BODY_WATCH;
-    env.watch = &body;
-    body.has_seen = body.seen = self->seen;
+    envelope_put (&env, &MESSAGE (Watch, watch, NONZERO (seen, self->seen))->base);
     self->subscribing = true;
     self->live = false;
     requests_send (op->dfs->requests, op, &env, 0, on_subscribed, self);

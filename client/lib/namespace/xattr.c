@@ -288,31 +288,23 @@ static int encrypt_value (dfs_t *dfs, dfs_at_t at, const Dfs__Xattr *xattr,
 int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
                    size_t size, int flags, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
-    Dfs__Xattr xattr = DFS__XATTR__INIT, *list = &xattr;
+    Dfs__Xattr *xattr =
+        MESSAGE (Xattr, xattr, .name = BYTES (name), .has_value = value != NULL,
+                 .value = DATA (value, value ? size : 0),
+                 NONZERO (if_absent, (flags & XATTR_CREATE) != 0),
+                 NONZERO (if_present, (flags & XATTR_REPLACE) != 0 || !value));
+    const Dfs__Op *op = OP (setattr, AT (path, at), .xattrs = &xattr, .n_xattrs = 1);
     dfs_attr_t attr;
-
-    xattr.name = at_path ((dfs_at_t){0, name});
-    xattr.has_value = value != NULL;
-    xattr.value.data = (uint8_t *)(uintptr_t)value;
-    xattr.value.len = value ? size : 0;
-    xattr.has_if_absent = xattr.if_absent = (flags & XATTR_CREATE) != 0;
-    xattr.has_if_present = xattr.if_present = (flags & XATTR_REPLACE) != 0 || !value;
-    AT_PUT (body, path, at);
-    body.xattrs = &list;
-    body.n_xattrs = 1;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = &body;
     int rc = client_check (dfs, err);
+
     if (rc == 0)
-        rc = encrypt_value (dfs, at, &xattr, &xattr.value, err);
+        rc = encrypt_value (dfs, at, xattr, &xattr->value, err);
     if (rc < 0)
         return rc;
-    rc = at_change (dfs, &op, at, dfs->caches_xattrs ? &attr : NULL, err);
-    free (xattr.value.data);
+    rc = at_change_version (dfs, op, at, dfs->caches_xattrs ? &attr : NULL, NULL, err);
+    free (xattr->value.data);
     /* DFS_ENOENT can mean that the file or the attribute is missing. */
-    if (rc == DFS_ENOENT && xattr.if_present &&
+    if (rc == DFS_ENOENT && xattr->if_present &&
         dfs_at_stat (dfs, at, false, &attr, NULL) == 0)
         rc = fail (err, DFS_ENOATTR, "no extended attribute named %s", name);
     return rc;
@@ -322,9 +314,6 @@ int dfs_version_set_xattr (dfs_t *dfs, const char *path, const char *id,
                            const char *name, const void *value, size_t size,
                            dfs_version_info_t *info, dfs_error_t *err)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
-    Dfs__Xattr xattr = DFS__XATTR__INIT, *list = &xattr;
     dfs_version_info_t found;
     dfs_attr_t attr;
     int rc = xattr_query_version (dfs, path, id, NULL, 0, &attr, &found, err);
@@ -336,20 +325,16 @@ int dfs_version_set_xattr (dfs_t *dfs, const char *path, const char *id,
     if (found.marker)
         return fail (err, DFS_ENOENT, "this version is a delete marker");
     const dfs_at_t file = {attr.inode, ""}, at = *found.id ? (dfs_at_t){0, path} : file;
-    xattr.name = at_path ((dfs_at_t){0, name});
-    xattr.has_value = value != NULL;
-    xattr.value = (ProtobufCBinaryData){value ? size : 0, (uint8_t *)(uintptr_t)value};
-    AT_PUT (body, path, at);
-    body.has_version_id = *found.id != 0;
-    body.version_id = at_path ((dfs_at_t){0, found.id});
-    body.xattrs = &list;
-    body.n_xattrs = 1;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = &body;
-    rc = encrypt_value (dfs, file, &xattr, &xattr.value, err);
+    Dfs__Xattr *xattr =
+        MESSAGE (Xattr, xattr, .name = BYTES (name), .has_value = value != NULL,
+                 .value = DATA (value, value ? size : 0));
+    const Dfs__Op *op =
+        OP (setattr, AT (path, at), .has_version_id = *found.id != 0,
+            .version_id = BYTES (found.id), .xattrs = &xattr, .n_xattrs = 1);
+    rc = encrypt_value (dfs, file, xattr, &xattr->value, err);
     if (rc < 0)
         return rc;
-    rc = at_change (dfs, &op, at, NULL, err);
-    free (xattr.value.data);
+    rc = at_change (dfs, op, err);
+    free (xattr->value.data);
     return rc;
 }

@@ -83,14 +83,11 @@ static int set_here (dfs_t *dfs, dfs_at_t at, const archive_attributes_t *change
                      dfs_error_t *err)
 {
     Dfs__OpSetattr set = message_of (change);
-    Dfs__Op op = DFS__OP__INIT;
 
     AT_PUT (set, path, at);
     set.has_mtime_ns = change->mtime_ns != UINT64_MAX;
     set.mtime_ns = change->mtime_ns;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = &set;
-    return at_change (dfs, &op, at, NULL, err);
+    return at_change (dfs, OP_OF (setattr, &set), err);
 }
 
 int archive_set (dfs_t *dfs, const char *path, const archive_attributes_t *change,

@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/session/at.h"
 #include "common/memory.h"
@@ -25,48 +26,35 @@ typedef struct query {
     void *arg;
 } query_t;
 
-static int on_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_reply (void *arg, const void *body, dfs_error_t *err)
 {
     const query_t *self = arg;
+    const Dfs__StatReply *reply = body;
 
-    if (env->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
-        env->stat_reply->n_results != self->batch_size)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (reply->n_results != self->batch_size)
+        return fail_reply (err);
     for (size_t i = 0; i < self->batch_size; i++)
-        self->on_result (self->first + i, env->stat_reply->results[i], self->arg);
+        self->on_result (self->first + i, reply->results[i], self->arg);
     return 0;
 }
 
 static int run_query (dfs_t *dfs, query_t *self, dfs_error_t *err)
 {
+    ProtobufCBinaryData paths[INODES_PER_REQUEST];
     int rc = 0;
 
     for (; rc == 0 && self->first < self->n; self->first += INODES_PER_REQUEST) {
-        Dfs__Envelope env = DFS__ENVELOPE__INIT;
-        Dfs__Stat body = DFS__STAT__INIT;
-        ProtobufCBinaryData paths[INODES_PER_REQUEST];
-        uint64_t bases[INODES_PER_REQUEST];
-        call_t call;
+        const size_t n = self->batch_size =
+            MIN (self->n - self->first, INODES_PER_REQUEST);
+        Dfs__Stat *request =
+            MESSAGE (Stat, stat, .paths = paths, .n_paths = n,
+                     .path_bases = (uint64_t *)(uintptr_t)(self->inodes + self->first),
+                     .n_path_bases = n, NONZERO (changed_after, self->changed_after));
 
-        self->batch_size = self->n - self->first < INODES_PER_REQUEST
-                               ? self->n - self->first
-                               : INODES_PER_REQUEST;
-        memcpy (bases, self->inodes + self->first, self->batch_size * sizeof *bases);
-        for (size_t i = 0; i < self->batch_size; i++)
-            paths[i] = at_path ((dfs_at_t){0, ""});
-        body.paths = paths;
-        body.n_paths = self->batch_size;
-        body.path_bases = bases;
-        body.n_path_bases = self->batch_size;
-        body.has_changed_after = self->changed_after != 0;
-        body.changed_after = self->changed_after;
-        env.body_case = DFS__ENVELOPE__BODY_STAT;
-        env.stat = &body;
-        rc = at_begin (&call, dfs, err);
-        if (rc < 0)
-            break;
-        rc = call_ask (&call, &env, 0, on_reply, self, err);
-        call_end (&call);
+        for (size_t i = 0; i < n; i++)
+            paths[i] = BYTES ("");
+        if ((rc = at_check (dfs, err)) == 0)
+            rc = client_ask_with (dfs, request, on_reply, self, err);
     }
     return rc;
 }

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/remote/remote_version.h"
 #include "client/lib/session/at.h"
@@ -23,11 +24,6 @@ static char *text_of (ProtobufCBinaryData bytes)
     if (bytes.len > 0)
         memcpy (text, bytes.data, bytes.len);
     return text;
-}
-
-static ProtobufCBinaryData bytes_of (const char *text)
-{
-    return at_path ((dfs_at_t){0, text ? text : ""});
 }
 
 /* The level in the facts is that of the time of the connection. */
@@ -100,33 +96,29 @@ static void take_bucket (remote_bucket_t *self, const Dfs__StatResult *result)
 static int query_some (dfs_t *dfs, remote_bucket_t *buckets, size_t n, uint64_t after,
                        dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-    Dfs__Stat body = DFS__STAT__INIT;
+    SCOPED Dfs__StatReply *reply = NULL;
     ProtobufCBinaryData paths[BUCKETS_PER_REQUEST];
-    int covered = 0;
+    size_t covered = 0;
 
-    for (; body.n_paths < n && body.n_paths < BUCKETS_PER_REQUEST; body.n_paths++)
-        paths[body.n_paths] = bytes_of (buckets[body.n_paths].path);
-    body.paths = paths;
-    body.has_changed_after = body.has_changed_versions = body.changed_versions =
-        after != 0;
-    body.changed_after = after;
-    env.body_case = DFS__ENVELOPE__BODY_STAT;
-    env.stat = &body;
-    int rc = client_query (dfs, &env, &reply, err);
+    n = MIN (n, BUCKETS_PER_REQUEST);
+    for (size_t i = 0; i < n; i++)
+        paths[i] = BYTES (buckets[i].path);
+    const int rc = client_ask (dfs,
+                               MESSAGE (Stat, stat, .paths = paths, .n_paths = n,
+                                        NONZERO (changed_after, after),
+                                        NONZERO (changed_versions, after != 0)),
+                               &reply, err);
     if (rc < 0)
         return rc;
-    if (reply->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
-        reply->stat_reply->n_results != body.n_paths)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (; rc == 0 && (size_t)covered < body.n_paths; covered++) {
-        const Dfs__StatResult *result = reply->stat_reply->results[covered];
+    if (reply->n_results != n)
+        return fail_reply (err);
+    for (; covered < n; covered++) {
+        const Dfs__StatResult *result = reply->results[covered];
         if (covered > 0 && result->code == DFS_ETOOBIG) /* the reply is full */
             break;
         take_bucket (&buckets[covered], result);
     }
-    dfs__envelope__free_unpacked (reply, NULL);
-    return rc < 0 ? rc : covered;
+    return (int)covered;
 }
 
 int remote_buckets_query (dfs_t *dfs, remote_bucket_t *buckets, size_t n,
@@ -145,35 +137,24 @@ int remote_bucket_configure (dfs_t *dfs, const char *path, const remote_bucket_t
                              int fields, dfs_error_t *err)
 {
     const Dfs__BucketSettings *settings = like->settings;
-    const dfs_at_t at = {0, path};
-    Dfs__OpBucket body = DFS__OP_BUCKET__INIT;
-    Dfs__Op op = DFS__OP__INIT;
+    const bool locks = fields & DFS_BUCKET_OBJECT_LOCK && like->object_lock;
+    const Dfs__Op *op =
+        OP (bucket, .path = BYTES (path),
+            .has_versioning = fields & DFS_BUCKET_VERSIONING && like->versioned,
+            .versioning = settings->versioning, NONZERO (object_lock, locks),
+            .retention = locks ? settings->retention : NULL,
+            .lifecycle = fields & DFS_BUCKET_RULES ? settings->lifecycle : NULL,
+            NONZERO (split_links, (fields & DFS_BUCKET_SPLIT_LINKS) != 0));
 
-    AT_PUT (body, path, at);
-    body.has_versioning = fields & DFS_BUCKET_VERSIONING && like->versioned;
-    body.versioning = settings->versioning;
-    body.has_object_lock = body.object_lock =
-        fields & DFS_BUCKET_OBJECT_LOCK && like->object_lock;
-    body.retention = body.object_lock ? settings->retention : NULL;
-    body.lifecycle = fields & DFS_BUCKET_RULES ? settings->lifecycle : NULL;
-    body.has_split_links = body.split_links = (fields & DFS_BUCKET_SPLIT_LINKS) != 0;
-    op.op_case = DFS__OP__OP_BUCKET;
-    op.bucket = &body;
-    return at_change (dfs, &op, at, NULL, err);
+    return at_change (dfs, op, err);
 }
 
 int remote_bucket_make_directory (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    const dfs_at_t at = {0, path};
-    Dfs__OpMkdir body = DFS__OP_MKDIR__INIT;
-    Dfs__Op op = DFS__OP__INIT;
-
-    AT_PUT (body, path, at);
-    body.has_object = body.object = body.has_mode = true;
-    body.mode = 0755 | DIR_IMPLICIT;
-    op.op_case = DFS__OP__OP_MKDIR;
-    op.mkdir = &body;
-    return at_change (dfs, &op, at, NULL, err);
+    return at_change (dfs,
+                      OP (mkdir, .path = BYTES (path), WITH (object, true),
+                          WITH (mode, 0755 | DIR_IMPLICIT)),
+                      err);
 }
 
 /* --- versions --- */
@@ -228,13 +209,12 @@ void remote_page_clear (remote_page_t *self)
     *self = (remote_page_t){0};
 }
 
-static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int take_page (void *arg, const void *body, dfs_error_t *err)
 {
     remote_page_t *page = arg;
+    const Dfs__Listing *listing = body;
 
-    if (env->body_case != DFS__ENVELOPE__BODY_LISTING)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    const Dfs__Listing *listing = env->listing;
+    (void)err;
     page->objects = memory_zalloc ((listing->n_entries + 1) * sizeof *page->objects);
     for (size_t i = 0; i < listing->n_entries; i++)
         if (listing->entries[i]->attr->type == DFS__FILE_TYPE__FILE_REGULAR)
@@ -248,34 +228,19 @@ static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 int remote_page_next (dfs_t *dfs, const remote_listing_t *listing, remote_page_t *page,
                       dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__List body = DFS__LIST__INIT;
-    Dfs__ObjectQuery query = DFS__OBJECT_QUERY__INIT;
+    Dfs__ObjectQuery *query = MESSAGE (
+        ObjectQuery, object_query, .prefix = BYTES (listing->prefix),
+        .delimiter = BYTES (""), .after = BYTES (listing->below ? listing->prefix : ""),
+        NONZERO (after_number, listing->below), WITH (versions, true),
+        NONZERO (exact, listing->exact));
+    Dfs__List *request =
+        MESSAGE (List, list, .path = BYTES (listing->bucket), WITH (recursive, true),
+                 WITH (limit, listing->limit), .objects = query,
+                 .has_cursor = page->cursor.data != NULL, .cursor = page->cursor,
+                 .has_xattr = listing->tags, .xattr = BYTES (TAGS_XATTR));
     remote_page_t next = {0};
-    call_t call;
+    const int rc = client_ask_with (dfs, request, take_page, &next, err);
 
-    query.prefix = bytes_of (listing->prefix);
-    query.delimiter = bytes_of (NULL);
-    query.after = bytes_of (listing->below ? listing->prefix : NULL);
-    query.has_after_number = listing->below != 0;
-    query.after_number = listing->below;
-    query.has_versions = query.versions = true;
-    query.has_exact = query.exact = listing->exact;
-    body.path = bytes_of (listing->bucket);
-    body.has_recursive = body.recursive = body.has_limit = true;
-    body.limit = listing->limit;
-    body.has_cursor = page->cursor.data != NULL;
-    body.cursor = page->cursor;
-    body.has_xattr = listing->tags;
-    body.xattr = bytes_of (TAGS_XATTR);
-    body.objects = &query;
-    env.body_case = DFS__ENVELOPE__BODY_LIST;
-    env.list = &body;
-    int rc = call_begin (&call, dfs, err);
-    if (rc == 0) {
-        rc = call_ask (&call, &env, 0, take_page, &next, err);
-        call_end (&call);
-    }
     remote_page_clear (page);
     *page = next;
     return rc;
@@ -287,7 +252,7 @@ void remote_import_describe (const remote_object_t *object, remote_import_t *out
     out->version.has_number = true;
     out->version.number = object->number;
     out->version.has_alias = *object->alias != 0;
-    out->version.alias = bytes_of (object->alias);
+    out->version.alias = BYTES (object->alias);
     out->version.written_ns = object->written_ns;
     out->version.has_marker = out->version.marker = object->marker;
     out->storage.has_hold = out->storage.hold = object->lock.legal_hold;
@@ -302,16 +267,12 @@ void remote_import_describe (const remote_object_t *object, remote_import_t *out
 int remote_marker_import (dfs_t *dfs, const char *path, const remote_object_t *marker,
                           dfs_error_t *err)
 {
-    Dfs__OpCommit body = DFS__OP_COMMIT__INIT;
-    Dfs__Op op = DFS__OP__INIT;
     remote_import_t import;
 
     remote_import_describe (marker, &import);
-    body.path = bytes_of (path);
-    body.has_create = body.create = body.has_replace = body.replace = true;
-    body.has_make_parents = body.make_parents = body.has_object = body.object = true;
-    body.imported = &import.version;
-    op.op_case = DFS__OP__OP_COMMIT;
-    op.commit = &body;
-    return at_change (dfs, &op, (dfs_at_t){0, path}, NULL, err);
+    return at_change (dfs,
+                      OP (commit, .path = BYTES (path), WITH (create, true),
+                          WITH (replace, true), WITH (make_parents, true),
+                          WITH (object, true), .imported = &import.version),
+                      err);
 }

@@ -11,25 +11,17 @@
 #include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 #include "common/memory.h"
+#include "common/rng.h"
 #include "msgs/config/cluster.h"
 #include "msgs/path.h"
+#include "msgs/transport/envelope.h"
 
 Dfs__DirKey *remote_key_copy (const Dfs__DirKey *key)
 {
-    uint8_t *packed = memory_zalloc (dfs__dir_key__get_packed_size (key));
-    Dfs__DirKey *copy =
-        dfs__dir_key__unpack (NULL, dfs__dir_key__pack (key, packed), packed);
+    Dfs__DirKey *copy = message_copy (NULL, key);
 
     assert (copy);
-    free (packed);
     return copy;
-}
-
-void remote_key_free (Dfs__DirKey **key_p)
-{
-    if (*key_p)
-        dfs__dir_key__free_unpacked (*key_p, NULL);
-    *key_p = NULL;
 }
 
 int remote_key_is_behind (const Dfs__DirKey *own, const Dfs__DirKey *key,
@@ -48,17 +40,12 @@ int remote_key_is_behind (const Dfs__DirKey *own, const Dfs__DirKey *key,
 
 int remote_key_store (dfs_t *dfs, const char *path, Dfs__DirKey *key, dfs_error_t *err)
 {
-    const dfs_at_t at = {0, path};
-    Dfs__OpDirKey request = DFS__OP_DIR_KEY__INIT;
-    Dfs__Op op = DFS__OP__INIT;
+    const int rc =
+        at_change (dfs,
+                   OP (dir_key, .step = DFS__DIR_KEY_STEP__DIR_KEY_IMPORT,
+                       .path = BYTES (path), .key = key, WITH (parents, true)),
+                   err);
 
-    request.step = DFS__DIR_KEY_STEP__DIR_KEY_IMPORT;
-    request.path = at_path (at);
-    request.key = key;
-    request.has_parents = request.parents = true;
-    op.op_case = DFS__OP__OP_DIR_KEY;
-    op.dir_key = &request;
-    int rc = at_change (dfs, &op, at, NULL, err);
     if (rc == 0)
         client_ask_policies (dfs);
     return rc == DFS_EPERM
@@ -71,13 +58,14 @@ int remote_key_store (dfs_t *dfs, const char *path, Dfs__DirKey *key, dfs_error_
 /* --- the key of a directory --- */
 
 /* The reply to an Open of a directory is a refusal, but it names the key. */
-static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+static int on_opened (void *arg, const void *body, dfs_error_t *err)
 {
     Dfs__DirKey **key = arg;
+    const Dfs__Opened *reply = body;
 
-    if (reply->body_case != DFS__ENVELOPE__BODY_OPENED || reply->opened->n_results != 1)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    const Dfs__OpenResult *result = reply->opened->results[0];
+    if (reply->n_results != 1)
+        return fail_reply (err);
+    const Dfs__OpenResult *result = reply->results[0];
     if (result->code >= 0)
         return fail (err, DFS_ENOTDIR, "not a directory");
     if (result->code != DFS_EISDIR)
@@ -91,22 +79,10 @@ static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
  * KeyLookup, an Open can read the history. */
 static int fetch_key (dfs_t *dfs, const char *path, Dfs__DirKey **key, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Open body = DFS__OPEN__INIT;
-    ProtobufCBinaryData name = at_path ((dfs_at_t){0, path});
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
     *key = NULL;
-    if (rc < 0)
-        return rc;
-    env.body_case = DFS__ENVELOPE__BODY_OPEN;
-    env.open = &body;
-    body.paths = &name;
-    body.n_paths = 1;
-    rc = call_ask (&call, &env, 0, on_opened, key, err);
-    call_end (&call);
-    return rc;
+    return client_ask_with (dfs,
+                            MESSAGE (Open, open, .paths = &BYTES (path), .n_paths = 1),
+                            on_opened, key, err);
 }
 
 int remote_key_describe (dfs_t *dfs, const char *path, dfs_key_info_t *info,
@@ -123,7 +99,35 @@ int remote_key_describe (dfs_t *dfs, const char *path, dfs_key_info_t *info,
                                              : DFS_KEY_END_TO_END,
                                  .id = key->id,
                                  .compress = key->compress};
-    remote_key_free (&key);
+    message_free (&key);
+    return rc;
+}
+
+int remote_key_origin (dfs_t *dfs, const char *path, uint64_t *origin, dfs_error_t *err)
+{
+    SCOPED Dfs__DirKey *key = NULL;
+    const int rc = fetch_key (dfs, path, &key, err);
+
+    *origin = key ? key->origin : 0;
+    return rc == DFS_ENOKEY ? 0 : rc;
+}
+
+int remote_key_create_copy (dfs_t *dfs, const char *path, uint64_t origin,
+                            uint32_t mode, dfs_error_t *err)
+{
+    Dfs__DirKey key = DFS__DIR_KEY__INIT;
+
+    key.kind = DFS__DIR_KEY_KIND__DIR_KEY_MANAGED;
+    while (!key.id)
+        key.id = rng_secret_u64 ();
+    message_set (&key, origin, origin);
+    const int rc = at_change (dfs,
+                              OP (dir_key, .step = DFS__DIR_KEY_STEP__DIR_KEY_CREATE,
+                                  .path = BYTES (path), .key = &key,
+                                  WITH (mode, mode & 03777), WITH (parents, true)),
+                              err);
+    if (rc == 0)
+        client_ask_policies (dfs);
     return rc;
 }
 
@@ -146,8 +150,8 @@ int remote_key_import (dfs_t *from, const char *source, dfs_t *to, const char *d
         rc = own && own->id == key->id ? remote_key_is_behind (own, key, err) : 1;
     if (rc > 0)
         rc = remote_key_store (to, dest, key, err);
-    remote_key_free (&key);
-    remote_key_free (&own);
+    message_free (&key);
+    message_free (&own);
     return rc;
 }
 

@@ -8,7 +8,6 @@
 #include "msgs/entry.pb-c.h"
 
 Dfs__DirKey *remote_key_copy (const Dfs__DirKey *key);
-void remote_key_free (Dfs__DirKey **key_p);
 /* Compares two records of one key. Returns 1 if OWN lacks generations of KEY, 0 if it
  * has them all, and DFS_ENOKEY if the clusters have replaced the key independently. */
 int remote_key_is_behind (const Dfs__DirKey *own, const Dfs__DirKey *key,

@@ -29,7 +29,7 @@ void version_clear (version_t *self)
 {
     xattr_set_clear (&self->xattrs);
     extents_clear (&self->extents);
-    remote_key_free (&self->key);
+    message_free (&self->key);
 }
 
 static int parse_version (dfs_t *dfs, version_t *self, const Dfs__OpenResult *result,
@@ -82,17 +82,16 @@ typedef struct open_request {
     size_t n, received;
 } open_request_t;
 
-static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+static int on_opened (void *arg, const void *body, dfs_error_t *err)
 {
     open_request_t *self = arg;
+    const Dfs__Opened *reply = body;
     size_t had = self->received;
 
-    if (reply->body_case != DFS__ENVELOPE__BODY_OPENED)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (size_t i = 0; i < reply->opened->n_results && self->received < self->n; i++) {
+    for (size_t i = 0; i < reply->n_results && self->received < self->n; i++) {
         version_t *version = &self->versions[self->received++];
-        version->code = parse_version (self->dfs, version, reply->opened->results[i],
-                                       &version->error);
+        version->code =
+            parse_version (self->dfs, version, reply->results[i], &version->error);
     }
     return self->received > had
                ? 0
@@ -130,7 +129,6 @@ ProtobufCBinaryData remote_object_id (const remote_object_t *object, char out[17
  * a displaced one, of which there is one in each request, is opened by its ID. */
 static int open_some (call_t *call, version_t *versions, size_t n, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Open body = DFS__OPEN__INIT;
     ProtobufCBinaryData paths[REMOTE_COPY_MAX_FILES];
     uint64_t bases[REMOTE_COPY_MAX_FILES];
@@ -145,8 +143,6 @@ static int open_some (call_t *call, version_t *versions, size_t n, dfs_error_t *
         paths[i] = at_path ((dfs_at_t){0, by_inode ? "" : versions[i].path});
         dfs__op_setattr__init (&versions[i].set);
     }
-    env.body_case = DFS__ENVELOPE__BODY_OPEN;
-    env.open = &body;
     body.has_xattrs = body.xattrs = true;
     body.has_version_id = by_id;
     if (by_id)
@@ -157,7 +153,7 @@ static int open_some (call_t *call, version_t *versions, size_t n, dfs_error_t *
         body.n_paths = n - request.received;
         body.path_bases = bases + request.received;
         body.n_path_bases = by_inode ? body.n_paths : 0;
-        rc = call_ask (call, &env, 0, on_opened, &request, err);
+        rc = call_ask (call, &body, on_opened, &request, err);
     }
     return rc;
 }
@@ -243,7 +239,6 @@ int version_copy_attributes (const version_t *source, dfs_t *to, const version_t
 {
     const dfs_at_t at = {0, dest->path};
     Dfs__OpSetattr set = source->set;
-    Dfs__Op op = DFS__OP__INIT;
     xattr_set_t changes = xattr_set_diff_renewed (&source->xattrs, &dest->xattrs, NULL);
     arena_t *arena = arena_new (SIZE_MAX);
     char id[17];
@@ -257,9 +252,8 @@ int version_copy_attributes (const version_t *source, dfs_t *to, const version_t
     set.has_mode = set.has_mtime_ns = true;
     set.mode = source->mode;
     set.mtime_ns = source->mtime_ns;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = key ? plain_xattrs_encrypt (&set, key, arena) : &set;
-    const int rc = at_change (to, &op, at, NULL, err);
+    Dfs__OpSetattr *sent = key ? plain_xattrs_encrypt (&set, key, arena) : &set;
+    const int rc = at_change (to, OP_OF (setattr, sent), err);
     arena_destroy (&arena);
     xattr_set_clear (&changes);
     return rc;

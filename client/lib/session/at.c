@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the lookups and changes of at.h, and dfs_at_stat and dfs_at_stat_two on
  * top of them. */
-#include <string.h>
-
 #include "client/lib/session/at.h"
 #include "client/lib/session/lookup_batch.h"
 #include "client/lib/util/attr.h"
 #include "client/lib/util/version_info.h"
 #include "msgs/features.h"
-#include "msgs/transport/envelope.h"
 
 ProtobufCBinaryData at_path (dfs_at_t at)
 {
-    const char *path = at.path ? at.path : "";
-
-    return (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)path,
-                                 .len = strlen (path)};
+    return BYTES (at.path);
 }
 
 int at_check (dfs_t *dfs, dfs_error_t *err)
@@ -87,8 +81,7 @@ int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
 int client_stat_names (dfs_t *dfs, const dfs_at_t *names, size_t n, dfs_attr_t *attrs,
                        int *codes, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply;
-    Dfs__Stat body = DFS__STAT__INIT;
+    SCOPED Dfs__StatReply *reply = NULL;
     ProtobufCBinaryData paths[STAT_NAMES_MAX];
     uint64_t bases[STAT_NAMES_MAX];
 
@@ -96,24 +89,19 @@ int client_stat_names (dfs_t *dfs, const dfs_at_t *names, size_t n, dfs_attr_t *
         paths[i] = at_path (names[i]);
         bases[i] = names[i].inode;
     }
-    body.paths = paths;
-    body.path_bases = bases;
-    body.n_paths = body.n_path_bases = n;
-    envelope_put (&env, &body.base);
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc < 0)
-        return rc;
-    if (reply->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
-        reply->stat_reply->n_results != n)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    int rc = client_ask (dfs,
+                         MESSAGE (Stat, stat, .paths = paths, .n_paths = n,
+                                  .path_bases = bases, .n_path_bases = n),
+                         &reply, err);
+    if (rc == 0 && reply->n_results != n)
+        rc = fail_reply (err);
     for (size_t i = 0; rc == 0 && i < n; i++) {
-        const Dfs__StatResult *result = reply->stat_reply->results[i];
+        const Dfs__StatResult *result = reply->results[i];
 
         codes[i] = result->code < 0 ? result->code : result->attr ? 0 : DFS_EPROTO;
         if (codes[i] == 0)
             attr_take (result->attr, &attrs[i]);
     }
-    dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 
@@ -136,24 +124,20 @@ static void save_result_attr (void *arg, const Dfs__OpResult *result)
         version_info_of_result (result, result_attr->info);
 }
 
-int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
-               dfs_error_t *err)
+int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
 {
-    return at_change_version (dfs, op, at, attr, NULL, err);
+    return at_change_version (dfs, op, (dfs_at_t){0}, NULL, NULL, err);
 }
 
 int at_change_version (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
                        dfs_version_info_t *info, dfs_error_t *err)
 {
     result_attr_t result_attr = {.info = info};
-    call_t call;
-    int rc = at_begin (&call, dfs, err);
+    int rc = at_check (dfs, err);
 
-    if (rc < 0)
-        return rc;
-    rc = call_change (&call, op, attr || info ? save_result_attr : NULL, &result_attr,
-                      err);
-    call_end (&call);
+    if (rc == 0)
+        rc = client_change_with (dfs, op, attr || info ? save_result_attr : NULL,
+                                 &result_attr, NULL, err);
     if (rc < 0 || !attr)
         return rc;
     /* If the first reply was lost, the reply to the repeated request has no

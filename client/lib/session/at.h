@@ -13,6 +13,8 @@ ProtobufCBinaryData at_path (dfs_at_t at);
 #define AT_PUT(body, field, at)                                                        \
     ((body).field = at_path (at), (body).has_##field##_base = (at).inode != 0,         \
      (body).field##_base = (at).inode)
+/* Initializes the same two fields in MESSAGE or OP. */
+#define AT(field, at) .field = at_path (at), NONZERO (field##_base, (at).inode)
 /* Works like client_check, and also returns DFS_EVERSION if the brokers do not support
  * paths relative to an inode. */
 int at_check (dfs_t *dfs, dfs_error_t *err);
@@ -31,12 +33,10 @@ typedef struct stat_options {
 } stat_options_t;
 int at_lookup_with (dfs_t *dfs, dfs_at_t at, stat_options_t options, at_lookup_f *use,
                     void *arg, dfs_error_t *err);
-/* Applies the change OP. If ATTR is not NULL, it receives the attributes of AT after
- * the change. */
-int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
-               dfs_error_t *err);
-/* Works like at_change, and describes the version that OP has stored in INFO. ATTR and
- * INFO may be NULL. */
+/* Works like client_change, after the checks of at_check. */
+int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err);
+/* Works like at_change. ATTR receives the attributes of AT after the change, and INFO
+ * describes the version that OP has stored. Both may be NULL. */
 int at_change_version (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
                        dfs_version_info_t *info, dfs_error_t *err);
 

@@ -313,145 +313,18 @@ int call_run (call_t *call, op_t *op, const op_kind_t *kind, dfs_error_t *err)
     return call_wait (call, op, err);
 }
 
+void call_start (call_t *call, op_t *op, const op_kind_t *kind)
+{
+    call_mark_used (call); /* call_wait cancels an interrupted call */
+    op_start (op, kind, call->dfs, call);
+}
+
 int call_first_failure (const int *codes, size_t n, const char *text, dfs_error_t *err)
 {
     for (size_t i = 0; i < n; i++)
         if (codes[i] < 0)
             return fail (err, codes[i], "%s", *text ? text : dfs_error_text (codes[i]));
     return 0;
-}
-
-/* --- a single query --- */
-
-static void ask_done (void *arg, int code, const Dfs__Envelope *reply,
-                      const dfs_error_t *err)
-{
-    ask_t *ask = arg;
-    dfs_error_t local = {0};
-
-    if (code < 0)
-        op_end_with (&ask->op, code, err);
-    else {
-        code = ask->use (ask->arg, reply, &local);
-        op_end_with (&ask->op, code, &local);
-    }
-}
-
-static void ask_begin (op_t *op)
-{
-    ask_t *ask = (ask_t *)op;
-
-    if (requests_send (op->dfs->requests, op, ask->env, ask->retry_ns, ask_done, ask) ==
-        0)
-        op_end (op, DFS_ETOOBIG, "the request exceeds the maximum message size", NULL,
-                0);
-}
-
-static void ask_abort (op_t *op, int code, const char *text)
-{
-    requests_forget (op->dfs->requests, op);
-    op_end (op, code, text, NULL, 0);
-}
-
-static const op_kind_t ask_kind = {.begin = ask_begin, .abort = ask_abort};
-
-int call_ask (call_t *call, Dfs__Envelope *env, uint64_t retry_ns, ask_use_f *use,
-              void *arg, dfs_error_t *err)
-{
-    ask_t ask = {.env = env, .retry_ns = retry_ns, .use = use, .arg = arg};
-
-    return call_run (call, &ask.op, &ask_kind, err);
-}
-
-void call_ask_start (call_t *call, ask_t *ask)
-{
-    call_mark_used (call); /* call_wait cancels an interrupted call */
-    op_start (&ask->op, &ask_kind, call->dfs, call);
-}
-
-/* Copies the reply, whose memory the next message will reuse. */
-static int copy_reply (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
-{
-    Dfs__Envelope **kept = arg;
-    size_t len = dfs__envelope__get_packed_size (reply);
-    uint8_t *packed = memory_alloc (len + 1);
-
-    dfs__envelope__pack (reply, packed);
-    *kept = dfs__envelope__unpack (NULL, len, packed);
-    free (packed);
-    return *kept ? 0
-                 : fail (err, DFS_ENOMEM, "not enough memory for the broker's reply");
-}
-
-int client_query (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
-                  dfs_error_t *err)
-{
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    rc = call_ask (&call, env, 0, copy_reply, reply, err);
-    call_end (&call);
-    return rc;
-}
-
-/* --- a single change --- */
-
-typedef struct change_op {
-    op_t op;
-    change_t change;
-    const Dfs__Op *what;
-    change_use_f *use;
-    void *arg;
-} change_op_t;
-
-static change_op_t *change_op_of (change_t *change)
-{
-    return (change_op_t *)((char *)change - offsetof (change_op_t, change));
-}
-
-static void change_op_build (change_t *change, arena_t *arena, Dfs__Op *op)
-{
-    (void)arena;
-    *op = *change_op_of (change)->what;
-}
-
-static void change_op_done (change_t *change, int code, const Dfs__OpResult *result,
-                            const dfs_error_t *err)
-{
-    change_op_t *single = change_op_of (change);
-
-    if (result && single->use)
-        single->use (single->arg, result);
-    single->op.call->unsure = code == DFS_EEXPIRED && !result;
-    op_end_with (&single->op, code, err);
-}
-
-static void change_op_begin (op_t *op)
-{
-    changes_add (op->dfs->changes, op, &((change_op_t *)op)->change);
-}
-
-static void change_op_abort (op_t *op, int code, const char *text)
-{
-    op->call->unsure = ((change_op_t *)op)->change.sent;
-    changes_drop (op->dfs->changes, &((change_op_t *)op)->change);
-    op_end (op, code, text, NULL, 0);
-}
-
-int call_change (call_t *call, const Dfs__Op *what, change_use_f *use, void *arg,
-                 dfs_error_t *err)
-{
-    static const op_kind_t kind = {.begin = change_op_begin, .abort = change_op_abort};
-    change_op_t single = {.change = {.build = change_op_build,
-                                     .done = change_op_done,
-                                     .attr = use != NULL},
-                          .what = what,
-                          .use = use,
-                          .arg = arg};
-
-    return call_run (call, &single.op, &kind, err);
 }
 
 /* --- properties of the cluster --- */

@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "client/lib/dfs.h"
+#include "client/lib/ask.h"
 #include "client/lib/session/change.h"
 #include "client/lib/session/conn.h"
 #include "client/lib/session/early.h"
@@ -159,39 +159,49 @@ static inline bool call_pause (call_t *call, uint64_t ns)
 }
 /* Starts OP and waits for its end. Returns its code, and its text in ERR. */
 int call_run (call_t *call, op_t *op, const op_kind_t *kind, dfs_error_t *err);
+/* Starts OP without waiting. */
+void call_start (call_t *call, op_t *op, const op_kind_t *kind);
 /* Waits for the end of one that was started for CALL. */
 int call_wait (call_t *call, op_t *op, dfs_error_t *err);
 
 /* The first failure of N items, as the result of all; TEXT is what was said of any. */
 int call_first_failure (const int *codes, size_t n, const char *text, dfs_error_t *err);
 
-/* Asks ENV and waits. USE is called in the I/O thread with the reply, which is
- * borrowed; what it returns is returned. */
-typedef int (ask_use_f) (void *arg, const Dfs__Envelope *reply, dfs_error_t *err);
-int call_ask (call_t *call, Dfs__Envelope *env, uint64_t retry_ns, ask_use_f *use,
-              void *arg, dfs_error_t *err);
+/* Sends REQUEST, which is a body of Envelope, and waits. USE, if not NULL, is called in
+ * the I/O thread, and its result is returned. It borrows the body of the reply, which
+ * has the type that the table of requests states. */
+typedef int (ask_use_f) (void *arg, const void *reply, dfs_error_t *err);
+int call_ask (call_t *call, void *request, ask_use_f *use, void *arg, dfs_error_t *err);
+/* Likewise, in a call of its own. Unlike client_ask, it does not copy the reply. */
+int client_ask_with (dfs_t *dfs, void *request, ask_use_f *use, void *arg,
+                     dfs_error_t *err);
+/* Returns the Admin request for an AdminAction. */
+#define ADMIN(ACTION, ...)                                                             \
+    MESSAGE (Admin, admin, .action = DFS__ADMIN_ACTION__ADMIN_##ACTION, __VA_ARGS__)
+/* The error for a reply that does not fit its request. */
+#define WRONG_REPLY     "unexpected reply type from broker"
+#define fail_reply(err) fail (err, DFS_EPROTO, WRONG_REPLY)
 
 /* A question among several of a call. All but OP is set before; it stays as it is until
  * call_wait has returned for OP. */
 typedef struct ask {
     op_t op;
-    Dfs__Envelope *env;
+    void *request;
     uint64_t retry_ns;
     ask_use_f *use;
     void *arg;
+    Dfs__Envelope__BodyCase reply; /* set by call.c */
 } ask_t;
 void call_ask_start (call_t *call, ask_t *ask);
-
-/* Sends ENV in a call of its own, and waits. *REPLY is a copy, which the caller frees
- * with dfs__envelope__free_unpacked. */
-int client_query (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
-                  dfs_error_t *err);
 
 /* Makes the change WHAT and waits. USE, if not NULL, is called in the I/O thread with
  * the result, which has the attributes afterwards and is borrowed. */
 typedef void (change_use_f) (void *arg, const Dfs__OpResult *result);
 int call_change (call_t *call, const Dfs__Op *what, change_use_f *use, void *arg,
                  dfs_error_t *err);
+/* Likewise, in a call of its own. *UNSURE, if not NULL, is set as in call_t. */
+int client_change_with (dfs_t *dfs, const Dfs__Op *what, change_use_f *use, void *arg,
+                        bool *unsure, dfs_error_t *err);
 
 /* The program holds something of its session from now on: open files without a name, or
  * locks. The connection is kept up, and the broker hears of this end, until the handle

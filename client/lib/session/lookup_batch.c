@@ -156,7 +156,7 @@ static void on_reply (void *arg, int code, const Dfs__Envelope *reply,
 {
     bundle_t *bundle = arg;
     lookup_batch_t *self = bundle->op.dfs->looks;
-    const char *text = code < 0 ? err->text : "unexpected reply type from broker";
+    const char *text = code < 0 ? err->text : WRONG_REPLY;
     size_t n_results = code == 0 ? count_results (bundle, reply) : 0;
 
     if (code == 0 && n_results == 0)

@@ -201,6 +201,15 @@ static void guard_deletions (tree_job_t *self)
 
 /* --- waves --- */
 
+/* Transfers check for changes themselves. An old time would let the next run replace a
+ * newer file, but the step of another name may have set that time already. */
+static bool may_undo_change (const tree_step_t *step)
+{
+    return step->phase == TREE_NODE || step->phase == TREE_LINK ||
+           (step->phase == TREE_ATTRIBUTES && step->to.type == DFS_FILE &&
+            step->to.nlink <= 1);
+}
+
 /* Returns true if a sink must apply ITEM. */
 static bool prepare (tree_job_t *self, tree_item_t *item)
 {
@@ -223,6 +232,8 @@ static bool prepare (tree_job_t *self, tree_item_t *item)
                    "the first name of the file was not copied");
     else if (options->before && !options->dry_run)
         rc = options->before (step, options->arg, &item->error);
+    else if (may_undo_change (step) && !options->dry_run)
+        rc = job_check_replaced (self, &step->to, &item->error);
     item->error.code = rc < 0 ? rc : 0;
     if (rc < 0 || (rc == 0 && options->dry_run))
         tree_complete (self, item);
@@ -286,8 +297,11 @@ static size_t wave_of (const tree_job_t *self, const tree_step_t *step, size_t i
 {
     size_t depth = *step->to.path != 0;
 
+    /* One upload either may or may not replace its files. */
     if (step->phase == TREE_FILE)
-        return self->between ? 0 : i / LOCAL_FILES;
+        return self->between ? 0
+                             : i / LOCAL_FILES * 2 + (job_spares_changes (self) &&
+                                                      step->to.type != DFS_NONE);
     if (!self->options.to.dfs || self->options.dry_run)
         return i;
     for (const char *at = step->to.path; *at; at++)

@@ -233,3 +233,19 @@ bool job_vanished (tree_job_t *self, const tree_entry_t *from)
     free (top);
     return vanished;
 }
+
+int job_check_replaced (const tree_job_t *self, const tree_entry_t *seen,
+                        dfs_error_t *err)
+{
+    tree_entry_t now = {0};
+    int rc = job_spares_changes (self)
+                 ? tree_stat (&self->options.to, seen->path, 0, &now, err)
+                 : 0;
+
+    if (now.type != DFS_NONE && (now.type != seen->type || now.size != seen->size ||
+                                 now.mtime_ns != seen->mtime_ns))
+        rc = fail (err, DFS_ECONFLICT,
+                   "not replaced, because it changed during the sync");
+    tree_entry_clear (&now);
+    return rc;
+}

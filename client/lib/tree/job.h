@@ -89,6 +89,12 @@ static inline bool job_inherits (const tree_job_t *self, const tree_entry_t *fro
     return self->inherits && !from->exact;
 }
 
+/* Returns true if the job must not replace an entry that was saved after the plan. */
+static inline bool job_spares_changes (const tree_job_t *self)
+{
+    return !self->between && (self->options.keep_newer || self->options.only_new);
+}
+
 /* A step that is being applied. */
 typedef struct tree_item {
     tree_step_t step;
@@ -117,6 +123,10 @@ void job_unreadable (tree_job_t *self, const tree_entry_t *entry, bool in_source
 /* Returns true, after an event, if FROM no longer exists while the source itself
  * does. */
 bool job_vanished (tree_job_t *self, const tree_entry_t *from);
+/* Fails if the job spares changes, and the destination's entry SEEN has been saved
+ * since the plan. Any thread may call this function. */
+int job_check_replaced (const tree_job_t *self, const tree_entry_t *seen,
+                        dfs_error_t *err);
 bool job_stopped (const tree_job_t *self);
 /* Reports the progress, plus that of a RUNNING transfer. Serves as a dfs_progress_f. */
 int job_progress (const dfs_progress_t *running, void *self);

@@ -5,6 +5,10 @@
  * existing one may have to be refused. */
 #include "client/lib/tree/job.h"
 
+#include <string.h>
+
+#include "msgs/features.h"
+
 /* The state of a destination directory, which may not exist yet. */
 typedef struct destination {
     dfs_key_info_t key;
@@ -84,6 +88,23 @@ static int refuse (enum dfs_key_kind wanted, const destination_t *dest,
               "empty");
 }
 
+/* A mirror's top never moves to another path, so it needs no origin. */
+static int create_key (const tree_options_t *options, tree_item_t *item,
+                       const dfs_encrypt_options_t *key, dfs_error_t *err)
+{
+    dfs_t *dfs = options->to.dfs;
+    uint64_t origin;
+
+    if (!options->key_tree || key->kind != DFS_KEY_MANAGED ||
+        !item->step.from.own_key || strcmp (item->dest, options->key_tree) == 0 ||
+        !client_has_level (dfs, FEATURE_COPIED_KEYS))
+        return dfs_mkdir_encrypted (dfs, item->dest, key, &item->token, err);
+    if (remote_key_origin (options->from.dfs, item->source, &origin, err) < 0)
+        return err->code;
+    return remote_key_create_copy (
+        dfs, item->dest, origin ? origin : item->step.from.key_id, key->mode, err);
+}
+
 int tree_set_key (const tree_job_t *self, tree_item_t *item, dfs_error_t *err)
 {
     const tree_options_t *options = &self->options;
@@ -118,7 +139,7 @@ int tree_set_key (const tree_job_t *self, tree_item_t *item, dfs_error_t *err)
         if (imports)
             return remote_key_import (options->from.dfs, item->source, dfs, item->dest,
                                       err);
-        return dfs_mkdir_encrypted (dfs, item->dest, &key, &item->token, err) < 0
+        return create_key (options, item, &key, err) < 0
                    ? wrap (err,
                            "the source is encrypted, but the destination cannot be")
                    : 0;

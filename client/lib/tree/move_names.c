@@ -12,7 +12,6 @@
 #include "common/memory.h"
 #include "msgs/features.h"
 #include "msgs/reason.h"
-#include "msgs/transport/envelope.h"
 
 enum { PAGE = 512, PASSES_MAX = 8, MOVE_STAYS = MOVE_PAUSED + 1 };
 
@@ -44,23 +43,15 @@ static void save_step (void *arg, const Dfs__OpResult *result)
 static int send_step (const renamer_t *self, const twins_t *dir, Dfs__RenameStep step,
                       step_result_t *result)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpRename body = DFS__OP_RENAME__INIT;
-    call_t call;
-    int rc = at_begin (&call, self->dfs, self->err);
+    const Dfs__Op *op =
+        OP (rename, AT (from, dir->from), AT (to, dir->to),
+            NONZERO (no_replace, dir->inner || self->options->no_replace),
+            NONZERO (inner, dir->inner), NONZERO (step, step));
+    const int rc = at_check (self->dfs, self->err);
 
-    if (rc < 0)
-        return rc;
-    AT_PUT (body, from, dir->from);
-    AT_PUT (body, to, dir->to);
-    message_tell (&body, no_replace, dir->inner || self->options->no_replace);
-    message_tell (&body, inner, dir->inner);
-    message_tell (&body, step, step);
-    op.op_case = DFS__OP__OP_RENAME;
-    op.rename = &body;
-    rc = call_change (&call, &op, save_step, result, self->err);
-    call_end (&call);
-    return rc;
+    return rc < 0
+               ? rc
+               : client_change_with (self->dfs, op, save_step, result, NULL, self->err);
 }
 
 /* Handles the result CODE for NAME. The move continues after a concurrent change. */

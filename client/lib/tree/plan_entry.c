@@ -252,8 +252,10 @@ static bool plan_pair (tree_job_t *self, const tree_entry_t *from,
             return false;
         to = &missing;
     }
+    tree_entry_t seen = *to;
+    seen.own_key = to->key_id && to->key_id != missing.key_id;
     const int verdict =
-        options->visit ? options->visit (from, to, options->arg, &err) : 0;
+        options->visit ? options->visit (from, &seen, options->arg, &err) : 0;
     if (verdict < 0)
         fail_from (&self->fatal, verdict, &err);
     if (verdict < 0 || verdict == TREE_SKIP)

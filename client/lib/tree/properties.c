@@ -121,18 +121,13 @@ static int set_quota (const tree_job_t *job, tree_item_t *item, dfs_error_t *err
 
 static int set_user (const tree_job_t *job, tree_item_t *item, dfs_error_t *err)
 {
-    const dfs_at_t at = {0, item->dest};
-    Dfs__OpSetattr set = DFS__OP_SETATTR__INIT;
-    Dfs__Op op = DFS__OP__INIT;
+    char *owner = item->step.from.owner;
     tree_entry_t copy;
     int rc = tree_stat (&job->options.to, item->step.to.path, 0, &copy, err);
 
-    AT_PUT (set, path, at);
-    set.owner = item->step.from.owner;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = &set;
-    if (rc == 0 && strcmp (copy.owner, set.owner) != 0)
-        rc = at_change (job->options.to.dfs, &op, at, NULL, err);
+    if (rc == 0 && strcmp (copy.owner, owner) != 0)
+        rc = at_change (job->options.to.dfs,
+                        OP (setattr, .path = BYTES (item->dest), .owner = owner), err);
     tree_entry_clear (&copy);
     return rc;
 }

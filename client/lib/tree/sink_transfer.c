@@ -59,13 +59,16 @@ static void upload (wave_t wave, uint32_t policy)
     tree_job_t *job = wave.job;
     const archive_put_hooks_t hooks = {describe_upload, &wave, job->kept & KEEP_HOLES,
                                        job->kept & KEEP_ACLS && job->enforces};
-    const dfs_put_options_t options = {
-        DFS_PUT_CREATE | (job->options.no_replace ? 0 : DFS_PUT_REPLACE),
-        job->options.put.chunk_size,
-        policy,
-        job->options.put.replicas,
-        job_progress,
-        job};
+    const bool spares = job_spares_changes (job);
+    const bool no_replace =
+        job->options.no_replace || (spares && (*wave.items)->step.to.type == DFS_NONE);
+    const dfs_put_options_t options = {DFS_PUT_CREATE |
+                                           (no_replace ? 0 : DFS_PUT_REPLACE),
+                                       job->options.put.chunk_size,
+                                       policy,
+                                       job->options.put.replicas,
+                                       job_progress,
+                                       job};
     dfs_put_item_t *files = memory_calloc (wave.n, sizeof *files);
     dfs_error_t err = {0};
 
@@ -74,8 +77,8 @@ static void upload (wave_t wave, uint32_t policy)
         files[i] = (dfs_put_item_t)DFS_PUT_ITEM_INIT (wave.items[i]->source,
                                                       wave.items[i]->dest);
         /* The mode must not apply to another file, which may lack the ACL. */
-        if (xattr_set_find (&to->xattrs, XATTR_ACL_ACCESS) &&
-            (tree_relies_on_replaced (job, to) || !(job->kept & KEEP_ACLS)))
+        if (spares || (xattr_set_find (&to->xattrs, XATTR_ACL_ACCESS) &&
+                       (tree_relies_on_replaced (job, to) || !(job->kept & KEEP_ACLS))))
             files[i].if_version = to->version;
     }
     err.code =
@@ -119,11 +122,15 @@ static int finish_download (int fd, const char *path,
 {
     const wave_t *self = arg;
 
-    for (size_t i = 0; i < self->n; i++)
-        if (self->items[i]->dest == path)
-            return sink_local_finish (self->job, self->items[i], fd, stored, err) < 0
-                       ? wrap (err, "%s", path)
-                       : 0;
+    for (size_t i = 0; i < self->n; i++) {
+        tree_item_t *item = self->items[i];
+        if (item->dest != path)
+            continue;
+        if (job_check_replaced (self->job, &item->step.to, err) < 0 ||
+            (stored && sink_local_finish (self->job, item, fd, stored, err) < 0))
+            return wrap (err, "%s", path);
+        return 0;
+    }
     return fail (err, DFS_ECONFLICT, "the destination has become a symlink");
 }
 
@@ -149,7 +156,9 @@ void sink_download (tree_job_t *self, tree_item_t **items, size_t n)
     const dfs_get_options_t options = {self->options.fsync, job_progress, self};
     dfs_get_item_t *files = memory_calloc (n, sizeof *files);
     wave_t wave = {self, items, 0};
-    const archive_get_hooks_t hooks = {finish_download, &wave};
+    const archive_get_hooks_t hooks = {finish_download, &wave,
+                                       self->kept & KEEP_ATTRIBUTES ||
+                                           (*items)->step.from.is_private};
     dfs_error_t err = {0};
 
     for (size_t i = 0; i < n; i++)
@@ -164,9 +173,7 @@ void sink_download (tree_job_t *self, tree_item_t **items, size_t n)
     if (wave.n > 0)
         err.code = archive_get (
             self->options.from.dfs, files, wave.n, &options,
-            self->kept & KEEP_ATTRIBUTES || (*items)->step.from.is_private ? &hooks
-                                                                           : NULL,
-            &err);
+            hooks.sets_attributes || job_spares_changes (self) ? &hooks : NULL, &err);
     for (size_t i = 0; i < wave.n; i++) {
         if (files[i].code < 0)
             fail_from (&items[i]->error, files[i].error.code = files[i].code,

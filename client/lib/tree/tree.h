@@ -146,6 +146,8 @@ typedef struct tree_options {
     bool exact;       /* the default ACLs of a destination in a cluster do not apply */
     bool mirror;      /* also replace a directory that has the wrong key */
     bool top_private; /* the source's top counts as private */
+    /* For a mirror or a merge: the top of that tree in the destination. */
+    const char *key_tree;
     unsigned top_ignored; /* the settings of that top that are not copied */
     bool no_replace;      /* an existing file fails with DFS_EEXIST */
     bool guarded;         /* a file replaces only the version in its step */

@@ -27,25 +27,16 @@ typedef struct page {
 static int stage_page (dfs_upload_t *self, page_t *page, dfs_error_t *err)
 {
     composed_t *composed = &self->composed;
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpStage body = DFS__OP_STAGE__INIT;
 
     if (page->n == 0)
         return 0;
     while (!composed->id)
         composed->id = rng_secret_u64 ();
-    body.upload = composed->id;
-    body.page = composed->pages;
-    body.extents = page->list;
-    body.n_extents = page->n;
-    body.has_placed_index = true;
-    body.placed_index = page->index;
-    body.has_policy = composed->target != 0;
-    body.policy = composed->target;
-    body.key = &composed->key;
-    op.op_case = DFS__OP__OP_STAGE;
-    op.stage = &body;
-    int rc = at_change (self->dfs, &op, (dfs_at_t){0, ""}, NULL, err);
+    const Dfs__Op *op = OP (stage, .upload = composed->id, .page = composed->pages,
+                            .extents = page->list, .n_extents = page->n,
+                            WITH (placed_index, page->index),
+                            NONZERO (policy, composed->target), .key = &composed->key);
+    int rc = at_change (self->dfs, op, err);
     composed->pages += rc == 0;
     page->n = 0;
     return rc;
@@ -157,7 +148,6 @@ int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_
 int compose_commit (dfs_upload_t *self, dfs_error_t *err)
 {
     dfs_put_item_t *item = &self->item;
-    Dfs__Op op = DFS__OP__INIT;
     Dfs__OpCommit body;
     dfs_at_t at = {0, item->dest};
     dfs_attr_t attr;
@@ -179,9 +169,8 @@ int compose_commit (dfs_upload_t *self, dfs_error_t *err)
     arena_t *arena = arena_new (SIZE_MAX);
     if (self->set.n_xattrs > 0)
         body.set = plain_xattrs_encrypt (&self->set, &self->composed.secrets, arena);
-    op.op_case = DFS__OP__OP_COMMIT;
-    op.commit = &body;
-    int rc = at_change_version (self->dfs, &op, at, &attr, &self->version.info, err);
+    int rc = at_change_version (self->dfs, OP_OF (commit, &body), at, &attr,
+                                &self->version.info, err);
     arena_destroy (&arena);
     if (rc == DFS_EQUOTA)
         client_ask_quotas (self->dfs);
@@ -196,15 +185,7 @@ int compose_commit (dfs_upload_t *self, dfs_error_t *err)
 
 void compose_drop (dfs_upload_t *self)
 {
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpUploadDrop body = DFS__OP_UPLOAD_DROP__INIT;
-
-    if (self->composed.id == 0)
-        return;
-    body.upload = self->composed.id;
+    if (self->composed.id != 0) /* after a failure, the staged pages expire */
+        at_change (self->dfs, OP (upload_drop, .upload = self->composed.id), NULL);
     self->composed.id = 0;
-    op.op_case = DFS__OP__OP_UPLOAD_DROP;
-    op.upload_drop = &body;
-    /* after a failure, the staged pages expire */
-    at_change (self->dfs, &op, (dfs_at_t){0, ""}, NULL, NULL);
 }

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "client/link/buckets/bucket_steps.h"
-#include "client/tool/bucket_remove.h"
+#include "client/tool/admin/bucket_remove.h"
 #include "common/error.h"
 #include "common/memory.h"
 

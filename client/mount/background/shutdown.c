@@ -5,13 +5,12 @@
 
 #include <pthread.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "client/lib/dfs_admin.h"
 #include "client/mount/background/periodic_task.h"
 #include "common/memory.h"
-#include "common/shell.h"
+#include "common/process.h"
 #include "common/units.h"
 
 #define STOPPING_TIMEOUT (15 * SEC) /* longer than a failover */
@@ -35,14 +34,15 @@ static bool query_systemd (const char *pipeline)
     char *command = memory_printf (
         "PATH=/usr/bin:/bin; unset NOTIFY_SOCKET; 2>&1 timeout 5 systemctl %s",
         pipeline);
-    int status = -1;
-    pid_t pid;
+    subprocess_t run = {.argv = WORDS ("/bin/sh", "-c", command),
+                        .dir = "/",
+                        .out.fd = STDERR_FILENO,
+                        .detached = true};
+    const bool verdict =
+        access ("/run/systemd/system", F_OK) == 0 && process_run (&run, NULL) == DFS_OK;
 
-    if (access ("/run/systemd/system", F_OK) == 0 &&
-        shell_spawn (command, "/", -1, STDERR_FILENO, STDERR_FILENO, &pid) == 0)
-        waitpid (pid, &status, 0);
     free (command);
-    return status == 0;
+    return verdict;
 }
 
 bool shutdown_in_progress (void)

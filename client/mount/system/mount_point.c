@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +14,11 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "client/mount/system/service_manager.h"
 #include "common/io.h"
+#include "common/process.h"
 
 /* <linux/fs.h> defines these, but conflicts with <sys/mount.h> in some versions of
  * glibc. */
@@ -58,9 +57,7 @@ int mount_point_check (const char *dir, dfs_error_t *err)
 
 void mount_point_unmount (const char *dir, int device, unsigned major, unsigned minor)
 {
-    const char *const argv[] = {"fusermount3", "-uqz", "--", dir, NULL};
     struct statx st;
-    pid_t pid;
     const bool mounted =
         poll (&(struct pollfd){.fd = device}, 1, 0) <= 0 &&
         statx (AT_FDCWD, dir, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, 0, &st) == 0 &&
@@ -69,10 +66,9 @@ void mount_point_unmount (const char *dir, int device, unsigned major, unsigned 
 
     dup2 (null, device); /* no request of the unmount may wait for a reply */
     close (null);
-    if (mounted && umount2 (dir, MNT_DETACH | UMOUNT_NOFOLLOW) < 0 &&
-        posix_spawnp (&pid, argv[0], NULL, NULL, (char *const *)(uintptr_t)argv,
-                      environ) == 0)
-        waitpid (pid, NULL, 0);
+    if (mounted && umount2 (dir, MNT_DETACH | UMOUNT_NOFOLLOW) < 0)
+        process_run (&(subprocess_t){.argv = WORDS ("fusermount3", "-uqz", "--", dir)},
+                     NULL);
 }
 
 bool mount_point_has_files (const char *dir)

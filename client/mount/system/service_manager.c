@@ -4,15 +4,14 @@
 #include "client/mount/system/service_manager.h"
 
 #include <arpa/inet.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/memory.h"
+#include "common/process.h"
 
 /* systemd does not see the mounts of another mount namespace. */
 static bool has_systemd (void)
@@ -26,13 +25,9 @@ static bool has_systemd (void)
 
 bool service_manager_run (const char *script, const char *argument)
 {
-    const char *const argv[] = {"sh", "-c", script, "dfs-mount", argument, NULL};
-    pid_t pid;
-    int status;
+    subprocess_t run = {.argv = WORDS ("/bin/sh", "-c", script, "dfs-mount", argument)};
 
-    return posix_spawn (&pid, "/bin/sh", NULL, NULL, (char *const *)(uintptr_t)argv,
-                        environ) == 0 &&
-           waitpid (pid, &status, 0) == pid && status == 0;
+    return process_run (&run, NULL) == DFS_OK;
 }
 
 bool service_manager_in_mount_unit (void)

@@ -7,7 +7,8 @@
  * credentials. A credential also keeps its grant while its directory is deleted.
  * - A move. Whoever may read and delete something may give it the permissions of
  * another directory. Its own mode still applies.
- * - A copy. Whoever can read content may pass it on.
+ * - A copy. Whoever can read content may pass it on. That includes an editor's save,
+ * whose file gets the readers of its predecessor.
  *
  * A plain restore in place is neither a move nor a copy for the subjects that can read
  * the history. exceptions.c lists the gains that have no entitlement.
@@ -159,12 +160,30 @@ static set_t shared_over_version (const review_t *r, unsigned inode)
     return r->actor & old_node (r, at)->shared[MANAGE] ? holders : 0;
 }
 
+/* The new group of a renamed file must be that of an equal file in its directory. */
+static set_t saved (const review_t *r, unsigned inode, enum action action)
+{
+    const node_t *new = &r->after->nodes[inode];
+    set_t allowed = 0;
+
+    if (!IS (r, RENAME) || !owns (r, inode) || new->gid == old_node (r, inode)->gid)
+        return 0;
+    for (const name_t *name = r->before->names;
+         name < r->before->names + r->before->n_names; name++)
+        if (name->dir == new->parent &&
+            old_node (r, name->inode)->gid ==
+                new->gid &&old_node (r, name->inode)->mode == new->mode)
+            allowed |= name->may[action];
+    return allowed;
+}
+
 set_t entitled (const review_t *r, unsigned inode, enum action action)
 {
     const set_t sharers = shared_over_version (r, inode);
 
     return old_node (r, inode)->kind
-               ? sharers | granted (r, inode, action) | moved (r, inode, action)
+               ? sharers | granted (r, inode, action) | moved (r, inode, action) |
+                     saved (r, inode, action)
                : sharers;
 }
 
@@ -186,6 +205,27 @@ static set_t had_on_source (const review_t *r, const name_t *name, enum action a
     return had;
 }
 
+/* A user who saves over the file OLD has chosen new content, and not new readers. */
+static void check_save (const review_t *r, const name_t *name, const node_t *old)
+{
+    const node_t *new = &r->after->nodes[name->inode];
+    unsigned names = 0;
+
+    if (old->kind != REGULAR || new->kind != REGULAR)
+        return;
+    if ((IS (r, COMMIT) || IS (r, CLONE)) && !r->rolls_back &&
+        new->mode & ~old->mode & 0044 && !(old->mode & ~new->mode & 0044))
+        world_fail (r->w, "an upload has opened the mode of %s", name->path);
+    for (unsigned i = 0; i < r->after->n_names; i++)
+        names += r->after->names[i].inode == name->inode;
+    if (IS (r, RENAME) && !r->op->rename->exchange && names == 1 &&
+        r->actor & BIT (new->owner) & ~BIT (ADMIN) &&
+        r->after->time - new->born < HOUR &&new->mode == old->mode &&
+        (old->mode >> 3 ^ old->mode) & 7 && !old->n_acl &&
+        !new->n_acl &&new->gid != old->gid)
+        world_fail (r->w, "a save has changed the group of %s", name->path);
+}
+
 static void check_gains (const review_t *r, const name_t *name)
 {
     const name_t *replaced = model_find (r->before, name->dir, name->text);
@@ -195,6 +235,8 @@ static void check_gains (const review_t *r, const name_t *name)
     const unsigned inode = overwrites ? replaced->inode : name->inode;
     const node_t *old = old_node (r, inode);
 
+    if (replaced && model_dir (r->before, name->dir)->enforced)
+        check_save (r, name, old_node (r, replaced->inode));
     for (int action = 0; old->kind && action < ACTIONS; action++) {
         set_t gain = name->may[action] & ~old->may[action];
 

@@ -442,6 +442,24 @@ static void run_further_sequences (world_t *w)
     }
 }
 
+static void save_over_the_file_of_another_group (world_t *w)
+{
+    Dfs__OpSetattr *set = NEW (op_setattr);
+
+    must (w, ANNA, new_file (w, "/o/f"));
+    ns_text (&set->path, "/o/f");
+    message_set (set, gid, 2002);
+    message_set (set, mode, 0640);
+    must (w, ADMIN, set);
+    Dfs__OpCommit *upload = new_file (w, "/o/f");
+    upload->keep_mode = false;
+    message_set (upload, mode, 0644);
+    must (w, ADMIN, upload);
+    must (w, ANNA, new_file (w, "/o/g"));
+    set_mode (w, "/o/g", 0640);
+    FROM_TO (rename, ANNA, "/o/g", "/o/f");
+}
+
 const sequence_t reader_sequences[READER_SEQUENCES] = {
     SEQUENCE (revert_a_file_of_a_new_owner),
     SEQUENCE (copy_a_moved_file_of_a_new_owner),
@@ -454,4 +472,5 @@ const sequence_t reader_sequences[READER_SEQUENCES] = {
     SEQUENCE (copy_enforced_modes_out_of_a_private_directory),
     SEQUENCE (copy_a_private_directory_without_its_flag),
     SEQUENCE (run_further_sequences),
+    SEQUENCE (save_over_the_file_of_another_group),
 };

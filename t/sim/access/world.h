@@ -134,7 +134,7 @@ typedef struct sequence {
     void (*run) (world_t *w);
 } sequence_t;
 
-enum { SEQUENCES = 30, READER_SEQUENCES = 11 };
+enum { SEQUENCES = 30, READER_SEQUENCES = 12 };
 extern const sequence_t sequences[SEQUENCES], reader_sequences[READER_SEQUENCES];
 
 /* --- script.c --- */

@@ -6,12 +6,20 @@
 #include "broker/namespace/access/access.h"
 #include "broker/namespace/db/catalog.h"
 #include "client/lib/dfs_people.h"
-#include "client/tool/access_keys.h"
+#include "client/tool/admin/access_keys.h"
 #include "common/memory.h"
+#include "msgs/auth/access_secret.h"
 #include "msgs/check.h"
+#include "msgs/level.h"
 #include "t/sim/people/people.h"
 
+static const uint8_t hmac[32];
 static uint64_t office;
+
+static ns_fixture_t *fixture_of (const dfs_t *dfs)
+{
+    return dfs == annex_handle ? &w.annex : &w.fx;
+}
 
 /* No database and no export has to survive a crash. */
 int fsync (int fd)
@@ -36,21 +44,45 @@ char *format (const char *text, ...)
     return arena_dup (w.fx.arena, out, strlen (out));
 }
 
-static int submit (Dfs__Op op, uint64_t *version, dfs_error_t *err)
+static bool is_lost (const Dfs__Op *op)
 {
+    return op->op_case == DFS__OP__OP_USER_EDIT
+               ? w.plant == PLANT_KEEPS_MACHINES && op->user_edit->origin &&
+                     op->user_edit->n_keys == 0
+               : op->op_case == DFS__OP__OP_KEY_EDIT && w.plant == PLANT_KEEPS_SECRET &&
+                     op->key_edit->renew;
+}
+
+/* The leader encrypts a chosen secret before it writes the entry. */
+static void encrypt_secret (ProtobufCBinaryData *secret)
+{
+    uint8_t *stored = arena_need (w.fx.arena, ACCESS_ENCRYPTED_LEN);
+
+    access_secret_encrypt (hmac, secret, stored);
+    *secret = (ProtobufCBinaryData){ACCESS_ENCRYPTED_LEN, stored};
+}
+
+int cluster_submit (dfs_t *dfs, Dfs__Op op, result_f *use, void *arg, dfs_error_t *err)
+{
+    ns_fixture_t *fx = fixture_of (dfs);
     Dfs__Entry entry = DFS__ENTRY__INIT;
     const int rc = check_op (&op, false, err);
 
-    if (rc < 0)
+    if (rc < 0 || is_lost (&op))
         return rc;
     entry.version = 1;
-    entry.time_ns = w.fx.time += SECOND;
-    entry.op = &op;
+    entry.time_ns = fx->time += SECOND;
+    entry.op = message_copy (fx->arena, &op.base);
     message_set (&entry, user, ADMIN_ID);
-    const Dfs__OpResult *result = ns_apply_entry (&w.fx, &entry);
+    if (op.op_case == DFS__OP__OP_KEY_EDIT && op.key_edit->has_secret)
+        encrypt_secret (&entry.op->key_edit->secret);
+    if (op.op_case == DFS__OP__OP_CREDENTIALS && op.credentials->principal &&
+        op.credentials->principal->has_secret)
+        encrypt_secret (&entry.op->credentials->principal->secret);
+    const Dfs__OpResult *result = ns_apply_entry (fx, &entry);
     w.ungrouped |= ~model_grouped ();
-    if (version)
-        *version = result->version;
+    if (use)
+        use (arg, result);
     return result->code ? fail (err, result->code, "refused with %s",
                                 dfs_error_name (result->code))
                         : 0;
@@ -58,7 +90,14 @@ static int submit (Dfs__Op op, uint64_t *version, dfs_error_t *err)
 
 int cluster_apply (const void *body)
 {
-    return submit (settings_op (body), NULL, &(dfs_error_t){0});
+    return cluster_submit (office_handle, settings_op (body), NULL, NULL,
+                           &(dfs_error_t){0});
+}
+
+int annex_apply (const void *body)
+{
+    return cluster_submit (annex_handle, settings_op (body), NULL, NULL,
+                           &(dfs_error_t){0});
 }
 
 void cluster_create (void)
@@ -70,6 +109,7 @@ void cluster_create (void)
     w.fx.level = w.level;
     ns_seed (&w.fx);
     w.cluster++;
+    w.n_revoked = 0;
     memset (w.person, 0, sizeof w.person);
     assert_ok (cluster_apply (MESSAGE (
         OpKeyEdit, op_key_edit, .name = format ("mount"), WITH (path, BYTES ("/")),
@@ -97,6 +137,35 @@ const Dfs__User *cluster_account (uint32_t id)
     return catalog_user (&w.fx.ns->catalog, id);
 }
 
+const Dfs__User *annex_account (uint32_t id)
+{
+    assert_true (id < ACCOUNTS_MAX);
+    return catalog_user (&w.annex.ns->catalog, id);
+}
+
+unsigned cluster_right (dfs_t *dfs, const char *name)
+{
+    dfs_rights_t rights;
+
+    assert_ok (
+        dfs_rights (dfs, "/office", name, &rights, NULL, NULL, &(dfs_error_t){0}));
+    return rights.right;
+}
+
+uint64_t cluster_fingerprint (const ns_fixture_t *fx)
+{
+    uint64_t hash = 0;
+
+    for (size_t i = 0; i < fx->ns->catalog.n_users; i++) {
+        const Dfs__User *user = fx->ns->catalog.users[i];
+        uint8_t *packed = arena_need (fx->arena, dfs__user__get_packed_size (user));
+
+        for (size_t k = dfs__user__pack (user, packed); k-- > 0;)
+            hash = hash * 1000003 + packed[k];
+    }
+    return hash;
+}
+
 bool cluster_admits (uint32_t uid)
 {
     view_t *view = &w.fx.ns->view;
@@ -112,10 +181,10 @@ bool cluster_admits (uint32_t uid)
 
 bool cluster_expects_runs (void)
 {
-    Dfs__ScheduledBackup *all;
+    Dfs__RecSeed seed;
 
-    return namespace_scheduled_backups (w.fx.ns, w.fx.arena, &all) > 0 &&
-           all->directory;
+    assert_int_equal (namespace_seed (w.fx.ns, w.fx.arena, &seed, NULL), 1);
+    return seed.n_backups > 0 && seed.backups[0]->directory;
 }
 
 /* --- the replacements --- */
@@ -123,17 +192,28 @@ bool cluster_expects_runs (void)
 
 #define REPLY(kind) (body = message_new (arena, kind))
 
-static int answer (const Dfs__Envelope *env, Dfs__Envelope *out, dfs_error_t *err)
+static int answer (ns_fixture_t *fx, const Dfs__Envelope *env, Dfs__Envelope *out,
+                   dfs_error_t *err)
 {
-    static const uint8_t hmac[32];
-    namespace_t *ns = w.fx.ns;
-    arena_t *arena = w.fx.arena;
+    namespace_t *ns = fx->ns;
+    arena_t *arena = fx->arena;
     void *body = NULL;
     int rc = 0;
 
-    if (env->body_case == DFS__ENVELOPE__BODY_USERS && env->users->credentials)
-        rc = namespace_credentials (ns, env->users, hmac, ADMIN_ID, w.fx.time, arena,
-                                    REPLY (users_reply), err);
+    if (env->body_case == DFS__ENVELOPE__BODY_USERS && env->users->credentials) {
+        Dfs__UsersReply *reply = REPLY (users_reply);
+        rc = namespace_credentials (ns, env->users, hmac, ADMIN_ID, fx->time, arena,
+                                    reply, err);
+        for (size_t i = 0; w.plant == PLANT_HIDES_LOCKS && i < reply->n_users; i++)
+            reply->users[i]->disabled = false;
+    } else if (env->body_case == DFS__ENVELOPE__BODY_USERS && env->users->access)
+        rc = namespace_access (ns, env->users->access, hmac, ADMIN_ID, LEVEL_MAX, arena,
+                               REPLY (users_reply), err);
+    else if (env->body_case == DFS__ENVELOPE__BODY_AUDIT)
+        rc =
+            namespace_audit (ns, env->audit, ADMIN_ID, arena, REPLY (audit_reply), err);
+    else if (env->body_case == DFS__ENVELOPE__BODY_MOMENT)
+        ((Dfs__MomentReply *)REPLY (moment_reply))->index = namespace_applied (ns);
     else if (env->body_case == DFS__ENVELOPE__BODY_USERS)
         rc = namespace_people (ns, env->users, ADMIN_ID, arena, REPLY (users_reply),
                                err);
@@ -144,7 +224,7 @@ static int answer (const Dfs__Envelope *env, Dfs__Envelope *out, dfs_error_t *er
         Dfs__StatReply *reply = REPLY (stat_reply);
         Dfs__StatResult *root =
             message_add (arena, reply, results, message_new (arena, stat_result));
-        root->attr = ns_stat (&w.fx, "/");
+        root->attr = ns_stat (fx, "/");
         message_set (root->attr, shares_hash, 1);
     } else if (env->body_case == DFS__ENVELOPE__BODY_ADMIN) {
         Dfs__AdminReply *reply = REPLY (admin_reply);
@@ -159,53 +239,31 @@ static int answer (const Dfs__Envelope *env, Dfs__Envelope *out, dfs_error_t *er
 #pragma GCC diagnostic ignored "-Wmissing-prototypes"
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
-int __wrap_client_query (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
-                         dfs_error_t *err)
+int __wrap_client_ask (dfs_t *dfs, void *request, void *reply_p, dfs_error_t *err)
 {
-    Dfs__Envelope out = DFS__ENVELOPE__INIT;
-    const int rc = answer (env, &out, err);
-    uint8_t *packed = memory_alloc (dfs__envelope__get_packed_size (&out) + 1);
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, out = DFS__ENVELOPE__INIT;
 
-    *reply = dfs__envelope__unpack (NULL, dfs__envelope__pack (&out, packed), packed);
-    free (packed);
+    envelope_put (&env, request);
+    if (env.body_case == DFS__ENVELOPE__BODY_CLUSTER_STATUS)
+        return 0; /* settings_ask then returns an empty reply */
+    const int rc = answer (fixture_of (dfs), &env, &out, err);
+    if (reply_p)
+        *(void **)reply_p =
+            rc < 0 ? NULL : message_copy (NULL, out.hello); /* any body */
     return rc;
-}
-
-__typeof__ (client_raw_query) __real_client_raw_query;
-
-/* The caller has set *OUT to an empty reply. */
-int __wrap_client_raw_query (dfs_t *dfs, const ProtobufCMessage *request,
-                             const ProtobufCMessageDescriptor *type, arena_t *arena,
-                             void **out, dfs_error_t *err)
-{
-    return type == &dfs__cluster_status_reply__descriptor ||
-                   type == &dfs__moment_reply__descriptor ||
-                   type == &dfs__audit_reply__descriptor
-               ? 0
-               : __real_client_raw_query (dfs, request, type, arena, out, err);
-}
-
-int __wrap_client_raw_change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
-{
-    return submit (*op, NULL, err);
-}
-
-int __wrap_credentials_submit (dfs_t *dfs, Dfs__OpCredentials *body, uint64_t *receipt,
-                               dfs_error_t *err)
-{
-    return submit (settings_op (body), receipt, err);
 }
 
 int __wrap_client_report_backup (dfs_t *dfs, const char *name, bool directory,
                                  Dfs__BackupEvent event, uint64_t max_age_ns,
                                  const char *error, dfs_error_t *err)
 {
-    return submit (settings_op (MESSAGE (OpBackupReport, op_backup_report,
-                                         .name = (char *)(uintptr_t)name,
-                                         .event = event, .max_age_ns = max_age_ns,
-                                         .error = (char *)(uintptr_t)error,
-                                         WITH (directory, directory))),
-                   NULL, err);
+    return cluster_submit (
+        dfs,
+        settings_op (
+            MESSAGE (OpBackupReport, op_backup_report, .name = (char *)(uintptr_t)name,
+                     .event = event, .max_age_ns = max_age_ns,
+                     .error = (char *)(uintptr_t)error, WITH (directory, directory))),
+        NULL, NULL, err);
 }
 
 bool __wrap_client_has_level (dfs_t *dfs, uint32_t level)

@@ -8,11 +8,6 @@
 
 #define NONE UINT32_MAX
 
-/* Keeps the first failure of a seed. */
-#define REQUIRE(condition, ...)                                                        \
-    ((condition) || *w.failure ? 0                                                     \
-                               : snprintf (w.failure, sizeof w.failure, __VA_ARGS__))
-
 static unsigned suffix (const char *text, const char *prefix)
 {
     return text && strncmp (text, prefix, strlen (prefix)) == 0
@@ -30,6 +25,19 @@ static unsigned person_of (const Dfs__User *user)
     return user->group      ? NOBODY
            : user->external ? suffix (user->external, "id-")
                             : w.person[user->id];
+}
+
+unsigned model_person (const Dfs__User *user)
+{
+    return user->owner ? suffix (user->access, "KEY-") : person_of (user);
+}
+
+unsigned model_serial (const Dfs__UserKey *key)
+{
+    unsigned serial;
+
+    memcpy (&serial, key->key.data + 1, sizeof serial);
+    return serial;
 }
 
 const Dfs__User *model_account (unsigned person)
@@ -135,6 +143,17 @@ void model_check_state (const sight_t *now)
     EACH_ACCOUNT (user) {
         REQUIRE (user->removed || !(holders_of (user) & ~BIT (person_of (user))),
                  "%s has a credential of another person", user->name);
+        REQUIRE (user->removed || !user->owner ||
+                     model_person (user) == person_of (cluster_account (user->owner)),
+                 "the key %s acts for another person", user->name);
+        for (size_t i = 0; i < user->n_keys; i++)
+            for (unsigned k = 0; k < w.n_revoked; k++)
+                REQUIRE (model_serial (user->keys[i]) != w.revoked[k],
+                         "a revoked machine of %s is back", user->name);
+        for (unsigned k = 0; user->web && user->web->password && k < w.n_revoked; k++)
+            REQUIRE (model_serial (&(Dfs__UserKey){
+                         .key = user->web->password->verifier}) != w.revoked[k],
+                     "the old password of %s is back", user->name);
         if (now->number[user->id] != NONE)
             check_number (user, now->number[user->id]);
     }

@@ -2,7 +2,8 @@
 /* Tests that a number keeps its person, and that nobody returns as a side effect. Each
  * seed draws changes of a directory, actions of an administrator, synchronizations,
  * exports and imports. The client's code runs against a real namespace, and model.c
- * checks each step. SIM_LEVEL selects another format level. */
+ * checks each step. A second search adds the importers of annex.c and minio.c.
+ * SIM_LEVEL selects another format level. */
 #include <stdlib.h>
 
 #include "client/cli/directory/directory.h"
@@ -13,24 +14,13 @@
 #include "t/lib/seeds.h"
 #include "t/sim/people/people.h"
 
-enum { STEPS = 40, SEEDS = 300, LONG_SEEDS = 10000, HUNTED_SEEDS = 1000, NAMES = 11 };
+enum { STEPS = 40, SEEDS = 300, LONG_SEEDS = 10000, HUNTED_SEEDS = 1000 };
+enum { ANNEX_STEPS = 120, ANNEX_SEEDS = 200, LONG_ANNEX_SEEDS = 5000 };
 
 world_t w;
 static struct {
     uint64_t complete, skipping, refused, imports, restores;
 } tally;
-
-#define NOTE(text, ...) fprintf (w.trace, "# " text "\n", __VA_ARGS__)
-
-static unsigned below (unsigned n)
-{
-    return (unsigned)rng_below (&w.rng, n);
-}
-
-static bool chance (unsigned percent)
-{
-    return below (100) < percent;
-}
 
 /* --- the directory --- */
 
@@ -173,13 +163,19 @@ static void synchronize (const sight_t *before)
     w.groups_fail = chance (5);
     NOTE ("synchronize%s%s", run.adopt_all ? " --adopt-all" : "",
           run.force ? " --force" : "");
-    const int rc = directory_sync (NULL, source, &run, &err);
+    const int rc = directory_sync (office_handle, source, &run, &err);
     NOTE ("    result: %s", rc < 0 ? err.text : "success");
-    json_decref (source);
     if (count_locals () != locals)
         w.memory.names = ++w.counter;
     ++*(rc == 0 ? &tally.complete : run.applied ? &tally.skipping : &tally.refused);
     model_check_run (before, run.applied, rc);
+    if (w.annex.ns && rc == 0) {
+        const uint64_t state = cluster_fingerprint (&w.fx);
+
+        directory_sync (office_handle, source, &(directory_run_t){0}, &err);
+        REQUIRE (cluster_fingerprint (&w.fx) == state, "a second run changes accounts");
+    }
+    json_decref (source);
 }
 
 /* --- the administrator --- */
@@ -348,7 +344,8 @@ static void export_to (backup_t *to, const sight_t *now)
             snprintf (to->local[person], sizeof to->local[person], "%s", user->name);
     }
     NOTE ("export %td", to - w.backups);
-    if (settings_export (NULL, &(settings_options_t){.file = to->path, .secrets = true},
+    if (settings_export (office_handle,
+                         &(settings_options_t){.file = to->path, .secrets = true},
                          &err) < 0)
         snprintf (w.failure, sizeof w.failure, "the export has failed: %.200s",
                   err.text);
@@ -364,6 +361,15 @@ static void import_from (const backup_t *from, bool first)
     if (!*from->path ||
         (!first && from->cluster != w.cluster && from->memory.names != w.first_names))
         return;
+    /* Nor can it know whether two local users of different clusters are one person. */
+    EACH (person, first || from->cluster == w.cluster ? 0 : PEOPLE)
+        EACH (other, PEOPLE) {
+            const Dfs__User *user = model_account (person);
+
+            if (user && *from->local[other] &&
+                (other == person) != !strcmp (user->name, from->local[other]))
+                return;
+        }
     NOTE ("import %td%s", from - w.backups, first ? " into a new cluster" : "");
     if (first) {
         cluster_create ();
@@ -372,12 +378,20 @@ static void import_from (const backup_t *from, bool first)
     }
     const sight_t before = model_observe (NULL);
     w.ungrouped = 0;
-    const int rc =
-        settings_import (NULL, &(settings_options_t){.file = from->path}, &err);
+    const int rc = settings_import (office_handle,
+                                    &(settings_options_t){.file = from->path}, &err);
     NOTE ("    result: %s", rc < 0 ? err.text : rc ? "incomplete" : "success");
     tally.restores += first;
     tally.imports += !first && rc >= 0;
     model_check_import (&before, from, first, rc);
+    if (w.annex.ns && rc >= 0) {
+        const uint64_t state = cluster_fingerprint (&w.fx);
+
+        settings_import (office_handle, &(settings_options_t){.file = from->path},
+                         &err);
+        REQUIRE (cluster_fingerprint (&w.fx) == state,
+                 "a second import changes accounts");
+    }
 }
 
 /* --- the search --- */
@@ -412,15 +426,20 @@ static int finish (void **state)
     fclose (w.trace);
     free (w.text);
     cluster_close ();
+    if (w.annex.ns) {
+        namespace_abandon (&w.annex.ns);
+        ns_unmake (&w.annex);
+    }
+    json_decref (w.files);
     remove_tree (w.dir);
     w.trace = NULL;
     return 0;
 }
 
-static const char *run (uint64_t seed, uint32_t level)
+static const char *run (uint64_t seed, uint32_t level, bool annex, enum plant plant)
 {
     finish (NULL);
-    w = (world_t){.dir = "/tmp/dfs-people-XXXXXX", .level = level};
+    w = (world_t){.dir = "/tmp/dfs-people-XXXXXX", .level = level, .plant = plant};
     rng_seed (&w.rng, seed);
     assert_non_null (mkdtemp (w.dir));
     assert_non_null (w.trace = open_memstream (&w.text, &w.length));
@@ -441,24 +460,36 @@ static const char *run (uint64_t seed, uint32_t level)
         const sight_t now = model_observe (NULL);
         model_check_state (&now);
     }
-    for (int i = 0; i < STEPS && !*w.failure; i++)
-        step ();
+    if (annex) {
+        annex_create ();
+        minio_create ();
+    }
+    for (int i = 0; i < (annex ? ANNEX_STEPS : STEPS) && !*w.failure; i++)
+        if (!annex || chance (40))
+            step ();
+        else
+            (chance (80) ? annex_step : minio_step) ();
     return w.failure;
 }
 
-/* Prints one line for each failing seed, and the trace of the first one. */
+/* Prints one line for a failing seed, and the trace of the first one. */
+static void report (uint64_t seed, const char *failure, unsigned *failures)
+{
+    if (!*failure)
+        return;
+    fflush (w.trace);
+    printf ("%s# seed %" PRIu64 ": %s\n", (*failures)++ ? "" : w.text, seed, failure);
+}
+
 static void the_rules_hold (void **state)
 {
+    const uint32_t level = (uint32_t)seeds_setting ("SIM_LEVEL", LEVEL_MAX);
     unsigned failures = 0;
 
     (void)state;
     FOR_SEEDS_LONG (SEEDS, LONG_SEEDS)
     {
-        if (!*run (seed, (uint32_t)seeds_setting ("SIM_LEVEL", LEVEL_MAX)))
-            continue;
-        fflush (w.trace);
-        printf ("%s# seed %" PRIu64 ": %s\n", failures++ ? "" : w.text, seed,
-                w.failure);
+        report (seed, run (seed, level, false, PLANT_NONE), &failures);
     }
     printf ("# runs: %" PRIu64 " complete, %" PRIu64 " with skipped changes, %" PRIu64
             " refused; %" PRIu64 " imports, %" PRIu64 " new clusters\n",
@@ -470,9 +501,30 @@ static void the_rules_hold (void **state)
     assert_int_equal (failures, 0);
 }
 
+static void the_rules_hold_for_all_importers (void **state)
+{
+    const annex_tally_t *seen = &annex_tally;
+    unsigned failures = 0;
+
+    (void)state;
+    FOR_SEEDS_LONG (ANNEX_SEEDS, LONG_ANNEX_SEEDS)
+    {
+        report (seed, run (seed, LEVEL_MAX, true, PLANT_NONE), &failures);
+    }
+    printf (
+        "# remote users: %" PRIu64 " renamed, %" PRIu64 " replaced; takeovers: %" PRIu64
+        " keys, %" PRIu64 " permissions; MinIO: %" PRIu64 " new secrets\n",
+        seen->renames, seen->replacements, seen->keys, seen->shares, seen->renewals);
+    if (seeds_are_default ())
+        assert_true (seen->renames && seen->replacements && seen->keys &&
+                     seen->shares && seen->renewals);
+    assert_int_equal (failures, 0);
+}
+
 typedef struct hunt {
     const char *symptom; /* a part of the failure */
     uint64_t seed;       /* reveals it */
+    enum plant plant;
 } hunt_t;
 
 /* The brokers keep the rules of level 5 for old logs, so the search must object there.
@@ -482,14 +534,32 @@ static void level_5_has_the_fault (void **state)
     const hunt_t *hunt = *state;
 
     assert_revealed (hunt->symptom, hunt->seed, HUNTED_SEEDS,
-                     strstr (run (seed, 5), hunt->symptom) != NULL);
+                     strstr (run (seed, 5, false, PLANT_NONE), hunt->symptom) != NULL);
 }
 
 #define AT_LEVEL_5(symptom, seed)                                                      \
     {                                                                                  \
         "finds at level 5: " symptom, level_5_has_the_fault, NULL, finish, &(hunt_t)   \
         {                                                                              \
-            symptom, seed                                                              \
+            symptom, seed, PLANT_NONE                                                  \
+        }                                                                              \
+    }
+
+static void the_planted_fault_is_found (void **state)
+{
+    const hunt_t *hunt = *state;
+
+    assert_revealed (hunt->symptom, hunt->seed, HUNTED_SEEDS,
+                     strstr (run (seed, LEVEL_MAX, true, hunt->plant), hunt->symptom) !=
+                         NULL);
+}
+
+#define PLANTED(plant, symptom, seed)                                                  \
+    {                                                                                  \
+        "finds a planted fault: " symptom, the_planted_fault_is_found, NULL, finish,   \
+            &(hunt_t)                                                                  \
+        {                                                                              \
+            symptom, seed, plant                                                       \
         }                                                                              \
     }
 
@@ -500,6 +570,10 @@ int main (void)
         AT_LEVEL_5 ("admits the unmapped UID", 1),
         AT_LEVEL_5 ("admits the blocked UID", 122),
         AT_LEVEL_5 ("has the number", 82),
+        cmocka_unit_test_teardown (the_rules_hold_for_all_importers, finish),
+        PLANTED (PLANT_KEEPS_MACHINES, "has other machines", 3),
+        PLANTED (PLANT_HIDES_LOCKS, "that was not valid", 8),
+        PLANTED (PLANT_KEEPS_SECRET, "has an old secret", 11),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

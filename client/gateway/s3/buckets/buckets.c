@@ -18,7 +18,7 @@
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/storage/settings.h"
-#include "client/tool/folders.h"
+#include "client/tool/admin/folders.h"
 
 #define BODY_MAX     (64 * 1024)
 #define PAGE_MAX     10000 /* buckets in one reply */

@@ -11,7 +11,7 @@
 #include "client/gateway/s3/request/permit.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
-#include "client/tool/folders.h"
+#include "client/tool/admin/folders.h"
 #include "common/memory.h"
 #include "common/units.h"
 #include "msgs/key_path.h"

@@ -363,6 +363,26 @@ int iam_policy_finish (iam_policy_t *self, dfs_error_t *err)
     return 0;
 }
 
+bool iam_policy_grant_names (const char *prefix, const char *rule, const char *root,
+                             const char *bucket)
+{
+    const char *colon = key_policy_is_text (rule) ? NULL : strchr (rule, ':');
+
+    if (!colon)
+        return false;
+    char *pattern = memory_strndup (colon + 1, strcspn (colon + 1, "/"));
+    char *found = find_prefix (root, pattern, "");
+    const char *top = found ? found : "";
+    const bool names =
+        (!bucket || fnmatch (pattern, bucket, 0) == 0) &&
+        (strchr (pattern, '*') ? strcmp (prefix, top)
+                               : strncmp (prefix, top, strlen (top))) == 0;
+
+    free (found);
+    free (pattern);
+    return names;
+}
+
 void iam_policy_clear (iam_policy_t *self)
 {
     for (size_t i = 0; i < self->n_grants; i++) {

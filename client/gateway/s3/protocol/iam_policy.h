@@ -34,6 +34,10 @@ int iam_policy_add (iam_policy_t *self, const char *text, size_t len, dfs_error_
 bool iam_policy_confine (iam_policy_t *self, json_t *buckets);
 /* Completes the grants. Fails if the statements can allow no request. */
 int iam_policy_finish (iam_policy_t *self, dfs_error_t *err);
+/* Returns true if a stored grant with PREFIX and the rule RULE was made for BUCKET in
+ * ROOT. If BUCKET is NULL, any bucket in ROOT counts. */
+bool iam_policy_grant_names (const char *prefix, const char *rule, const char *root,
+                             const char *bucket);
 /* Frees the grants. Call it after an error too. */
 void iam_policy_clear (iam_policy_t *self);
 

@@ -14,7 +14,7 @@
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
-#include "client/tool/folders.h"
+#include "client/tool/admin/folders.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
 #include "msgs/path.h"

@@ -14,7 +14,7 @@
 #include "client/gateway/web/links/visits.h"
 #include "client/gateway/web/passwords.h"
 #include "client/lib/dfs_past.h"
-#include "client/tool/anonymous.h"
+#include "client/tool/admin/anonymous.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/hash/digest.h"

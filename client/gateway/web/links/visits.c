@@ -16,7 +16,7 @@
 #include "client/gateway/web/links/unfinished.h"
 #include "client/gateway/web/login.h"
 #include "client/gateway/web/passwords.h"
-#include "client/tool/anonymous.h"
+#include "client/tool/admin/anonymous.h"
 #include "client/tool/output.h"
 #include "common/clock.h"
 #include "common/hash/digest.h"

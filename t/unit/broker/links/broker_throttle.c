@@ -278,6 +278,7 @@ static void a_reply_with_inline_content_waits (void **state)
 
     (void)state;
     fetch (1, 0, 1, 4 * MIB);
+    envelope_put (job->env, message_new (job->arena, extents));
     envelope_put (&job->answer, &reply->base);
     assert_false (throttle_reply (&links, job));
     data.data.len = 1024;

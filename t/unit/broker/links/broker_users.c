@@ -17,6 +17,7 @@
 #include "common/units.h"
 #include "msgs/auth/account.h"
 #include "msgs/auth/token.h"
+#include "msgs/message.h"
 #include "t/unit/broker/broker_rig.h"
 
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
@@ -461,6 +462,75 @@ static void only_the_credential_starts_a_session (void **state)
     rig_destroy (&rig);
 }
 
+/* Presents LINK to start a session of the user "other". */
+static int use_link (peer_t *gateway, uint64_t request, const char *link)
+{
+    uint8_t digest[DIGEST_LEN] = {1};
+    Dfs__Op op = DFS__OP__INIT;
+
+    op.op_case = DFS__OP__OP_ACCOUNT;
+    op.account =
+        MESSAGE (OpAccount, op_account, .step = STEP (LINK_LOGIN), WITH (user, OTHER),
+                 .gateway = message_text ("g1"), WITH (secret, BYTES (link)),
+                 .session = MESSAGE (
+                     WebSession, web_session, .id = request, .expires = UINT64_MAX,
+                     WITH (digest, ((ProtobufCBinaryData){DIGEST_LEN, digest}))));
+    return peer_change (gateway, request, &op, NULL);
+}
+
+static void a_link_logs_in_only_its_user (void **)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+    char gate[] = "gate", g1[] = "g1", link[160];
+
+    rig_start (rig);
+    peer_t *admin = peer_new (rig, "user", "admin"), *person = other_user (rig);
+    peer_hello (admin, 0);
+    add_user (admin, 1, gate, true);
+    peer_t *gateway = peer_new (rig, "user", gate);
+    assert_int_equal (hello_of (gateway, gate), 0);
+    assert_int_equal (log_in (admin, g1, NULL, link), 0);
+    assert_int_equal (use_link (gateway, 1, link), DFS_EPERM);
+    assert_int_equal (log_in (person, g1, NULL, link), 0);
+    assert_int_equal (use_link (gateway, 2, link), 0);
+    peer_destroy (&gateway);
+    peer_destroy (&person);
+    peer_destroy (&admin);
+    rig_destroy (&rig);
+}
+
+/* The brokers have no record of such a token until its logout. */
+static void a_logout_ends_a_signed_token (void **)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+    char gate[] = "gate", g1[] = "g1", link[160], token[160];
+    Dfs__OpLogout logout = DFS__OP_LOGOUT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    rig_start (rig);
+    peer_t *admin = peer_new (rig, "user", "admin"), *person = other_user (rig);
+    peer_hello (admin, 0);
+    add_user (admin, 1, gate, true);
+    peer_t *gateway = peer_new (rig, "user", gate),
+           *browser = peer_new (rig, "user", gate);
+    assert_int_equal (hello_of (gateway, gate), 0);
+    assert_int_equal (log_in (person, g1, NULL, link), 0);
+    assert_int_equal (log_in (gateway, g1, link, token), 0);
+    assert_true (token_parse (token, &logout.id, &logout.expires));
+    op.op_case = DFS__OP__OP_LOGOUT;
+    op.logout = &logout;
+    assert_int_equal (peer_change (person, 1, &op, NULL), 0);
+    assert_int_equal (hello_as (browser, gate, token), DFS_EAUTH);
+    assert_int_equal (log_in (person, g1, NULL, link), 0);
+    assert_int_equal (log_in (gateway, g1, link, token), 0);
+    assert_int_equal (hello_as (browser, gate, token), 0);
+    peer_destroy (&browser);
+    peer_destroy (&gateway);
+    peer_destroy (&person);
+    peer_destroy (&admin);
+    rig_destroy (&rig);
+}
+
 /* Assigns policy ID to /d without waiting for the reply. */
 static void give_policy (peer_t *peer, uint64_t request, uint32_t id)
 {
@@ -545,6 +615,8 @@ int main (void)
         cmocka_unit_test_teardown (rescue_replaces_no_group, rig_cleanup),
         cmocka_unit_test_teardown (gateways_speak_for_who_came, rig_cleanup),
         cmocka_unit_test_teardown (only_the_credential_starts_a_session, rig_cleanup),
+        cmocka_unit_test_teardown (a_link_logs_in_only_its_user, rig_cleanup),
+        cmocka_unit_test_teardown (a_logout_ends_a_signed_token, rig_cleanup),
         cmocka_unit_test_teardown (a_policy_is_used_while_it_goes, rig_cleanup),
     };
 

@@ -12,36 +12,35 @@
 #include <string.h>
 
 #include "client/cluster/remote.h"
-#include "client/tool/tool.h"
-#include "common/memory.h"
 #include "t/lib/seeds.h"
 #include "t/lib/skip.h"
 
-enum { SEEDS = 6, WORDS = 100, WORD_MAX = 8 };
+enum { SEEDS = 6, N_WORDS = 100, WORD_MAX = 8 };
 
 static void check_seed (const char *shell, unsigned seed)
 {
     static const char bytes[] = "''\\\\\"!$`%~*?#&;|<>(){}[]=^ \ta0-\xc3\xa9\xff\n";
     /* csh cannot quote a line break in a way that the other shells share. */
     const size_t choices = strlen (bytes) - (strcmp (shell, "tcsh") == 0);
-    char expected[WORDS * WORD_MAX + 1] = "", *end = expected, *out;
-    char *script = memory_strdup ("env printf '%s/'");
+    char expected[N_WORDS * WORD_MAX + 1] = "", *end = expected, *out;
+    char *script = remote_words (NULL, WORDS (SH (with_config), "printf", "%s/"));
     unsigned state = seed;
 
-    for (int i = 0; i < WORDS; i++) {
+    for (int i = 0; i < N_WORDS; i++) {
         const char *word = end;
         for (int len = rand_r (&state) % WORD_MAX; len > 0; len--)
             *end++ = bytes[(size_t)rand_r (&state) % choices];
-        char *quoted = tool_quoted (word), *shorter = script;
-        script = memory_printf ("%s %s", shorter, quoted);
+        if (strcmp (word, "{}") == 0) /* with_config would replace it */
+            *--end = 0;
+        script = remote_words (script, WORDS (word));
         *end++ = '/';
-        free (shorter);
-        free (quoted);
     }
-    for (unsigned depth = seed % 3; depth > 0; depth--)
-        script = remote_sh (script);
-    setenv ("SCRIPT", script, 1);
-    remote_here (memory_printf ("%s -c \"$SCRIPT\" 2>&1", shell), 0, &out, NULL);
+    for (unsigned depth = seed % 3; depth > 0; depth--) {
+        char *inner = script;
+        script = remote_words (NULL, WORDS ("sh", "-c", inner));
+        free (inner);
+    }
+    assert_int_equal (remote_here (WORDS (shell, "-c", script), 0, &out, NULL), DFS_OK);
     assert_string_equal (out, expected);
     free (script);
     free (out);
@@ -51,7 +50,7 @@ static void check_shell (void **state)
 {
     const char *shell = *state;
 
-    if (remote_here (memory_printf ("command -v %s", shell), 0, NULL, NULL) < 0)
+    if (remote_here (WORDS (shell, "-c", "true"), 0, NULL, NULL) < 0)
         skip_because ("this shell is not installed");
     FOR_SEEDS (SEEDS)
     {

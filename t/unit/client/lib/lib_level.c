@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "msgs/control.pb-c.h"
+#include "client/lib/ask.h"
 #include "msgs/level.h"
 #include "t/unit/client/lib/fake/lib_world.h"
 
@@ -94,11 +94,21 @@ static void test_superseded_broker (void **state)
     assert_int_equal (world->fake->knobs.superseded, 0); /* all three were refused */
 }
 
+static void test_wrong_reply (void **state)
+{
+    world_t *world = *state;
+    Dfs__MomentReply *reply = MESSAGE (MomentReply, moment_reply);
+
+    assert_int_equal (client_ask (world->dfs, MESSAGE (Moment, moment), &reply, NULL),
+                      DFS_EPROTO);
+    assert_null (reply);
+}
+
 int main (void)
 {
-    const struct CMUnitTest tests[] = {CASE (test_older_broker),
-                                       CASE (test_superseded_broker),
-                                       CASE (test_older_broker_read)};
+    const struct CMUnitTest tests[] = {
+        CASE (test_older_broker), CASE (test_superseded_broker),
+        CASE (test_wrong_reply), CASE (test_older_broker_read)};
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("libdfs: levels", tests, NULL, NULL);

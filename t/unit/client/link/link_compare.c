@@ -349,6 +349,11 @@ static void rearrange (dfs_t *tree, unsigned step, bool reuse)
         model_move (tree, node.path, made.path);
 }
 
+static int allow_pass (const link_renames_t *, dfs_error_t *)
+{
+    return 0;
+}
+
 static void a_directory_keeps_its_identity (void **state)
 {
     size_t moved = 0;
@@ -371,7 +376,8 @@ static void a_directory_keeps_its_identity (void **state)
         link_renames_t renames = {{.from = &options.from, .to = &options.to},
                                   .from_version = 1,
                                   .to_version = 1,
-                                  .max_inode = 999};
+                                  .max_inode = 999,
+                                  .before_pass = allow_pass};
         if (!reuse && model_pick (4) == 0) { /* the last round has missed the events */
             renames.earlier = 1;
             renames.from_version = 2;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tests which requests a worker's metadata backup sends after errors and duplicate
  * replies, and how it repairs its files. */
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <setjmp.h>
 #include <stdint.h>
@@ -13,6 +15,7 @@
 #include <cmocka.h>
 
 #include "common/clock.h"
+#include "common/io.h"
 #include "common/units.h"
 #include "msgs/backup/backup.h"
 #include "msgs/mark.h"
@@ -251,13 +254,45 @@ static void damaged_files_are_replaced (void **state)
     remove_tree (dir);
 }
 
+static atomic_bool syncs_fail;
+
+static int fail_sync (enum io_op op, int, const char *, const char *, uint64_t,
+                      uint64_t, const struct iovec *, int, void *)
+{
+    return syncs_fail && op == IO_FDATASYNC ? EIO : 0;
+}
+
+static void an_unsynced_file_replaces_nothing (void **)
+{
+    char dir[] = "/tmp/worker-names-XXXXXX";
+    const char *dirs[] = {mkdtemp (dir)};
+    metadata_backup_t *names = open_labeled (dirs);
+
+    next_position (names);
+    serve (names, 100);
+    begin_renewal (names);
+    give_state (names, 100);
+    next_position (names);
+    syncs_fail = true;
+    give_entries (names, 101, 102, 102);
+    const uint64_t position = next_position (names);
+    syncs_fail = false;
+    assert_int_equal (position, 100);
+    assert_int_equal (index_of (file_in (dir, "names")), 100);
+    metadata_backup_destroy (&names);
+    remove_tree (dir);
+}
+
 int main (void)
 {
+    static const io_hook_t hook = {.before = fail_sync};
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (names_are_asked_for_again_soon),
         cmocka_unit_test (the_copy_goes_on_where_it_was),
         cmocka_unit_test (damaged_files_are_replaced),
+        cmocka_unit_test (an_unsynced_file_replaces_nothing),
     };
+    io_set_hook (&hook);
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("worker_names", tests, NULL, NULL);
 }

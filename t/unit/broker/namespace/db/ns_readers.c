@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
+#include "msgs/crypto/keywrap.h"
+#include "msgs/transport/envelope.h"
 #include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 #include "t/unit/broker/namespace/ns_users.h"
@@ -147,6 +149,35 @@ static void what_was_taken_away_is_not_told (void **state)
     assert_true (namespace_readers_know (fx->ns, at));
 }
 
+static void a_shredded_key_opens_no_old_version (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__OpDirKey request = DFS__OP_DIR_KEY__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__KeyGeneration *generation = message_new (fx->arena, key_generation);
+
+    op.op_case = DFS__OP__OP_DIR_KEY;
+    op.dir_key = &request;
+    generation->fingerprint.len = FINGERPRINT_LEN;
+    generation->fingerprint.data = arena_need (fx->arena, FINGERPRINT_LEN);
+    request.step = DFS__DIR_KEY_STEP__DIR_KEY_CREATE;
+    ns_text (&request.path, "/vault");
+    request.key = message_new (fx->arena, dir_key);
+    request.key->id = 77;
+    request.key->kind = DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END;
+    message_add (fx->arena, request.key, generations, generation);
+    assert_ok (ns_code (ns_apply (fx, &op)));
+    const uint64_t at = namespace_applied (fx->ns);
+    assert_ok (namespace_commit (fx->ns, NULL));
+    assert_true (namespace_readers_know (fx->ns, at));
+
+    request.step = DFS__DIR_KEY_STEP__DIR_KEY_SHRED;
+    request.key = NULL;
+    message_set (&request, inode, ns_stat (fx, "/vault")->inode);
+    assert_ok (ns_code (ns_apply (fx, &op)));
+    assert_false (namespace_readers_know (fx->ns, at));
+}
+
 /* Returns the packed listing, or the name of the error. READER is NULL for a listing
  * on the storage thread. */
 static ProtobufCBinaryData listing_of (namespace_reader_t *reader, ns_fixture_t *fx,
@@ -284,6 +315,8 @@ int main (void)
         cmocka_unit_test_setup_teardown (readers_say_what_the_owner_says, ns_setup,
                                          ns_teardown),
         cmocka_unit_test_setup_teardown (what_was_taken_away_is_not_told, ns_setup,
+                                         ns_teardown),
+        cmocka_unit_test_setup_teardown (a_shredded_key_opens_no_old_version, ns_setup,
                                          ns_teardown),
         cmocka_unit_test_setup_teardown (
             a_commit_changes_no_listing_that_was_declared_committed, ns_setup,

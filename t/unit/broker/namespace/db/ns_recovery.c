@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tests the verification of copies, and the rollback of operations that are refused
  * after they have written. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/db/verify.h"
+#include "common/io.h"
 #include "common/log.h"
 #include "t/lib/seeds.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
@@ -217,6 +219,25 @@ static void a_copy_is_read_in_two_passes (void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown (f, ns_setup, ns_teardown)
 
+static int fail_fsync (enum io_op op, int, const char *, const char *, uint64_t,
+                       uint64_t, const struct iovec *, int, void *)
+{
+    return op == IO_FSYNC ? EIO : 0;
+}
+
+static void a_copy_that_cannot_be_synced_is_deleted (void **state)
+{
+    static const io_hook_t hook = {.before = fail_fsync};
+    ns_fixture_t *fx = *state;
+    uint64_t index = make_copy (fx, 1);
+
+    io_set_hook (&hook);
+    const int rc = namespace_copy (fx->ns, copy, &index, NULL);
+    io_set_hook (NULL);
+    assert_code (rc, DFS_EIO);
+    assert_int_equal (access (copy, F_OK), -1);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,6 +245,7 @@ int main (void)
         TEST (a_late_disk_error_is_no_result),
         TEST (damage_is_found_or_harmless),
         TEST (a_copy_is_read_in_two_passes),
+        TEST (a_copy_that_cannot_be_synced_is_deleted),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -429,6 +429,7 @@ static void handle (fake_t *self, const Dfs__Envelope *env)
         fake_list (self, env);
         break;
     case DFS__ENVELOPE__BODY_WATCH:
+    case DFS__ENVELOPE__BODY_MOMENT: /* gets a reply of the wrong type */
         touched (self, env, 0);
         break;
     case DFS__ENVELOPE__BODY_PING:
