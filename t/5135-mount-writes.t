@@ -25,6 +25,9 @@ test_expect_success 'a cluster has five mounts, one of them with a write buffer 
 '
 writes 'a full buffer publishes neither a refused save nor a small unfinished one' pressure_keeps_saves
 writes 'a file that cannot be committed gives up the buffer, and only its writers fail' pressure_discards_one_file
+writes 'a removed file that has lost its data cannot be read back' lost_scratch_file
+writes 'without the write permission, the open fails and not the close' readers_cannot_open_to_write
+writes 'cp copies the changes of a mapping that lie in holes' mapped_holes
 writes 'a refused save keeps the document with O_DIRECT, O_APPEND and fallocate' refused_saves
 writes 'a refused direct append cuts off no append of another machine' refused_direct_append
 writes 'ftruncate rolls back a failed append' rolled_back_append

@@ -34,6 +34,8 @@ sharing 'a signal ends a wait for a lock, and a restarted wait is safe' locks si
 sharing 'readers do not publish a half-written file' open_files readers_commit_nothing
 sharing 'an open file keeps its content when put, S3 or restore replaces it' open_files replaced_while_open
 sharing 'appends and in-place writes become visible in an open file' open_files changes_become_visible
+sharing 'sendfile reaches the new end of a file after an open or a lock' open_files growth_reaches_sendfile
+sharing 'concurrent opens all find the new end' open_files growth_reaches_all_openers
 sharing 'a truncate does not extend the life of cached content' open_files truncate_does_not_renew_the_cache
 sharing 'the first read after a truncate sees that the file has grown again' open_files growth_after_a_truncate
 sharing 'setting the times of an open file does not hide a change' open_files utime_does_not_hide_a_change

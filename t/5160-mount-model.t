@@ -32,7 +32,7 @@ test_expect_success FUSE,python3,curl 'large and overlapping writes stay intact 
 
 test_expect_success FUSE,python3,curl 'the model finds a planted stale read: a mount that caches for too long' '
     umount a b && mount_at a cache=300ms && mount_at b cache=1h &&
-    test_must_fail programs planted 1 20000 call=pwrite >out 2>&1 && grep "Violation: stale or wrong read" out
+    test_must_fail programs planted 1 20000 call=pwrite read=pread >out 2>&1 && grep "Violation: stale or wrong read" out
 '
 
 test_expect_success FUSE,python3,curl 'the cluster stops cleanly, and its metadata is consistent' '

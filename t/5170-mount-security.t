@@ -93,6 +93,12 @@ test_expect_success FUSE 'a write clears the bits that another machine has set s
     mode_is late 755
 '
 
+test_expect_success FUSE,python3 'so does fallocate' '
+    echo text >m/grown && chown 65534 m/grown &&
+    python3 -BSc "import os; fd = os.open(\"long/grown\", os.O_RDWR); os.chmod(\"m/grown\", 0o4755); os.seteuid(65534); os.posix_fallocate(fd, 0, 9); os.close(fd)" &&
+    mode_is grown 755
+'
+
 test_expect_success FUSE 'a removed program or device has no privileges in .at, or after a user restores it' '
     mkdir m/bin && roots_program bin/old && ln m/bin/old m/bin/link && mknod -m 666 m/bin/null c 1 3 && roots_program bin/kept &&
     dfs-client snapshot create programs && rm m/bin/old m/bin/link m/bin/null &&
@@ -114,6 +120,12 @@ test_expect_success FUSE 'the current mode, owner and group of a file apply, and
     chgrp 2000 m/moved && nobody cat $at/a && chmod 604 m/moved && denied nobody cat $at/a &&
     dfs-client snapshot create closed && chown 65534 m/moved && nobody cat $at/a && denied nobody cat long/.at/closed/moved &&
     chmod 711 m/docs/run && nobody $at/run && denied nobody cat $at/run && chmod 744 m/docs/run && denied nobody $at/run
+'
+
+test_expect_success FUSE,setfattr 'the current mode also protects the user attributes of an old version' '
+    echo old >m/docs/tagged && setfattr -n user.note -v secret m/docs/tagged && dfs-client snapshot create tagged &&
+    nobody getfattr -n user.note m/.at/tagged/docs/tagged && chmod 600 m/docs/tagged &&
+    denied nobody getfattr -n user.note m/.at/tagged/docs/tagged
 '
 
 test_expect_success FUSE 'a replacement protects the old file, and a deleted file can be recovered' '

@@ -21,6 +21,7 @@ start = os.pipe()
 if os.fork() == 0:  # a later fork would close a copy of the descriptor, which commits
     os.read(start[0], 1)
     os.execvp(sys.argv[2], sys.argv[2:])
+copy = os.open(sys.argv[1] + ".copy", os.O_WRONLY | os.O_CREAT)  # root may still write to it later
 os.seteuid(1002)
 file = os.open(sys.argv[1], os.O_RDWR | os.O_APPEND | os.O_CREAT)
 os.write(file, b"accepted")
@@ -29,7 +30,7 @@ fcntl.fcntl(file, fcntl.F_GETLK, bytes(32))
 os.write(start[1], b"x")
 assert os.wait()[1] == 0
 for call in (lambda: os.write(file, b"late"), lambda: os.pread(file, 8, 0), lambda: os.fchmod(file, 0o777),
-             lambda: fcntl.fcntl(file, fcntl.F_GETLK, bytes(32))):
+             lambda: fcntl.fcntl(file, fcntl.F_GETLK, bytes(32)), lambda: os.copy_file_range(file, copy, 8, 0)):
     try:
         call()
         sys.exit("the descriptor still works")
@@ -37,6 +38,13 @@ for call in (lambda: os.write(file, b"late"), lambda: os.pread(file, 8, 0), lamb
         pass
 os.close(file)
 EOF
+}
+# refuses_ben PATH FLAG CALL: root opens PATH as fd. The Python CALL then works for anna, but not for ben.
+refuses_ben () {
+    for uid in 1001 1002; do
+        python3 -BSc "import os; fd = os.open('$1', os.$2 | os.O_NOFOLLOW); os.seteuid($uid); $3" 2>err
+        echo $?
+    done >codes && test "$(xargs <codes)" = "0 1" && grep PermissionError err
 }
 
 test_expect_success FUSE,ACL 'without enforced modes, only the key counts, and share --private says so' '
@@ -57,6 +65,10 @@ test_expect_success FUSE,ACL 'no cache shows a private directory to a colleague 
     done &&
     only_anna touch m/hr/new && only_anna chmod 777 m/hr/2026 && denied as_guest touch m/hr && denied as_ben rm m/hr/pay &&
     as_ben ls -l m >out && grep "^d.* hr$" out && as_guest sh -c "ls -l m && echo x >m/docs/guest && cat m/.at/s/docs/memo"
+'
+
+test_expect_success FUSE,ACL 'calls that need no lookup check the caller too' '
+    refuses_ben n/hr/pay O_RDONLY "os.listxattr(fd)" && refuses_ben n/.at/s/hr/link O_PATH "os.readlink(str(), dir_fd=fd)"
 '
 
 test_expect_success FUSE,ACL 'a refusal does not detach the working directory of another user' '

@@ -114,6 +114,7 @@ static bool restore_file_handle (const recovery_t *self, const node_t *node,
         open_files_put (self->mount->open_files, file);
         return false;
     }
+    file->mappable |= saved->writable;
     handle_t *handle = saved->object = memory_alloc (sizeof *handle);
     *handle = (handle_t){.file = file,
                          .fh = saved->record.id,

@@ -35,7 +35,8 @@ test_expect_success 'a dry run and failed preconditions change nothing' '
 
 test_expect_success 'one command installs a mount for ordinary users, which survives a power cut' '
     printf "\357\273\277dfs-client join %s\r\n" $token | on desk "umask 077 && sudo dfs-mount --install - /srv/projects/" &&
-    host_power_cut desk && host_boot desk && writes desk /srv/projects &&
+    host_power_cut desk && host_boot desk && wait_until 30 root_on desk systemctl is-active systemd-user-sessions &&
+    writes desk /srv/projects &&
     on desk findmnt -no OPTIONS /srv/projects | grep nosuid,nodev && test_must_fail other_on desk ls /etc/dfs-mount/srv-projects &&
     machine_state >before && on desk sudo dfs-mount --install $token /srv/projects &&
     test_expect_code 4 on desk sudo dfs-mount --install $token /srv/again && machine_state >after && test_cmp before after

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The open flags and the system calls with which a program can write."""
+"""The open flags and the system calls with which a program can write and read."""
 import ctypes
 import functools
 import mmap
@@ -56,6 +56,17 @@ def by_mmap(fd, data, offset):
 
 
 CALLS = {"write": by_write, "pwrite": os.pwrite, "writev": by_writev, "libaio": by_libaio, "mmap": by_mmap}
+
+
+def by_sendfile(fd, length, offset):
+    """Unlike a read, it does not make the kernel refresh the size of the file."""
+    with open(os.memfd_create("copy"), "w+b", buffering=0) as copy:
+        while os.sendfile(copy.fileno(), fd, offset + copy.tell(), length - copy.tell()):
+            pass
+        return os.pread(copy.fileno(), length, 0)
+
+
+READS = {"pread": os.pread, "sendfile": by_sendfile}
 
 
 def commits(flags, call):

@@ -5,9 +5,11 @@ import fcntl
 import os
 import signal
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
-from tools import (A, B, DIR, LONG, MIB, by_flock, fails, noise, outlast_cache, put_by_client, put_by_s3, read, run,
-                   run_case, s3_command, wait_for, write)
+from calls import READS, by_sendfile
+from tools import (A, B, DIR, LONG, MIB, by_flock, fails, noise, outlast_cache, put_by_client, put_by_s3, read, repeats,
+                   run, run_case, s3_command, wait_for, write)
 
 
 def readers_commit_nothing():
@@ -65,6 +67,34 @@ def changes_become_visible():
     write(A + "/f", b"new")
     outlast_cache()
     assert os.pread(fd, 99, 0) == b"new"
+
+
+def growth_reaches_sendfile():
+    """The kernel of the mount "long" does not refresh the size by itself."""
+    write(B + "/f", data := b"short")
+    for how in "open", "second open", "open by descriptor", "lock":
+        fd = os.open(LONG + "/f", os.O_RDONLY)
+        os.fstat(fd)
+        if how == "open":
+            os.close(fd)
+        write(B + "/f", data := data + how.encode())
+        if how == "lock":
+            by_flock(fd, fcntl.LOCK_SH)
+        else:
+            fd = os.open(f"/proc/self/fd/{fd}" if how == "open by descriptor" else LONG + "/f", os.O_RDONLY)
+        assert by_sendfile(fd, 100, 0) == data, how
+
+
+def growth_reaches_all_openers():
+    """Each open makes the kernel ignore the attributes that another one is waiting for."""
+    def size_found(call):
+        with open(A + "/f", "rb", buffering=0) as file:
+            return len(call(file.fileno(), 1000, 0))
+
+    with ThreadPoolExecutor(6) as pool:
+        for size in repeats(60, 900):
+            write(B + "/f", bytes(size))
+            assert set(pool.map(size_found, [*READS.values()] * 3)) == {size}
 
 
 def growth_after_a_truncate():

@@ -12,7 +12,7 @@ import fcntl
 import os
 import time
 
-from calls import CALLS, FLAGS, commits
+from calls import CALLS, FLAGS, READS, commits
 from draws import Draws
 from model import Content, File, Violation, require
 from overlaps import large_write, overlapping_writes
@@ -117,15 +117,21 @@ class Programs:
         d.seen().revalidate()
         if existed and flags & os.O_TRUNC:
             self.change(d, ("truncate", 0, b""))
-        self.read(d)
+        self.first_read(d)
 
-    def read(self, d, offset=0, length=4 * SIZE):
+    def first_read(self, d):
+        """After an open or a lock, every call must find the newest content."""
+        call = self.draw("read", *READS)
+        self.note(call)
+        self.read(d, call=READS[call])
+
+    def read(self, d, offset=0, length=4 * SIZE, call=os.pread):
         if any(change[0] == "append" for change in d.seen().pending):
             # A read of buffered appends commits them. Read-ahead decides whether a shorter read reaches them.
             d.content.commit(d.mount, time.monotonic())
             offset, length = 0, 100 * SIZE
         begun = time.monotonic()
-        found = os.pread(d.fd, length, offset)
+        found = call(d.fd, length, offset)
         d.content.check_read(d.mount, offset, length, found, begun - CACHE - 0.05)
 
     def step_read(self):
@@ -210,6 +216,7 @@ class Programs:
             by_flock(d.fd, kind, False)
             d.file.locks[d] = exclusive
             d.seen().revalidate()
+            self.first_read(d)
             self.check_order(d.mount, d.file.last_release(d.mount, exclusive))
 
     def unlock(self, d):

@@ -4,6 +4,7 @@ import contextlib
 import ctypes
 import errno
 import fcntl
+import itertools
 import json
 import mmap
 import os
@@ -104,6 +105,53 @@ def pressure_discards_one_file():
     for fd in earlier, tiny:
         os.close(fd)
     assert stored("/q/hog") == b"OLd" and stored("/q/tiny") == b"small change"
+
+
+def lost_scratch_file():
+    for flags in 0, os.O_APPEND:
+        document("/q/scratch", "none")
+        fd = os.open(SMALL + "/q/scratch", os.O_RDWR | flags)
+        os.unlink(SMALL + "/q/scratch")
+        os.write(fd, noise(600000, 1))
+        run("dfs-client", "share", DIR + "/q", "--private")
+        run("dfs-client", "share", DIR + "/q", "mounter")
+        fill_buffer()
+        fails(errno.EACCES, os.pread, fd, MIB, 0)
+        fails(errno.EACCES, os.fstat, fd)
+        run("dfs-client", "share", DIR + "/q", "mounter", "--write")
+
+
+def readers_cannot_open_to_write():
+    """Shells and many other programs ignore the error of a close."""
+    os.mkdir(B + "/d")
+    write(B + "/d/f", b"old")
+    reader = os.open(A + "/d/f", os.O_RDONLY)
+    run("dfs-client", "share", DIR + "/d", "--private")
+    run("dfs-client", "share", DIR + "/d", "mounter")
+    for mount, flags in itertools.product((A, B), (os.O_RDWR, os.O_WRONLY | os.O_CREAT | os.O_APPEND, os.O_WRONLY | os.O_TRUNC)):
+        fails(errno.EACCES, os.open, mount + "/d/f", flags)
+    fails(errno.EACCES, os.truncate, A + "/d/f", 1)
+    run("dfs-client", "share", DIR + "/d", "mounter", "--write")
+    os.fsync(reader)
+    fcntl.lockf(locker := os.open(B + "/d/f", os.O_RDWR), fcntl.LOCK_EX)
+    with open(A + "/d/f", "ab") as file:
+        file.write(b"er")
+    assert read(B + "/d/f") == b"older"
+    os.close(locker)
+
+
+def mapped_holes():
+    for reopens in False, True:
+        fd = os.open(f"{A}/{reopens}", os.O_RDWR | os.O_CREAT)
+        os.ftruncate(fd, 2 * MIB)
+        if reopens:
+            os.close(fd)
+            fd = os.open(f"{A}/{reopens}", os.O_RDWR)
+        with mmap.mmap(fd, 0) as mapping:
+            assert mapping[:] == bytes(2 * MIB)
+            mapping[MIB] = 1
+            run("cp", f"{A}/{reopens}", "copy")
+            assert read("copy") == mapping[:]
 
 
 def refused_saves():
@@ -407,6 +455,7 @@ def removed():
     fails(errno.ESTALE, os.fchmod, directory, 0o700)
     fails(errno.ESTALE, os.setxattr, directory, "user.a", b"1")
     fails(errno.ESTALE, os.fchmod, files[0], 0o600)
+    fails(errno.ESTALE, fcntl.flock, files[0], fcntl.LOCK_EX)
     os.write(files[0], b"data")
     fails(errno.ESTALE, os.fsync, files[0])
     fails(errno.ESTALE, os.write, files[1], b"data")

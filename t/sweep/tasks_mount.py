@@ -72,10 +72,13 @@ def on_mount(close, script, source=""):
     return lambda place: place.shell(f"IFS=; SOURCE=$PWD/{source}; cd {shlex.quote(os.path.abspath(close))}$TOP; {script}")
 
 
-def save(name, script, before_repeat="", injector=FaultsAndQuota, **options):
-    """Returns a task for each mount, and for each path that the chunk of $SOURCE can take."""
+def save(name, script, before_repeat="", injector=FaultsAndQuota, reopens=False, **options):
+    """Returns a task for each mount, and for each path that the chunk of $SOURCE can take.
+
+    If the script opens an existing file for writing, the mount checks the permission with a lock query."""
     return [Task(f"{name}-{close}-{source}".rstrip("-"), prepare, on_mount(close, script, source),
-                 repeat=on_mount(close, before_repeat + script, source), injector=injector, paths={source, early} - {""}, **options)
+                 repeat=on_mount(close, before_repeat + script, source), injector=injector,
+                 paths={source, early, "lock_queries" * reopens} - {""}, **options)
             for close, early in (("wait", ""), ("replicated", "tentative"))
             for source in (("placed", "carried") if "$SOURCE" in script else ("",))]
 
@@ -91,9 +94,9 @@ main([
     *save("redirect-mv", "echo new >new; mv new doc"),
     *save("cp-mv", "cp $SOURCE new; mv new doc"),
     # A shell ignores the result of close, so only a later call can report a failed commit.
-    *save("append", "echo more >>doc; sync doc", COLLECT_ERROR + "grep -q more doc || ", injector=AppendFaults),
-    *save("in-place", "dd if=$SOURCE of=doc bs=1M conv=notrunc", COLLECT_ERROR),
-    *save("cp", "cp $SOURCE doc"),
+    *save("append", "echo more >>doc; sync doc", COLLECT_ERROR + "grep -q more doc || ", injector=AppendFaults, reopens=True),
+    *save("in-place", "dd if=$SOURCE of=doc bs=1M conv=notrunc", COLLECT_ERROR, reopens=True),
+    *save("cp", "cp $SOURCE doc", reopens=True),
     # During an outage, sed and rsync cannot remove their temporary files.
     *save("sed", "sed -i s/old/new/ doc", "rm -f sed*; "),
     *save("rsync", "rsync $SOURCE doc", "rm -f .doc.*; ", observe=without_modes),

@@ -121,6 +121,8 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         rc = open_files_refresh (mount->open_files, open,
                                  verdicts_attr_max_age (mount, request.node),
                                  &request.err);
+        if (rc == 0)
+            rc = open_file_read_error (open);
         validated_at = open->validated_at;
         dfs_file_stat (open->file, &attr, NULL);
         open_files_put (mount->open_files, open);
@@ -289,6 +291,8 @@ static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t
     int rc = verdicts_require (request, handle ? handle->uid : request->uid,
                                DFS_CALLER_CHANGE);
 
+    if (rc == 0 && set & DFS_ATTR_SIZE && !handle) /* no open has checked this */
+        rc = verdicts_require_commit (request);
     if (rc < 0 || (rc = apply_urgent (request, open, *to, set)) < 0)
         return rc;
     open->written = true; /* the next commit includes the attributes */

@@ -167,6 +167,10 @@ static int try_lock (request_t *request, lock_request_t *lock_req)
              : open_files_refresh (request->mount->open_files, file, 0, &request->err);
     if (rc < 0 && !owner.holds)
         unlock_all (request, lock_req, &owner);
+    /* A direct appender does not read through the kernel's cache. */
+    if (rc == 0 &&
+        !(lock_req->handle->appends && handles_get (lock_req->handle->fh)->direct))
+        lock_req->end = invalidate_find_end (request->mount, file);
     return rc;
 }
 
@@ -176,7 +180,7 @@ int locks_try (lock_request_t *lock_req)
 
     request_begin_cancelable (&request, lock_req->req, lock_req->id,
                               &lock_req->interrupted);
-    int rc = try_lock (&request, lock_req);
+    const int rc = request_check_removed (&request, try_lock (&request, lock_req));
     request_end (&request);
     return rc;
 }
@@ -206,8 +210,11 @@ static void reply_granted (const lock_request_t *lock_req)
 static void expire_and_reply (void *arg)
 {
     lock_request_t *lock_req = arg;
+    mount_t *mount = fuse_req_userdata (lock_req->req);
 
-    cache_expiry_run (fuse_req_userdata (lock_req->req), lock_req->grant.released);
+    if (cache_expiry_is_due (mount, lock_req->grant.released))
+        cache_expiry_run (mount, lock_req->grant.released);
+    invalidate_extend (mount, lock_req->handle->file->node, lock_req->end);
     reply_granted (lock_req);
     free (lock_req);
 }
@@ -218,7 +225,8 @@ void locks_reply (const lock_request_t *lock_req, int code)
 
     if (code < 0 || lock_req->lock.type == DFS_LOCK_NONE)
         fuse_reply_err (lock_req->req, errno_of (code));
-    else if (cache_expiry_is_due (mount, lock_req->grant.released))
+    else if (cache_expiry_is_due (mount, lock_req->grant.released) ||
+             lock_req->end.size)
         async_tasks_start (
             mount->tasks, expire_and_reply,
             memcpy (memory_alloc (sizeof *lock_req), lock_req, sizeof *lock_req));

@@ -7,6 +7,7 @@
 #define CLIENT_MOUNT_HANDLERS_LOCKS_H
 
 #include "client/mount/request/request.h"
+#include "client/mount/request/invalidate.h"
 
 /* A request of the kernel to take or release a lock. */
 typedef struct lock_request {
@@ -18,6 +19,7 @@ typedef struct lock_request {
     atomic_bool interrupted;
     dfs_lock_t blocker; /* the conflicting lock, after DFS_EINUSE */
     lock_grant_t grant;
+    file_end_t end;
 } lock_request_t;
 
 /* Tries the request once, without replying to the kernel. */

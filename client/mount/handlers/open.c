@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "client/lib/dfs_bucket.h"
@@ -189,9 +190,11 @@ static int check_caller (request_t *request, node_t *node, int flags)
     node_t *const addressed = request->node;
 
     request->node = node;
-    const int rc = verdicts_require (request, request->uid,
-                                     VERDICT_FRESH | DFS_CALLER_READ |
-                                         (changes ? DFS_CALLER_CHANGE : 0));
+    int rc = verdicts_require (request, request->uid,
+                               VERDICT_FRESH | DFS_CALLER_READ |
+                                   (changes ? DFS_CALLER_CHANGE : 0));
+    if (rc == 0 && changes)
+        rc = verdicts_require_commit (request);
     request->node = addressed;
     return rc;
 }
@@ -272,6 +275,11 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
         node_table_keeps_pages (request->mount->nodes, file->node) ||
         (!file->written &&
          node_table_is_cached (request->mount->nodes, file->node, attr.version));
+    /* The kernel sends the changed pages of mappings when it drops them. Until then, cp
+     * and tar would skip those that lie in holes. */
+    if (file->mappable && attr.hole_bytes > 0)
+        fi->keep_cache = false;
+    file->mappable |= (fi->flags & O_ACCMODE) == O_RDWR;
     node_table_last_attr (request->mount->nodes, file->node, &reported);
     /* The kernel limits its reads to the cached size, which may be outdated. */
     if (!fi->keep_cache || reported.ctime_ns != attr.ctime_ns)
@@ -287,6 +295,23 @@ static void drop_handle (mount_t *mount, const struct fuse_file_info *fi)
     open_files_put (mount->open_files, handle_of (fi->fh)->file);
     free (handle_of (fi->fh));
     shared_free (handles_get (fi->fh));
+}
+
+typedef struct late_reply {
+    fuse_req_t req;
+    struct fuse_file_info fi;
+    file_end_t end;
+} late_reply_t;
+
+static void extend_and_reply (void *arg)
+{
+    late_reply_t *self = arg;
+    mount_t *mount = fuse_req_userdata (self->req);
+
+    invalidate_extend (mount, handle_of (self->fi.fh)->file->node, self->end);
+    if (fuse_reply_open (self->req, &self->fi) < 0)
+        drop_handle (mount, &self->fi);
+    free (self);
 }
 
 static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
@@ -314,8 +339,14 @@ static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     else if (rc < 0)
         request_reply (&request, rc);
     else {
+        const bool reads = !listed && (fi->flags & O_ACCMODE) != O_WRONLY;
+        const late_reply_t late = {
+            req, *fi, reads ? invalidate_find_end (mount, file) : (file_end_t){0}};
         request_end (&request);
-        if (fuse_reply_open (req, fi) < 0)
+        if (late.end.size)
+            async_tasks_start (mount->tasks, extend_and_reply,
+                               memcpy (memory_alloc (sizeof late), &late, sizeof late));
+        else if (fuse_reply_open (req, fi) < 0)
             drop_handle (mount, fi);
     }
 }

@@ -83,6 +83,8 @@ static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
     if (n == 0 && handles_get (fi->fh)->direct)
         n = begin_direct_read (&request, fi);
     if (n == 0)
+        n = open_file_read_error (handle->file);
+    if (n == 0)
         n = place_appends (&request, handle->file, (uint64_t)offset, &size);
     if (n == 0)
         n = dfs_file_lend (handle->file->file, size, (uint64_t)offset, reply_bytes,

@@ -12,7 +12,7 @@
 static void on_discard (void *context, void *arg, const file_state_t *state, int code)
 {
     mount_t *mount = context;
-    const open_file_t *file = arg;
+    open_file_t *file = arg;
     char quoted[400];
     char *path = node_table_path (mount->nodes, file->node, ".");
     char *line = memory_printf (
@@ -22,6 +22,8 @@ static void on_discard (void *context, void *arg, const file_state_t *state, int
         file_state_is_refused (state) ? "a write of the new content" : "the commit",
         dfs_error_text (code));
 
+    if (!file_state_is_refused (state))
+        file->discarded = code;
     open_files_record_failure (mount->open_files, file, state, code);
     invalidate_content (mount, file->node);
     mount->dfs_options->log (LOG_ERROR, line, mount->dfs_options->log_arg);

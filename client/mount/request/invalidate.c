@@ -51,6 +51,33 @@ void invalidate_pages (node_t *node, uint64_t version, fuse_req_t req,
     async_tasks_start (mount->tasks, drop_pages, self);
 }
 
+file_end_t invalidate_find_end (mount_t *mount, const open_file_t *file)
+{
+    file_end_t end = {.size = dfs_file_size (file->file)};
+
+    if (end.size <= node_table_least_size (mount->nodes, file->node) ||
+        dfs_file_read (file->file, &end.last_byte, 1, end.size - 1, NULL) != 1)
+        end.size = 0;
+    return end;
+}
+
+/* The padding of the old last page must not become data, and a concurrent write may
+ * have changed the stored byte. */
+void invalidate_extend (mount_t *mount, node_t *node, file_end_t end)
+{
+    const uint64_t old_size = node_table_least_size (mount->nodes, node);
+    struct fuse_bufvec data = FUSE_BUFVEC_INIT (1);
+
+    if (end.size <= old_size)
+        return;
+    data.buf[0].mem = &end.last_byte;
+    fuse_lowlevel_notify_inval_inode (mount->session, node->id, (off_t)old_size, 0);
+    if (fuse_lowlevel_notify_store (mount->session, node->id, (off_t)end.size - 1,
+                                    &data, 0) == 0)
+        node_table_note_write (mount->nodes, node, end.size);
+    fuse_lowlevel_notify_inval_inode (mount->session, node->id, (off_t)end.size - 1, 0);
+}
+
 typedef struct drop_written {
     node_t *node; /* the kernel holds a reference until the reply */
     off_t offset;

@@ -26,4 +26,15 @@ void invalidate_name (mount_t *mount, dfs_at_t former);
 /* Makes the kernel drop the name AT now. Only an asynchronous task may call this. */
 void invalidate_entry (mount_t *mount, dfs_at_t at);
 
+typedef struct file_end {
+    uint64_t size; /* 0 if the kernel knows the end */
+    char last_byte;
+} file_end_t;
+
+/* sendfile, splice and copy_file_range stop at the kernel's size, even if that has
+ * expired, and only stored data raises it without a request. The first function reads
+ * the end of a FILE that has grown. The second stores it, in an asynchronous task. */
+file_end_t invalidate_find_end (mount_t *mount, const open_file_t *file);
+void invalidate_extend (mount_t *mount, node_t *node, file_end_t end);
+
 #endif

@@ -177,6 +177,17 @@ int verdicts_require (request_t *request, uint32_t uid, int needed)
     return 0;
 }
 
+/* An exclusive lock has the conditions of a write, and its test changes nothing. */
+int verdicts_require_commit (request_t *request)
+{
+    dfs_lock_t test = {.type = DFS_LOCK_WRITE};
+    const int rc = request_check_removed (
+        request, dfs_lock (request->mount->dfs, request->node->inode, &test, false,
+                           true, &request->err));
+
+    return rc == DFS_EPERM || rc == DFS_EROFS || file_error_is_temporary (rc) ? rc : 0;
+}
+
 /* Root needs a verdict too, because its lookups fill the kernel's cache. */
 int verdicts_enter (request_t *request)
 {

@@ -15,6 +15,10 @@ enum { VERDICT_FRESH = 256 }; /* in NEEDED: bypasses the cache */
  * request's node. After a check of DFS_CALLER_CHANGE, the brokers do not check the user
  * again for the changes of this request, because their commit may come much later. */
 int verdicts_require (request_t *request, uint32_t uid, int needed);
+/* Checks that the brokers would accept a commit to the request's file, on any mount.
+ * Many programs ignore the error of a close, so they must learn of a refusal earlier.
+ */
+int verdicts_require_commit (request_t *request);
 /* Returns 1 if the caller may see all names in the request's directory, and 0 if each
  * name needs verdicts_require_name. */
 int verdicts_enter (request_t *request);

@@ -69,6 +69,8 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
         if (entry->open && (entry->mode != attr->mode || entry->uid != attr->uid ||
                             entry->gid != attr->gid))
             node->mode_changed = true;
+        if (!entry->version || attr->size < entry->least_size)
+            entry->least_size = attr->size;
         entry->size = entry->kernel_size = attr->size;
         entry->version = attr->version;
         entry->mtime_ns = attr->mtime_ns;
@@ -109,11 +111,27 @@ cached_node_t *node_table_cached (node_table_t *self, size_t *n)
     return list;
 }
 
+uint64_t node_table_least_size (node_table_t *self, node_t *node)
+{
+    pthread_mutex_lock (&self->lock);
+    const uint64_t size = entry_of (node)->least_size;
+    pthread_mutex_unlock (&self->lock);
+    return size;
+}
+
+void node_table_note_truncate (node_table_t *self, node_t *node, uint64_t size)
+{
+    pthread_mutex_lock (&self->lock);
+    entry_of (node)->least_size = MIN (entry_of (node)->least_size, size);
+    pthread_mutex_unlock (&self->lock);
+}
+
 void node_table_note_write (node_table_t *self, node_t *node, uint64_t size)
 {
     pthread_mutex_lock (&self->lock);
     if (size > entry_of (node)->kernel_size)
         entry_of (node)->kernel_size = size;
+    entry_of (node)->least_size = MAX (entry_of (node)->least_size, size);
     entry_of (node)->credit = MIN (node->read_bytes, entry_of (node)->kernel_size);
     pthread_mutex_unlock (&self->lock);
 }

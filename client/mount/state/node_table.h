@@ -179,6 +179,10 @@ enum report {
  * node's open file. */
 enum report node_table_report_attr (node_table_t *self, node_t *node,
                                     const dfs_attr_t *attr, bool from_file);
+/* Returns a lower bound for the kernel's size of NODE, which may ignore any reply. */
+uint64_t node_table_least_size (node_table_t *self, node_t *node);
+/* Records that the kernel has cut NODE to SIZE. */
+void node_table_note_truncate (node_table_t *self, node_t *node, uint64_t size);
 /* Records that a write has raised the kernel's size of NODE to at least SIZE. */
 void node_table_note_write (node_table_t *self, node_t *node, uint64_t size);
 /* Records that the reply to a setattr will report VERSION of an open file. The kernel

@@ -40,6 +40,7 @@ typedef struct entry {
     uint64_t generation;     /* of the open file */
     uint64_t cached_version; /* see node_table_set_cached */
     uint64_t kernel_size;    /* the reported size, raised by later writes */
+    uint64_t least_size;     /* see node_table_least_size */
     uint64_t silent_change;  /* the last version that the kernel did not notice */
     char *target;
     TAILQ_ENTRY (entry) link; /* in REPORTED */

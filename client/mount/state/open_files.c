@@ -252,8 +252,11 @@ void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t s
     file->changes++;
     file->error_reported = false;
     file->node->has_pages = true; /* its last page is now another one */
-    if (size == 0)
-        incomplete_files_forget (self->incomplete, file->node->inode);
+    node_table_note_truncate (self->nodes, file->node, size);
+    if (size > 0)
+        return;
+    file->discarded = 0;
+    incomplete_files_forget (self->incomplete, file->node->inode);
 }
 
 int open_files_commit (open_file_t *file, dfs_error_t *err)

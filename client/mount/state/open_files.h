@@ -24,6 +24,8 @@ typedef struct open_file {
     /* monotonic time at which the file matched the cluster */
     atomic_ullong validated_at;
     atomic_bool written; /* written through this mount since it was first opened */
+    atomic_bool mappable; /* it has had a handle that allows a writable mapping */
+    atomic_int discarded; /* the error of a commit whose changes are lost, or 0 */
     /* The monotonic time of the oldest uncommitted change, or 0 if there is none. */
     atomic_ullong dirty_since;
     atomic_uint appenders;            /* the handles with APPENDS */
@@ -96,6 +98,14 @@ static inline file_writer_t *handle_writer (handle_t *self)
 static inline bool open_file_is_rewriting (const open_file_t *file)
 {
     return file_state (file->file).rewriting;
+}
+
+/* Returns an error if this mount has removed FILE, and has lost changes of it. A
+ * program reads its scratch file back without a sync, and must not take the remains for
+ * its data. */
+static inline int open_file_read_error (const open_file_t *file)
+{
+    return file->discarded && file_state (file->file).orphan ? file->discarded : 0;
 }
 
 /* Returns true if closing or unlocking the handle must commit its file. Only the
