@@ -67,6 +67,20 @@ test_expect_success OLD 'that cluster stops' 'cluster_down level3'
 test_expect_success 'a new cluster has a key for one bucket' '
     cluster_up c --workers 1 --replicas 1 --gateways 1 --master-key && prepare
 '
+
+test_expect_success 'users of / can neither read nor replace the parts of an object under enforced modes' '
+    dfs-client mkdir /modes && dfs-client share /modes --enforce-modes && dfs-client chmod 777 /modes &&
+    dfs-client admin user add ben --here --write / && dfs-client admin id set s3-user 1001:1001 && (
+        mkdir diary && cd diary && echo diary >secret && echo x >x &&
+        s3_key diary && dfs-client --user s3-user mkdir /modes/own && dfs-client --user s3-user chmod 700 /modes/own &&
+        upload_part /modes/own/diary && part=/.dfs/uploads/$id/00001 && dfs-client snapshot create unfinished &&
+        test_expect_code 5 dfs-client --user anna cat $part && test_expect_code 5 dfs-client --user ben put x $part &&
+        dfs-client ls -l /.dfs/uploads | grep "^drwx------.*$id" &&
+        (s3_key colleague --owner ben && test "$(s3_status -T x "$s3/modes/own/diary?partNumber=1&uploadId=$id")" = 403) &&
+        complete_upload /modes/own/diary && s3_curl "$s3/modes/own/diary" | cmp - secret &&
+        test_expect_code 5 dfs-client --user anna cat --at unfinished $part
+    ) && dfs-client unshare /modes --enforce-modes
+'
 shared_cases "" c
 
 test_expect_success 'the brokers keep the directory of an access key, but not one that is no longer shared' '

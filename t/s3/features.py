@@ -11,12 +11,14 @@ import json
 import os
 import subprocess
 import threading
+import time
 import zlib
 from concurrent.futures import ThreadPoolExecutor
+from email.utils import formatdate
 from urllib.parse import urlsplit
 
 import boto3
-from botocore.auth import S3SigV4Auth, S3SigV4QueryAuth, SigV4Auth
+from botocore.auth import HmacV1Auth, S3SigV4Auth, S3SigV4QueryAuth, SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.config import Config
 
@@ -253,6 +255,25 @@ def case_forms(s3, bucket):
         s3.delete_object(Bucket=bucket, Key="up/a; b.txt")
 
 
+def case_a_form_policy_must_name_its_bucket(s3, bucket):
+    signer = HmacV1Auth(boto3.Session().get_credentials())
+    for conditions, status in ([], 403), ([{"bucket": bucket}], 204):
+        document = {"expiration": "2200-01-01T00:00:00Z", "conditions": [{"key": "k"}, *conditions]}
+        policy = base64.b64encode(json.dumps(document).encode()).decode()
+        fields = {"key": "k", "AWSAccessKeyId": signer.credentials.access_key, "policy": policy, "signature": signer.sign_string(policy)}
+        assert post({"url": f"{s3.meta.endpoint_url}/{bucket}", "fields": fields}, b"x")[0] == status, conditions
+
+
+def case_a_version_2_header_needs_a_current_date(s3, bucket):
+    signer = HmacV1Auth(boto3.Session().get_credentials())
+    for offset in -3600, 0, 3600:
+        date = formatdate(time.time() + offset, usegmt=True)
+        signature = signer.sign_string(f"GET\n\n\n{date}\n/{bucket}/")
+        headers = {"Date": date, "Authorization": f"AWS {signer.credentials.access_key}:{signature}"}
+        status, _, body = send("GET", f"{s3.meta.endpoint_url}/{bucket}/", None, headers)
+        assert (status, b"RequestTimeTooSkewed" in body) == ((403, True) if offset else (200, False)), (offset, body)
+
+
 def case_version_2(s3, bucket):
     old = client(s3, "s3")
     name = {"Bucket": bucket, "Key": "a ü+/b"}
@@ -267,6 +288,25 @@ def case_version_2(s3, bucket):
     assert send("DELETE", old.generate_presigned_url("get_object", name))[0] == 403
     assert send("GET", old.generate_presigned_url("list_objects", {"Bucket": bucket}))[0] == 200
     assert read(old, bucket, name["Key"]) == b"y" and len(old.list_objects(Bucket=bucket)["Contents"]) == 1
+
+
+def case_a_version_2_url_allows_only_its_operation(s3, bucket):
+    """Version 2 signs only the selectors that existed in its time."""
+    old = client(s3, "s3")
+    name = {"Bucket": bucket, "Key": "k"}
+    s3.put_object(**name, Body=b"x")
+    for method, operation, parameters, selectors in [
+        ("PUT", "put_object", name, "retention legal-hold acl tagging"),
+        ("GET", "get_object", name, "retention legal-hold attributes acl tagging"),
+        ("GET", "list_objects", {"Bucket": bucket}, "events=s3:ObjectRemoved:* encryption policyStatus publicAccessBlock versions"),
+        ("PUT", "create_bucket", {"Bucket": bucket}, "encryption versioning"),
+    ]:
+        for selector in selectors.split():
+            assert send(method, f"{old.generate_presigned_url(operation, parameters)}&{selector}")[0] == 403, (operation, selector)
+    for operation, parameters in ("list_objects_v2", {"Bucket": bucket}), ("get_object_tagging", name):
+        assert send("GET", old.generate_presigned_url(operation, parameters))[0] == 200
+    assert old.get_object_attributes(**name, ObjectAttributes=["ObjectSize"])["ObjectSize"] == 1
+    assert send("GET", client(s3, "s3v4").generate_presigned_url("get_bucket_policy_status", {"Bucket": bucket}))[0] != 403
 
 
 def case_stored_pages_run_in_a_sandbox(s3, bucket):

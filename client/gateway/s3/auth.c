@@ -156,6 +156,7 @@ const failure_t *auth_request (s3_t *s3, bool by_host)
     if (failure ||
         (failure = find_credential (s3, claim.id, head_field (s3->head, TOKEN_FIELD))))
         return failure;
+    s3->is_v2_url = claim.version_2 && claim.in_url;
     if (claim.version_2)
         return signature_v2_check (s3->head, by_host ? s3->bucket : NULL, &claim,
                                    s3->access.secret)

@@ -252,8 +252,21 @@ static const failure_t *check_value (const field_t *field)
                : NULL;
 }
 
+/* The holder of a URL could add or remove a selector that its signature does not cover.
+ * Both kinds of listing reveal the same keys. */
+static bool is_operation_signed (const s3_t *s3)
+{
+    return !s3->is_v2_url || !s3->route->query ||
+           s3->route->run == s3_list_objects_v2 ||
+           signature_v2_covers (s3->route->query);
+}
+
 const failure_t *route_check (s3_t *s3)
 {
+    if (!is_operation_signed (s3))
+        return s3_refuse (s3, &FAILURE_ACCESS_DENIED,
+                          "A presigned URL for %s needs signature version 4.",
+                          s3->route->operation);
     for (size_t i = 0; i < s3->n_query; i++)
         if (!knows_parameter (s3, &s3->query[i]))
             return route_refuse (s3, s3->query[i].name);

@@ -170,16 +170,17 @@ static const failure_t *read_checksum (const head_t *head, multipart_target_t *t
 }
 
 /* Creates the directory of an upload with the key of its object, and MULTIPART_DIR if
- * necessary. An access key cannot read that parent, but may create it. */
+ * necessary. An access key cannot read that parent, but may create it. The mode keeps
+ * out the other users of a mount whose key may read everything. */
 static int make_dir (const s3_t *s3, const char *dir, dfs_error_t *err)
 {
     object_t object;
 
     object_init (s3, s3->bucket, s3->key, &object);
-    int rc = dfs_mkdir_with_key_of (s3->dfs, dir, 0755, object.data_path, true, err);
+    int rc = dfs_mkdir_with_key_of (s3->dfs, dir, 0700, object.data_path, true, err);
     if ((rc == DFS_ENOENT || rc == DFS_EPERM) &&
         (rc = dfs_mkdir (s3->dfs, MULTIPART_DIR, 0755, true, err)) == 0)
-        rc = dfs_mkdir_with_key_of (s3->dfs, dir, 0755, object.data_path, true, err);
+        rc = dfs_mkdir_with_key_of (s3->dfs, dir, 0700, object.data_path, true, err);
     object_clear (&object);
     return rc;
 }

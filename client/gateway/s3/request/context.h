@@ -31,8 +31,9 @@ typedef struct s3 {
     char key_id[SIGNATURE_ID_SIZE];
     keyring_key_t access; /* the access key; its directory bounds the request */
     signature_chain_t chain;
-    const char *token; /* the session token that narrows that key, or NULL */
+    const char *token;  /* the session token that narrows that key, or NULL */
     bool signs_no_body; /* the signature is that of an empty body */
+    bool is_v2_url;     /* it is a presigned URL with signature version 2 */
     bool anonymous;     /* it runs under a bucket policy or a public ACL */
     bool by_policy;     /* anonymous: it runs under a bucket policy */
     char *grant;        /* anonymous: the public ACL that allows it, or NULL */

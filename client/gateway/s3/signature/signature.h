@@ -65,6 +65,8 @@ bool signature_check_text (const signature_claim_t *claim, const char *secret,
  * query. BUCKET is the bucket that the host name contains, or NULL. */
 bool signature_v2_check (const head_t *head, const char *bucket,
                          const signature_claim_t *claim, const char *secret);
+/* Returns true if the signature covers the query parameter NAME. */
+bool signature_v2_covers (const char *name);
 bool signature_v2_check_text (const char *secret, const char *text,
                               const char *signature);
 

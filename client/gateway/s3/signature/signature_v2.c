@@ -49,6 +49,14 @@ static const char *const subresources[] = {"accelerate",
                                            "versions",
                                            "website"};
 
+bool signature_v2_covers (const char *name)
+{
+    for (size_t i = 0; i < sizeof subresources / sizeof *subresources; i++)
+        if (strcmp (subresources[i], name) == 0)
+            return true;
+    return false;
+}
+
 bool signature_v2_check_text (const char *secret, const char *text,
                               const char *signature)
 {
