@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "broker/broker.h"
+#include "broker/context.h"
 #include "broker/fence.h"
 #include "broker/journal/engine/offline.h"
 #include "broker/namespace/fsck/fsck.h"
@@ -170,6 +171,25 @@ int broker_inspect (const cluster_t *cluster, const cluster_node_t *node, bool r
     return rc;
 }
 
+static int check_no_leader (const cluster_t *cluster, const cluster_node_t *node,
+                            dfs_error_t *err)
+{
+    fence_t fence = {.cluster = cluster, .node = node, .id.secure = cluster->secure};
+    uint8_t master[32];
+
+    if (cluster->n_brokers == 1)
+        return DFS_OK;
+    if (keys_hmac_read (cluster->keys_dir, master, &(uint64_t){0}, err) < 0)
+        return err->code;
+    fence_derive_key (master, &fence.id.keys);
+    OPENSSL_cleanse (master, sizeof master);
+    fence.zmq = broker_context_open ();
+    const int rc = fence_check_restore (&fence, err);
+    broker_context_close ();
+    OPENSSL_cleanse (&fence, sizeof fence);
+    return rc;
+}
+
 int broker_restore (const cluster_t *cluster, const cluster_node_t *node,
                     const restore_source_t *source, restore_result_t *found,
                     dfs_error_t *err)
@@ -179,8 +199,10 @@ int broker_restore (const cluster_t *cluster, const cluster_node_t *node,
     int lock_fd = broker_take_directory (cluster, node, &mark, err);
     if (lock_fd < 0)
         return lock_fd;
-    int rc = source ? restore_into (source, node->data[0], &mark, found, err)
+    int rc = source ? check_no_leader (cluster, node, err)
                     : restore_set_aside (node->data[0], err);
+    if (source && rc == DFS_OK)
+        rc = restore_into (source, node->data[0], &mark, found, err);
     close (lock_fd);
     return rc;
 }

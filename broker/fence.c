@@ -23,6 +23,11 @@ typedef struct query {
     void *sock, *monitor;
 } query_t;
 
+/* The replies of brokers with a higher incarnation have shown these facts. */
+typedef struct replies {
+    bool superseded, has_leader;
+} replies_t;
+
 void fence_derive_key (const uint8_t cluster_hmac[32], keypair_t *pair)
 {
     keys_derive (cluster_hmac, LINKS_FENCE_NAME, pair->secret_key);
@@ -101,8 +106,8 @@ static int send_hello (const fence_t *self, void *sock)
     return envelope_send (sock, NULL, 0, &env);
 }
 
-/* Returns true when the query has ended. Sets *SUPERSEDED if its reply says so. */
-static bool continue_query (const fence_t *self, query_t *query, bool *superseded)
+/* Returns true when the query has ended. */
+static bool continue_query (const fence_t *self, query_t *query, replies_t *replies)
 {
     arena_t *arena = arena_new (ENVELOPE_ARENA);
     envelope_from_t from;
@@ -112,8 +117,11 @@ static bool continue_query (const fence_t *self, query_t *query, bool *supersede
     const int rc = envelope_recv (query->sock, false, false, arena, &from, &env, &err);
     bool ended = rc != 0;
 
-    *superseded |= rc > 0 && env->body_case == DFS__ENVELOPE__BODY_WELCOME &&
-                   env->welcome->epoch->incarnation > self->incarnation;
+    if (rc > 0 && env->body_case == DFS__ENVELOPE__BODY_WELCOME &&
+        env->welcome->epoch->incarnation > self->incarnation) {
+        replies->superseded = true;
+        replies->has_leader |= env->welcome->leader != NULL;
+    }
     arena_destroy (&arena);
     while (!ended && sock_monitor_read (query->monitor, &event) > 0)
         ended = event.event != ZMQ_EVENT_HANDSHAKE_SUCCEEDED ||
@@ -121,13 +129,14 @@ static bool continue_query (const fence_t *self, query_t *query, bool *supersede
     return ended;
 }
 
-/* Ends all N QUERIES. Returns true if a reply has a higher incarnation. */
-static bool await_replies (const fence_t *self, query_t *queries, size_t n)
+/* Ends all N QUERIES. */
+static replies_t await_replies (const fence_t *self, query_t *queries, size_t n)
 {
     const uint64_t deadline = clock_mono () + REPLY_MS * MS;
-    bool superseded = false;
+    replies_t replies = {0};
 
-    for (uint64_t now; n > 0 && !superseded && (now = clock_mono ()) < deadline;) {
+    for (uint64_t now;
+         n > 0 && !replies.has_leader && (now = clock_mono ()) < deadline;) {
         zmq_pollitem_t items[2 * JOURNAL_MEMBERS + 1] = {
             {.fd = self->stop_fd, .events = ZMQ_POLLIN}};
         for (size_t i = 0; i < n; i++) {
@@ -138,42 +147,58 @@ static bool await_replies (const fence_t *self, query_t *queries, size_t n)
         if (items[0].revents)
             break;
         for (size_t i = n; i-- > 0;)
-            if (continue_query (self, &queries[i], &superseded)) {
+            if (continue_query (self, &queries[i], &replies)) {
                 end_query (&queries[i]);
                 queries[i] = queries[--n];
             }
     }
     while (n > 0)
         end_query (&queries[--n]);
-    return superseded;
+    return replies;
 }
 
-/* Returns true if the member NAME, or any member if NAME is NULL, is unreachable. */
-static bool is_missing (const journal_stats_t *stats, const char *name)
+static bool is_connected (const journal_stats_t *stats, const char *name)
 {
-    for (size_t i = 0; i < stats->n_members; i++) {
-        const journal_member_t *m = &stats->members[i];
-        if (m->part != JOURNAL_JOINER && !m->connected &&
-            (!name || strcmp (m->name, name) == 0))
-            return true;
-    }
-    return false;
+    bool connected = false;
+
+    for (size_t i = 0; i < stats->n_members; i++)
+        connected |=
+            stats->members[i].connected && strcmp (stats->members[i].name, name) == 0;
+    return connected;
 }
 
-/* Asks the brokers that are missing in STATS, or all if STATS is NULL. */
-static int ask (const fence_t *self, const cluster_t *cluster,
-                const journal_stats_t *stats, dfs_error_t *err)
+/* The only voter of a restored log has no other members, so CLUSTER counts too. */
+static bool any_missing (const cluster_t *cluster, const journal_stats_t *stats)
+{
+    bool missing = false;
+
+    for (size_t i = 0; i < stats->n_members; i++)
+        missing |= !stats->members[i].connected;
+    for (size_t i = 0; i < cluster->n_brokers; i++)
+        missing |= !is_connected (stats, cluster->brokers[i].name);
+    return missing;
+}
+
+/* Asks the brokers that are not connected in STATS, or all if STATS is NULL. */
+static replies_t query_brokers (const fence_t *self, const cluster_t *cluster,
+                                const journal_stats_t *stats)
 {
     query_t queries[JOURNAL_MEMBERS];
     size_t n = 0;
 
     for (size_t i = 0; i < cluster->n_brokers && n < JOURNAL_MEMBERS; i++) {
         const cluster_node_t *peer = &cluster->brokers[i];
-        if (self->incarnation && strcmp (peer->name, self->node->name) != 0 &&
-            (!stats || is_missing (stats, peer->name)))
+        if (strcmp (peer->name, self->node->name) != 0 &&
+            (!stats || !is_connected (stats, peer->name)))
             n += begin_query (self, cluster, peer, &queries[n]);
     }
-    if (!await_replies (self, queries, n))
+    return await_replies (self, queries, n);
+}
+
+static int ask (const fence_t *self, const cluster_t *cluster,
+                const journal_stats_t *stats, dfs_error_t *err)
+{
+    if (!self->incarnation || !query_brokers (self, cluster, stats).superseded)
         return DFS_OK;
     char *path = memory_printf (MARKER, self->node->data[0]);
     io_replace (path, "", 0, 0600, NULL); /* the broker stops even if this fails */
@@ -190,32 +215,59 @@ int fence_check (fence_t *self, uint32_t incarnation, dfs_error_t *err)
                : ask (self, self->cluster, NULL, err);
 }
 
+int fence_check_restore (fence_t *self, dfs_error_t *err)
+{
+    self->incarnation = 0;
+    self->stop_fd = -1;
+    if (!query_brokers (self, self->cluster, NULL).has_leader)
+        return DFS_OK;
+    return fail (err, DFS_ECONFLICT,
+                 "the cluster still has a leader, whose changes a restore would undo: "
+                 "readmit broker %s with 'dfs-cluster replace', or stop all brokers "
+                 "first",
+                 self->node->name);
+}
+
 static void *watch (void *arg)
 {
     fence_t *self = arg;
     struct pollfd stop = {.fd = self->stop_fd, .events = POLLIN};
+    cluster_t *current = NULL;
     journal_stats_t stats;
     dfs_error_t err;
     int rc = DFS_OK;
 
     while (rc == DFS_OK && poll (&stop, 1, INTERVAL_MS) <= 0) {
         journal_stats (self->journal, &stats);
-        if (!is_missing (&stats, NULL))
+        if (!any_missing (current ? current : self->cluster, &stats))
             continue;
         if (!self->incarnation)
             self->incarnation = links_incarnation (self->links);
         /* Brokers may have been added or moved since the start. */
-        cluster_t *current = cluster_load (self->cluster->path, &err);
-        rc = ask (self, current ? current : self->cluster, &stats, &err);
         cluster_destroy (&current);
+        current = cluster_load (self->cluster->path, &err);
+        rc = ask (self, current ? current : self->cluster, &stats, &err);
     }
+    cluster_destroy (&current);
     if (rc < 0)
         fatal_report (self->fatal, &err);
     return NULL;
 }
 
+/* A restored broker leads alone, so it asks again before it reports its start: brokers
+ * that start together miss each other in fence_check. The journal may not have listed
+ * its members yet. */
 int fence_start (fence_t *self, dfs_error_t *err)
 {
+    journal_stats_t stats;
+    size_t voters = 0;
+
+    journal_stats (self->journal, &stats);
+    for (size_t i = 0; i < stats.n_members; i++)
+        voters += stats.members[i].part == JOURNAL_VOTER;
+    if (self->incarnation > 1 && voters <= 1 &&
+        ask (self, self->cluster, &stats, err) < 0)
+        return err->code;
     self->stop_fd = eventfd (0, EFD_CLOEXEC);
     if (self->stop_fd < 0)
         return fail_errno (err, "cannot create an event descriptor");

@@ -105,6 +105,13 @@ static int load_keys (const char *recovery_key, const cluster_t *cluster,
     return rc;
 }
 
+/* dfs-cluster must not take a backup with a failing entry for a damaged one. */
+static void report_failed_entry (const restore_result_t *found)
+{
+    if (found->entry_failed)
+        printf ("\nentry_fails=1\n");
+}
+
 static int backup_failure (const dfs_error_t *err, const dfs_error_t *why)
 {
     int status = failure (err);
@@ -123,7 +130,7 @@ static int check_backup (const options_t *options)
 {
     const char *config = options->common.config;
     cluster_t *cluster = config ? cluster_load_client (config, NULL) : NULL;
-    restore_result_t found;
+    restore_result_t found = {0};
     dfs_error_t err, why = {0};
     key_list_t keys = {0};
 
@@ -134,6 +141,7 @@ static int check_backup (const options_t *options)
     rc = restore_check (options->check_backup, keys.n ? &keys : NULL, options->before,
                         &found, &err);
     key_list_clear (&keys);
+    report_failed_entry (&found);
     if (rc < 0)
         return backup_failure (&err, &why);
     printf ("version=%llu time_ns=%llu files=%llu directories=%llu bytes=%llu "
@@ -245,7 +253,7 @@ static int restore (const cluster_t *cluster, const cluster_node_t *node,
 {
     const char *file = options->restore, *recovery_key = options->recovery_key;
     char when[64] = "";
-    restore_result_t found;
+    restore_result_t found = {0};
     dfs_error_t err, why = {0};
     key_list_t keys = {0};
 
@@ -254,8 +262,13 @@ static int restore (const cluster_t *cluster, const cluster_node_t *node,
     int fd = file ? io_open (file, O_RDONLY, 0, &err) : -1;
     if (file && fd < 0)
         return failure (&err);
-    const restore_source_t source = {file, fd, &keys, options->set_aside,
-                                     options->before};
+    const restore_source_t source = {.file = file,
+                                     .fd = fd,
+                                     .keys = &keys,
+                                     .set_aside = options->set_aside,
+                                     .before = options->before,
+                                     .rank = (size_t)(node - cluster->brokers),
+                                     .n_brokers = cluster->n_brokers};
     int rc = file ? load_keys (recovery_key, cluster, &keys, &why) : DFS_OK;
     daemon_as_owner (node->data[0]);
     if (rc == DFS_OK)
@@ -265,6 +278,7 @@ static int restore (const cluster_t *cluster, const cluster_node_t *node,
     key_list_clear (&keys);
     if (file)
         io_close (fd);
+    report_failed_entry (&found);
     if (rc < 0)
         return recovery_key ? failure (&err) : backup_failure (&err, &why);
     time_t seconds = (time_t)(found.time_ns / SEC);

@@ -235,12 +235,29 @@ int restore_set_aside (const char *dir, dfs_error_t *err)
     return failed ? err->code : restore_finish (dir, err);
 }
 
+/* Returns the part of the log index that depends on the INCARNATION. It grows faster
+ * than a log does, so a later restore of a backup continues above the log of an earlier
+ * one. It skips the upper half of each BACKUP_INDEX_JUMP, because a log that passes a
+ * multiple of that number would look restored. */
+static uint64_t index_of (uint32_t incarnation)
+{
+    enum { FIRST_SECOND = 1700000000, ENTRIES_PER_SECOND = 1 << 15 };
+    const uint64_t half = BACKUP_INDEX_JUMP / 2;
+    const uint64_t seconds =
+        incarnation > FIRST_SECOND ? incarnation - FIRST_SECOND : 0;
+    const uint64_t entries = seconds * ENTRIES_PER_SECOND;
+
+    return entries / half * BACKUP_INDEX_JUMP + entries % half;
+}
+
 /* Starts a new incarnation of the cluster, with a new journal. Workers refuse orders
  * from an older incarnation than one that they have seen. The number is the wall time
- * in seconds. Waiting for the next second makes it differ between any two restores. */
-static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *index,
-                  dfs_error_t *err)
+ * in seconds. It differs between any two restores, because the brokers take turns at
+ * the seconds, and a restore waits for the end of its own. */
+static int renew (load_t *load, const restore_source_t *source, const char *part,
+                  const mark_t *mark, uint64_t *index, dfs_error_t *err)
 {
+    const size_t turns = source->n_brokers ? source->n_brokers : 1;
     uint32_t incarnation = (uint32_t)(clock_wall () / SEC), before;
     uint64_t id = get_le64 (mark->disk_id) & INT64_MAX;
     uint8_t cluster[16];
@@ -248,7 +265,10 @@ static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *
     namespace_identity (load->ns, cluster, &before);
     if (incarnation <= before)
         incarnation = before + 1;
-    *index = namespace_applied (load->ns) + BACKUP_INDEX_JUMP;
+    while (incarnation % turns != source->rank)
+        incarnation++;
+    *index = namespace_applied (load->ns) + BACKUP_INDEX_JUMP + index_of (incarnation) -
+             index_of (before);
     char *path = memory_printf ("%s/namespace", part);
     int rc = io_sync_dir (path, err);
     free (path);
@@ -256,7 +276,8 @@ static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *
         rc = namespace_renew (load->ns, *index, incarnation, err);
     if (rc == DFS_OK)
         rc = journal_renew (part, mark->node, id ? id : 1, *index, err);
-    while (rc == DFS_OK && clock_wall () / SEC == incarnation)
+    for (uint64_t now; rc == DFS_OK && (now = clock_wall () / SEC) <= incarnation &&
+                       incarnation < now + turns;)
         usleep (10000);
     return rc;
 }
@@ -281,7 +302,7 @@ int restore_into (const restore_source_t *source, const char *dir, const mark_t 
         rc =
             fail (err, DFS_ECLUSTER, "%s: the backup belongs to another cluster", file);
     if (rc == DFS_OK)
-        rc = renew (&load, part, mark, &index, err);
+        rc = renew (&load, source, part, mark, &index, err);
     restore_unload (&load);
     if (rc == DFS_OK && load.disputed)
         rc = check_records (part, file, err);

@@ -44,6 +44,7 @@ typedef struct restore_source {
     const key_list_t *keys; /* may be NULL */
     bool set_aside;         /* existing metadata is moved away, and is no error */
     uint64_t before;        /* the first log entry to leave out, or 0 */
+    size_t rank, n_brokers; /* the place of this broker in cluster.cfg, or zeros */
 } restore_source_t;
 
 /* Restores SOURCE into the data directory DIR, and starts a new metadata log there. The

@@ -24,6 +24,18 @@ test_expect_success 'one that a crash has cut short goes on; damage, or another 
     test_expect_code 2 dfs-client admin backup && test_expect_code 3 dfs-client admin backup check nowhere
 '
 
+test_expect_success 'a backup that cannot be synced or read back does not get its name' '
+    cp names kept && for fault in flush read; do
+        test_must_fail on_bad_disk /kept.part "$fault EIO" dfs-client admin backup kept 2>err &&
+        grep "Input/output error" err && cmp names kept || return 1
+    done && test_must_fail on_bad_disk /first.part "read EIO" dfs-client admin backup first && test ! -e first
+'
+
+test_expect_success flock 'a backup has only one writer' '
+    test_must_fail flock kept dfs-client admin backup --add kept 2>err && grep "another command is writing" err &&
+    test_must_fail flock kept.part dfs-client admin backup kept 2>err && grep "another command is writing" err && cmp names kept
+'
+
 later () { dfs-client admin backup check follow >out && grep " 11 files" out; }
 test_expect_success 'one that follows has what came a moment ago' '
     { dfs-client admin backup --follow follow >/dev/null & follow_pid=$!; } && wait_until 20 test -s follow &&
@@ -54,14 +66,14 @@ test_expect_success 'chunks that came later stay until somebody says otherwise; 
 '
 
 version () { dfs-client stat --json "$1" | perl -ne 'print $1 if /"version": *(\d+)/'; }
-test_expect_success 'its versions begin at 2^40, and each command takes and tells them' '
+test_expect_success 'its versions begin above 2^40, and each command takes and tells them' '
     dfs-cluster start c && wait_until 60 health_is ok && dfs-client put -q newer /high && v=$(version /high) && test "$v" -gt 1099511627776 &&
     dfs-client put -q out /high && dfs-client cat --at $v /high >got && cmp newer got && dfs-client get -q --at $v /high got && cmp newer got &&
     dfs-client stat --json --at $v /high >out.json && test "$(json version out.json)" = "$v" && dfs-client ls -l --at $v / >out && grep " $v .*high" out &&
     dfs-client find --at $v / >out && grep high out && dfs-client du --at $v / && dfs-client explain --at $v /high && dfs-client verify --at $v /high &&
     dfs-client analyze --at $v && dfs-client diff $v /high >out && grep "changed  /high" out && dfs-client history /high >out && grep "^ *$v " out &&
     dfs-client snapshot create high --at $v && dfs-client snapshot list >out && grep "high  *$v " out &&
-    dfs-client rm /high && dfs-client ls --deleted / >out && grep "^ *1099511[0-9]* .*high" out && dfs-client restore --at $v /high && dfs-client cat /high >got && cmp newer got &&
+    dfs-client rm /high && dfs-client ls --deleted / >out && grep "^ *[0-9]\{${#v}\} .*high" out && dfs-client restore --at $v /high && dfs-client cat /high >got && cmp newer got &&
     dfs-client cp --at high /high /copy && dfs-client cat /copy >got && cmp newer got && dfs-client admin history prune --older $v /high &&
     cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '

@@ -207,16 +207,18 @@ static bool know_fresh (journal_t *self, uint64_t now)
     const known_t *known = brokers_known (self, c->fresh);
     bool self_fresh = strcmp (c->fresh, self->name) == 0;
     uint64_t id = self_fresh ? self->id : known ? known->id : 0;
+    const bool is_current =
+        c->fresh_id || self_fresh || (known && known->hello > c->since + STALE_MS);
     if (!known || (c->fresh_id && c->fresh_id != id))
         finish (self, DFS_EAGAIN,
                 "the identity of the new broker changed during the operation: run the "
                 "command again");
-    else if (known->foreign)
+    else if (is_current && known->foreign)
         finish (self, DFS_ECLUSTER,
                 "the metadata log of the new broker was created by a different set of "
                 "brokers: remove its data directory and label a new one with "
                 "'dfs-cluster label --new'");
-    else if (c->fresh_id || self_fresh || known->hello > c->since + STALE_MS)
+    else if (is_current)
         c->fresh_id = id;
     else if (now > c->since + HEAR_MS)
         finish (self, DFS_EUNAVAIL,
