@@ -41,6 +41,11 @@ test_expect_success 'a disk is used again after write errors' '
     wait_until 60 status_says DISK_FAILING && rm fault && heals && put_one
 '
 
+test_expect_success 'a disk fails if its label becomes unreadable, even if nobody uses it' '
+    begin && echo "any EIO dfs-mark" >fault && test_when_finished "rm -f fault" &&
+    wait_until 30 status_says DISK_FAILING && rm fault && heals
+'
+
 test_expect_success 'a start waits for the disk, and survives a truncated index and a damaged epoch' '
     dfs-cluster stop c w1 && begin && truncate -s 8192 "$disk/index/data.mdb" && sed -i "1s/^1/9/" "$disk/epoch" &&
     echo "read EIO" >fault && { start w1 & } && logs restarting && rm fault && wait $! && heals && put_one

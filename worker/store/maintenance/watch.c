@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Watches a disk for changed files, and counts its incidents. The time of the last
  * scrub is the modification time of a file, which is not synced. On an idle disk, the
- * checks use only cached inodes. */
+ * checks use only cached inodes and the cached label. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -108,6 +108,21 @@ static void check_volumes (disk_t *self)
     }
 }
 
+/* The label is normally cached, so this read does not wake an idle disk. */
+static int check_label (const disk_t *self, dfs_error_t *err)
+{
+    char path[PATH_SIZE], byte;
+    const int fd =
+        open (path_of (self, "dfs-mark", path), O_RDONLY | O_CLOEXEC | O_NOATIME);
+    const int rc = fd >= 0 && read (fd, &byte, 1) < 0 && errno == EIO
+                       ? fail_errno (err, "cannot read %s", path)
+                       : DFS_OK;
+
+    if (fd >= 0)
+        close (fd);
+    return rc;
+}
+
 void disk_watch (disk_t *self)
 {
     const uint64_t index = recheck_inode (self->place.dir, INDEX_FILE);
@@ -115,8 +130,10 @@ void disk_watch (disk_t *self)
     const bool volumes_gone = !recheck_inode (self->dir, "volumes") && errno == ENOENT;
     char path[PATH_SIZE];
     dfs_error_t err;
-    const int rc = recheck_file_system (path_of (self, "dfs-lock", path), &err);
+    int rc = recheck_file_system (path_of (self, "dfs-lock", path), &err);
 
+    if (rc == DFS_OK)
+        rc = check_label (self, &err);
     count_incidents (self);
     check_volumes (self);
     pthread_mutex_lock (&self->lock);

@@ -328,12 +328,34 @@ static void a_disk_fails_while_it_is_unreadable (void **state)
     }
 }
 
+static void a_disk_stays_readable_while_its_syncs_fail (void **)
+{
+    storetest_t t;
+
+    storetest_init (&t, 1);
+    storetest_open (&t);
+    put_range (&t, 0, 3);
+    failing = true;
+    assert_int_not_equal (storetest_put_wait (&t, 3, size_of (3), 1), 0);
+    for (int tries = 0; t.store->healers[0].retry_at == 0; tries++) {
+        assert_true (tries < 60000);
+        store_heal (t.store);
+        usleep (1000);
+    }
+    const int rc = storetest_check (&t, 1, size_of (1));
+    failing = false;
+    assert_int_equal (rc, 0);
+    wait_for_health (&t);
+    storetest_end (&t);
+}
+
 int main (void)
 {
     static const io_hook_t hook = {.before = fail_io};
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (other_disks_serve_and_the_cache_forgets),
         cmocka_unit_test (a_disk_fails_while_it_is_unreadable),
+        cmocka_unit_test (a_disk_stays_readable_while_its_syncs_fail),
         cmocka_unit_test (every_fault_heals),
         cmocka_unit_test (the_search_finds_unchecked_volumes),
     };

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/io.h"
 #include "common/kv.h"
 #include "common/memory.h"
 #include "msgs/node.h"
@@ -112,6 +113,36 @@ static void a_move_needs_no_rebuild_after_any_fault (void **state)
             move_with_fault (moves[i][0], moves[i][1], k++, ENOSPC, false);
         assert_true (k > 4);
     }
+}
+
+static int fail_index_sync (enum io_op op, int fd, const char *, const char *, uint64_t,
+                            uint64_t, const struct iovec *, int, void *)
+{
+    char link[32], path[400] = "";
+
+    snprintf (link, sizeof link, "/proc/self/fd/%d", fd);
+    return op == IO_FSYNC && readlink (link, path, sizeof path - 1) > 0 &&
+                   strstr (path, "/data.mdb")
+               ? EIO
+               : 0;
+}
+
+static void an_index_stays_until_its_copy_is_synced (void **)
+{
+    static const io_hook_t hook = {.before = fail_index_sync};
+    storetest_t t;
+
+    fill (&t, SSD_A);
+    use_place (&t, SSD_B);
+    io_set_hook (&hook);
+    t.store = store_open (&t.config, &(dfs_error_t){0});
+    storetest_close (&t);
+    io_set_hook (NULL);
+    assert_int_equal (run (&t, "find ssd1 -name data.mdb | grep -q ."), 0);
+    storetest_open (&t);
+    expect_chunks (&t, 1, CHUNKS);
+    expect_only_index (&t, SSD_B);
+    storetest_end (&t);
 }
 
 static void expect_rebuild (storetest_t *t, uint64_t incarnation, uint64_t first,
@@ -258,6 +289,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (a_move_needs_no_rebuild_after_any_fault),
+        cmocka_unit_test (an_index_stays_until_its_copy_is_synced),
         cmocka_unit_test (an_empty_ssd_causes_a_rebuild),
         cmocka_unit_test (without_its_ssd_the_index_is_on_the_data_disk),
         cmocka_unit_test (a_snapshot_from_before_a_compaction_is_refused),
