@@ -28,7 +28,7 @@ CORE_SHELL_TESTS = \
 	t/5002-commands.t t/6225-attributes.t t/6500-past.t
 
 # These members of EXTENDED_TESTS take longest. They start first, so that the others run meanwhile.
-LONGEST_TESTS = t/6112-guards.t t/6011-public-address.t \
+LONGEST_TESTS = t/4520-year.t t/6112-guards.t t/6011-public-address.t \
 	t/6017-slow-client.t \
 	t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/8035-idle-disks.t \
 	t/6032-manual-admin.t t/6210-follow.t t/6240-line.t t/6280-three-sites.t t/6250-mid-round.t \
