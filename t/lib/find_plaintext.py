@@ -6,6 +6,7 @@ name or the content of a file at or below a PATH. Digests are recognized in bina
 """
 import base64
 import hashlib
+import stat
 import sys
 from pathlib import Path
 
@@ -20,14 +21,22 @@ def traces(sample: Path) -> dict[bytes, str]:
     return found
 
 
+def search(top: Path, wanted: dict[bytes, str]) -> set[str]:
+    """A search in which a node has renamed a file is incomplete, and starts again."""
+    found: set[str] = set()
+    for path in [top] if top.is_file() else top.rglob("*"):
+        try:
+            content = path.read_bytes() if stat.S_ISREG(path.lstat().st_mode) else b""
+        except FileNotFoundError:
+            return search(top, wanted)
+        data = bytes(path) + content.replace(bytes(4096), b"")  # preallocated space is skipped
+        found.update(label for form, label in wanted.items() if form in data)
+    return found
+
+
 def main() -> None:
     wanted = {form: label for sample in Path(sys.argv[1]).iterdir() for form, label in traces(sample).items()}
-    found: set[str] = set()
-    for top in map(Path, sys.argv[2:]):
-        for path in [top] if top.is_file() else filter(Path.is_file, top.rglob("*")):
-            data = bytes(path) + path.read_bytes().replace(bytes(4096), b"")  # preallocated space is skipped
-            found.update(label for form, label in wanted.items() if form in data)
-    for label in sorted(found):
+    for label in sorted({label for top in sys.argv[2:] for label in search(Path(top), wanted)}):
         print(label)
 
 

@@ -26,6 +26,16 @@ def read(client: dfs.Client, path: str) -> bytes:
         return bytes(file.read())
 
 
+def is_on_disk(config: str, text: bytes) -> bool:
+    """Search the files of all nodes. A search in which a node has renamed a file is incomplete, and starts again."""
+    files = [file for file in (Path(config).parent / "data").rglob("*") if not file.is_dir()]
+    assert files
+    try:
+        return any(text in file.read_bytes() for file in files)
+    except FileNotFoundError:
+        return is_on_disk(config, text)
+
+
 def write(client: dfs.Client, path: str, data: bytes, mode: str = "wb") -> None:
     with client.open(path, mode) as file:
         file.write(data)
@@ -76,7 +86,9 @@ def test_files_are_stored_encrypted(client: dfs.Client, config: str, secret: str
     with client.open(f"{secret}/large", "rb") as file:
         file.seek(69999)
         assert file.read(8)[1:] == b"changed"
-    assert subprocess.run(["grep", "-rlF", marker, Path(config).parent / "data"]).returncode == 1
+    assert not is_on_disk(config, marker)
+    write(client, "/t/plain", b"only-in-a-plain-file")
+    assert is_on_disk(config, b"only-in-a-plain-file")
 
 
 def dumped_memory(pid: int) -> bytes:
@@ -149,7 +161,7 @@ def test_content_attributes_are_encrypted(client: dfs.Client, config: str, secre
     library.load().dfs_read_at(past._connections.get()._handle, ctypes.c_uint64(version))
     assert xattrs(past, path) == {name: value}
     assert xattrs(dfs.Client(config), "/t/other/file") == {name: value, b"content.origin": ANY}
-    assert subprocess.run(["grep", "-rlF", value, Path(config).parent / "data"]).returncode == 1
+    assert not is_on_disk(config, value)
     for file in key_files(config):
         file.unlink()
     assert xattrs(dfs.Client(config), "/t/other/file") == {}
