@@ -371,14 +371,14 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown (promises_hold, report_failure),
-        PLANTED (LOCK_BUG_ERASES_PATH, 142),
+        PLANTED (LOCK_BUG_ERASES_PATH, 94),
         PLANTED (LOCK_BUG_EXPIRES_PATH, 2),
         PLANTED (LOCK_BUG_SHORTENS_AT_ONCE, 2),
-        PLANTED (LOCK_BUG_LOSES_REPLICAS, 484),
+        PLANTED (LOCK_BUG_LOSES_REPLICAS, 140),
         PLANTED (LOCK_BUG_KEEPS_NAMELESS, 4),
         PLANTED (LOCK_BUG_TRUSTS_CLOCK, 61),
         PLANTED (LOCK_BUG_BYPASSES_COMPLIANCE, 1),
-        PLANTED (LOCK_BUG_SHREDS_VERSIONS, 19),
+        PLANTED (LOCK_BUG_SHREDS_VERSIONS, 25),
         PLANTED (LOCK_BUG_VERSIONS_LOSE_REPLICAS, 311),
     };
 
