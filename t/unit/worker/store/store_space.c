@@ -288,6 +288,33 @@ static void a_sparse_active_volume_is_left (void **state)
     storetest_end (&t);
 }
 
+/* The sizing formula has no room for more unused space. */
+static void a_quarter_of_unused_space_returns_by_itself (void **state)
+{
+    (void)state;
+    enum { N = 400, LEN = 20000 };
+    storetest_t t;
+    dfs_error_t err;
+    init (&t);
+    storetest_open (&t);
+    for (uint64_t i = 0; i < N; i++)
+        storetest_put (&t, i, LEN, 1);
+    storetest_wait_all (&t);
+    const uint64_t step = t.store->disks[0]->copy_on_write ? 1 : 4;
+    for (uint64_t i = 0; i < N; i += step)
+        storetest_drop (&t, i, LEN);
+    storetest_wait_changes (&t, GONE, N / step);
+    assert_int_equal (store_reclaim (t.store, UINT64_MAX, &err), 0);
+    const uint64_t deadline = clock_mono () + 120 * 1000000000ULL;
+    while (allocated (&t) > N * LEN / 6 * 5) {
+        assert_true (clock_mono () < deadline);
+        pause_a_little ();
+    }
+    for (uint64_t i = 0; i < N; i++)
+        assert_int_equal (storetest_check (&t, i, LEN), i % step ? 0 : DFS_ENOENT);
+    storetest_end (&t);
+}
+
 static int slow_syncs (enum io_op op, int fd, const char *path, const char *path2,
                        uint64_t offset, uint64_t len, const struct iovec *iov, int n,
                        void *arg)
@@ -473,6 +500,7 @@ int main (void)
         cmocka_unit_test (a_replaced_copy_waits_for_its_readers),
         cmocka_unit_test (twins_of_one_batch_stay_until_another_follows),
         cmocka_unit_test (a_sparse_active_volume_is_left),
+        cmocka_unit_test (a_quarter_of_unused_space_returns_by_itself),
         cmocka_unit_test (compaction_waits_for_a_volume_change),
         cmocka_unit_test (a_volume_of_notes_is_not_left_again_and_again),
         cmocka_unit_test (space_ahead_is_given_back),
