@@ -79,6 +79,31 @@ test_expect_success 'shred shows what it would destroy, and which keys remain' '
     shred --force --json /outer >out && test "$(json shredded out) $(json nested_keys.0 out)" = "true /outer/inner"
 '
 
+test_expect_success 'shred keeps the history of an earlier directory of that name, and --at selects a directory' '
+    encrypted managed /o/a && dfs-client snapshot create earlier && dfs-client mv /o/a /o/bravo &&
+    encrypted managed /o/a && dfs-client snapshot create later && fails_with 2 "names stay in the history" shred /o/a &&
+    shred --force /o/a >out 2>err && grep "^destroyed the key of /o/a" out && grep "names stay in the history" err &&
+    reads_as /o/a/f data --at earlier && test_expect_code 5 dfs-client cat --at later /o/a/f &&
+    fails_with 4 "also encrypts /o/bravo$" shred --force --at earlier /o/a && intact /o/bravo && dfs-client rm -r /o/bravo &&
+    shred --force --at earlier /o/a >out && grep "^shredded /o/a" out && ! dfs-client stat --at earlier /o/a
+'
+
+test_expect_success 'shred keeps the history of a deleted file of that name, but not that of its own directory' '
+    dfs-client put data /o/file && dfs-client snapshot create file && dfs-client rm /o/file && encrypted managed /o/file &&
+    shred --force /o/file && reads_as /o/file data --at file &&
+    encrypted managed /o/back && dfs-client mv /o/back /o/away && dfs-client mv /o/away /o/back &&
+    shred --force /o/back >out && grep "^shredded /o/back" out
+'
+
+test_expect_success 'shred --at finds a directory that only a snapshot retains' '
+    dfs-client mkdir /brief && dfs-client admin policy create brief --replicas 1 --history 1s && dfs-client admin policy assign brief /brief &&
+    encrypted managed /brief/a && dfs-client snapshot create brief && dfs-client chmod 750 /brief/a /brief &&
+    anna put data /brief/a/g && dfs-client rm -r /brief/a && dfs-client chmod 755 /brief &&
+    anna put -p data /brief/a/f && wait_until 60 test_must_fail dfs-client history /brief/a/g &&
+    fails_with 2 "add --at" shred --force /brief/a && reads_as /brief/a/f data --at brief &&
+    shred --force --at brief /brief/a && test_expect_code 5 dfs-client cat --at brief /brief/a/f && intact /brief/a
+'
+
 test_expect_success 'vault forget releases the path of a renamed vault, and keeps its key' '
     encrypted end-to-end /v && ben mv /v /renamed && fails_with 5 "vault forget" anna put data /v &&
     anna vault forget /v && intact /renamed && anna vault export /renamed >/dev/null && anna put data /v &&
@@ -159,7 +184,8 @@ test_expect_success 'the cluster stops' '
 test_expect_success OLD 'the client gives the same protection with the brokers of release 3' '
     release 3 cluster_up o --encrypt --workers 1 --replicas 1 --chunk-size 1MiB >recovery &&
     DFS_CONFIG=$PWD/o/cluster.cfg && users_add && dfs-client snapshot create empty &&
-    shared_keys /a && shared_keys_stay /a && rewrite_is_undone /r && shred --force /r
+    shared_keys /a && shared_keys_stay /a && rewrite_is_undone /r &&
+    ! shred --force --at "$at" /r 2>err && grep "needs format level 6" err && shred --force /r
 '
 
 test_expect_success OLD 'a new leader protects old keys from old clients, before and after the upgrade' '

@@ -13,8 +13,11 @@ mirror () { # PATH
 fail_back () { # PATH
     away dfs-client mirror create "home:$1" "$1" && round away "$1"
 }
+preview () {
+    dfs-client admin encryption shred "$@"
+}
 shred () {
-    dfs-client admin encryption shred --force "$1"
+    preview --force "$@"
 }
 encrypted () { # PATH [NAME]
     dfs-client mkdir -p --encrypt managed "$1" && echo secret | dfs-client put - "$1/${2-f}"
@@ -45,8 +48,17 @@ test_expect_success 'an ordinary directory does not get the key of the one whose
 '
 
 test_expect_success 'a shred in a mirror spares the directory that has since taken the name' '
-    away encrypted /next/a && mirror /next && away shred /next/a && away encrypted /next/a g && round home /next &&
-    ! shred /next/a 2>err && grep mirror err && dfs-client cat /next/a/g
+    away encrypted /next/a && mirror /next && dfs-client snapshot create old &&
+    away shred /next/a && away encrypted /next/a g && round home /next &&
+    ! shred /next/a 2>err && grep mirror err && grep "add --at" err && dfs-client cat /next/a/g &&
+    ! preview /next/a >out 2>err && grep "read-only mirror" err && grep "add --at" err && test ! -s out
+'
+
+test_expect_success 'a shred with --at destroys the key of the earlier directory' '
+    dfs-client snapshot create new && ! shred --at new /next/a 2>err && grep "read-only mirror" err &&
+    test_expect_code 2 preview --at old /next/a && dfs-client cat --at old /next/a/f &&
+    shred --at old /next/a && is_shredded old /next/a/f && dfs-client cat /next/a/g && dfs-client cat --at new /next/a/g &&
+    echo more | away dfs-client put - /next/a/h && round home /next && dfs-client cat /next/a/h
 '
 
 test_expect_success 'a mirror and a merge keep a key root that cp has made' '
@@ -71,6 +83,7 @@ test_expect_success 'a merge keeps two key roots of one name apart, and leaves t
 '
 
 test_expect_success 'a shred destroys nothing until the conflict copy is deleted, and then covers it' '
+    test_expect_code 4 preview /merge/b 2>err && grep "also encrypts /merge/a (from" err &&
     test_expect_code 4 shred /merge/b 2>err && grep "also encrypts /merge/a (from" err && dfs-client cat /merge/b/f "$conflict/late" &&
     dfs-client snapshot create fourth && dfs-client rm -r "$conflict" /merge/a && shred /merge/b &&
     is_shredded fourth "$conflict/late" && dfs-client cat --at fourth /merge/a/g

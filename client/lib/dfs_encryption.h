@@ -66,10 +66,11 @@ int dfs_rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err);
  * DFS_ECONFLICT if the file was written meanwhile. */
 int64_t dfs_file_reencrypt (dfs_file_t *file, dfs_error_t *err);
 /* Destroys the key of the directory PATH, and then deletes the directory and its
- * history. It waits for the end of the erasure. Returns DFS_ECONFLICT if another
- * existing directory has the key, and DFS_EPERM if a lock protects the key or keeps a
- * part of the history. An interrupted call can be repeated. Requires an administrator.
- */
+ * history. It waits for the end of the erasure. The names stay in the history if
+ * another directory or file has had the path, or if a parent was deleted. Returns
+ * DFS_ECONFLICT if another existing directory has the key, and DFS_EPERM if a lock
+ * protects the key or keeps a part of the history. An interrupted call can be repeated.
+ * Requires an administrator. */
 int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err);
 
 /* --- vault keys on this machine: dfs_encryption(3) --- */

@@ -598,7 +598,9 @@ int erase_await (dfs_t *dfs, const char *path, uint64_t job, dfs_erase_report_t 
 typedef struct shred_plan {
     enum dfs_key_kind kind; /* DFS_KEY_NONE: the key is already destroyed */
     uint64_t key_id, inode, version;
-    bool exists; /* otherwise only the history has the directory */
+    uint64_t origin; /* of the key, or else its ID */
+    bool exists;     /* otherwise only the history has the directory */
+    bool reused;     /* the history of the path may include another directory or file */
     uint64_t files, bytes;
 } shred_plan_t;
 
@@ -606,11 +608,15 @@ typedef struct shred_plan {
  * inside it that has another key. */
 typedef void (shred_note_f) (const char *path, bool shared, void *arg);
 /* The two halves of dfs_shred. shred_examine changes nothing, and returns DFS_ECONFLICT
- * if the key is shared. NOTE may be NULL. Once the erasure has started, which REPORT
- * shows, shred_execute has the result of dfs_erase_and_wait. */
-int shred_examine (dfs_t *dfs, const char *path, shred_plan_t *plan, shred_note_f *note,
-                   void *arg, dfs_error_t *err);
-int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
+ * if the key is shared. It selects the directory that had PATH at version AT, or the
+ * last one if AT is 0. A PREVIEW also makes the checks for mirrors that are otherwise
+ * left to the brokers. NOTE may be NULL.
+ *
+ * shred_execute updates PLAN->reused, and erases nothing if that is true. Once the
+ * erasure has started, which REPORT shows, it has the result of dfs_erase_and_wait. */
+int shred_examine (dfs_t *dfs, const char *path, uint64_t at, bool preview,
+                   shred_plan_t *plan, shred_note_f *note, void *arg, dfs_error_t *err);
+int shred_execute (dfs_t *dfs, const char *path, shred_plan_t *plan,
                    dfs_erase_report_t *report, dfs_error_t *err);
 
 /* --- changed directories --- */

@@ -307,10 +307,15 @@ class Episodes(Failback):
             self.settle()
             versions += [(site, site.version()) for site in sites]
         bystanders = {path: content for path, content in self.primary.files().items() if path.endswith("/bystander")}
+        earlier: list[str] = self.draw.choice([[], ["--at", str(self.mirror.version())]])
         self.do(self.primary, "rm", plain)
         self.do(self.primary, "admin", "encryption", "shred", "--force", encrypted)
+        if earlier:  # another key root takes the name before the mirror's shred
+            self.primary.admin.mkdir_encrypted(encrypted)
+            self.primary.store(encrypted + "/bystander", b"later")
+            bystanders[encrypted + "/bystander"] = b"later"
         self.settle()
-        self.do(self.mirror, "admin", "encryption", "shred", "--force", encrypted)
+        self.do(self.mirror, "admin", "encryption", "shred", "--force", *earlier, encrypted)
         for site in sites:
             self.do(site, "admin", "history", "prune", plain)
         self.switch()

@@ -10,6 +10,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/dirkey_access.h"
 #include "broker/namespace/ops/ops.h"
@@ -326,6 +327,22 @@ static int visit_copies (op_t *op, const last_name_t *target, const Dfs__DirKey 
     return rc;
 }
 
+/* Reads the key that was created for the deleted directory INODE, whose last state THEN
+ * has expired. A snapshot may still have an earlier state. */
+static int read_expired_key (op_t *op, view_t *then, uint64_t inode, Dfs__DirKey **key,
+                             dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    uint64_t end;
+    int rc = inode_latest (op->view, op->scratch, inode, &rec, &end, err);
+
+    if (rc > 0)
+        rc = dirkey_read (op->view, op->scratch, rec->key_id, key, err);
+    if (rc < 0)
+        return rc;
+    return rc > 0 && (*key)->root == inode ? 0 : history_refuse_pruned (then, 0, err);
+}
+
 /* The step can be repeated, so that a client can finish an interrupted shred. */
 static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
 {
@@ -337,12 +354,15 @@ static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
     if (walk (op->view, op->scratch, WHERE (request), 0, &at, NULL) == 0 &&
         at.inode == ROOT_INODE)
         return fail_reason (err, DFS_EINVAL, REASON_SHRED_ROOT);
-    int rc =
-        last_name_of_path (op->view, op->scratch, WHERE (request), 0, true, &last, err);
+    int rc = last_name_of_inode (op->view, op->scratch, WHERE (request), request->inode,
+                                 &last, err);
     if (rc < 0)
         return rc;
     then.at = last.at;
     rc = read_root_key (op, &then, last.dentry->inode, &key, err);
+    if (rc == DFS_EPRUNED && request->inode == last.dentry->inode &&
+        namespace_level (op->ns) >= FEATURE_COPIED_KEYS)
+        rc = read_expired_key (op, &then, request->inode, &key, err);
     /* An entry of a mirror still exists in the primary, and cannot be deleted here. */
     if (rc == 0 && !last.end && namespace_level (op->ns) >= FEATURE_COPIED_KEYS)
         rc = mirror_check_writable (op, &(where_t){last.dir, "", 0}, 0, ACCESS_CHANGE,

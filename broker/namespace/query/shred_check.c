@@ -12,7 +12,7 @@
 #include "common/units.h"
 
 /* Returns 1 and the key that the shred would destroy, or a negative code. Returns 0 if
- * the operation will destroy nothing, and will give the reason itself. */
+ * the operation will destroy nothing, or makes all necessary checks itself. */
 static int find_key (view_t *view, arena_t *arena, shred_check_t *check,
                      last_name_t *target, Dfs__DirKey **key)
 {
@@ -21,14 +21,16 @@ static int find_key (view_t *view, arena_t *arena, shred_check_t *check,
 
     if (!principal_is_admin (view->catalog, check->user))
         return 0;
-    int rc =
-        last_name_of_path (view, arena, &check->where, 0, true, target, &check->err);
+    int rc = last_name_of_inode (view, arena, &check->where, check->inode, target,
+                                 &check->err);
     if (rc < 0)
         return rc == DFS_EINVAL ? 0 : rc;
     then.at = target->at;
     rc = dirkey_of_inode (&then, arena, target->dentry->inode, &id, &check->err);
     if (rc == 0)
         rc = dirkey_of_inode (&then, arena, target->dir, &outer, &check->err);
+    if (rc == DFS_EPRUNED && check->inode)
+        return 0;
     if (rc == 0 && id && id != outer)
         rc = dirkey_read (view, arena, id, key, &check->err);
     return rc <= 0 ? rc : (*key)->n_generations > 0;

@@ -48,6 +48,7 @@ typedef struct search {
     last_name_filter_f *filter; /* may be NULL */
     uint32_t user;
     dfs_error_t *err;
+    uint64_t inode; /* that the path must name; 0: any */
 } path_search_t;
 
 /* Resolves the rest of the path, which starts at P, below DIR as of log index AT.
@@ -67,11 +68,11 @@ static int find_below (path_search_t *s, uint64_t at, uint64_t dir, const char *
         own.name = p;
         own.name_len = len;
         own.ended = own.dentry;
-        if (!slash) {
+        if (!slash && (!s->inode || own.dentry->inode == s->inode)) {
             *out = own;
             return s->filter ? s->filter (s->view, s->arena, s->user, dir, s->err) : 1;
         }
-        rc = find_below (s, own.at, own.dentry->inode, slash + 1, out);
+        rc = slash ? find_below (s, own.at, own.dentry->inode, slash + 1, out) : 0;
         if (rc > 0 && own.end && (out->end == 0 || out->end >= own.end)) {
             out->end = own.end;
             out->ended = own.dentry;
@@ -116,11 +117,22 @@ int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
     return search (&s, where, at, out);
 }
 
+int last_name_of_inode (const view_t *view, arena_t *arena, const where_t *where,
+                        uint64_t inode, last_name_t *out, dfs_error_t *err)
+{
+    path_search_t s = {view, arena, .budget = OLD_DIRS_MAX, .err = err, .inode = inode};
+    const int rc =
+        view->level < FEATURE_COPIED_KEYS ? DFS_ENOENT : search (&s, where, 0, out);
+
+    return rc == DFS_ENOENT ? last_name_of_path (view, arena, where, 0, true, out, err)
+                            : rc;
+}
+
 int last_name_filtered (const view_t *view, arena_t *arena, const where_t *where,
                         uint64_t at, last_name_filter_f *filter, uint32_t user,
                         last_name_t *out, dfs_error_t *err)
 {
-    path_search_t s = {view, arena, NULL, OLD_DIRS_MAX, filter, user, err};
+    path_search_t s = {view, arena, NULL, OLD_DIRS_MAX, filter, user, err, 0};
 
     return search (&s, where, at, out);
 }

@@ -28,6 +28,10 @@ int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t 
  * latest one first. Use DEEP only for a user who may read everything. */
 int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
                        uint64_t at, bool deep, last_name_t *out, dfs_error_t *err);
+/* Works like a deep last_name_of_path at the present. From FEATURE_COPIED_KEYS on, it
+ * returns the entry of INODE (0: any) instead if that inode has had the path. */
+int last_name_of_inode (const view_t *view, arena_t *arena, const where_t *where,
+                        uint64_t inode, last_name_t *out, dfs_error_t *err);
 
 /* Returns 1 if USER may see the names in DIR, 0 if not, or a negative code. */
 typedef int (last_name_filter_f) (const view_t *view, arena_t *arena, uint32_t user,

@@ -325,6 +325,9 @@ static const tool_verb_t encryption_commands[] = {
          "have the same key, the command names them and exits with status 4. If only "
          "a nested directory with its own key is locked, the command keeps the "
          "history of that directory, says so, and exits with status 5.\n\n"
+         "If another directory or file has had PATH, the command destroys the key and "
+         "deletes the directory, but leaves the names in the history and says so. "
+         "--at selects an earlier directory, and needs format level 6.\n\n"
          "Directories inside PATH that have their own keys are deleted too, but their "
          "keys remain, so shred them first. The command names these directories, and "
          "the mirrors in the clusters that this machine can query.",

@@ -9,6 +9,7 @@
 #include "client/cli/admin/admin_shred.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
 #include "client/tool/admin/master_key.h"
 #include "client/tool/output.h"
@@ -196,15 +197,20 @@ typedef struct shred_args {
 const tool_option_t shred_options[] = {
     {0, "force", NULL, "confirm that the data is to be destroyed",
      TOOL_FLAG (shred_args_t, force)},
+    {0, "at", "WHEN",
+     "shred the directory that had PATH at WHEN: a time, a version or a snapshot name",
+     TOOL_TEXT (tool_common_t, at)},
     {0},
 };
 
 int admin_encryption_shred (tool_call_t *call)
 {
     char *path = path_remote (call->operands[0]);
-    const int status =
-        admin_shred (tool_cluster (call), path, TOOL_ARGS (call, shred_args_t)->force);
+    dfs_t *dfs = tool_cluster (call);
 
+    dfs_read_at (dfs, 0); /* --at only selects the directory */
+    const int status =
+        admin_shred (dfs, path, tool_moment (), TOOL_ARGS (call, shred_args_t)->force);
     free (path);
     return status;
 }

@@ -20,7 +20,7 @@
 typedef struct findings {
     const char *path;
     bool shared;
-    bool erased; /* the erasure has not failed, and no lock kept anything */
+    bool erased; /* the erasure has run without a failure, and no lock kept anything */
     json_t *nested, *mirrors; /* arrays of paths */
 } findings_t;
 
@@ -55,11 +55,11 @@ static void print_text (const findings_t *self, const shred_plan_t *plan, bool d
     if (done)
         tool_say ("%s %s\n", self->erased ? "shredded" : "destroyed the key of", shown);
     else
-        tool_say ("would destroy the key of %s%s, %" PRIu64
-                  " file%s (%s), and all their history\n",
+        tool_say ("would destroy the key of %s%s, %" PRIu64 " file%s (%s)%s\n",
                   plan->exists ? "" : "the deleted directory ", shown, plan->files,
                   plan->files == 1 ? "" : "s",
-                  units_format_size (size, sizeof size, plan->bytes));
+                  units_format_size (size, sizeof size, plan->bytes),
+                  plan->reused ? "" : ", and all their history");
     free (shown);
     print_paths (self->nested, done ? "was deleted, but has its own key, which remains"
                                     : "would be deleted, but has its own key, which "
@@ -124,7 +124,7 @@ static void report_removal (const char *path, const dfs_error_t *err, void *arg)
 }
 
 /* Works like shred_execute, but also removes a tree that overlaps a bucket. */
-static int execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
+static int execute (dfs_t *dfs, const char *path, shred_plan_t *plan,
                     dfs_erase_report_t *report, dfs_error_t *err)
 {
     remover_t remover = {.dfs = dfs, .purge = true, .failed = report_removal};
@@ -141,7 +141,28 @@ static int execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
     return shred_execute (dfs, path, plan, report, err);
 }
 
-int admin_shred (dfs_t *dfs, const char *path, bool force)
+static void warn_of_names (const char *path, const shred_plan_t *plan)
+{
+    if (plan->reused)
+        tool_error (
+            path,
+            "warning: the names stay in the history, because another directory "
+            "or file may have had this path; 'dfs-client admin history prune' "
+            "erases the history of both, and --at selects the directory to shred");
+    else
+        tool_error (path, "warning: the names stay in the history, because a parent "
+                          "directory was deleted or moved");
+}
+
+/* Returns true if the failure RC may mean that the path no longer names the directory.
+ */
+static bool suggests_earlier (const char *path, int rc)
+{
+    return path[1] && (rc == DFS_EROFS || rc == DFS_ENOENT || rc == DFS_EINVAL ||
+                       rc == DFS_EPRUNED);
+}
+
+int admin_shred (dfs_t *dfs, const char *path, uint64_t at, bool force)
 {
     findings_t found = {
         .path = path, .nested = json_array (), .mirrors = json_array ()};
@@ -149,7 +170,7 @@ int admin_shred (dfs_t *dfs, const char *path, bool force)
     dfs_erase_report_t report = {0};
     shred_plan_t plan;
     char id[33];
-    int rc = shred_examine (dfs, path, &plan, note_directory, &found, &err);
+    int rc = shred_examine (dfs, path, at, !force, &plan, note_directory, &found, &err);
 
     if (found.shared)
         rc = fail (&err, DFS_ECONFLICT,
@@ -158,26 +179,31 @@ int admin_shred (dfs_t *dfs, const char *path, bool force)
                    "--purge'");
     if (rc == 0 && clusters_id (NULL, id, NULL) == 0)
         mirror_fallback_each (id, path, add_path, found.mirrors);
-    if (rc == 0)
+    if (rc == 0 && plan.exists)
         rc = check_nested_locks (dfs, path, force, &err);
     if (rc == 0 && force) {
         erasure_note_interrupts ();
         rc = execute (dfs, path, &plan, &report, &err);
-        if (rc == 0 && report.state == DFS_ERASE_NOT_STARTED)
-            tool_error (path,
-                        "warning: the names stay in the history, because a parent "
-                        "directory was deleted or moved");
     }
-    const bool has_result = rc == 0 || report.state != DFS_ERASE_NOT_STARTED;
-    found.erased = rc == 0 || rc == DFS_EVERSION;
+    const bool started = report.state != DFS_ERASE_NOT_STARTED;
+    if (rc == 0 && !started && (force || plan.reused))
+        warn_of_names (path, &plan);
+    const bool has_result = rc == 0 || started;
+    found.erased = started && (rc == 0 || rc == DFS_EVERSION);
     if (has_result && tool_common.json)
         print_json (&found, &plan, force, &report);
     else if (has_result)
         print_text (&found, &plan, force);
     json_decref (found.nested);
     json_decref (found.mirrors);
-    if (rc < 0)
-        return erasure_status (dfs, path, &report, &err);
+    if (rc < 0) {
+        const int status = erasure_status (dfs, path, &report, &err);
+        if (!at && !started && suggests_earlier (path, rc))
+            tool_error (path,
+                        "to shred an earlier directory, name the path that it had, "
+                        "and add --at with a snapshot or a time at which it existed");
+        return status;
+    }
     if (force)
         return 0;
     fflush (stdout);

@@ -5,7 +5,8 @@
 
 #include "client/lib/dfs.h"
 
-/* Without FORCE, only shows what would be destroyed. Returns the exit status. */
-int admin_shred (dfs_t *dfs, const char *path, bool force);
+/* Shreds the directory that had PATH at version AT, or the last one if AT is 0. Without
+ * FORCE, only shows what would be destroyed. Returns the exit status. */
+int admin_shred (dfs_t *dfs, const char *path, uint64_t at, bool force);
 
 #endif
