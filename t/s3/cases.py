@@ -5,6 +5,7 @@
 Keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Each function called case_...
 gets a client and a fresh bucket. Prints TAP.
 """
+import base64
 from concurrent.futures import ThreadPoolExecutor
 from email.header import decode_header, make_header
 import hashlib
@@ -337,7 +338,32 @@ def case_copies(s3, bucket):
     two = s3.upload_part_copy(PartNumber=2, CopySource=source, CopySourceRange="bytes=5-10", **name)["CopyPartResult"]["ETag"]
     s3.complete_multipart_upload(
         MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": one}, {"PartNumber": 2, "ETag": two}]}, **name)
-    assert s3.get_object(Bucket=bucket, Key="m")["Body"].read() == data + data[5:11]
+    got = s3.get_object(Bucket=bucket, Key="m")
+    assert got["Body"].read() == data + data[5:11]
+    assert got["ETag"] == f'"{md5(md5(data) + md5(data[5:11])).hex()}-2"'
+
+
+def case_copied_parts_have_the_digests_of_their_data(s3, bucket):
+    def begin(key, **options):
+        return {"Bucket": bucket, "Key": key, "UploadId": s3.create_multipart_upload(Bucket=bucket, Key=key, **options)["UploadId"]}
+
+    def sha256(data):
+        return base64.b64encode(hashlib.sha256(data).digest()).decode()
+
+    data = noise(1000)
+    s3.put_object(Bucket=bucket, Key="plain", Body=data)
+    name = begin("joined")
+    part = {"PartNumber": 1, "ETag": s3.upload_part(PartNumber=1, Body=data, **name)["ETag"]}
+    s3.complete_multipart_upload(MultipartUpload={"Parts": [part]}, **name)
+    for checksum in {}, {"ChecksumAlgorithm": "SHA256"}:
+        for source, span, copied in ("plain", {}, data), ("joined", {}, data), ("plain", {"CopySourceRange": "bytes=5-10"}, data[5:11]):
+            name = begin("copy", **checksum)
+            result = s3.upload_part_copy(PartNumber=1, CopySource=f"{bucket}/{source}", **span, **name)["CopyPartResult"]
+            part = {"ETag": f'"{md5(copied).hex()}"'} | ({"ChecksumSHA256": sha256(copied)} if checksum else {})
+            assert part.items() <= result.items(), (source, span, result)
+            done = s3.complete_multipart_upload(MultipartUpload={"Parts": [part | {"PartNumber": 1}]}, **name)
+            assert done["ETag"] == f'"{md5(md5(copied)).hex()}-1"'
+            assert not checksum or done["ChecksumSHA256"] == sha256(hashlib.sha256(copied).digest()) + "-1"
 
 
 def case_copied_parts_are_of_one_version(s3, bucket):

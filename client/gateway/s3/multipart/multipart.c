@@ -14,6 +14,7 @@
 #include "client/gateway/s3/objects/copy.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/assemble.h"
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
@@ -337,9 +338,8 @@ static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t leng
     return n < 0 ? (int)n : 0;
 }
 
-/* Copies RANGE of FROM to the file PATH, by way of a temporary file, so that a failure
- * keeps an earlier part. Sets *RC to DFS_ESTALE if FROM has changed since it was
- * loaded. */
+/* Copies RANGE of FROM to the file PATH. Sets *RC to DFS_ESTALE if FROM has changed
+ * since it was loaded. */
 static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
                                            const char *range, const char *path, int *rc,
                                            dfs_error_t *err)
@@ -350,18 +350,12 @@ static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
     const failure_t *failure = read_range (range, from->st.size, &offset, &length);
     if (failure)
         return failure;
-    char *temporary = memory_printf ("%s.%016" PRIx64, path, rng_secret_u64 ());
-    *rc = copy_range (dfs, source, offset, length, temporary, err);
+    *rc = copy_range (dfs, source, offset, length, path, err);
     dfs_error_t stat_err = {0};
     if (dfs_at_stat (dfs, source, false, &attr, &stat_err) < 0)
         *rc = fail_from (err, stat_err.code, &stat_err);
     else if (attr.version != from->st.version)
         *rc = fail (err, DFS_ESTALE, "the source object was replaced during the copy");
-    if (*rc == 0)
-        *rc = dfs_rename (dfs, temporary, path, false, err);
-    if (*rc < 0)
-        dfs_unlink (dfs, temporary, false, NULL);
-    free (temporary);
     return NULL;
 }
 
@@ -395,24 +389,80 @@ static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
     return !failure && rc < 0 ? failure_from_error (&err, &FAILURE_NO_UPLOAD) : failure;
 }
 
+typedef struct digests {
+    checksum_t *md5, *extra; /* EXTRA may be NULL */
+} digests_t;
+
+static int add_to_digests (const void *data, size_t len, void *arg, dfs_error_t *err)
+{
+    const digests_t *self = arg;
+
+    (void)err;
+    checksum_update (self->md5, data, len);
+    if (self->extra)
+        checksum_update (self->extra, data, len);
+    return 0;
+}
+
+/* Gives a copied PART the MD5 and the checksum of KIND that an uploaded part has. The
+ * data is read only if the part has not inherited both from its source. */
+static int describe_part (dfs_t *dfs, object_t *part, enum checksum_kind kind,
+                          dfs_error_t *err)
+{
+    const dfs_at_t at = {part->st.inode, ""};
+    content_t *content = &part->content;
+    uint8_t raw[CHECKSUM_MAX];
+
+    if (!strchr (content->etag, '-') &&
+        (kind == CHECKSUM_NONE || (content->kind == kind && !content->composite)))
+        return 0;
+    digests_t digests = {checksum_new (CHECKSUM_MD5),
+                         kind == CHECKSUM_NONE ? NULL : checksum_new (kind)};
+    int rc = assemble_read (dfs, at, add_to_digests, &digests, err);
+
+    content_clear (content);
+    content->kind = kind;
+    digest_hex (raw, checksum_finish (digests.md5, raw), stpcpy (content->etag, "\""));
+    strcat (content->etag, "\"");
+    if (digests.extra)
+        checksum_to_base64 (raw, checksum_finish (digests.extra, raw),
+                            content->checksum);
+    checksum_destroy (&digests.md5);
+    checksum_destroy (&digests.extra);
+    char *text = content_format (content);
+    if (rc == 0)
+        rc = dfs_xattr_set (dfs, at, CONTENT_XATTR, text, strlen (text), 0, err);
+    free (text);
+    return rc;
+}
+
+/* The copy has a temporary name until it is complete, so that a failure keeps an
+ * earlier part. */
 const failure_t *s3_copy_part (s3_t *s3)
 {
     object_t part = {0};
+    multipart_target_t target;
     dfs_error_t err;
     const failure_t *failure;
-    char *path = find_part (s3, NULL, &failure);
+    char *path = find_part (s3, &target, &failure);
     dfs_t *dfs = s3->dfs;
     if (!path)
         return failure;
-    part.data_path = path;
-    failure = copy_part (s3, dfs, path);
-    if (!failure && dfs_stat (dfs, path, true, &part.st, &err) < 0)
+    part.data_path = memory_printf ("%s.%016" PRIx64, path, rng_secret_u64 ());
+    failure = copy_part (s3, dfs, part.data_path);
+    if (!failure && dfs_stat (dfs, part.data_path, true, &part.st, &err) < 0)
         failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
     if (!failure)
         failure = object_load (dfs, &part, NULL);
-    if (!failure)
+    if (!failure && (describe_part (dfs, &part, target.kind, &err) < 0 ||
+                     dfs_rename (dfs, part.data_path, path, false, &err) < 0))
+        failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
+    if (failure)
+        dfs_unlink (dfs, part.data_path, false, NULL);
+    else
         copy_reply (s3, "CopyPartResult", &part);
     object_clear (&part);
+    free (path);
     return failure;
 }
 
