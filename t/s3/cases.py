@@ -273,7 +273,7 @@ def case_what_is_attached_stays_with_the_object(s3, bucket):
 
 
 def case_attached_text_stays_as_it_was(s3, bucket):
-    texts = {"empty": "", "mtime": "1600000000.5", "spaces": "a  b"}
+    texts = {"empty": "", "mtime": "1600000000.5", "spaces": "a  b"} | {f"a{sign}b": "1" for sign in "!#$%&'*+-.^_`|~"}
     s3.put_object(Bucket=bucket, Key="t", Body=b"x", Metadata=texts)
     assert s3.head_object(Bucket=bucket, Key="t")["Metadata"] == texts
     for given, kept in (("gzip, aws-chunked", "gzip"), ("aws-chunked,br", "br"), ("aws-chunked", None)):

@@ -161,11 +161,13 @@ static void add_sandbox_headers (s3_t *s3, const char *type)
         reply_field (s3->request, "Content-Security-Policy", "sandbox");
 }
 
+#define ELEMENT_BYTES "abcdefghijklmnopqrstuvwxyz0123456789-_."
+#define HEADER_BYTES  ELEMENT_BYTES "!#$%&'*+^`|~"
+
 /* Other interfaces can write the attribute too, so a name may be invalid in a reply. */
-static bool is_valid_name (const char *name)
+static bool is_valid_name (const char *name, const char *allowed)
 {
-    return islower ((unsigned char)*name) &&
-           !name[strspn (name, "abcdefghijklmnopqrstuvwxyz0123456789-_.")];
+    return islower ((unsigned char)*name) && !name[strspn (name, allowed)];
 }
 
 void metadata_add_elements (xml_t *xml, const char *key, const metadata_t *self)
@@ -180,7 +182,7 @@ void metadata_add_elements (xml_t *xml, const char *key, const metadata_t *self)
     for (int i = 0; i < n; i++) {
         char *name = fields[i].name;
         const bool capitalize = stored_headers_is_user (name);
-        if (!is_valid_name (name))
+        if (!is_valid_name (name, ELEMENT_BYTES))
             continue;
         for (char *p = name; capitalize && *p; p++)
             if (p == name || p[-1] == '-')
@@ -218,7 +220,7 @@ void metadata_add_headers (s3_t *s3, const metadata_t *self)
             strcmp (fields[i].name, STORED_MTIME) == 0)
             continue;
         char *value = mime_encode (fields[i].value);
-        if (is_valid_name (fields[i].name))
+        if (is_valid_name (fields[i].name, HEADER_BYTES))
             reply_field (s3->request, fields[i].name, "%s", value);
         else
             missing++;
