@@ -128,6 +128,16 @@ test_expect_success 'DeleteBucket removes no encrypted or private directory' '
     s3_curl -X DELETE "$s3/bkt" && test_must_fail dfs-client stat /bkt
 '
 
+test_expect_success 'DeleteBucket aborts the uploads of its own bucket, unless it is refused' '
+    dfs-client mkdir /stays /goes && upload_part /stays/k && stays=$id && (s3_key narrow --dir /goes && upload_part /goes/narrow) &&
+    upload_part /goes/other && other=/.dfs/uploads/$id && mkdir link &&
+    ln -s "bucket=goes&key=other&mtime=0&dir=/other-root/goes" link/to && dfs-client sync link/ :$other &&
+    upload_part /goes/k && (s3_key visitor --dir /goes && test "$(s3_status -X DELETE "$s3/goes")" = 403) &&
+    test $(s3_curl "$s3/goes?uploads=" | grep -o "<Upload>" | wc -l) = 2 &&
+    s3_curl -X DELETE "$s3/goes" && s3_curl -X PUT "$s3/goes" && s3_curl "$s3/goes?uploads=" >uploads && ! grep "<Upload>" uploads &&
+    test "$(s3_status "$s3/goes/k?uploadId=$id")" = 404 && dfs-client stat $other/00001 && id=$stays && complete_upload /stays/k
+'
+
 # stream URL FILE [ALTERATION]: uploads FILE in signed chunks, and prints the status and the reply.
 stream () {
     python3 -BS "$srcdir/t/s3/signed_stream.py" "$@"

@@ -9,6 +9,7 @@
 
 #include "client/gateway/s3/buckets/key_walk.h"
 #include "client/gateway/s3/buckets/operations.h"
+#include "client/gateway/s3/multipart/multipart.h"
 #include "client/gateway/s3/protocol/tags.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
@@ -243,6 +244,26 @@ static void set_found (const key_walk_item_t *object, void *found)
     *(bool *)found = true;
 }
 
+/* The uploads are found first, so that those to a new bucket of this name stay. They
+ * are aborted last, so that a refusal keeps them. An upload that cannot be aborted
+ * remains until it expires. */
+static int remove_bucket (const s3_t *s3, const char *path, bool with_key,
+                          dfs_error_t *err)
+{
+    multipart_dirs_t uploads = {0};
+    int rc = multipart_find_all (s3, &uploads, err);
+
+    if (rc == 0)
+        rc = folder_remove_tree (s3->dfs, path, with_key, err);
+    for (size_t i = 0; i < uploads.n; i++) {
+        if (rc == 0)
+            dfs_unlink (s3->dfs, uploads.paths[i], true, NULL);
+        free (uploads.paths[i]);
+    }
+    free (uploads.paths);
+    return rc;
+}
+
 const failure_t *s3_delete_bucket (s3_t *s3)
 {
     dfs_error_t err = {0};
@@ -258,7 +279,7 @@ const failure_t *s3_delete_bucket (s3_t *s3)
     char value[sizeof ENCRYPTION_ALGORITHM];
     const bool with_key = dfs_xattr_get (s3->dfs, (dfs_at_t){0, path}, ENCRYPTION_XATTR,
                                          value, sizeof value, NULL) > 0;
-    int rc = folder_remove_tree (s3->dfs, path, with_key, &err);
+    int rc = remove_bucket (s3, path, with_key, &err);
     free (path);
     if (rc == DFS_ENOTEMPTY)
         return &FAILURE_BUCKET_HAS_OTHERS;

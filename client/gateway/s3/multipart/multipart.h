@@ -23,6 +23,7 @@
 /* The object that an upload will create. */
 typedef struct multipart_target {
     char *bucket, *key;
+    char *dir; /* the path of the bucket; NULL if an older gateway began the upload */
     uint64_t mtime_ns;       /* UINT64_MAX: the time of completion */
     enum checksum_kind kind; /* the algorithm of the object's checksum */
     bool composite;          /* the checksum is computed over those of the parts */
@@ -41,7 +42,7 @@ void multipart_clear_target (multipart_target_t *target);
 
 /* Returns the directory of the upload that the query names, which the caller frees.
  * Returns NULL with *FAILURE unless that upload exists and is for the request's object.
- * TARGET may be NULL, and is filled without its bucket and key. */
+ * TARGET may be NULL, and is filled without its texts. */
 char *multipart_find (const s3_t *s3, dfs_t *dfs, multipart_target_t *target,
                       const failure_t **failure);
 
@@ -51,5 +52,13 @@ typedef int (multipart_part_f) (unsigned number, const dfs_attr_t *attr,
                                 const content_t *content, void *arg);
 int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after,
                          multipart_part_f *each, void *arg, dfs_error_t *err);
+
+typedef struct multipart_dirs {
+    char **paths;
+    size_t n, cap;
+} multipart_dirs_t;
+/* Finds the directories of the uploads to the request's bucket that its access key may
+ * list. The caller frees the paths and their array, also after an error. */
+int multipart_find_all (const s3_t *s3, multipart_dirs_t *out, dfs_error_t *err);
 
 #endif

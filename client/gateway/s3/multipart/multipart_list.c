@@ -102,6 +102,7 @@ typedef struct uploads {
     const char *prefix, *delimiter, *after_key, *after_id;
     unfinished_t *page; /* the lowest MAX + 1 results so far, in order */
     size_t n, max;
+    multipart_dirs_t *all; /* if set, it receives the uploads instead of PAGE */
 } uploads_t;
 
 static int compare (const char *key, const char *id, const unfinished_t *with)
@@ -138,12 +139,19 @@ static void add_upload (uploads_t *self, unfinished_t upload)
     self->page[at] = upload;
 }
 
+static void add_dir (multipart_dirs_t *dirs, const char *id)
+{
+    ARRAY_GROW (dirs->paths, dirs->cap, dirs->n);
+    dirs->paths[dirs->n++] = memory_printf (MULTIPART_DIR "/%s", id);
+}
+
 /* Adds the N uploads whose links have the PATHS. It skips those that have ended or that
- * belong to other users. */
+ * belong to other users, and those to a bucket of this name under another S3 root. */
 static int read_links (uploads_t *self, char **paths, size_t n, dfs_error_t *err)
 {
     dfs_stat_t st[BATCH] = {0};
     int codes[BATCH], rc = 0;
+    char *bucket = s3_path_join (self->s3, self->s3->bucket, NULL);
 
     for (size_t i = 0; i < n; i++)
         codes[i] = DFS_EUNAVAIL;
@@ -153,16 +161,21 @@ static int read_links (uploads_t *self, char **paths, size_t n, dfs_error_t *err
         if (codes[i] < 0 && codes[i] != DFS_ENOENT && codes[i] != DFS_EPERM)
             rc = fail (err, codes[i], "cannot read %s", paths[i]);
         if (st[i].target && multipart_parse_target (st[i].target, &target) &&
-            strcmp (target.bucket, self->s3->bucket) == 0) {
+            strcmp (target.bucket, self->s3->bucket) == 0 &&
+            (!target.dir || strcmp (target.dir, bucket) == 0)) {
             unfinished_t upload = {.key = target.key,
                                    .initiated_ns = st[i].ctime_ns,
                                    .reduced = target.reduced};
             memcpy (upload.id, paths[i] + sizeof MULTIPART_DIR, UPLOAD_ID_SIZE - 1);
-            add_upload (self, upload);
+            if (self->all)
+                add_dir (self->all, upload.id);
+            else
+                add_upload (self, upload);
         }
         multipart_clear_target (&target);
         dfs_stat_clear (&st[i]);
     }
+    free (bucket);
     return rc;
 }
 
@@ -196,6 +209,20 @@ static int collect_uploads (uploads_t *self, const char *prefix, const char *end
                    (rc == DFS_EPERM && !self->s3->access.read_only)
                ? 0
                : rc;
+}
+
+static int collect_bucket (uploads_t *self, dfs_error_t *err)
+{
+    char ids[UPLOAD_ID_SIZE];
+
+    multipart_id_prefix (self->s3->bucket, ids);
+    const int rc = collect_uploads (self, ids, "g", err);
+    return rc < 0 ? rc : collect_uploads (self, NULL, MULTIPART_GROUPED, err);
+}
+
+int multipart_find_all (const s3_t *s3, multipart_dirs_t *out, dfs_error_t *err)
+{
+    return collect_bucket (&(uploads_t){.s3 = s3, .all = out}, err);
 }
 
 static void write_upload (xml_t *xml, const unfinished_t *upload)
@@ -253,7 +280,6 @@ const failure_t *s3_list_uploads (s3_t *s3)
                       .after_key = parameter (s3, "key-marker"),
                       .after_id = parameter (s3, "upload-id-marker"),
                       .max = max < PAGE_MAX ? (size_t)max : PAGE_MAX};
-    char ids[UPLOAD_ID_SIZE];
     dfs_error_t err = {0};
 
     if (max < 0)
@@ -262,9 +288,7 @@ const failure_t *s3_list_uploads (s3_t *s3)
     if (failure || (failure = object_check_bucket (s3, s3->dfs)))
         return failure;
     self.page = memory_zalloc ((self.max + 1) * sizeof *self.page);
-    multipart_id_prefix (s3->bucket, ids);
-    if (collect_uploads (&self, ids, "g", &err) < 0 ||
-        collect_uploads (&self, NULL, MULTIPART_GROUPED, &err) < 0)
+    if (collect_bucket (&self, &err) < 0)
         failure = failure_from_error (&err, &FAILURE_INTERNAL);
     else
         reply_uploads (&self, (uint64_t)max);

@@ -57,6 +57,7 @@ bool multipart_parse_target (const char *link_text, multipart_target_t *target)
     int n = url_parse_query (link_text, TARGET_FIELDS, false, &fields);
     const char *bucket = n > 0 ? field_find (fields, (size_t)n, "bucket") : NULL;
     const char *key = n > 0 ? field_find (fields, (size_t)n, "key") : NULL;
+    const char *dir = n > 0 ? field_find (fields, (size_t)n, "dir") : NULL;
     const char *mtime = n > 0 ? field_find (fields, (size_t)n, "mtime") : NULL;
     const char *checksum = n > 0 ? field_find (fields, (size_t)n, "checksum") : NULL;
     const char *lock_text = n > 0 ? field_find (fields, (size_t)n, "lock") : NULL;
@@ -66,6 +67,7 @@ bool multipart_parse_target (const char *link_text, multipart_target_t *target)
         *target = (multipart_target_t){
             .bucket = memory_strdup (bucket),
             .key = memory_strdup (key),
+            .dir = dir ? memory_strdup (dir) : NULL,
             .mtime_ns = strtoull (mtime, NULL, 10),
             .kind = checksum ? checksum_from_algorithm (checksum) : CHECKSUM_NONE,
             .reduced = field_find (fields, (size_t)n, "reduced"),
@@ -81,5 +83,6 @@ void multipart_clear_target (multipart_target_t *target)
 {
     free (target->bucket);
     free (target->key);
+    free (target->dir);
     *target = (multipart_target_t){0};
 }
