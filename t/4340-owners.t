@@ -83,6 +83,27 @@ test_expect_success 'a backup machine joins with a restricted key, once' '
     )
 '
 
+test_expect_success 'the removal of the last member reports the end of the group' '
+    dfs-client admin group add crew admin ben && dfs-client admin group remove crew admin 2>err && test_must_be_empty err &&
+    dfs-client admin group remove crew ben 2>err && grep "deleted with its last member" err
+'
+
+reads () { # USER NAME
+    dfs-client cat --user "$1" "/srv/$2" >/dev/null
+}
+test_expect_success 'a transfer and a new number follow the UIDs of files that are older than the mapping' '
+    dfs-client admin user add --here --admin ida && for user in carl dora emil; do dfs-client admin user add --here $user || return 1; done &&
+    dfs-client mkdir /srv && dfs-client share --enforce-modes /srv everyone && for file in own:1001 root:0 carl:1003 emil:1005; do
+        echo text | dfs-client put --user ida - "/srv/${file%:*}" && dfs-client chown --user ida "${file#*:}:100" "/srv/${file%:*}" || return 1
+    done && dfs-client chmod 600 /srv/own /srv/carl /srv/emil && dfs-client chmod 4700 /srv/root &&
+    for user in ida:1001 carl:1003 dora:1004 emil:1005; do dfs-client admin id set "${user%:*}" "${user#*:}:100" || return 1; done &&
+    dfs-client admin id set ida 5001:100 && dfs-client chown -R --from ida 5001: / && reads carl carl &&
+    dfs-client admin user transfer ida dora 2>err && grep "stay with ida.*: 3" err &&
+    reads dora own && reads carl carl && ! reads dora carl && ! reads dora root && test "$(field mode /srv/root)" = 4700 &&
+    dfs-client admin id set emil 5005:100 && dfs-client chown -R --from emil 5005: / && reads emil emil &&
+    dfs-client admin user remove carl && dfs-client admin user transfer carl dora && reads dora carl && ! reads dora emil
+'
+
 test_expect_success 'the metadata is consistent' '
     cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '

@@ -115,6 +115,11 @@ static int edit_group (tool_call_t *call, bool removes)
                                              removes, &err);
     int status = rc < 0 ? tool_fail (group, &err) : 0;
 
+    if (rc == 0 && removes && n > 0 && !args->dry_run &&
+        dfs_rights (dfs, "/", group, &(dfs_rights_t){0}, NULL, NULL, &err) ==
+            DFS_ENOENT)
+        tool_error (group, "warning: the group was deleted with its last member, and "
+                           "so were its permissions");
     if (args->dry_run)
         losses_end ();
     return status;

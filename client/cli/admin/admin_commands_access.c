@@ -190,6 +190,9 @@ const tool_verb_t admin_access_commands[] = {
          "and the keys of vaults are not transferred. Run this command before 'admin "
          "user remove', which revokes the keys.",
      .details = "FROM may be a removed owner, such as 'anna~2'. "
+                "The files that FROM saved before its UID was mapped are included. An "
+                "entry with a UID that FROM has never had stays with FROM if TO has a "
+                "UID; 'chown --from' changes it. "
                 "Links are not transferred either. A key loses its secret, as with "
                 "'key set --owner'. Repeat the command to continue after an "
                 "interruption.",
@@ -271,7 +274,9 @@ const tool_verb_t admin_access_commands[] = {
      .help = "remove users from a group, or delete the group",
      .options = preview_options,
      .run = admin_group_remove,
-     .description = "Remove each USER from GROUP. Without USER, delete the group.",
+     .description = "Remove each USER from GROUP. Without USER, delete the group. A "
+                    "local group is also deleted with its last member, and loses its "
+                    "permissions, so add a successor first.",
      .examples = "dfs-client admin group remove design ben\n"},
     {.name = "limit",
      .args = "[" TOOL_SUBCOMMAND "]",

@@ -10,7 +10,8 @@ typedef struct attribute_change {
     bool recursive;
     bool dry_run;      /* only count the entries */
     bool list;         /* print each entry */
-    const char *from;  /* change only the entries that this user owns; NULL: all */
+    const char *from;  /* change only this user's entries, also by UID; NULL: all */
+    bool spares_uids;  /* replace no UID other than those of FROM */
     const char *mode;  /* as for mode_apply, or NULL */
     const char *owner; /* a dfs user, or NULL */
     int fields;        /* DFS_ATTR_UID and DFS_ATTR_GID, which select from IDS */

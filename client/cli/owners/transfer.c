@@ -70,7 +70,9 @@ static int move_key (dfs_t *dfs, handover_t *self, const access_key_t *key,
     if (rc < 0)
         return wrap (err, "key %s", key->name);
     self->keys++;
+    /* A key for the root follows the permissions of its owner. */
     if (!self->dry_run && json_array_size (key->grants) == 1 &&
+        strcmp (key->dir, "/") != 0 &&
         dfs_rights (dfs, key->dir, self->to, &rights, NULL, NULL, NULL) == 0 &&
         rights.right < key->most)
         tool_error (key->dir,
@@ -182,8 +184,11 @@ int admin_user_transfer (tool_call_t *call)
 {
     char *from = call->operands[0], *to = call->operands[1];
     const bool dry_run = TOOL_ARGS (call, users_options_t)->dry_run;
-    attribute_change_t files = {
-        .recursive = true, .from = from, .owner = to, .dry_run = dry_run};
+    attribute_change_t files = {.recursive = true,
+                                .from = from,
+                                .spares_uids = true,
+                                .owner = to,
+                                .dry_run = dry_run};
     handover_t self = {.from = from, .to = to, .dry_run = dry_run};
     dfs_error_t err = {0};
 
