@@ -36,6 +36,8 @@ def sometimes(words: str, *operands: object) -> None:
 def draw_accounts() -> None:
     for name in USERS:
         run("a", "admin user add -q --here", name)
+    for name in USERS[:2]:
+        run("a", "admin user set --external", "id-" + name, name)
     for group in GROUPS:
         run("a", "admin group add", group, *rng.sample(USERS, 2))
     for number, name in enumerate(USERS + GROUPS, 1000 + 10 * int(SEED)):
@@ -113,6 +115,14 @@ def interrupted_import(options: str, stored: list[str], status: int = 0) -> None
     assert process.returncode == status and stops > 0
 
 
+def swap_names() -> None:
+    """Two external users exchange their names, and a private directory stays with the name."""
+    for old, new in ((USERS[0], "spare"), (USERS[1], USERS[0]), ("spare", USERS[1])):
+        run("a", "admin user rename", old, new)
+    run("a", "share", TOP + "/hr", USERS[0])
+    run("a", "unshare", TOP + "/hr", USERS[1])
+
+
 def main() -> None:
     draw_accounts()
     tree = draw_tree()
@@ -135,6 +145,10 @@ def main() -> None:
     for name in USERS[:-1]:
         assert run("b", "share --reach", name) == run("a", "share --reach", name)
     assert run("b", "admin settings import --entries a.entries a.json") == b"changed 0 settings\n"
+    swap_names()
+    later = export("a")
+    run("b", "admin settings import --entries a.entries a.json")
+    assert export("b") == later, "the exports differ after the renames"
 
 
 main()

@@ -215,6 +215,32 @@ static void spare_administrator (settings_job_t *self)
                             "gets no password, key or public grant from the file");
 }
 
+/* An external account is matched by its ID, so the file may have another name for it.
+ */
+static void list_renames (settings_job_t *self)
+{
+    const Dfs__Doc__Settings *all = self->wanted;
+    json_t *names = json_object ();
+    const Dfs__User *user;
+
+    self->renamed = json_object ();
+    for (size_t i = 0; i < all->n_users + all->n_groups; i++) {
+        const Dfs__Doc__Account *account =
+            i < all->n_users ? all->users[i] : all->groups[i - all->n_users];
+        if (account->external)
+            json_object_set_new_nocheck (names, account->external,
+                                         json_string_nocheck (account->name));
+    }
+    for (size_t cursor = 0; (user = map_next (self->principals, &cursor));) {
+        json_t *name = user->external && !user->removed
+                           ? json_object_get (names, user->external)
+                           : NULL;
+        if (name && strcmp (json_string_value (name), user->name) != 0)
+            json_object_set_nocheck (self->renamed, user->name, name);
+    }
+    json_decref (names);
+}
+
 int settings_import (dfs_t *dfs, const settings_options_t *options, dfs_error_t *err)
 {
     settings_job_t self = {
@@ -229,6 +255,7 @@ int settings_import (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
     if (!self.err.code) {
         spare_administrator (&self);
         settings_drop_removed (&self);
+        list_renames (&self);
     }
     run_steps (&self, PASS_CHECK);
     run_steps (&self, options->dry_run ? PASS_SHOW : PASS_APPLY);
@@ -237,5 +264,6 @@ int settings_import (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
                   options->dry_run ? "would change" : "changed", self.changes,
                   self.changes == 1 ? "" : "s");
     json_decref (self.dropped);
+    json_decref (self.renamed);
     return settings_finish (&self, err);
 }

@@ -119,28 +119,52 @@ static void check_directory (settings_job_t *self, const directory_t *dir)
     SETTINGS_NEED (self, policies, wanted->policy);
 }
 
-static Dfs__Right permission_of (const Dfs__Doc__Directory *dir, const char *name)
+/* Returns the name that the cluster's account NAME has in the file. */
+static char *listed_name (settings_job_t *self, char *name)
 {
-    const Dfs__Doc__Permission *found = SETTINGS_FIND (dir, permissions, name);
+    const char *listed = json_string_value (json_object_get (self->renamed, name));
 
-    return found ? found->permission : 0;
+    return listed ? settings_text (self, "%s", listed) : name;
 }
 
-/* Sets the wanted permission for each name that has more in HIGH than in LOW. */
-static void set_permissions (settings_job_t *self, const directory_t *dir,
-                             const Dfs__Doc__Directory *high,
-                             const Dfs__Doc__Directory *low)
+static void give_permission (settings_job_t *self, const directory_t *dir, char *name,
+                             Dfs__Right right)
 {
-    for (size_t i = 0; i < high->n_permissions; i++) {
-        char *name = high->permissions[i]->name;
-        const Dfs__Right right = permission_of (dir->wanted, name);
-        settings_need_holder (self, name);
-        if (high->permissions[i]->permission > permission_of (low, name))
-            settings_change (
-                self,
-                settings_text (self, "give %s %s permission", name,
-                               right ? permission_names[right] : "no"),
-                SHARE (dir, .who = name, .has_right = right != 0, .right = right));
+    settings_change (self,
+                     settings_text (self, "give %s %s permission", name,
+                                    right ? permission_names[right] : "no"),
+                     SHARE (dir, .who = name, .has_right = right != 0, .right = right));
+}
+
+/* This step precedes the renames of accounts, so it uses the names of the cluster. */
+static void lower_permissions (settings_job_t *self, const directory_t *dir)
+{
+    for (size_t i = 0; dir->wanted != dir->now && i < dir->now->n_permissions; i++) {
+        const Dfs__Doc__Permission *now = dir->now->permissions[i],
+                                   *wanted =
+                                       SETTINGS_FIND (dir->wanted, permissions,
+                                                      listed_name (self, now->name));
+        const Dfs__Right right = wanted ? wanted->permission : 0;
+
+        if (now->permission > right)
+            give_permission (self, dir, now->name, right);
+    }
+}
+
+/* This step follows the renames, but DIR was read before them. */
+static void raise_permissions (settings_job_t *self, const directory_t *dir)
+{
+    for (size_t i = 0; dir->wanted != dir->now && i < dir->wanted->n_permissions; i++) {
+        const Dfs__Doc__Permission *wanted = dir->wanted->permissions[i];
+        Dfs__Right right = 0;
+
+        settings_need_holder (self, wanted->name);
+        for (size_t k = 0; k < dir->now->n_permissions; k++)
+            if (strcmp (listed_name (self, dir->now->permissions[k]->name),
+                        wanted->name) == 0)
+                right = dir->now->permissions[k]->permission;
+        if (wanted->permission > right)
+            give_permission (self, dir, wanted->name, wanted->permission);
     }
 }
 
@@ -162,7 +186,7 @@ static void protect_directory (settings_job_t *self, const directory_t *dir)
     if (wanted->enforce_modes && !dir->now->enforce_modes)
         settings_change (self, "enforce modes",
                          SHARE (dir, WITH (enforce_modes, true)));
-    set_permissions (self, dir, dir->now, wanted);
+    lower_permissions (self, dir);
     if (wanted->policy && dir->attr && dir->attr->policy != policy)
         settings_warn_of_schedule (self, dir->attr->policy, wanted->policy);
     if (wanted->policy && (!dir->attr || dir->attr->policy != policy))
@@ -308,7 +332,9 @@ void settings_import_grants (settings_job_t *self)
     for (const directory_t *dir = self->directories; dir; dir = dir->next) {
         settings_enter (self, "", dir->now->path);
         const Dfs__Doc__Public *wanted = dir->wanted->public_;
-        set_permissions (self, dir, dir->wanted, dir->now);
+        raise_permissions (self, dir);
+        if (dir->now->public_)
+            dir->now->public_->author = listed_name (self, dir->now->public_->author);
         if (!codec_differs (wanted, dir->now->public_))
             continue;
         SETTINGS_NEED (self, users, wanted->author);

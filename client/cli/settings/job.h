@@ -39,6 +39,7 @@ typedef struct settings_job {
     Dfs__Doc__Settings *wanted;
     json_t
         *dropped; /* its keys are the accounts that settings_drop_removed has removed */
+    json_t *renamed; /* maps the names that the import changes to those of the file */
     struct settings_directory *directories;
     map_t *warned; /* the IDs of the policies whose paths get fewer snapshots */
     enum settings_pass pass;
