@@ -75,6 +75,14 @@ test_expect_success 'the transferred keys work with new secrets' '
     dfs-client --config job/cluster.cfg cat /bens/diary && test_must_fail dfs-client --user eva-script cat /bens/diary
 '
 
+test_expect_success 'the printed remedy also works for a key that shares its name' '
+    leaver hal && dfs-client --user hal key add --invite nightly && dfs-client key add --s3 nightly &&
+    dfs-client admin user transfer hal ben 2>err && grep "user invite ben/nightly" err && ! grep "which ben lacks" err &&
+    join=$(dfs-client admin user invite ben/nightly) && $join --config nightly/cluster.cfg &&
+    dfs-client --config nightly/cluster.cfg cat /bens/diary && dfs-client admin user invite --here ben/nightly | grep -e "--user nightly" &&
+    dfs-client --user nightly cat /bens/diary
+'
+
 test_expect_success 'an active owner passes on neither a secret nor a link' '
     leaver fay && dfs-client --user fay key add job && new_link fay folder /team &&
     dfs-client key set --owner admin job 2>err && grep "user invite job" err && test_must_fail dfs-client --user job cat /bens/diary &&

@@ -181,7 +181,7 @@ static int add (dfs_t *dfs, const users_options_t *args, bool invite, const char
         rc = dfs_share (dfs, args->write, name, DFS_RIGHT_WRITE, err);
     if (token)
         users_show_invitation (name, token, args->for_ns);
-    char *quoted = tool_quoted (name);
+    char *quoted = tool_quoted (names_short (name));
     /* Scripts run the join command, so it must be alone on standard output. */
     if (rc == 0 && !invite && !args->admin && !args->gateway && !args->read &&
         !args->write && !tool_common.quiet)

@@ -305,6 +305,8 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
                 const dfs_user_options_t *options, char **token, dfs_error_t *err)
 {
     static const dfs_user_options_t none = {0};
+    /* The machine of a program key OWNER/NAME knows it as NAME. */
+    const char *local = step == DFS__USER_STEP__USER_INVITE ? names_short (name) : name;
     keypair_t pair, old;
     bool unsure = false;
     int rc = client_check (dfs, err);
@@ -313,17 +315,17 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
     if (!options)
         options = &none;
     if (rc == 0)
-        rc = user_name_check (name, USER_NAME_EXTERNAL, err);
+        rc = user_name_check (local, USER_NAME_EXTERNAL, err);
     if (rc == 0 && !dfs->cluster->secure)
         rc = fail (err, DFS_EINVAL,
                    "the cluster has 'security = none', so it does not authenticate "
                    "users or use keys");
     if (rc == 0 && options->here &&
-        keys_load_public (dfs->cluster->keys_dir, "user", name, &old, NULL) == 0)
+        keys_load_public (dfs->cluster->keys_dir, "user", local, &old, NULL) == 0)
         rc = fail (err, DFS_EEXIST, "%s already contains a key for user %s",
-                   dfs->cluster->keys_dir, name);
+                   dfs->cluster->keys_dir, local);
     if (rc == 0)
-        rc = make_key (dfs, name, options, &pair, token, err);
+        rc = make_key (dfs, local, options, &pair, token, err);
     if (rc < 0)
         return rc;
     const Dfs__Op *op =
@@ -337,7 +339,7 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
         free (*token);
         *token = NULL;
         if (options->here)
-            users_discard_key (dfs, name, unsure, err);
+            users_discard_key (dfs, local, unsure, err);
     }
     return rc;
 }
