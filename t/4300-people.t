@@ -72,6 +72,14 @@ test_expect_success 'a lost machine is shut out alone, and the next one comes in
     dfs-client admin user invite dora >line && on next sh -c "$(cat line)" && on next dfs-client ls /
 '
 
+test_expect_success 'a second token names the user that the machine keeps' '
+    dfs-client admin user add fred --write / >line && on reused sh -c "$(cat line)" &&
+    dfs-client key add --read --invite nas >line && on reused sh -c "$(cat line)" >out 2>err &&
+    grep "pass --user nas" out && grep "still act as fred" err && on reused dfs-client whoami | grep -x fred &&
+    sed -i "s/user = fred/user = nas/" reused/.config/dfs/cluster.cfg && dfs-client admin user remove fred &&
+    on reused dfs-client ls / && test_expect_code 5 on reused dfs-client rm /f && dfs-client key remove nas
+'
+
 test_expect_success 'revoking a machine names the other keys that have joined from it' '
     dfs-client key add --mount --invite desk >line && on desk sh -c "$(cat line)" &&
     dfs-client key add --invite unused && dfs-client admin user add erik >line && on stolen sh -c "$(cat line)" &&

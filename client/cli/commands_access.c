@@ -201,7 +201,8 @@ const tool_verb_t access_verbs[] = {
          "the token, pass its parts as separate operands. Text around the token is "
          "ignored. A key that was revoked is replaced by a new one. If the cluster was "
          "rebuilt with the same name and addresses, the configuration is replaced, "
-         "and the old one is kept with the suffix .previous.",
+         "and the old one is kept with the suffix .previous. Otherwise, an existing "
+         "configuration keeps its user, and --user selects the new one.",
      .examples = "dfs-client join dfs1_…\n"},
     {.name = "key",
      .args = TOOL_SUBCOMMAND,

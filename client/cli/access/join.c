@@ -9,6 +9,7 @@
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "common/memory.h"
+#include "msgs/config/cluster.h"
 
 /* An email may have broken the token into several words. */
 static char *join_words (char *const *words, int n)
@@ -21,6 +22,26 @@ static char *join_words (char *const *words, int n)
     for (int i = 0; i < n; i++)
         end = stpcpy (stpcpy (end, i ? " " : ""), words[i]);
     return text;
+}
+
+/* An existing configuration keeps its user, who may have more permissions. */
+static void report (const char *path, const char *user)
+{
+    char *selected = cluster_user (path), *quoted = tool_quoted (user);
+
+    if (selected && strcmp (selected, user) != 0) {
+        tool_say ("joined the cluster as user %s; to use it, pass --user %s\n", user,
+                  quoted);
+        tool_error (
+            path,
+            "warning: programs on this machine still act as %s: to replace that user, "
+            "change 'user' in this file to %s, and revoke the old key",
+            selected, user);
+    } else
+        tool_say ("joined the cluster as user %s and wrote %s; try: dfs-client ls /\n",
+                  user, path);
+    free (quoted);
+    free (selected);
 }
 
 int verb_join (tool_call_t *call)
@@ -36,8 +57,7 @@ int verb_join (tool_call_t *call)
     if (!token || dfs_join (token, tool_common.config, &path, &user, &err) < 0)
         status = tool_fail (NULL, &err);
     else
-        tool_say ("joined the cluster as user %s and wrote %s; try: dfs-client ls /\n",
-                  user, path);
+        report (path, user);
     token_input_free (token);
     free (path);
     free (user);
