@@ -28,7 +28,7 @@ known_fault () {
 test_expect_success 'drawn nights' search
 
 test_expect_success 'a run deletes only what it covers, and names what it omits' '
-    nights 1 keep=none extremes rekey sparse long_path reused_path accept include=samba second=hourly=1 day=noon day=noon
+    nights 1 keep=none extremes rekey sparse long_path reused_path accept erase include=samba second=hourly=1 day=noon day=noon
 '
 
 test_expect_success OLD 'a repository of release 5 survives wrong dates, a reader and damage' '

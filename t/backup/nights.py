@@ -28,7 +28,7 @@ DAMAGE = [f"{kind}:{action}" for kind in ("content", "data", "index", "snapshots
 LISTS = ["entries", "manifest"]
 OBSTACLES = ["rekey", "own_vault", "reused_path", "sparse", "long_path", "overlong_path"]
 EVENTS = OBSTACLES + ["extremes", "rule", "damaged_list", "accept", "accept", "resolve", "resolve", "resolve", "second", "keep", "include", "exclude",
-                      "wrong_date", "wrong_date", "interrupt", "interrupt", "reader", "damage", "day", "day", "day"]
+                      "wrong_date", "wrong_date", "interrupt", "interrupt", "reader", "erase", "damage", "day", "day", "day"]
 
 
 @dataclasses.dataclass
@@ -238,7 +238,7 @@ class Search:
         """Restores every complete backup and the last incomplete one, and checks the default choice."""
         complete = [backup for backup in self.backups if backup.state == "complete"]
         for backup in complete + [backup for backup in self.backups if backup.state != "complete"][-1:]:
-            self.check_restore(backup)
+            self.check_restore(backup, damaged="/office/erased" in backup.obstacles and "list")
         status, output = self.call("extract", "--password-file=../password", self.repository, "old")
         if status:
             is_doubtful = any(backup.is_unnumbered and backup.date > complete[-1].date for backup in complete)
@@ -293,6 +293,13 @@ class Search:
 
     def interrupt(self, fault):
         self.night(fault=fault or self.draw.choice(FAULTS))
+
+    def erase(self, _):
+        """A file is erased after the run has listed it. A restore could not supply that file."""
+        self.office.write(self.office.admin, "/office/erased")
+        assert self.night(fault="backup:erase"), "unnoticed: the run has succeeded without a file of its manifest"
+        assert self.backups[-1].date == self.now and self.backups[-1].state == "incomplete", "the run has stored no incomplete backup"
+        self.backups[-1].obstacles.add("/office/erased")
 
     def reader(self, _):
         """The reader holds its lock, because nothing reads the rest of its output."""

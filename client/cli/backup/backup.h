@@ -80,6 +80,8 @@ int restic_call (const char *const *words, const json_t *more, json_t **result,
 /* Returns the paths that "restic backup" could not read, as it has named them. Returns
  * NULL if there are none or too many, or if a name is not exact. */
 const json_t *restic_unreadable (void);
+/* Counts the regular files of the cluster that "restic backup -vv" has stored. */
+uint64_t restic_stored_files (void);
 /* Returns the backups, oldest first, as "backup list --json" prints them. "date_rank"
  * orders them by date. An unreadable one is skipped, or fails the call if STRICT. */
 json_t *restic_backups (bool strict, dfs_error_t *err);

@@ -20,6 +20,7 @@ enum { UNREADABLE_MAX = 1000, ID_DIGITS = 64 };
 static json_t *gaps; /* the result of restic_unreadable, or JSON's null if unknown */
 static bool has_vanished;    /* a local file during "restic backup" */
 static char unreadable[200]; /* the last file that it could not read */
+static uint64_t stored_files;
 
 static char *trim (char *text)
 {
@@ -142,6 +143,18 @@ const json_t *restic_unreadable (void)
     return json_is_array (gaps) ? gaps : NULL;
 }
 
+uint64_t restic_stored_files (void)
+{
+    return stored_files;
+}
+
+/* restic names each regular file, and each directory with a final slash. */
+static bool is_cluster_file (const char *item)
+{
+    return strncmp (item, "/" BACKUP_FILES "/", strlen (BACKUP_FILES) + 2) == 0 &&
+           item[strlen (item) - 1] != '/';
+}
+
 /* Keeps a fatal error in *FATAL, and drops the hints that follow it. */
 static void read_message (char *line, pid_t pid, json_t **result, dfs_error_t *fatal)
 {
@@ -156,7 +169,9 @@ static void read_message (char *line, pid_t pid, json_t **result, dfs_error_t *f
         /* restic counts the total in a second walk. */
         workspace_trim_mount (done.files +
                               (uint64_t)member_number (message, "total_files"));
-    } else if (strcmp (type, "error") == 0) {
+    } else if (strcmp (type, "verbose_status") == 0)
+        stored_files += is_cluster_file (member_text (message, "item"));
+    else if (strcmp (type, "error") == 0) {
         const char *item = member_text (message, "item"),
                    *in = strstr (item, BACKUP_FILES "/");
         const json_t *error = json_object_get (message, "error");

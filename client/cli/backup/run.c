@@ -148,14 +148,15 @@ static int store_files (backup_t *self, dfs_error_t *err)
               self->cluster, member_text (self->schedule, "record"), self->number);
     progress_begin ("backup", tool_common.quiet);
     progress_base (&(dfs_progress_t){0}, self->total.bytes, self->total.files);
-    int rc = restic_call (WORDS ("restic", "backup", "--json", "--cleanup-cache",
+    int rc = restic_call (WORDS ("restic", "backup", "--json", "-vv", "--cleanup-cache",
                                  "--exclude-file", BACKUP_PATTERNS, tags, "dfs"),
                           self->options, &self->summary, err);
     progress_end ();
     const bool intact = workspace_unmount ();
+    /* An erasure removes files from the snapshot without an error. restic's own total
+     * would hide that, because it includes the local files. */
     const uint64_t seen =
-        (uint64_t)member_number (self->summary, "total_files_processed") +
-        json_array_size (restic_unreadable ());
+        restic_stored_files () + json_array_size (restic_unreadable ());
     const bool saw_all = intact && *member_text (self->summary, "snapshot_id") &&
                          seen >= self->total.files;
     /* One unreadable file must not fill the repository with incomplete backups. */
@@ -164,7 +165,8 @@ static int store_files (backup_t *self, dfs_error_t *err)
         rc = 0;
     } else if (rc == 0 && !saw_all)
         rc = fail (err, DFS_EIO,
-                   "the backup is incomplete, because restic has not seen all files");
+                   "the backup is incomplete, because restic has not seen all files, "
+                   "as after an erasure during the run: run the backup again");
     /* restic only warns of a missing operand. */
     for (size_t i = 0;
          rc == 0 && (path = json_string_value (json_array_get (include, i))); i++)
