@@ -27,6 +27,14 @@ test_expect_success 'history lets the rest go; what they keep can be read, and c
     test_expect_code 3 dfs-client snapshot create late --at $then 2>err && grep "no longer retained" err
 '
 
+test_expect_success 'an erased version is not listed as a later one, and its snapshot is not recommended' '
+    dfs-client mkdir /erased && dfs-client put one /erased/f && dfs-client snapshot create erased &&
+    dfs-client put small /erased/f && dfs-client admin history prune /erased/f && dfs-client sync :/erased/ later &&
+    test_must_fail dfs-client sync --at erased :/erased/ later 2>err && grep "no longer retained" err &&
+    test_expect_code 3 dfs-client get --at erased /erased/f 2>err && grep "nearest snapshot is now" err &&
+    dfs-client snapshot remove erased
+'
+
 gone () { ! dfs-client cat --at "$1" /f >out 2>&1; }
 test_expect_success 'removed, it goes, and takes nothing from the others' '
     dfs-client snapshot remove first && test_expect_code 3 dfs-client ls --at first / 2>err && grep "no snapshot" err &&

@@ -6,6 +6,7 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "msgs/features.h"
 
 enum { ROW_ARENA = 64 * 1024 };
 
@@ -109,7 +110,7 @@ void snapshot_nearest (view_t *view, uint64_t at, uint32_t policy, char name[256
             continue; /* another snapshot of the same index */
         if ((policy &&
              !snapshot_has_policy (row.rec, catalog_base (view->catalog, policy))) ||
-            row.rec->reader)
+            row.rec->reader || (distance == 0 && view->level >= FEATURE_ERASE_PARTS))
             continue;
         best = distance;
         memcpy (name, row.name, sizeof row.name);

@@ -44,7 +44,8 @@ bool snapshot_covers (view_t *view, arena_t *arena, uint64_t at, uint32_t policy
 bool snapshot_was_exempt (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
                           uint64_t until);
 /* Finds the named snapshot that is nearest to log index AT and includes the files of
- * POLICY (0: any policy). NAME is empty if there is none. */
+ * POLICY (0: any policy). NAME is empty if there is none. A snapshot of AT itself
+ * counts only below format level 6, because refusals store the name. */
 void snapshot_nearest (view_t *view, uint64_t at, uint32_t policy, char name[256]);
 
 #endif

@@ -43,7 +43,8 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
         l->asked->brief ? 0 : inode_must (l->view, l->scratch, inode, &rec, l->err);
     if (rc < 0 && rc != DFS_EPRUNED)
         return rc;
-    if (!rec) { /* or the name is kept longer than the rest */
+    /* A name can be retained longer than its inode. REC may then be a later version. */
+    if (rc == DFS_EPRUNED || !rec) {
         Dfs__Attr *attr = *out = arena_alloc (arena, sizeof *attr);
         if (!attr)
             return refuse (l->err, DFS_ENOMEM);
