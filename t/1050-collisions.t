@@ -25,6 +25,17 @@ test_expect_success 'get, cp and mv do the same' '
     test_expect_code 4 dfs-client mv /cp/x /b/x /mv 2>err && grep "mv: /b/x: .*/mv/x" err && says /mv/x 1 && says /b/x 2
 '
 
+test_expect_success 'cp and mv do not replace a file by a symlink to it' '
+    mkdir -p self/data self/farm && echo 1 >self/data/f && echo 1 >self/data/g && ln -s data/f self/l &&
+    ln -s ../data/f self/farm/f && ln -s /nowhere self/farm/g && dfs-client put -r self / &&
+    for command in "mv /self/l /self/data/f" "cp -r /self/l /self/data/f" "cp -r /self/farm/. /self/data" \
+        "cp -r --at 0s /self/farm/f /self/data" "mv /self/farm/f /self/farm/g /self/data"; do
+        test_must_fail dfs-client $command 2>err && grep "symlink cannot replace" err && says /self/data/f 1 || return 1
+    done &&
+    dfs-client ls -l /self/data | grep "g -> /nowhere" && dfs-client put one /self/other &&
+    dfs-client mv /self/l /self/other && dfs-client ls -l /self | grep "other -> data/f"
+'
+
 test_expect_success 'the others are done, and a source that failed holds no name' '
     test_expect_code 4 dfs-client put a/x b/x two /put 2>err && says /put/two 2 &&
     test_expect_code 3 dfs-client mv /none/x /mv/x /put 2>err && test "$(wc -l <err)" -eq 1 && says /put/x 1

@@ -15,6 +15,7 @@
 #include "client/cli/util/error_path.h"
 #include "client/cli/util/losses.h"
 #include "client/cli/util/preview.h"
+#include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_past.h"
@@ -284,17 +285,21 @@ static void move_done (const dfs_change_t *change, void *arg)
                     error_path_report (move->dfs, change->path, change->other, &err));
 }
 
-/* The operand, which is FROM, gets the name TO. */
-static void move_one (run_t *move, change_batch_t *batch, const char *operand,
-                      const char *from, const char *to, bool no_replace)
+/* Gives operand I the name TO. MAY_EXIST is false if TO is known to be missing. */
+static void move_one (run_t *move, change_batch_t *batch, stat_batch_t *sources,
+                      size_t i, const char *to, bool may_exist)
 {
+    const char *from = sources->paths[i];
+    const bool no_replace = move->options.no_replace;
     dfs_error_t err = {0};
     if (!claims_operand (&move->claims, from, from, to))
         return;
     change_batch_flush_overlap (batch, from, to);
     if (claims_taken (&move->claims, from, to, &move->status))
         return;
-    if (path_check (move->dfs, operand, from, false, &err) < 0)
+    if (path_check (move->dfs, sources->operands[i], from, false, &err) < 0 ||
+        (may_exist && !no_replace &&
+         stat_batch_check_symlink (sources, i, to, &err) < 0))
         tool_worst (&move->status, tool_fail (from, &err));
     else if (move->dry_run) {
         const int flags = DFS_PUT_CREATE | (no_replace ? 0 : DFS_PUT_REPLACE);
@@ -373,13 +378,15 @@ int verb_mv (tool_call_t *call)
         rc = detect_repetition (move.dfs, call->operands[0], &target, &err);
     if (rc < 0)
         move.status = tool_fail (dest, &err);
-    for (int i = 0; i < n && rc == 0; i++) {
-        char *from = path_remote (call->operands[i]);
-        char *to = target_for (&target, path_last (from));
-        move_one (&move, &batch, call->operands[i], from, to, args->no_replace);
-        free (from);
+    stat_batch_t sources = {move.dfs, call->operands, path_remotes (call->operands, n),
+                            .n = (size_t)n};
+    for (size_t i = 0; i < sources.n && rc == 0; i++) {
+        char *to = target_for (&target, path_last (sources.paths[i]));
+        move_one (&move, &batch, &sources, i, to, target.exists);
         free (to);
     }
+    stat_batch_clear (&sources);
+    path_free (sources.paths, n);
     change_batch_finish (&batch);
     losses_finish (&move.losses, &move.status);
     target_clear (&target);

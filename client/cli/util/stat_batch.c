@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "client/lib/tree/tree.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"
 
@@ -58,5 +59,20 @@ int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *e
                               self->follow || directory, st, &extra, &code, err);
     self->key_id = extra.key_id;
     self->in_bucket = extra.in_bucket;
+    return rc;
+}
+
+int stat_batch_check_symlink (stat_batch_t *self, size_t i, const char *dest,
+                              dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    int rc = stat_batch_get (self, i, &st, err);
+
+    if (rc == 0 && st.type == DFS_SYMLINK)
+        rc = tree_check_symlink (&(tree_root_t){self->dfs, self->paths[i]},
+                                 &(tree_root_t){self->dfs, dest}, err);
+    else if (dfs_error_status (rc) != dfs_error_status (DFS_EUNAVAIL))
+        rc = 0;
+    dfs_stat_clear (&st);
     return rc;
 }

@@ -24,6 +24,10 @@ typedef struct stat_batch {
 /* Stores the attributes of operand I in *ST, which the caller then owns. Returns
  * DFS_ENOTDIR if the operand ends in a slash but is not a directory. */
 int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *err);
+/* Fails if operand I is a symlink to the file DEST, or if the cluster is unavailable.
+ * This counts as the request for that result. */
+int stat_batch_check_symlink (stat_batch_t *self, size_t i, const char *dest,
+                              dfs_error_t *err);
 void stat_batch_clear (stat_batch_t *self);
 
 #endif

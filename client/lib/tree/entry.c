@@ -118,3 +118,21 @@ int tree_stat (const tree_root_t *tree, const char *rel, int flags, tree_entry_t
     free (path);
     return rc == 0 || rc == DFS_ENOENT ? 0 : fail_from (err, rc, &cause);
 }
+
+int tree_check_symlink (const tree_root_t *link, const tree_root_t *to,
+                        dfs_error_t *err)
+{
+    tree_entry_t old = {0}, target = {0};
+    int rc = tree_stat (to, "", 0, &old, err);
+
+    if (rc == 0 && old.type == DFS_FILE && old.nlink == 1)
+        rc = tree_stat (link, "", TREE_FOLLOW, &target, err);
+    if (rc == 0 && target.type == DFS_FILE && target.inode == old.inode)
+        rc = fail (err, DFS_EINVAL,
+                   "a symlink cannot replace the file that it leads to");
+    else if (!tree_is_outage (rc)) /* the link may lead nowhere */
+        rc = 0;
+    tree_entry_clear (&old);
+    tree_entry_clear (&target);
+    return rc;
+}

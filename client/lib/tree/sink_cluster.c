@@ -124,6 +124,21 @@ static int make_directory (const tree_job_t *self, tree_item_t *item)
     return rc;
 }
 
+/* Like cp(1), a copy within a cluster does not turn a file into a link to itself. */
+static int make_symlink (const tree_job_t *self, tree_item_t *item, bool replace)
+{
+    const tree_root_t link = {self->options.from.dfs, item->source},
+                      to = {self->options.to.dfs, item->dest};
+    const char *target = item->step.from.target ? item->step.from.target : "";
+    const bool checks = replace && self->options.same_cluster && !self->options.exact;
+    int rc = dfs_symlink (to.dfs, target, to.path, replace && !checks, &item->error);
+
+    if (rc == DFS_EEXIST && checks &&
+        (rc = tree_check_symlink (&link, &to, &item->error)) == 0)
+        rc = dfs_symlink (to.dfs, target, to.path, true, &item->error);
+    return rc;
+}
+
 static int make_node (const tree_job_t *self, tree_item_t *item)
 {
     const tree_entry_t *from = &item->step.from;
@@ -134,8 +149,7 @@ static int make_node (const tree_job_t *self, tree_item_t *item)
     if (from->remote_link && self->kept & KEEP_REMOTE)
         return tree_set_properties (self, item, KEEP_REMOTE);
     if (from->type == DFS_SYMLINK)
-        rc = dfs_symlink (dfs, from->target ? from->target : "", item->dest, replace,
-                          &item->error);
+        rc = make_symlink (self, item, replace);
     else { /* it stays closed until it has its owner and its ACL */
         const uint32_t mode =
             from->special |

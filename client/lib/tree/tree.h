@@ -62,6 +62,10 @@ enum tree_stat_flags { TREE_FOLLOW = 1, TREE_XATTRS = 2 };
  * type is DFS_NONE and the result is 0. */
 int tree_stat (const tree_root_t *tree, const char *rel, int flags, tree_entry_t *entry,
                dfs_error_t *err);
+/* Fails if the symlink LINK leads to the file TO, whose only name it would replace.
+ * Both are in one cluster. */
+int tree_check_symlink (const tree_root_t *link, const tree_root_t *to,
+                        dfs_error_t *err);
 /* Calls EACH for REL and everything below it, in path_order for a cluster. A nonzero
  * result of EACH ends the walk, and is returned. */
 int tree_each (const tree_root_t *tree, const char *rel,
