@@ -36,6 +36,21 @@ test_expect_success 'two clusters know each other' '
     dfs-client remote invite --admin away >card && away dfs-client remote add card && store local /local
 '
 
+test_expect_success 'a mirror is not copied again without the protection of its moved parent' '
+    away store secret /pay/f && dfs-client mkdir /hr && dfs-client share --private /hr &&
+    dfs-client mirror create away:/pay /hr/pay && round home /hr/pay && dfs-client mv /hr /staff &&
+    round home /hr/pay && has_state /hr/pay stuck && grep "moved or deleted" list && test_expect_code 3 dfs-client stat /hr &&
+    dfs-client mkdir -p /hr/pay && round home /hr/pay && test_expect_code 3 dfs-client stat /hr/pay/f &&
+    dfs-client rm -r /hr && dfs-client mv /staff /hr && round home /hr/pay && has_state /hr/pay mirror && dfs-client mirror remove /hr/pay
+'
+
+test_expect_success 'a running round does not copy it again either' '
+    dfs-client mirror create away:/pay /hr/again && broker=$(sed -n "s/^pid //p" away/run/b1.ready) && kill -STOP $broker &&
+    test_when_finished "kill -CONT $broker" && { round home /hr/again & } && steps=$! &&
+    wait_until 60 dfs-client stat /hr/again && dfs-client mv /hr /staff && kill -CONT $broker && wait $steps &&
+    test_expect_code 3 dfs-client stat /hr && dfs-client mirror remove /hr/again
+'
+
 test_expect_success 'the administrator cannot write between a failback and its first round' '
     away store old /back/old && mirror /back && dfs-client mirror promote --lost /back &&
     away dfs-client mirror create home:/back /back && is_refused away store lost /back/lost &&

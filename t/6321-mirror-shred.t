@@ -89,6 +89,12 @@ test_expect_success 'a shred destroys nothing until the conflict copy is deleted
     is_shredded fourth "$conflict/late" && dfs-client cat --at fourth /merge/a/g
 '
 
+test_expect_success 'a mirror does not return as plaintext after a shred of its parent' '
+    echo secret | away dfs-client put -p - /open/f && encrypted /tenant && dfs-client mirror create away:/open /tenant/m &&
+    round home /tenant/m && shred /tenant && round home /tenant/m && test_expect_code 3 dfs-client stat /tenant &&
+    dfs-client mirror remove /tenant/m
+'
+
 test_expect_success 'the clusters stop cleanly' '
     cluster_down home && away cluster_down away
 '

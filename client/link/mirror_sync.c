@@ -179,23 +179,6 @@ static int open_remote (mirror_sync_t *self, dfs_error_t *err)
     return 0;
 }
 
-/* Refuses the directory INODE at the mirror's path if it has content of its own. */
-static int check_directory (const mirror_sync_t *self, uint64_t inode, dfs_error_t *err)
-{
-    dfs_usage_t usage = {0};
-
-    if (self->record.inode == 0 || self->record.inode == inode)
-        return 0;
-    int rc = dfs_usage (self->local, (dfs_at_t){0, self->path}, &usage, err);
-    if (rc < 0 || usage.files + usage.directories + usage.others + usage.versions +
-                          usage.markers ==
-                      0)
-        return rc;
-    return fail (err, DFS_ENOTEMPTY,
-                 "the directory has entries that were not mirrored from the primary; "
-                 "move it away, or run 'dfs-client mirror remove'");
-}
-
 static int record_inode (mirror_record_t *record, void *inode, dfs_error_t *err)
 {
     (void)err;
@@ -211,18 +194,19 @@ static int activate (mirror_sync_t *self, dfs_error_t *err)
     dfs_stat_t st = {0};
 
     int rc = dfs_stat (self->local, self->path, false, &st, err);
-    if (rc == DFS_ENOENT)
+    if (rc == DFS_ENOENT && (rc = mirror_sync_check_top (self, 0, err)) == 0)
         rc = dfs_mkdir (self->local, self->path, 0755, true, err);
     if (rc == 0 && st.inode == 0)
         rc = dfs_stat (self->local, self->path, false, &st, err);
     if (rc == 0)
-        rc = check_directory (self, st.inode, err);
+        rc = mirror_sync_check_top (self, st.inode, err);
     primary = memory_printf ("%s:%s", self->record.cluster, self->record.source);
     /* Mark the mirror first. Otherwise the lock would count as a change by another
      * user. */
     if (rc == 0)
         rc = remote_path_set_primary (self->local, self->path, primary, err);
-    if (rc == 0 && check_directory (self, st.inode, err) < 0) { /* written just now */
+    if (rc == 0 &&
+        mirror_sync_check_top (self, st.inode, err) < 0) { /* written just now */
         remote_path_set_primary (self->local, self->path, "", NULL);
         rc = err->code;
     }

@@ -61,6 +61,42 @@ uint64_t mirror_sync_top (const mirror_sync_t *self)
     return self->source_protections | (self->source_private ? LINK_PRIVATE_ABOVE : 0);
 }
 
+/* --- the mirror's own directory --- */
+
+static int fail_moved (dfs_error_t *err)
+{
+    return fail (err, DFS_ENOTDIR,
+                 "the mirror's directory was moved or deleted; move it back, or run "
+                 "'dfs-client mirror remove' and 'mirror create'");
+}
+
+int mirror_sync_check_top (const mirror_sync_t *self, uint64_t inode, dfs_error_t *err)
+{
+    const uint64_t known = self->record.inode;
+    dfs_usage_t usage = {0};
+
+    if (inode ? !known || known == inode : !known && !self->record.version)
+        return 0;
+    if (inode && dfs_usage (self->local, (dfs_at_t){0, self->path}, &usage, err) < 0)
+        return err->code;
+    if (usage.files + usage.directories + usage.others + usage.versions + usage.markers)
+        return fail (err, DFS_ENOTEMPTY,
+                     "the directory has entries that were not mirrored from the "
+                     "primary; move it away, or run 'dfs-client mirror remove'");
+    return known == MIRROR_NO_INODE ? 0 : fail_moved (err);
+}
+
+int mirror_sync_check_path (const mirror_sync_t *self, dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    const int rc = dfs_stat (self->local, self->path, false, &st, err);
+    const bool moved =
+        rc == 0 ? st.inode != self->inode : rc == DFS_ENOENT || rc == DFS_ENOTDIR;
+
+    dfs_stat_clear (&st);
+    return moved ? fail_moved (err) : rc;
+}
+
 /* --- the pairs of directories --- */
 
 int mirror_sync_load_pairs (mirror_sync_t *self, const json_t *adopted,

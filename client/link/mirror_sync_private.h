@@ -60,8 +60,9 @@ struct mirror_sync {
     uint64_t served_check;    /* check_ns when the last full comparison began */
     bool partial;             /* the last plan was incomplete */
     uint64_t inode;           /* the mirror's directory, which carries that lock */
-    uint64_t locked_at;       /* when the lock was last renewed */
-    mirror_record_t record;   /* as last loaded */
+    int checked_phase;  /* of the running plan, whose path was checked last; or -1 */
+    uint64_t locked_at; /* when the lock was last renewed */
+    mirror_record_t record;        /* as last loaded */
     uint64_t reported_at, fetched; /* the last report, and the bytes fetched by then */
     uint64_t as_of; /* wall-clock time at which the mirror last matched its primary */
     uint64_t local_version; /* the local version at which it matched */
@@ -109,6 +110,12 @@ int mirror_sync_check_parents (mirror_sync_t *self, dfs_error_t *err);
 int mirror_sync_check_source (mirror_sync_t *self, dfs_error_t *err);
 /* Returns the protections of the source's top that they have found. */
 uint64_t mirror_sync_top (const mirror_sync_t *self);
+/* Refuses the directory INODE at the mirror's path, or its absence if INODE is 0. Only
+ * a new mirror takes another directory, which must be empty. Any other mirror would
+ * lose its local protections and its key. */
+int mirror_sync_check_top (const mirror_sync_t *self, uint64_t inode, dfs_error_t *err);
+/* Returns DFS_ENOTDIR if the mirror's path no longer leads to the locked directory. */
+int mirror_sync_check_path (const mirror_sync_t *self, dfs_error_t *err);
 /* Loads the COPIES of a demoted directory. ADOPTED is the primary's LINK_ADOPTED. */
 int mirror_sync_load_pairs (mirror_sync_t *self, const json_t *adopted,
                             dfs_error_t *err);

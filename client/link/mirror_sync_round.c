@@ -51,8 +51,24 @@ static int on_progress (const dfs_progress_t *done, void *arg)
             mirror_sync_report (self, &report);
         if (self->active && !self->obsolete) /* revocations must not wait for a round */
             mirror_sync_principals (self, 0, &(dfs_error_t){0});
+        /* The versions of a bucket are no steps, and create their parents. */
+        if (mirror_sync_check_path (self, &(dfs_error_t){0}) == DFS_ENOTDIR)
+            self->active = false;
     }
     return atomic_load (&self->stop) || self->obsolete || !self->active;
+}
+
+/* A new directory creates its parents, so no file may follow it once the mirror's own
+ * directory has left its path. */
+static int before_step (const tree_step_t *step, void *arg, dfs_error_t *err)
+{
+    mirror_sync_t *self = mirror_of (arg);
+
+    if (self->checked_phase != (int)step->phase &&
+        mirror_sync_check_path (self, err) < 0)
+        return err->code;
+    self->checked_phase = (int)step->phase;
+    return link_buckets_before (step, arg, err);
 }
 
 /* Returns 0 if one round may remove N of TOTAL names or versions. The limit keeps an
@@ -204,7 +220,7 @@ static tree_job_t *new_job (link_buckets_t *buckets, const tree_scope_t *dirs, s
         .top_ignored =
             link_protections_ignored (self->record.closed, mirror_sync_top (self)),
         .compare = true, .delete_extra = true, .scopes = dirs, .n_scopes = n,
-        .visit = on_entry, .drop = link_buckets_drop, .before = link_buckets_before,
+        .visit = on_entry, .drop = link_buckets_drop, .before = before_step,
         .recover = link_buckets_recover, .progress = on_progress, .pace = on_fetch,
         .arg = buckets});
 }
@@ -281,6 +297,7 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
     if (mirror_sync_begin_notes (self, !dirs, err) < 0)
         return err->code;
     self->requested = self->fetched = 0;
+    self->checked_phase = -1;
     int rc = plan_round (&buckets, dirs, n, &renames, &job, err);
     self->compare_ns = clock_mono () - began;
     self->partial = tree_result (job)->again; /* hard links need the whole tree */
