@@ -95,6 +95,12 @@ test_expect_success 'a mirror does not return as plaintext after a shred of its 
     dfs-client mirror remove /tenant/m
 '
 
+test_expect_success 'a shred of the top of a mirror says how to erase the names' '
+    away encrypted /top && mirror /top && dfs-client snapshot create fifth && away shred /top &&
+    test_expect_code 1 shred /top 2>err && grep "mirror remove" err && ! grep -e --at err && is_shredded fifth /top/f &&
+    dfs-client mirror remove /top && shred /top && test_expect_code 3 dfs-client ls --at fifth /top
+'
+
 test_expect_success 'the clusters stop cleanly' '
     cluster_down home && away cluster_down away
 '

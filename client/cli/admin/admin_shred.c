@@ -198,7 +198,8 @@ int admin_shred (dfs_t *dfs, const char *path, uint64_t at, bool force)
     json_decref (found.mirrors);
     if (rc < 0) {
         const int status = erasure_status (dfs, path, &report, &err);
-        if (!at && !started && suggests_earlier (path, rc))
+        const bool destroyed = plan.exists && plan.kind == DFS_KEY_NONE;
+        if (!at && !started && !destroyed && suggests_earlier (path, rc))
             tool_error (path,
                         "to shred an earlier directory, name the path that it had, "
                         "and add --at with a snapshot or a time at which it existed");

@@ -360,6 +360,13 @@ int shred_execute (dfs_t *dfs, const char *path, shred_plan_t *plan,
                         OP (unlink, .path = BYTES (path), WITH (recursive, true),
                             WITH (expected_version, plan->version)),
                         err);
+    if (rc == DFS_EROFS) { /* the brokers shred no other directory of a mirror */
+        plan->kind = DFS_KEY_NONE;
+        return fail (err, rc,
+                     "the key is destroyed, but the names remain, because the "
+                     "directory is a mirror: run 'dfs-client mirror remove', and "
+                     "repeat the shred");
+    }
     if (rc == 0 || rc == DFS_ENOENT)
         rc = find_reuse (dfs, path, false, plan, err);
     if (rc == 0 && !plan->reused)
