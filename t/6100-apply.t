@@ -69,7 +69,7 @@ test_expect_success 'each setting of the first start is reported with a command 
 test_expect_success 'edits that would lose data or votes are refused, and so is a typo' '
     refuses "worker remove" "/^    w3/,/data/d" && refuses "all of its data directories" "s|data/w1|data/other|" &&
     refuses "broker add" "/^brokers/a\\    b2\n        data = data/b2" && refuses "cluster.cfg:[0-9]*: .*sizee" "s/^    size/&e/" &&
-    test ! -e c/data/other
+    refuses "cannot change the .id" "s/^    id = .*/    id = 0123456789abcdef0123456789abcdef/" && test ! -e c/data/other
 '
 
 test_expect_success 'a stopped worker takes another path only together with its data' '

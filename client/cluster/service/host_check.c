@@ -16,6 +16,7 @@
 #include "client/cluster/service/layout.h"
 #include "client/cluster/service/preflight.h"
 #include "common/clock.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/net/listen.h"
@@ -25,6 +26,7 @@
 #include "config.h"
 #include "msgs/config/cluster_settings.h"
 #include "msgs/config/disk_guard.h"
+#include "msgs/mark.h"
 
 enum {
     PROBE_MS = 4000,
@@ -203,13 +205,43 @@ static void check_files (const cluster_t *cluster, const node_t *node, json_t *f
                           node->config->name, files[i]);
 }
 
+/* A node starts only on its own disks. If it runs although all of them have the label
+ * of another cluster, then the ID in the configuration has changed. */
+static void check_cluster_id (const cluster_t *cluster, const node_t *node,
+                              json_t *findings)
+{
+    char id[2 * sizeof cluster->id + 1] = "";
+    process_t process;
+    mark_t mark;
+
+    for (size_t i = 0; i < node->config->n_data; i++) {
+        if (mark_read (node->config->data[i], &mark, NULL) < 0)
+            continue;
+        if (memcmp (mark.cluster_id, cluster->id, sizeof cluster->id) == 0)
+            return;
+        digest_hex (mark.cluster_id, sizeof mark.cluster_id, id);
+    }
+    if (!*id || !process_find (cluster, node, &process))
+        return;
+    process_close (&process);
+    host_finding (
+        findings, "fatal",
+        "cannot change the 'id' in cluster.cfg, because the data of %s belongs "
+        "to the cluster %s",
+        node->config->name, id);
+}
+
 void host_check_kept (const nodes_t *nodes, json_t *findings)
 {
     dfs_error_t err;
 
-    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
-        if (is_ours (node) && disk_guard_kept (nodes->cluster, node->config, &err) < 0)
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
+        if (!is_ours (node))
+            continue;
+        check_cluster_id (nodes->cluster, node, findings);
+        if (disk_guard_kept (nodes->cluster, node->config, &err) < 0)
             host_finding (findings, "fatal", "%s", err.text);
+    }
 }
 
 void host_check_service (const char *obstacle, bool occupied, json_t *findings)
