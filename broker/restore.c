@@ -235,21 +235,6 @@ int restore_set_aside (const char *dir, dfs_error_t *err)
     return failed ? err->code : restore_finish (dir, err);
 }
 
-/* Returns the part of the log index that depends on the INCARNATION. It grows faster
- * than a log does, so a later restore of a backup continues above the log of an earlier
- * one. It skips the upper half of each BACKUP_INDEX_JUMP, because a log that passes a
- * multiple of that number would look restored. */
-static uint64_t index_of (uint32_t incarnation)
-{
-    enum { FIRST_SECOND = 1700000000, ENTRIES_PER_SECOND = 1 << 15 };
-    const uint64_t half = BACKUP_INDEX_JUMP / 2;
-    const uint64_t seconds =
-        incarnation > FIRST_SECOND ? incarnation - FIRST_SECOND : 0;
-    const uint64_t entries = seconds * ENTRIES_PER_SECOND;
-
-    return entries / half * BACKUP_INDEX_JUMP + entries % half;
-}
-
 /* Starts a new incarnation of the cluster, with a new journal. Workers refuse orders
  * from an older incarnation than one that they have seen. The number is the wall time
  * in seconds. It differs between any two restores, because the brokers take turns at
@@ -267,8 +252,8 @@ static int renew (load_t *load, const restore_source_t *source, const char *part
         incarnation = before + 1;
     while (incarnation % turns != source->rank)
         incarnation++;
-    *index = namespace_applied (load->ns) + BACKUP_INDEX_JUMP + index_of (incarnation) -
-             index_of (before);
+    *index = namespace_applied (load->ns) + BACKUP_INDEX_JUMP +
+             backup_index_offset (incarnation) - backup_index_offset (before);
     char *path = memory_printf ("%s/namespace", part);
     int rc = io_sync_dir (path, err);
     free (path);

@@ -48,6 +48,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/config/cluster_bucket.c msgs/config/cluster_bucket.h \
 	msgs/config/cluster_disks.c \
 	msgs/config/disk_guard.c msgs/config/disk_guard.h \
+	msgs/config/epoch_file.c msgs/config/epoch_file.h \
 	msgs/config/cluster_find.c \
 	msgs/config/cluster_gateway.c \
 	msgs/config/public_url.c \

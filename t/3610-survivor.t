@@ -82,6 +82,14 @@ test_expect_success 'a second run readmits them, although a gateway cannot start
     test -s c/data/b2/previous.*/namespace/data.mdb && dfs-cluster stop c b1 && dfs-client cat /after | cmp - file
 '
 
+test_expect_success 'lost brokers that return after the recovered ones are lost are not healthy, and can be recovered' '
+    dfs-cluster start c b1 && dfs-client mkdir /recovered && dfs-cluster restart c w1 && wait_until 60 backup_has /recovered &&
+    dfs-cluster stop c && rm -r c/data/b? && cp -a b2 b3 c/data/ && dfs-cluster start c b2 b3 w1 w2 &&
+    wait_until 60 status_says "worker w1 refuses these brokers" &&
+    fails_with 4 "has seen a later recovery" dfs-cluster recover --apply c && dfs-cluster stop c &&
+    dfs-cluster recover --apply c && dfs-cluster stop c b1 && dfs-client stat /recovered
+'
+
 test_expect_success 'a backup is preferred to a survivor that was behind, also with a pending administrator key' '
     dfs-client put file /late && dfs-cluster restart c w1 && wait_until 60 backup_has /late &&
     dfs-cluster stop c && rm -r c/data/b2 c/data/b3 && fails_with 6 "not active yet" dfs-cluster rescue c &&

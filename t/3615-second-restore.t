@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="Two restores of one backup never share the cluster, nor a later backup"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/keys.sh"
 
 erase () { # BROKER…
     dfs-cluster stop c "$@" && (cd c/data && rm -r "$@") && dfs-cluster label --new c "$@"
@@ -15,7 +16,8 @@ restore_and_make () { # DIRECTORY COUNT
 }
 backup_has () { # WORKER PATH
     dfs-client stat --json "$2" >stat.json &&
-        dfs-cluster recover --look c | awk -v worker="$1" -v version="$(json version stat.json)" '$1 == worker && $3 >= version' | grep .
+        dfs-cluster recover --look c | awk -v worker="$1" -v version="$(json version stat.json)" \
+            '$1 == worker && $3 >= version && $3 < version + 10000' | grep .
 }
 
 test_expect_success 'a restore does not supersede brokers that are serving' '
@@ -55,7 +57,24 @@ test_expect_success 'a worker that returns late starts a new backup' '
 test_expect_success 'a longer history from the first restore does not count as newer' '
     restore_and_make /first 100 && dfs-cluster start c w1 && wait_until 60 backup_has w1 /first/100 &&
     restore_and_make /second 1 && dfs-cluster start c w2 && wait_until 60 backup_has w2 /second/1 &&
-    dfs-cluster stop c && erase b1 && dfs-cluster recover --apply c && dfs-client stat /second/1 && cluster_down c
+    dfs-cluster stop c && erase b1 && dfs-cluster recover --apply c && dfs-client stat /second/1
+'
+
+# Each restore in a chain raises the log index, so the chain stays above a later restore of the first backup.
+test_expect_success 'a longer chain of restores does not count as newer than a broker or a backup' '
+    dfs-client admin backup create chain && dfs-cluster stop c && cp chain c/data/w1/names &&
+    restore_and_make /third 1 && dfs-cluster start c w2 && wait_until 60 backup_has w2 /third/1 &&
+    fails_with 3 "changes that the cluster lacks" dfs-client admin backup create --append chain &&
+    dfs-cluster stop c && fails_with 4 "b1 has newer metadata" dfs-cluster recover --before 9000000000000000 --from w1 c &&
+    erase b1 && dfs-cluster recover --apply c && dfs-client stat /third/1 && dfs-cluster stop c
+'
+
+test_expect_success 'a worker that keeps no current backup gives up one from that chain' '
+    dfs-cluster worker add c w3 && dfs-cluster worker add c w4 && cp chain c/data/w4/names &&
+    restore_and_make /fourth 1 && dfs-cluster start c w1 w2 w3 &&
+    wait_until 60 eval "test \$(status_says \"^w[123]  *up\" | wc -l) = 3" &&
+    dfs-cluster start c w4 && wait_until 60 test ! -e c/data/w4/names &&
+    cmp chain c/data/w4/names.[0-9]* && cluster_down c
 '
 
 test_done

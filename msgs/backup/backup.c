@@ -99,6 +99,19 @@ bool backup_supersedes (uint64_t index, uint64_t earlier)
     return index >= earlier && index / BACKUP_INDEX_JUMP == earlier / BACKUP_INDEX_JUMP;
 }
 
+/* The result skips the upper half of each BACKUP_INDEX_JUMP, because a log that passes
+ * a multiple of that number would look restored. */
+uint64_t backup_index_offset (uint32_t incarnation)
+{
+    enum { FIRST_SECOND = 1700000000, ENTRIES_PER_SECOND = 1 << 15 };
+    const uint64_t half = BACKUP_INDEX_JUMP / 2;
+    const uint64_t seconds =
+        incarnation > FIRST_SECOND ? incarnation - FIRST_SECOND : 0;
+    const uint64_t entries = seconds * ENTRIES_PER_SECOND;
+
+    return entries / half * BACKUP_INDEX_JUMP + entries % half;
+}
+
 uint64_t backup_index (const backup_t *self)
 {
     return self->index;

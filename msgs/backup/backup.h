@@ -23,6 +23,10 @@
 /* Returns true if a backup up to INDEX has all changes of one up to EARLIER. It may
  * lack some if the cluster was restored in between. */
 bool backup_supersedes (uint64_t index, uint64_t earlier);
+/* Returns the part of the log index that depends on the INCARNATION. It grows faster
+ * than a log does, so a later restore of a backup continues above the log of an earlier
+ * one. */
+uint64_t backup_index_offset (uint32_t incarnation);
 
 /* --- log entries, packed consecutively --- */
 

@@ -5,16 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "common/hash/digest.h"
-#include "common/io.h"
 #include "common/log.h"
 #include "common/thread/thread_pool.h"
 #include "msgs/config/disk_guard.h"
+#include "msgs/config/epoch_file.h"
 #include "worker/links/epoch.h"
-
-enum { PATH_LEN = 4096, TEXT_MAX = 64 };
 
 struct epoch {
     pthread_mutex_t lock; /* incarnation, term */
@@ -36,58 +32,22 @@ static int compare (uint32_t incarnation, uint64_t term, uint32_t than_incarnati
     return term < than_term ? -1 : term > than_term;
 }
 
-static void file_of (const char *dir, char path[PATH_LEN])
-{
-    snprintf (path, PATH_LEN, "%s/epoch", dir);
-}
-
-/* Returns the length. Release 0.4.0 and earlier read and write only the first line. */
-static size_t format (uint32_t incarnation, uint64_t term, char text[TEXT_MAX])
-{
-    const size_t len =
-        (size_t)sprintf (text, "%" PRIu32 " %" PRIu64 "\n", incarnation, term);
-
-    return len + (size_t)sprintf (text + len, "%08" PRIx32 "\n",
-                                  digest_crc32c (0, text, len));
-}
-
-/* 1 when DIR has one, 0 when it has none. */
-static int load (epoch_t *self, const char *dir, dfs_error_t *err)
-{
-    char path[PATH_LEN];
-    file_of (dir, path);
-    if (access (path, F_OK) != 0)
-        return 0;
-    void *data;
-    size_t len;
-    int rc = io_slurp (path, TEXT_MAX, &data, &len, err);
-    if (rc < 0)
-        return rc;
-    uint32_t incarnation;
-    uint64_t term;
-    int n = sscanf (data, "%" SCNu32 " %" SCNu64 "\n", &incarnation, &term);
-    char text[TEXT_MAX];
-    const bool intact = n == 2 && len <= format (incarnation, term, text) &&
-                        memcmp (data, text, len) == 0 && text[len - 1] == '\n';
-    free (data);
-    if (!intact)
-        return fail (err, DFS_EDAMAGED, "%s: malformed epoch file", path);
-    if (compare (incarnation, term, self->incarnation, self->term) > 0) {
-        self->incarnation = incarnation;
-        self->term = term;
-    }
-    return 1;
-}
-
 /* A damaged file counts as a lost one, and the leader supplies the epoch again. */
 static void load_all (epoch_t *self)
 {
     dfs_error_t err = {0};
 
-    for (size_t i = 0; i < self->n; i++)
-        if (load (self, self->dirs[i], &err) < 0)
+    for (size_t i = 0; i < self->n; i++) {
+        uint32_t incarnation;
+        uint64_t term;
+        if (epoch_file_read (self->dirs[i], &incarnation, &term, &err) < 0)
             log_warn ("epoch_unreadable", "disk=%s err=\"%s\"", self->dirs[i],
                       err.text);
+        else if (compare (incarnation, term, self->incarnation, self->term) > 0) {
+            self->incarnation = incarnation;
+            self->term = term;
+        }
+    }
 }
 
 epoch_t *epoch_open (const char *const *dirs, size_t n)
@@ -133,21 +93,17 @@ void epoch_get (epoch_t *self, uint32_t *incarnation, uint64_t *term)
 /* Every disk gets it, one is enough: a disk that failed must not stop the others. */
 static int keep (epoch_t *self, uint32_t incarnation, uint64_t term, dfs_error_t *err)
 {
-    char text[TEXT_MAX];
-    const size_t len = format (incarnation, term, text);
     size_t kept = 0;
     int rc = fail (err, DFS_EIO, "cannot save the epoch in any data directory");
     for (size_t i = 0; i < self->n; i++) {
-        char path[PATH_LEN];
-        file_of (self->dirs[i], path);
         int code = disk_guard_labeled (self->dirs[i], err);
         if (code == DFS_OK)
-            code = io_replace (path, text, len, 0644, err);
+            code = epoch_file_write (self->dirs[i], incarnation, term, err);
         if (code == DFS_OK)
             kept++;
         else {
             rc = code;
-            log_warn ("epoch_not_kept", "path=%s err=%d", path, code);
+            log_warn ("epoch_not_kept", "path=%s/epoch err=%d", self->dirs[i], code);
         }
     }
     return kept ? DFS_OK : rc;

@@ -191,6 +191,9 @@ void send_ping (broker_link_t *self, peer_t *peer);
 void send_note (broker_link_t *self, const note_t *note);
 /* Sets the report and the trouble of BEAT. It resets and uses the arena of SELF. */
 void link_report_conditions (broker_link_t *self, Dfs__Heartbeat *beat);
+/* Returns REPORT, or another one in the arena if a recovery has superseded PEER. */
+Dfs__NodeReport *link_report_for (broker_link_t *self, const peer_t *peer,
+                                  Dfs__NodeReport *report);
 /* To the leader always; to those that follow only now and then, unless to ALL. */
 void send_heartbeat (broker_link_t *self, bool all);
 uint64_t beat_interval (const broker_link_t *self);

@@ -141,3 +141,24 @@ void link_report_conditions (broker_link_t *self, Dfs__Heartbeat *beat)
     beat->report->conditions = list.items;
     beat->report->n_conditions = list.n;
 }
+
+Dfs__NodeReport *link_report_for (broker_link_t *self, const peer_t *peer,
+                                  Dfs__NodeReport *report)
+{
+    condition_list_t list = {.arena = self->arena};
+    const char *name = self->config.node->name;
+    uint32_t incarnation;
+    uint64_t term;
+
+    epoch_get (self->config.epoch, &incarnation, &term);
+    if (!peer->incarnation || peer->incarnation >= incarnation)
+        return report;
+    condition_add (&list, COND_WORKER_NOT_READY, name,
+                   "worker %s refuses these brokers, because the cluster was recovered "
+                   "without them: stop them, and run 'dfs-cluster recover'",
+                   name);
+    report = arena_message (self->arena, &dfs__node_report__descriptor);
+    report->conditions = list.items;
+    report->n_conditions = list.n;
+    return report;
+}

@@ -240,8 +240,10 @@ void send_heartbeat (broker_link_t *self, bool all)
     env.body_case = DFS__ENVELOPE__BODY_HEARTBEAT;
     env.heartbeat = &beat;
     uint64_t interval = beat_interval (self);
+    Dfs__NodeReport *report = beat.report;
     for (size_t i = 0; i < self->n; i++) {
         const peer_t *peer = &self->peers[i];
+        beat.report = link_report_for (self, peer, report);
         bool often = peer_leads (self, peer);
         beat.interval_ns = interval * (often ? 1 : FOLLOWER_BEATS);
         if (peer->pulse && (often || all || self->beat % FOLLOWER_BEATS == 0))

@@ -279,7 +279,14 @@ static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *r
         return rc < 0 ? FAILED : 0;
     if (reply->cleared > self->cleared && delete_erased (self, reply->cleared))
         return begin_file (self, err) < 0 ? FAILED : 0;
-    /* Other workers have the task. An old backup is better than none, so it stays. */
+    /* Other workers have the task. An old backup is better than none, so it stays,
+     * unless a recovery would take it for newer than the cluster's metadata. */
+    if (reply->has_code && reply->code == DFS_EEXIST && self->complete && reply->last &&
+        reply->last < backup_index (self->backup))
+        return begin_file (self, err) < 0 || set_aside (self, err) < 0 ||
+                       io_unlink (self->path, err) < 0
+                   ? FAILED
+                   : POLL_NS;
     if (reply->has_code && reply->code == DFS_EEXIST)
         return check_files (self, err) < 0 ? reopen (self, err) : POLL_NS;
     if (reply->has_code && reply->code == DFS_EPRUNED)

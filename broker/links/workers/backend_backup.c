@@ -135,6 +135,8 @@ static int refuse (links_t *self, job_t *job, int code)
     reply->index = job->env->backup->after;
     if (code == DFS_EEXIST && self->backup_confirmed_index >= self->bounds.keys.cleared)
         message_tell (reply, cleared, self->bounds.keys.cleared);
+    if (code == DFS_EEXIST && self->leads)
+        reply->last = log_stats (self).last_index;
     job->answer.status = NULL;
     return reply_with (self, job, &reply->base);
 }

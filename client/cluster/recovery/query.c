@@ -25,7 +25,8 @@ static json_t *parse (enum step_kind kind, const char *name, const char *text)
     if (kind != STEP_SCAN)
         return report_parse (report, text, name, "incarnation");
     /* This step prints no line for a file that does not exist. */
-    for (const char *const *key = WORDS ("log", "names", "previous"); *key; key++)
+    for (const char *const *key = WORDS ("log", "names", "previous", "seen"); *key;
+         key++)
         if ((report = report_parse (report, text, name, *key)) &&
             !json_object_get (report, *key))
             json_object_set_new (report, *key, json_null ());

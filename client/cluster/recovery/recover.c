@@ -104,6 +104,12 @@ static int make_plan (recovery_t *self, dfs_error_t *err)
                          "cannot check whether broker %s still has metadata: fix the "
                          "error above, or name the source with --from",
                          name_of (&sources->all[i]));
+    if (sources->has_leader && sources->witness)
+        return fail (
+            err, DFS_ECONFLICT,
+            "brokers are serving, but worker %s has seen a later recovery than "
+            "those above: stop all brokers, and run the command again",
+            name_of (sources->witness));
     if (sources->has_quorum || sources->has_leader)
         return fail (err, DFS_EEXIST,
                      "a quorum of the brokers still has its metadata, so no recovery "

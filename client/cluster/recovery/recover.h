@@ -14,7 +14,7 @@ enum step_kind {
     STEP_NONE,
     /* Prints "NODE names INDEX" for a worker that has a metadata backup, "NODE previous
      * INDEX" for its earlier generation, and "NODE log 0" for a broker that has files.
-     */
+     * Captured output also has "NODE seen INCARNATION" for a worker. */
     STEP_SCAN,
     STEP_CHECK, /* verifies the backup of a worker */
     STEP_INSPECT,

@@ -17,6 +17,7 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/backup/backup.h"
+#include "msgs/config/epoch_file.h"
 
 /* Returns the log index up to which the backup PATH is complete, or 0 if PATH is not a
  * valid backup. */
@@ -74,6 +75,18 @@ static bool has_log (const cluster_node_t *node)
     return exists;
 }
 
+/* Returns the highest incarnation that a worker has seen, or 0. */
+static uint32_t incarnation_seen (const cluster_node_t *node)
+{
+    uint32_t highest = 0, incarnation;
+
+    for (size_t i = 0; i < node->n_data; i++)
+        if (epoch_file_read (node->data[i], &incarnation, &(uint64_t){0}, NULL) == 0 &&
+            incarnation > highest)
+            highest = incarnation;
+    return highest;
+}
+
 static int scan (const node_t *node, process_output_t *out)
 {
     FILE *file = out->limit ? open_memstream (&out->text, &out->len) : stdout;
@@ -87,6 +100,10 @@ static int scan (const node_t *node, process_output_t *out)
             fprintf (file, "%s %s %" PRIu64 "\n", node->config->name,
                      i ? "previous" : "names", index);
     }
+    /* Earlier releases read stdout, and do not know this line. */
+    if (file != stdout && strcmp (node->role, "worker") == 0)
+        fprintf (file, "%s seen %" PRIu32 "\n", node->config->name,
+                 incarnation_seen (node->config));
     return (file == stdout ? fflush (file) : fclose (file)) ? TOOL_EXIT_FAILED : 0;
 }
 

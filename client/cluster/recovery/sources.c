@@ -63,6 +63,8 @@ static void scan_hosts (sources_t *self)
             continue;
         }
         found->has_files = !json_is_null (log);
+        found->seen =
+            (uint64_t)json_integer_value (json_object_get (answer.report, "seen"));
         for (size_t i = 0; i < 2; i++)
             found->ends[i] = (uint64_t)json_integer_value (ends[i]);
     }
@@ -192,12 +194,25 @@ static bool has_quorum (const sources_t *self)
     return present > voters / 2;
 }
 
+/* Returns true if A is from a later recovery than B. The index alone does not show
+ * this, because B may be the result of a longer chain of restores. A backup does not
+ * name its incarnation, but no log of an incarnation starts below a known index. */
+static bool is_later_recovery (const finding_t *a, const finding_t *b)
+{
+    const uint64_t limit = b->incarnation ? b->incarnation : b->seen;
+
+    if (a->incarnation)
+        return limit && a->incarnation > limit;
+    return limit && a->seen > limit &&
+           a->index >= BACKUP_INDEX_JUMP + backup_index_offset ((uint32_t)a->seen);
+}
+
 bool sources_is_newer (const finding_t *a, const finding_t *b)
 {
+    if (is_later_recovery (a, b) || is_later_recovery (b, a))
+        return is_later_recovery (a, b);
     if (!a->incarnation || !b->incarnation)
         return a->index > b->index;
-    if (a->incarnation != b->incarnation)
-        return a->incarnation > b->incarnation;
     return a->term && b->term && a->term != b->term ? a->term > b->term
                                                     : a->index > b->index;
 }
@@ -218,7 +233,11 @@ static void rank (sources_t *self)
         if (found->index && (!*best || sources_is_newer (found, *best)))
             *best = found;
     }
-    self->has_quorum = !self->before && has_quorum (self);
+    self->witness = NULL;
+    for (size_t i = 0; self->broker && i < self->nodes->n; i++)
+        if (self->all[i].seen > self->broker->incarnation)
+            self->witness = &self->all[i];
+    self->has_quorum = !self->before && !self->witness && has_quorum (self);
 }
 
 void sources_find (sources_t *self, nodes_t *nodes, uint64_t before)
@@ -239,7 +258,8 @@ void sources_find (sources_t *self, nodes_t *nodes, uint64_t before)
         may_run |= found->state == FOUND_ERROR || found->fault;
     }
     rank (self);
-    self->has_leader = (self->has_quorum || may_run) && has_leader (nodes->cluster);
+    self->has_leader =
+        (self->has_quorum || self->witness || may_run) && has_leader (nodes->cluster);
     /* A repeated command must not undo the recovery that has left the entry behind. */
     if (!self->broker ||
         self->broker->index / BACKUP_INDEX_JUMP <= before / BACKUP_INDEX_JUMP)

@@ -13,6 +13,7 @@ typedef struct finding {
     uint64_t index;   /* of the last usable entry of the log or the backup, or 0 */
     uint64_t ends[2]; /* of a worker's backup, and of its earlier generation */
     bool previous;    /* INDEX is that of the earlier generation */
+    uint64_t seen;    /* the highest incarnation that a worker has seen, or 0 */
     bool is_old;      /* as in answer_t */
     /* The other members describe a broker. */
     bool has_files, superseded;
@@ -34,6 +35,9 @@ typedef struct sources {
     uint64_t before;                  /* the first log entry to leave out, or 0 */
     bool has_leader;                  /* the brokers are serving */
     bool has_quorum; /* among the checked brokers without a fault, running or stopped */
+    /* This worker has seen a recovery that no checked broker was part of, or is NULL.
+     */
+    const finding_t *witness;
 } sources_t;
 
 /* Prints the state of each broker. The caller frees SELF->all. */

@@ -18,7 +18,14 @@ static int step (dfs_t *dfs, backup_t *backup, dfs_error_t *err)
 
     backup_next_request (backup, &request);
     const int rc = client_ask (dfs, &request, &reply, err);
-    return rc < 0 ? rc : backup_append_reply (backup, reply, err);
+    if (rc < 0)
+        return rc;
+    const int more = backup_append_reply (backup, reply, err);
+    if (more >= 0 && reply->last < request.after)
+        return fail (err, DFS_EPRUNED,
+                     "the backup has changes that the cluster lacks, as after a "
+                     "recovery: make a new full backup");
+    return more;
 }
 
 /* Makes the written data durable. A pipe cannot be synced, which is not an error. */
