@@ -183,6 +183,29 @@ test_expect_success FUSE,ACL 'an editor on a personal mount keeps the group of a
     (cd own/p/open && rm f && echo other >f) && test "$(stat -c %g m/p/open/f)" = 1002
 '
 
+on_laptop () {
+    setpriv --reuid 4000 --regid 4000 --clear-groups "$@"
+}
+# rsync does not copy the time of a directory that has changed within the current second.
+test_expect_success FUSE,ACL,rsync 'the copies of cp -p, gzip and rsync on a laptop keep the hidden group' '
+    mkdir laptop && cp -r away/cluster.cfg away/keys away/run laptop && mkdir laptop/ben laptop/admin && chown -R 4000 laptop &&
+    for user in ben admin; do
+        on_laptop --inh-caps +sys_admin,+dac_override --ambient-caps +sys_admin,+dac_override \
+            dfs-mount -u $user -o "config=$PWD/laptop/cluster.cfg" /office/p/open "$PWD/laptop/$user" &&
+        as_anna sh -c "mkdir -m 777 m/p/open/$user && cd m/p/open/$user && mkdir -m 770 d && umask 7 && echo pay | tee f z d/f && ln -s f link && chgrp -R 2000 d f z" &&
+        touch -d @1000000000.5 m/p/open/$user/d && dfs-client snapshot create $user-copies &&
+        on_laptop sh -c "cd laptop/$user/$user && cp -p f copy && gzip z && cp -a d tree && rsync -a d/ synced && cp -a link link2 &&
+            cp -p .at/$user-copies/f old && cp f plain && touch -r f plain && chown 4000:4000 plain" &&
+        (cd m/p/open/$user && test "$(stat -c %g:%a copy z.gz old tree/f synced/f tree synced | uniq | xargs)" = "2000:660 2000:770" &&
+            test "$(stat -c %g plain)" != 2000) && umount laptop/$user || return 1
+    done
+'
+
+test_expect_success FUSE,ACL 'an ordinary user can give only own files to own groups' '
+    chgrp 2000 own/p/open/f && test "$(stat -c %g m/p/open/f)" = 2000 && denied chgrp 1003 own/p/open/f &&
+    denied chgrp 1002 own/plan && denied chown 1001:1002 own/p/open/f && test "$(stat -c %g m/p/open/f)" = 2000
+'
+
 test_expect_success FUSE,ACL 'the successor of a mapped user needs a UID' '
     fails_with 2 "it has no UID" dfs-client admin user transfer anna it && owner_is /office/diary anna &&
     dfs-client admin user transfer --dry-run anna admin && dfs-client admin user transfer --dry-run it anna

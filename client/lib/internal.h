@@ -245,6 +245,8 @@ enum { STAT_NAMES_MAX = 128 };
  * CODES[i], and ATTRS[i] if that code is 0. */
 int client_stat_names (dfs_t *dfs, const dfs_at_t *names, size_t n, dfs_attr_t *attrs,
                        int *codes, dfs_error_t *err);
+/* Sets *GID to the group of AT, even after dfs_hide_mapped_ids, or to 0 for none. */
+int at_group (dfs_t *dfs, dfs_at_t at, uint32_t *gid, dfs_error_t *err);
 
 /* --- continuing the work of a process that has ended --- */
 

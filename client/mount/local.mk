@@ -28,6 +28,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/request/listings.c client/mount/request/listings.h \
 	client/mount/request/node_xattrs.c client/mount/request/node_xattrs.h \
 	client/mount/request/entry.c client/mount/request/entry.h \
+	client/mount/request/hidden_ids.c client/mount/request/hidden_ids.h \
 	client/mount/request/history_access.c client/mount/request/history_access.h \
 	client/mount/request/history_reader.c client/mount/request/history_reader.h \
 	client/mount/request/invalidate.c client/mount/request/invalidate.h \

@@ -77,12 +77,18 @@ typedef struct mount {
     atomic_ullong last_key_error; /* identifies the last one in the log */
 } mount_t;
 
+/* Returns true for the personal mount of an ordinary local user. */
+static inline bool mount_hides_ids (bool shared)
+{
+    return !shared && getuid () != 0;
+}
+
 /* Sets the options that each handle of a mount needs. SHARED is as in mount_t. */
 static inline void mount_configure_handle (dfs_t *dfs, bool shared)
 {
     dfs_confine (dfs);
     dfs_xattr_cache_enable (dfs);
-    if (!shared && getuid () != 0)
+    if (mount_hides_ids (shared))
         dfs_hide_mapped_ids (dfs);
 }
 

@@ -180,6 +180,20 @@ int check_attributes (op_t *op, const Dfs__OpSetattr *set, const Dfs__RecInode *
     return set ? renew_attributes (op, set, true, &trial, err) : 0;
 }
 
+/* As on Linux, the owner of REC may choose one of that owner's groups. */
+static void choose_own_group (const op_t *op, uint32_t gid, Dfs__RecInode *rec)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    const inode_ids_t ids = inode_ids (catalog, rec);
+    const uint32_t person = principal_creator (op);
+
+    if (namespace_level (op->ns) >= FEATURE_SAFE_SAVES && gid != ids.gid &&
+        !principal_may_chown (catalog, op->user) && inode_owner (rec) == person &&
+        (ids.mapped || ids.uid == UINT32_MAX) &&
+        principal_has_gid (catalog, catalog_user (catalog, person), gid))
+        inherit_set_group (rec, gid);
+}
+
 /* What is made by others than these has no uid: it is theirs where they are. */
 static int check_ids (const op_t *op, const Dfs__OpSetattr *set,
                       const Dfs__RecInode *rec, dfs_error_t *err)
@@ -188,7 +202,10 @@ static int check_ids (const op_t *op, const Dfs__OpSetattr *set,
     bool same =
         (!set->has_uid || (rec->has_uid && rec->uid == set->uid) ||
          (ids.mapped && ids.uid == set->uid)) &&
-        (!set->has_gid || ((rec->has_gid || ids.mapped) && ids.gid == set->gid));
+        (!set->has_gid ||
+         ((rec->has_gid || ids.mapped ||
+           (rec->has_owner_gid && namespace_level (op->ns) >= FEATURE_SAFE_SAVES)) &&
+          ids.gid == set->gid));
 
     if (op->not_owner && set->has_mode &&
         (set->mode ^ rec->mode) &
@@ -242,6 +259,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
     int rc = find_target (op, setattr, &at, &rec, err);
     if (rc == 0)
         rc = check_overtaken (op, rec, err);
+    if (rc == 0 && setattr->has_gid)
+        choose_own_group (op, setattr->gid, rec);
     if (rc == 0)
         rc = check_ids (op, setattr, rec, err);
     if (rc == 0 && changes_import_record (op, setattr))

@@ -34,6 +34,13 @@ void inherit_set_mode (Dfs__RecInode *rec, uint32_t mode, bool setuid)
                       rec->type == DFS__FILE_TYPE__FILE_DIRECTORY);
 }
 
+void inherit_set_group (Dfs__RecInode *rec, uint32_t gid)
+{
+    rec->has_gid = false; /* a stored GID would activate a set-group-ID bit */
+    rec->gid = 0;
+    set_field (rec, owner_gid, gid);
+}
+
 void inherit_group (const op_t *op, const Dfs__RecInode *dir, Dfs__RecInode *rec)
 {
     if (!(dir->mode & S_ISGID))
@@ -126,9 +133,7 @@ int inherit_group_of_name (op_t *op, const place_t *at, bool renamed,
     if (renamed && rec->mode & (S_IRWXG | S_IRWXO) &&
         (rec->mode != old->mode || !same_acl (op, rec, old, XATTR_ACL_ACCESS)))
         return 0;
-    rec->has_gid = false; /* a stored GID would activate a set-group-ID bit */
-    rec->gid = 0;
-    set_field (rec, owner_gid, gid);
+    inherit_set_group (rec, gid);
     return 0;
 }
 

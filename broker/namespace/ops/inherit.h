@@ -22,6 +22,8 @@ enum { DEFAULT_UMASK = 022 }; /* of a request without a mode */
 /* Sets the mode of REC in memory. For a directory, SETUID says that the bit 04000 is
  * the set-user-ID bit and not the marker DIR_IMPLICIT. */
 void inherit_set_mode (Dfs__RecInode *rec, uint32_t mode, bool setuid);
+/* Sets the group of REC in memory, for a user who may not store owners. */
+void inherit_set_group (Dfs__RecInode *rec, uint32_t gid);
 /* Gives the new record REC the group of DIR, if DIR has the set-group-ID bit. */
 void inherit_group (const op_t *op, const Dfs__RecInode *dir, Dfs__RecInode *rec);
 /* Applies the default ACL of DIR to the new record REC. MASKED_BITS is as in OpMake. */

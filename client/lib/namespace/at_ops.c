@@ -38,6 +38,18 @@ ssize_t dfs_at_readlink (dfs_t *dfs, dfs_at_t at, char *buf, size_t size,
     return rc < 0 ? rc : text.len;
 }
 
+static int use_group (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    (void)err;
+    *(uint32_t *)arg = attr->gid;
+    return 0;
+}
+
+int at_group (dfs_t *dfs, dfs_at_t at, uint32_t *gid, dfs_error_t *err)
+{
+    return at_lookup (dfs, at, false, false, use_group, gid, err);
+}
+
 #define SETS(name, attr, fields)                                                       \
     Dfs__OpSetattr name;                                                               \
     dfs__op_setattr__init (&name);                                                     \

@@ -124,7 +124,7 @@ static void adapt_attr (dfs_t *dfs, uint64_t at, Dfs__Attr *attr)
 {
     if (!attr || !attr->has_nlink) /* the reply has only the basic attributes */
         return;
-    if (dfs->hides_mapped_ids && attr->mapped)
+    if (dfs->hides_mapped_ids && attr->mapped) /* at_group still needs the value */
         attr->has_uid = attr->has_gid = false;
     if (dfs->caches_xattrs)
         xattr_cache_note (dfs->xattrs, at, attr,

@@ -10,6 +10,7 @@
 #include "client/mount/handlers/read.h"
 #include "client/mount/request/content.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/hidden_ids.h"
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
@@ -347,8 +348,15 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
     int set = parse_setattr (st, to_set, &to);
     if (set & DFS_ATTR_SIZE && !fi && !confirm_path (&request))
         return;
+    if (to_set & FUSE_SET_ATTR_MTIME && !(to_set & FUSE_SET_ATTR_MTIME_NOW) &&
+        (rc = hidden_ids_copy_group (&request, to.mtime_ns)) < 0) {
+        request_reply (&request, rc);
+        return;
+    }
     open_file_t *open = open_files_find (request.mount->open_files, request.node);
     set = add_setid_change (&request, open, at, &to, set);
+    if (set > 0)
+        set = hidden_ids_filter (&request, &to, set);
     /* A change to an open file does not ask the cluster for other clients' changes. */
     uint64_t validated_at = open ? open->validated_at : request.started_at;
     if (set < 0)

@@ -14,6 +14,7 @@
 #include "client/mount/handlers/file_io.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/hidden_ids.h"
 #include "client/mount/request/history_access.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
@@ -194,6 +195,7 @@ static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info
     }
     fi->fh = handles_add ((saved_handle_t){
         .kind = HANDLE_HISTORY, .node = node, .object = self, .uid = request.uid});
+    hidden_ids_note_source (&request);
     fi->keep_cache = 1; /* an old version never changes */
     request_end (&request);
     if (fuse_reply_open (req, fi) < 0) { /* the kernel will not release the file */

@@ -14,6 +14,7 @@
 #include "client/mount/request/caller.h"
 #include "client/mount/request/content.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/hidden_ids.h"
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
@@ -342,6 +343,8 @@ static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
         const bool reads = !listed && (fi->flags & O_ACCMODE) != O_WRONLY;
         const late_reply_t late = {
             req, *fi, reads ? invalidate_find_end (mount, file) : (file_end_t){0}};
+        if (reads)
+            hidden_ids_note_source (&request);
         request_end (&request);
         if (late.end.size)
             async_tasks_start (mount->tasks, extend_and_reply,

@@ -15,6 +15,7 @@
 #include "client/mount/handlers/readdir_cursor.h"
 #include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/hidden_ids.h"
 #include "client/mount/request/history_access.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
@@ -214,6 +215,7 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         request_reply (&request, rc);
         return;
     }
+    hidden_ids_note_source (&request);
     fi->fh = handles_add (
         (saved_handle_t){.kind = HANDLE_DIRECTORY, .node = id, .object = self});
     request_end (&request);
