@@ -272,10 +272,11 @@ static int tell_attributes (namespace_t *ns, uint32_t user, const Dfs__Op *check
 
     if (!(locks || result->has_inode) || (result->has_code && result->code < 0))
         return 0;
+    int rc = inode_read (&ns->view, ns->scratch, inode, &rec, err);
     if (locks)
         set_field (result, released,
-                   file_locks_released (ns, ns->touched.session, checked->lock));
-    int rc = inode_read (&ns->view, ns->scratch, inode, &rec, err);
+                   file_locks_released (ns, ns->touched.session, checked->lock,
+                                        rc > 0 ? rec->parent : 0));
     if (rc <= 0)
         return rc;
     rc = attributes_new (&ns->view, arena, inode, rec, false, &result->attr, err);

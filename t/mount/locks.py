@@ -138,6 +138,83 @@ def lock_orders_other_files():
         assert sorted(os.listdir(here)) == ["grown", "lock", "moved", "open", "replaced", "rewritten"]
 
 
+def replace_lock_file(path):
+    write(path + ".new", b"")
+    os.rename(path + ".new", path)
+
+
+def remove_lock_directory(path):
+    run("rm", "-r", os.path.dirname(path))
+    os.mkdir(os.path.dirname(path))
+
+
+ENDS_OF_LOCK_FILES = (os.unlink, replace_lock_file, lambda path: os.rename(path, path + ".old"), remove_lock_directory)
+
+
+def new_lock_file_hands_over():
+    os.mkdir(A + "/locks")
+    write(A + "/n", b"%8d" % 0)
+    counters = {mount: os.open(mount + "/n", os.O_RDWR) for mount in (A, LONG)}
+    turns = [(end, unlocks) for end in ENDS_OF_LOCK_FILES for unlocks in ("before", "after", "never")]
+    for number, (end, unlocks) in enumerate(turns):
+        lock = LOCK_CALLS[(number + number // 3) % 3]
+        for mount, counter in counters.items():
+            assert os.pread(counters[LONG], 8, 0)  # which fills the caches
+            guard = os.open(mount + "/locks/lock", os.O_RDWR | os.O_CREAT)
+            lock(guard, fcntl.LOCK_EX)
+            increment(counter)
+            if unlocks == "before":
+                lock(guard, fcntl.LOCK_UN)
+            end(mount + "/locks/lock")
+            if unlocks == "after":
+                lock(guard, fcntl.LOCK_UN)
+        assert int(run("dfs-client", "cat", DIR + "/n")) == 2 * (number + 1), (end, unlocks)
+
+
+def inherited_lock_hands_over():
+    def write_as_heir(pipe):
+        os.read(pipe, 1)
+        os.pwrite(data, b"heir", 0)
+        os.close(guard)
+        signal.pause()
+
+    def read_as_next_holder():
+        take_turn(following)
+        return read(B + "/data")
+
+    data, following = os.open(A + "/data", os.O_RDWR | os.O_CREAT), os.open(B + "/lock", os.O_RDWR | os.O_CREAT)
+    guard = os.open(A + "/lock", os.O_RDWR)
+    join(fork(by_flock, guard, fcntl.LOCK_EX))
+    os.pwrite(data, b"open", 0)
+    os.close(guard)
+    assert read_as_next_holder() == b"open"
+    by_flock(guard := os.open(A + "/lock", os.O_RDWR), fcntl.LOCK_EX)
+    closed, tell = os.pipe()
+    heir = fork(write_as_heir, closed)
+    try:
+        os.close(guard)
+        os.write(tell, b"!")
+        assert read_as_next_holder() == b"heir"
+    finally:
+        kill(heir)
+
+
+def wait_for_removed_file():
+    for lock, end, remover in zip(LOCK_CALLS, (os.unlink, replace_lock_file, os.unlink), (A, A, LONG)):
+        holder, waiter, last = (os.open(mount + "/lock", os.O_RDWR | os.O_CREAT) for mount in (A, B, "behind" + DIR))
+        lock(holder, fcntl.LOCK_EX)
+        threads, results = in_threads(lock, [(waiter, fcntl.LOCK_EX)])
+        wait_for(lambda: is_in_request(threads[0].native_id))
+        end(remover + "/lock")
+        fails(errno.EAGAIN, lock, last, fcntl.LOCK_EX, False)
+        os.close(holder)
+        threads[0].join()
+        assert results and os.fstat(waiter).st_nlink == 0
+        fails(errno.EAGAIN, lock, last, fcntl.LOCK_EX, False)
+        lock(waiter, fcntl.LOCK_UN)
+        lock(last, fcntl.LOCK_EX, False)
+
+
 def unlock_commits_own_files():
     def write_and_wait(written):
         os.write(os.open(A + "/unrelated", os.O_WRONLY), b"new")

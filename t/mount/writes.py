@@ -455,7 +455,7 @@ def removed():
     fails(errno.ESTALE, os.fchmod, directory, 0o700)
     fails(errno.ESTALE, os.setxattr, directory, "user.a", b"1")
     fails(errno.ESTALE, os.fchmod, files[0], 0o600)
-    fails(errno.ESTALE, fcntl.flock, files[0], fcntl.LOCK_EX)
+    fcntl.flock(files[0], fcntl.LOCK_EX)
     os.write(files[0], b"data")
     fails(errno.ESTALE, os.fsync, files[0])
     fails(errno.ESTALE, os.write, files[1], b"data")

@@ -14,6 +14,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
+#include "broker/namespace/records/file_locks.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/operation_table.h"
 
@@ -358,11 +359,17 @@ static int check_need (op_t *op, const Dfs__Op *what, const need_t *need,
         rc = check_moved (op, &need->to, true, err);
     if (rc == 0 && what->op_case == DFS__OP__OP_RENAME && what->rename->inner)
         return check_inner (op, need, err);
-    if (need->at)
-        rc = history_view (op->view, need->at, op->index, &then, err);
+    uint64_t at = need->at;
+    const int removed = what->op_case == DFS__OP__OP_LOCK
+                            ? file_locks_find_removed (op, what->lock->inode, &at, err)
+                            : 0;
+    if (removed < 0)
+        return removed;
+    if (at)
+        rc = history_view (op->view, at, op->index, &then, err);
     if (rc == 0)
-        rc = access_check_operand (op, need->at ? &then : op->view, &need->where,
-                                   need->flags, need->use, err);
+        rc = access_check_operand (op, at ? &then : op->view, &need->where, need->flags,
+                                   need->use, err);
     return rc < 0 ? rc
                   : access_check_operand (op, op->view, &need->to, need->to_flags,
                                           need->other, err);

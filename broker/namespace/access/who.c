@@ -15,6 +15,7 @@
 #include "broker/namespace/records/file_link.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/open_files.h"
 #include "common/units.h"
 #include "msgs/auth/names.h"
 #include "msgs/transport/envelope.h"
@@ -377,10 +378,12 @@ static int may_learn (view_t *view, arena_t *arena, subject_t person, uint64_t i
     if (!deleted)
         return access_decide (view, arena, person, &at, ACCESS_STAT | ACCESS_NO_MODES,
                               NULL, &err);
+    uint64_t dir = rec->hidden ? rec->bucket : rec->parent;
+    if (rec->orphan && open_files_orphan_dir (view, arena, rec, &dir, &err) < 0)
+        return 1;
     latest.at = INT64_MAX; /* includes deleted directories */
-    const int rc = access_decide (&latest, arena, person,
-                                  INSIDE (rec->hidden ? rec->bucket : rec->parent),
-                                  list, NULL, &err);
+    const int rc =
+        access_decide (&latest, arena, person, INSIDE (dir), list, NULL, &err);
     view->broken |= latest.broken;
     return rc;
 }

@@ -8,6 +8,7 @@
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/file_link.h"
+#include "broker/namespace/records/file_locks.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "msgs/features.h"
@@ -108,6 +109,8 @@ static int write_record (op_t *op, uint64_t parent, const void *name, size_t len
 int dentry_add (op_t *op, uint64_t parent, const void *name, size_t len, uint64_t inode,
                 Dfs__FileType type, dfs_error_t *err)
 {
+    if (type == DFS__FILE_TYPE__FILE_DIRECTORY) /* it may succeed one with lock files */
+        file_locks_pass_releases (op, parent, inode);
     return write_record (op, parent, name, len, inode, type, PUT_NEW, err);
 }
 
@@ -172,6 +175,7 @@ static int retire (op_t *op, const uint8_t *key, size_t n, bool replaced,
         rc = dirstat_backfill_pending (op, key, n, old->since, err);
         op->uncounted = rc > 0;
         rc = rc < 0 ? rc : policy_of (op, id, &inode, err);
+        rc = rc < 0 ? rc : file_locks_note_leaving (op, leaf, get_be64 (key), id, err);
     }
     if (rc == 0)
         rc = policy_of (op, get_be64 (key), &dir, err);

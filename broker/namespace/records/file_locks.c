@@ -10,6 +10,7 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/open_files.h"
 #include "common/map.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 enum {
@@ -96,16 +97,71 @@ static void note_change (op_t *op, uint64_t session, uint64_t id,
     }
 }
 
-uint64_t file_locks_released (namespace_t *ns, uint64_t session,
-                              const Dfs__OpLock *granted)
+static uint64_t last_foreign (const lock_release_t *last, uint64_t session)
 {
-    const lock_release_t *last = release_of (
-        ns, granted->inode, granted->lock->type == DFS__LOCK_TYPE__LOCK_WRITE);
+    return last->session == session ? last->foreign : last->index;
+}
 
-    return MAX (ns->loaded, last->session == session ? last->foreign : last->index);
+void file_locks_pass_releases (op_t *op, uint64_t source, uint64_t target)
+{
+    for (int any_type = 0; any_type < 2; any_type++) {
+        const lock_release_t *from = release_of (op->ns, source, any_type);
+        lock_release_t *to = release_of (op->ns, target, any_type);
+        lock_release_t later = from->index > to->index ? *from : *to;
+
+        later.foreign =
+            MAX (last_foreign (from, later.session), last_foreign (to, later.session));
+        *to = later;
+    }
+}
+
+int file_locks_note_leaving (op_t *op, arena_t *arena, uint64_t dir, uint64_t id,
+                             dfs_error_t *err)
+{
+    const Dfs__RecLocks *held;
+    uint64_t session = 0;
+    int rc = 0;
+
+    while (table_size (op->view, T_LOCK) > 0 &&
+           (rc = next_holder (op->view, arena, id, &session, &held, err)) > 0) {
+        note_change (op, session, id, held);
+        arena_reset (arena);
+    }
+    file_locks_pass_releases (op, id, dir);
+    return rc;
+}
+
+uint64_t file_locks_released (namespace_t *ns, uint64_t session,
+                              const Dfs__OpLock *granted, uint64_t dir)
+{
+    const bool any_type = granted->lock->type == DFS__LOCK_TYPE__LOCK_WRITE;
+    const uint64_t of_file =
+        last_foreign (release_of (ns, granted->inode, any_type), session);
+    const uint64_t of_dir = last_foreign (release_of (ns, dir, any_type), session);
+
+    return MAX (ns->loaded, MAX (of_file, of_dir));
 }
 
 /* --- changes --- */
+
+int file_locks_find_removed (op_t *op, uint64_t id, uint64_t *at, dfs_error_t *err)
+{
+    view_t then = *op->view;
+    Dfs__RecInode *rec;
+    uint64_t end = 0;
+    int rc = then.level < FEATURE_LOCK_FENCING
+                 ? 0
+                 : inode_latest (op->view, op->scratch, id, &rec, &end, err);
+
+    if (rc <= 0 || !end || rec->type != DFS__FILE_TYPE__FILE_REGULAR)
+        return MIN (rc, 0);
+    then.at = end - 1;
+    rc = inode_read (&then, op->scratch, id, &rec, err);
+    op->view->broken |= then.broken;
+    if (rc > 0)
+        *at = then.at;
+    return rc;
+}
 
 /* Finds a lock of another owner on inode ID that conflicts with WANTED. Returns 1 and
  * sets *OUT, 0 if there is no conflict, or a negative code. */
@@ -243,6 +299,8 @@ int op_lock (op_t *op, const Dfs__OpLock *request, dfs_error_t *err)
     if (!op->session)
         return fail_reason (err, DFS_EINVAL, REASON_FILE_LOCK_NO_SESSION);
     int rc = inode_read (op->view, op->scratch, request->inode, &rec, err);
+    if (rc == 0)
+        rc = file_locks_find_removed (op, request->inode, &(uint64_t){0}, err);
     if (rc == 0)
         return refuse (err, DFS_ESTALE);
     if (rc > 0)

@@ -15,6 +15,7 @@
 
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/locks.h"
+#include "client/mount/request/caller.h"
 #include "client/mount/request/content.h"
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/quota.h"
@@ -240,6 +241,7 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     request_begin (&request, req, id);
     node_table_set_cached (request.mount->nodes, request.node, handle->version);
     handle->unflushed = false;
+    handle->closer = request.caller;
     file_writer_close (handle->file->file, &handle->writer);
     if (lock_owners_abandon (&handle->file->owners, &process, 0))
         rc = locks_release (&request, handle);
@@ -265,6 +267,9 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     /* The commit of refused changes could publish the next writer's truncation. */
     if (file_writer_leave (handle->file->file, &handle->writer))
         handle->wrote = false;
+    if (handle->locked) /* the last holder may have inherited the descriptor */
+        lock_owners_share (owners, handle->fh, LOCK_CLOSER,
+                           caller_process (handle->closer, 0));
     if (lock_owners_abandon (owners, NULL, handle->fh) ||
         lock_owners_any_abandoned (owners))
         locks_release (&request, handle);

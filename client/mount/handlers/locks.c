@@ -59,6 +59,12 @@ static int take_lock (request_t *request, handle_t *handle, const lock_owner_t *
     if (!unlocks ||
         (lost ? !lock->offset && !lock->length : !lock_is_held (dfs, inode, lock)))
         lock_owners_granted (&handle->file->owners, lock, handle->fh, grant->proof);
+    /* A shell opens the lock file, and lets flock(1) take the lock. */
+    if (!unlocks) {
+        handle->locked = true;
+        lock_owners_share (&handle->file->owners, handle->fh, LOCK_OPENER,
+                           caller_process (handle->opener, lock->pid));
+    }
     return 0;
 }
 
@@ -79,8 +85,8 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
     if (committed < 0 && !(committed == DFS_ESTALE && unlocks))
         rc = committed;
     if (rc == 0 && releases && owner->holds)
-        rc = open_files_commit_process (mount->open_files, owner->pid, handle->file,
-                                        &request->err);
+        rc = open_files_commit_owner (mount->open_files, owner, handle->file,
+                                      &request->err);
     /* A child can unlock the flock of its parent. */
     const uint32_t process =
         releases ? caller_process (request->caller, owner->pid) : 0;

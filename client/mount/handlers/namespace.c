@@ -115,7 +115,9 @@ static void remove_name (fuse_req_t req, fuse_ino_t parent, const char *name,
     request_t request;
     request_begin (&request, req, parent);
     dfs_at_t at = at_name (request.node, name);
-    int rc = dfs_at_remove (request.mount->dfs, at, directory, &request.err);
+    int rc = open_files_commit_holders (request.mount->open_files, at, &request.err);
+    if (rc == 0)
+        rc = dfs_at_remove (request.mount->dfs, at, directory, &request.err);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, directory ? 0 : at.inode);
     dfs_attr_t removed;
     if (node_table_find_name (request.mount->nodes, at, &removed))
@@ -203,7 +205,11 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     dfs_at_t to = at_name (to_dir, new_name);
     if (new_parent != parent)
         request_send_groups (&request);
-    int rc = exchange ? exchange_complete (&request, from, to)
+    int rc = open_files_commit_holders (request.mount->open_files, from, &request.err);
+    if (rc == 0)
+        rc = open_files_commit_holders (request.mount->open_files, to, &request.err);
+    if (rc == 0)
+        rc = exchange ? exchange_complete (&request, from, to)
                       : rename_complete (&request, from, to, flags & RENAME_NOREPLACE);
     open_files_links_changed (request.mount->open_files);
     /* the renamed file may be a directory too */

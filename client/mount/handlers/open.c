@@ -24,9 +24,9 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define PREFETCH_MAX (64 * KIB)
+#define PREFETCH_MAX  (64 * KIB)
 #define OPEN_EXECUTES 040 /* __FMODE_EXEC of the kernel */
-#define CREATE_TRIES 64 /* while other machines create and remove the same name */
+#define CREATE_TRIES  64  /* while other machines create and remove the same name */
 
 /* Makes OPENED the open file of NODE, unless another thread has opened NODE
  * meanwhile. */
@@ -244,6 +244,7 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
     handle_t *handle = memory_zalloc (sizeof *handle);
     handle->file = file;
     handle->uid = request->uid;
+    handle->opener = request->caller;
     handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
     handle->unflushed = true;
     fi->direct_io = is_direct (request, file, fi->flags);

@@ -3,6 +3,7 @@
 #include "client/mount/state/lock_owners.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/memory.h"
 
@@ -84,6 +85,16 @@ void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, uint64_t 
     pthread_mutex_unlock (&self->lock);
 }
 
+void lock_owners_share (lock_owners_t *self, uint64_t fh, enum lock_sharer role,
+                        uint32_t process)
+{
+    pthread_mutex_lock (&self->lock);
+    for (size_t i = 0; i < self->n; i++)
+        if (self->list[i].fh == fh)
+            self->list[i].sharers[role] = process;
+    pthread_mutex_unlock (&self->lock);
+}
+
 bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh)
 {
     bool any = false;
@@ -113,6 +124,22 @@ bool lock_owners_any_abandoned (lock_owners_t *self)
         any = !self->list[i].fh;
     pthread_mutex_unlock (&self->lock);
     return any;
+}
+
+lock_owner_t *lock_owners_holders (lock_owners_t *self, size_t *n)
+{
+    lock_owner_t *holders = NULL;
+    size_t cap = 0;
+
+    *n = 0;
+    pthread_mutex_lock (&self->lock);
+    for (size_t i = 0; i < self->n; i++)
+        if (self->list[i].holds) {
+            ARRAY_GROW (holders, cap, *n);
+            holders[(*n)++] = self->list[i];
+        }
+    pthread_mutex_unlock (&self->lock);
+    return holders;
 }
 
 lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n)
@@ -152,6 +179,7 @@ void lock_owners_put_back (lock_owners_t *self, const lock_owner_t *owner)
     record->holds = true;
     record->exclusive |= owner->exclusive;
     record->pid = owner->pid;
+    memcpy (record->sharers, owner->sharers, sizeof record->sharers);
     record->proof = owner->proof;
     pthread_mutex_unlock (&self->lock);
 }

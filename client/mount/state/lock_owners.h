@@ -9,6 +9,9 @@
 
 #include "client/mount/state/handles.h"
 
+/* The other processes that have had the descriptor of a lock. */
+enum lock_sharer { LOCK_OPENER, LOCK_CLOSER, LOCK_SHARERS };
+
 typedef struct lock_owner {
     uint64_t id;
     bool flock;
@@ -16,6 +19,7 @@ typedef struct lock_owner {
     bool exclusive; /* one of those locks was a write lock */
     uint32_t pid;   /* of the process that took the last one; 0: unknown */
     uint64_t fh;    /* the handle used last; 0 if the locks are abandoned */
+    uint32_t sharers[LOCK_SHARERS]; /* 0: none */
     lock_proof_t proof;
     saved_lock_t *saved; /* exists while the owner holds locks through a handle */
 } lock_owner_t;
@@ -39,11 +43,16 @@ lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock,
 /* Records that the cluster has granted LOCK. An unlock ends all locks of its owner. */
 void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh,
                           lock_proof_t proof);
+/* Records that PROCESS shares the locks that were taken through FH. */
+void lock_owners_share (lock_owners_t *self, uint64_t fh, enum lock_sharer role,
+                        uint32_t process);
 
 /* Marks the locks of LOCK's owner as abandoned, or, if LOCK is NULL, those that were
  * taken through FH. Returns true if there are any. */
 bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh);
 bool lock_owners_any_abandoned (lock_owners_t *self);
+/* Returns an owned array with copies of the *N owners that hold locks. */
+lock_owner_t *lock_owners_holders (lock_owners_t *self, size_t *n);
 /* Removes the owners of abandoned locks. Returns an array of *N owners, which the
  * caller frees. */
 lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n);

@@ -73,6 +73,38 @@ int open_files_commit_process (open_files_t *self, uint32_t process,
     return rc;
 }
 
+int open_files_commit_owner (open_files_t *self, const lock_owner_t *owner,
+                             const open_file_t *except, dfs_error_t *err)
+{
+    int rc = open_files_commit_process (self, owner->pid, except, err);
+
+    for (size_t i = 0; rc == 0 && i < LOCK_SHARERS; i++)
+        if (owner->sharers[i] && owner->sharers[i] != owner->pid)
+            rc = open_files_commit_process (self, owner->sharers[i], except, err);
+    return rc;
+}
+
+int open_files_commit_holders (open_files_t *self, dfs_at_t at, dfs_error_t *err)
+{
+    dfs_attr_t attr;
+    node_t *node = node_table_find_name (self->nodes, at, &attr)
+                       ? node_table_find (self->nodes, attr.inode)
+                       : NULL;
+    open_file_t *file = node ? open_files_find (self, node) : NULL;
+    size_t n = 0;
+    lock_owner_t *holders = file ? lock_owners_holders (&file->owners, &n) : NULL;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        rc = open_files_commit_owner (self, &holders[i], file, err);
+    free (holders);
+    if (file)
+        open_files_put (self, file);
+    if (node)
+        node_table_put (self->nodes, node, 1);
+    return rc;
+}
+
 int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,
                               dfs_error_t *err)
 {
@@ -86,7 +118,7 @@ int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit
     int rc = committed == DFS_ESTALE ? 0 : committed;
     for (size_t i = 0; i < n; i++) {
         if (rc == 0)
-            rc = open_files_commit_process (self, owners[i].pid, file, err);
+            rc = open_files_commit_owner (self, &owners[i], file, err);
         if (rc == 0)
             rc = unlock (self, file, &owners[i], err);
         if (rc < 0)

@@ -306,6 +306,35 @@ static void the_feed_hides_private_changes (void **state)
     }
 }
 
+/* A holder removes its lock file while it is open, and other users wait for the lock.
+ */
+static void a_removed_lock_file_keeps_its_permissions (void **state)
+{
+    static const char *const paths[] = {"/p/d/f", "/p/s/pay"};
+
+    (void)state;
+    for (int secret = 0; secret < 2; secret++) {
+        uint64_t inode = ns_stat (fx, paths[secret])->inode;
+        Dfs__OpUnlink remove = DFS__OP_UNLINK__INIT;
+        Dfs__OpRelease close = DFS__OP_RELEASE__INIT;
+        Dfs__OpLock request = DFS__OP_LOCK__INIT;
+        Dfs__Lock lock = DFS__LOCK__INIT;
+
+        ns_text (&remove.path, paths[secret]);
+        remove.keep = close.inodes = &inode;
+        remove.n_keep = close.n_inodes = 1;
+        assert_ok (apply_for (fx, anna, 0, OP (UNLINK, unlink, &remove)));
+        assert_ok (apply_for (fx, anna, 0, OP (RELEASE, release, &close)));
+        lock.type = DFS__LOCK_TYPE__LOCK_WRITE;
+        request.inode = inode;
+        request.lock = &lock;
+        assert_ok (apply_for (fx, anna, 0, OP (LOCK, lock, &request)));
+        assert_code (apply_for (fx, ben, 0, OP (LOCK, lock, &request)),
+                     secret ? DFS_EPERM : DFS_EINUSE);
+        assert_int_equal (namespace_filter_touched (fx->ns, ben, &inode, 1), !secret);
+    }
+}
+
 /* Only the top of a removed tree is reported, and ben may have cached paths through it.
  */
 static void the_feed_reports_a_removed_way_to_a_share (void **state)
@@ -501,6 +530,7 @@ int main (void)
         TEST (a_walk_must_end_at_the_checked_place),
         TEST (a_user_finds_only_readable_deleted_files),
         TEST (the_feed_hides_private_changes),
+        TEST (a_removed_lock_file_keeps_its_permissions),
         TEST (the_feed_reports_a_removed_way_to_a_share),
         TEST (a_folder_object_needs_access_to_its_directory),
         TEST (a_key_lookup_below_a_file_is_a_bad_path),
