@@ -197,7 +197,9 @@ test_expect_success FUSE,ACL,rsync 'the copies of cp -p, gzip and rsync on a lap
         on_laptop sh -c "cd laptop/$user/$user && cp -p f copy && gzip z && cp -a d tree && rsync -a d/ synced && cp -a link link2 &&
             cp -p .at/$user-copies/f old && cp f plain && touch -r f plain && chown 4000:4000 plain" &&
         (cd m/p/open/$user && test "$(stat -c %g:%a copy z.gz old tree/f synced/f tree synced | uniq | xargs)" = "2000:660 2000:770" &&
-            test "$(stat -c %g plain)" != 2000) && umount laptop/$user || return 1
+            test "$(stat -c %g plain)" != 2000) &&
+        on_laptop sh -c "cd laptop/$user/$user && mkdir -m 770 e && perl -e \"opendir E, q(e); opendir D, q(d); utime 1e9, 1e9, q(e) or die\"" &&
+        test "$(stat -c %g m/p/open/$user/e)" != 2000 && umount laptop/$user || return 1
     done
 '
 

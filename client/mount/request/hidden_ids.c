@@ -83,13 +83,26 @@ static bool is_copy (const source_t *copy, const source_t *source)
            copy->process_group == source->process_group;
 }
 
+/* A process that has read an entry updates it, and must not regroup it after an
+ * unrelated one with the same time. The caller holds the lock. */
+static bool is_updated (const source_t *copy)
+{
+    const source_t *source;
+
+    TAILQ_FOREACH (source, &sources, link)
+    if (source->inode == copy->inode && !source->origin.time_id &&
+        source->process == copy->process)
+        return true;
+    return false;
+}
+
 static bool take_source (const source_t *copy, source_t *out)
 {
     pthread_mutex_lock (&lock);
     source_t *source = TAILQ_FIRST (&sources);
     while (source && !is_copy (copy, source))
         source = TAILQ_NEXT (source, link);
-    const bool found = source != NULL;
+    const bool found = source && !is_updated (copy);
     if (found) {
         *out = *source;
         forget (source);
