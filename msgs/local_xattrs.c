@@ -76,13 +76,12 @@ int local_xattrs_list (int fd, const char *path, xattr_set_t *set)
                           : error;
 }
 
-uint32_t local_mode_without_acl (int fd, const char *path, uint32_t mode)
+int local_mode_without_acl (int fd, uint32_t mode, uint32_t *result)
 {
     xattr_set_t set = {0};
+    const int error = local_xattrs_read (fd, NULL, XATTR_ACL_ACCESS, &set);
 
-    if (local_xattrs_read (fd, path, XATTR_ACL_ACCESS, &set) != 0)
-        mode &= ~0077u;
-    mode = xattr_set_mode_without_acl (&set, mode);
+    *result = xattr_set_mode_without_acl (&set, error ? mode & ~0077u : mode);
     xattr_set_clear (&set);
-    return mode;
+    return error;
 }

@@ -14,8 +14,8 @@ int local_xattrs_read (int fd, const char *path, const char *name, xattr_set_t *
 /* Adds the ACLs to SET, and the other attributes with empty values. Returns an errno
  * value only if an ACL is unreadable. */
 int local_xattrs_list (int fd, const char *path, xattr_set_t *set);
-/* Works like xattr_set_mode_without_acl. If the ACL is unreadable, only the owner keeps
- * access. */
-uint32_t local_mode_without_acl (int fd, const char *path, uint32_t mode);
+/* Works like xattr_set_mode_without_acl. If the ACL is unreadable, this returns an
+ * errno value, and only the owner keeps access. */
+int local_mode_without_acl (int fd, uint32_t mode, uint32_t *result);
 
 #endif

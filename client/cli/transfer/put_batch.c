@@ -43,10 +43,12 @@ void put_batch_clear (put_batch_t *self)
 static uint32_t input_mode (int fd)
 {
     struct stat st;
+    uint32_t mode;
 
-    return fstat (fd, &st) == 0 && S_ISREG (st.st_mode)
-               ? local_mode_without_acl (fd, NULL, st.st_mode & 01777) | DFS_MODE_IF_NEW
-               : UINT32_MAX;
+    if (fstat (fd, &st) < 0 || !S_ISREG (st.st_mode))
+        return UINT32_MAX;
+    local_mode_without_acl (fd, st.st_mode & 01777, &mode);
+    return mode | DFS_MODE_IF_NEW;
 }
 
 void put_batch_add (put_batch_t *self, const char *source, int fd, const char *dest,

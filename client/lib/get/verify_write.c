@@ -51,9 +51,10 @@ int target_init (target_t *self, const char *path, int fd, dfs_error_t *err)
         return 0;
     }
     if (stat (path, &st) != 0)
-        return 0;
-    if (S_ISREG (st.st_mode) && lstat (path, &link) == 0 &&
-        !(S_ISLNK (link.st_mode) && is_descriptor (path))) {
+        return errno == ENOENT || errno == ELOOP ? 0 : fail_errno (err, "%s", path);
+    if (lstat (path, &link) != 0)
+        return errno == ENOENT ? 0 : fail_errno (err, "%s", path);
+    if (S_ISREG (st.st_mode) && !(S_ISLNK (link.st_mode) && is_descriptor (path))) {
         if (!S_ISLNK (link.st_mode))
             return 0;
         self->real = realpath (path, NULL);

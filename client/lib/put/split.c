@@ -38,7 +38,8 @@ static int take_stat (source_t *self, dfs_error_t *err)
         return 0;
     }
     /* The copy has neither the owner, which the set-ID bits need, nor the ACL. */
-    self->mode = local_mode_without_acl (self->fd, NULL, st.st_mode & 01777);
+    if ((errno = local_mode_without_acl (self->fd, st.st_mode & 01777, &self->mode)))
+        return fail_errno (err, "read the ACL");
     self->mtime_ns = filetime_pack (st.st_mtim);
     self->inode = st.st_ino;
     self->size = (uint64_t)st.st_size;

@@ -42,7 +42,9 @@ static int describe_upload (size_t i, int fd, archive_attributes_t *out, void *a
     struct stat named;
     int rc = 0;
 
-    if ((errno = local_stat (fd, "", NULL, self->job->kept & KEEP_XATTRS, &from)) != 0)
+    if ((errno = local_stat (fd, "", NULL, self->job->kept & KEEP_XATTRS, &from)) !=
+            0 ||
+        (errno = from.error) != 0)
         rc = fail_errno (err, "%s", path);
     else if (from.type != DFS_FILE ||
              ((*self->items[i]->step.from.path || !self->job->options.follow_from) &&
@@ -140,7 +142,7 @@ static int check_target (const tree_job_t *self, tree_item_t *item)
     struct stat st;
 
     if (lstat (item->dest, &st) < 0)
-        return 0;
+        return errno == ENOENT ? 0 : fail_errno (&item->error, "%s", item->dest);
     if (self->options.no_replace || S_ISDIR (st.st_mode))
         return item->error.code = S_ISDIR (st.st_mode) ? DFS_EISDIR : DFS_EEXIST;
     if (S_ISREG (st.st_mode) || (self->options.follow_to && !*item->step.to.path))
