@@ -146,9 +146,6 @@ test_expect_success 'the repeated command makes no nested copy, and finishes onc
     dfs-client --user anna mv /b /acme/b && ! exists /b && ! exists /acme/b/b && reads_as /acme/b/sub/small changed
 '
 
-have_USER_XATTRS () {
-    touch xattr.probe && setfattr -n user.probe xattr.probe
-}
 test_expect_success USER_XATTRS 'mv also keeps a file that only gets an extended attribute' '
     dfs-client --user anna cp -r /tree /x && cp -p tree/sub/small tagged && setfattr -n user.tag -v late tagged &&
     dfs-client admin limit anna --read 64KiB && { dfs-client --user anna mv /x /acme/x 2>err & } && wait_until 30 has_temporary /acme &&

@@ -47,6 +47,9 @@ have_MOUNT () { test -x "$builddir/client/dfs-mount"; }
 have_FUSE () { test_have_prereq MOUNT,NAMESPACES && true <>/dev/fuse; }
 have_STRACE () { test_have_prereq strace && strace -o /dev/null true; }
 have_MANY_FILES () { prlimit --nofile=4096 true; }
+have_USER_XATTRS () {
+    touch xattr.probe && setfattr -n user.probe xattr.probe
+}
 have_ACL () {
     test_have_prereq setfacl,setfattr && touch "$SHARNESS_TEST_DIRECTORY/acl" && setfacl -m u:1:r "$SHARNESS_TEST_DIRECTORY/acl"
 }

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Fails the requests of libdfs to the brokers, in every process that has preloaded inject.c."""
+"""Fails requests to the brokers (inject.c), and local system calls and helper programs (local_calls.c)."""
 import ctypes
+import errno
 import mmap
 import os
 
 DFS_EPERM, DFS_EQUOTA, DFS_ETIMEOUT = -10, -11, -15
 PATHS = "placed", "carried", "tentative", "lock_queries"
+LOCAL_CLIENT = 'LD_PRELOAD="$LD_PRELOAD $builddir/t/sweep/local_calls.so" dfs-client '
 
 
 class Plan(ctypes.Structure):
@@ -24,10 +26,11 @@ class BrokerFaults:
         "denial": (DFS_EPERM, False),
         "no-space": (DFS_EQUOTA, False),
     }
+    offset = 0  # of the plan in its file
 
     def __init__(self) -> None:
         with open(os.environ["DFS_SWEEP_PLAN"], "r+b") as file:
-            self.plan = Plan.from_buffer(mmap.mmap(file.fileno(), 0))
+            self.plan = Plan.from_buffer(mmap.mmap(file.fileno(), 0), self.offset)
 
     def start(self, failure: str = "", first: int = 0, last: int = 0) -> None:
         """Restarts the count, and fails the requests `first` to `last`, which are counted from 1."""
@@ -51,3 +54,18 @@ class BrokerFaults:
     def failed_request(self) -> str:
         """Describes the first request that has failed since the start, or returns an empty string."""
         return str(self.plan.kind.decode())
+
+
+class FileFaults(BrokerFaults):
+    """Fails the system calls on local files of a command that begins with LOCAL_CLIENT."""
+
+    failures = {"io-error": (errno.EIO, False), "denial": (errno.EACCES, False), "no-space": (errno.ENOSPC, False)}
+    offset = 1024
+
+
+class HelperFaults(BrokerFaults):
+    """Fails the helper programs of a command that begins with LOCAL_CLIENT."""
+
+    # The exit status or 0 for SIGKILL, and whether the helper does its work first.
+    failures = {"error": (1, False), "late-error": (1, True), "killed": (0, False), "killed-late": (0, True)}
+    offset = 2048

@@ -2,7 +2,7 @@
 # Runs the failure sweep from a shell test. Source this file after cluster.sh.
 
 DFS_SWEEP_PLAN=$PWD/sweep-plan DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0
-export DFS_SWEEP_PLAN DFS_LIBRARY
+export DFS_SWEEP_PLAN DFS_LIBRARY builddir
 truncate -s 4096 "$DFS_SWEEP_PLAN" && chmod a+rw "$DFS_SWEEP_PLAN"
 sweep_sanitizer=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 

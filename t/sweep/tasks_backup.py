@@ -4,6 +4,7 @@ import json
 
 import dfs
 from engine import Place, Task, main
+from faults import LOCAL_CLIENT, BrokerFaults, HelperFaults
 from state import digest, query, read
 
 RESTIC = "restic -r repo -p ../password --no-cache --no-lock"
@@ -41,9 +42,14 @@ def restored(place: Place) -> Facts:
     return facts
 
 
-main([
-    Task("run", schedule, lambda place: place.shell("DFS_BACKUP_DIR=$PWD/own dfs-client backup run -q"), complete_backup),
-    Task("restore", new_cluster,
-         lambda place: place.shell("dfs-client backup restore -q --config new/cluster.cfg --password-file ../password ../repo", "admin"),
-         restored, cleanup=lambda place: place.shell("dfs-cluster stop new", "admin")),
-])
+def tasks(suffix: str, injector: type, client: str) -> list[Task]:
+    return [
+        Task("run" + suffix, schedule, lambda place: place.shell(f"DFS_BACKUP_DIR=$PWD/own {client}backup run -q"), complete_backup,
+             injector=injector),
+        Task("restore" + suffix, new_cluster,
+             lambda place: place.shell(client + "backup restore -q --config new/cluster.cfg --password-file ../password ../repo", "admin"),
+             restored, cleanup=lambda place: place.shell("dfs-cluster stop new", "admin"), injector=injector),
+    ]
+
+
+main(tasks("", BrokerFaults, "dfs-client ") + tasks("-restic", HelperFaults, LOCAL_CLIENT))
