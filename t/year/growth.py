@@ -109,6 +109,9 @@ def check_growth(months):
     for key in sorted(months[-1]):
         values = [month.get(key, 0) for month in months]
         note(f"{key}: {' '.join(map(str, values))}")
+        if key in ("memory desktop", "memory laptop"):  # A mount has a pool of up to 64 threads, each with a buffer for one write.
+            threads = [month[key.replace("memory", "threads")] for month in months]
+            values = [value - (count - threads[0]) * MIB for value, count in zip(values, threads)]
         if values[-1] > LIMITS[key] if key in LIMITS else len(values) >= 10 and grows(key, values):
             grown.append(f"{key} {values}")
     require(not grown, f"growth: {'; '.join(grown)}")
