@@ -33,19 +33,20 @@ typedef struct volume {
     uint64_t size;       /* the file is at least so long, and exactly if FINAL is set */
     uint64_t last_batch; /* the offset of its last durable batch; 0: not known */
     bool final;
-    uint64_t punched;    /* bytes below END given back to the file system */
-    uint64_t live_bytes; /* of entries in the index */
-    uint64_t live_count; /* places that index entries name */
-    uint64_t allocated;  /* up to here space is allocated ahead; 0: not known */
-    uint64_t zeroed;     /* zeros were written ahead of END up to this offset */
-    uint64_t small_run;  /* bytes of the small commits since a large one or a trim */
-    uint64_t idle_end;   /* END at the keeper's last turn */
-    unsigned idle_turns; /* the keeper's turns since END changed */
-    uint64_t carried;    /* bytes of notes that compaction brought: still wanted */
-    bool scattered;      /* its file system cannot allocate space ahead */
-    bool bad;            /* do not compact: something in it cannot be read */
-    bool checked;        /* its header was read */
-    bool stuck;          /* compacted as far as it goes, for now */
+    uint64_t punched;     /* bytes below END given back to the file system */
+    uint64_t live_bytes;  /* of entries in the index */
+    uint64_t live_count;  /* places that index entries name */
+    uint64_t allocated;   /* up to here space is allocated ahead; 0: not known */
+    uint64_t zeroed;      /* zeros were written ahead of END up to this offset */
+    uint64_t small_run;   /* bytes of the small commits since a large one or a trim */
+    uint64_t idle_end;    /* END at the keeper's last turn */
+    unsigned idle_turns;  /* the keeper's turns since END changed */
+    uint64_t carried;     /* bytes of notes that compaction brought: still wanted */
+    bool scattered;       /* its file system cannot allocate space ahead */
+    bool bad;             /* do not compact: something in it cannot be read */
+    bool has_lost;        /* a replica has left it since the disk was opened */
+    bool checked;         /* its header was read */
+    bool stuck;           /* compacted as far as it goes, for now */
     uint64_t stuck_count; /* LIVE_COUNT at that time */
     volume_scrub_t scrub;
     uint64_t cursor;     /* where its compaction goes on; 0: not begun */
@@ -533,7 +534,7 @@ void *keeper_main (void *arg);
 int64_t disk_reclaim (disk_t *self, uint64_t before, uint64_t enough, dfs_error_t *err);
 /* Takes one sparse volume with a number under BELOW, moves about BUDGET bytes out of it
  * and removes it when it is empty. Returns 1 when it did something, 0 when no volume is
- * worth it, negative. NOT locked. */
+ * worth it, negative. A LIVE_PERCENT of 0 suits a disk with ample space. NOT locked. */
 int disk_compact (disk_t *self, uint64_t budget, unsigned live_percent, uint32_t below,
                   dfs_error_t *err);
 /* Reads CHUNK, checks its CRCs, and writes it into the extent at OFFSET of the volume

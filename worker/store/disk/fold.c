@@ -51,6 +51,12 @@ static void put (disk_t *self, const copykey_t *key, const entry_t *old,
         account_entry (self, old, -1);
     if (entry)
         account_entry (self, entry, 1);
+    if (old &&
+        (!entry || entry->state == ENTRY_GHOST || entry->volume != old->volume)) {
+        volume_t *left = volume_find (self, old->volume);
+        if (left)
+            left->has_lost = true;
+    }
     if (old && entry && old->state == ENTRY_DROPPED && entry->state == ENTRY_LIVE) {
         unstick (self, entry->volume);
         unstick (self, entry->seal_volume);

@@ -48,6 +48,13 @@ static uint64_t held_bytes (const disk_t *disk, const volume_t *vol)
     return vol->end > vol->punched ? vol->end - vol->punched : 0;
 }
 
+/* VOL is compacted if a smaller percentage of it is live. Without deletions, the rest
+ * is the padding of batches, which must not cause a rewrite of all new data. */
+static unsigned threshold (const disk_t *disk, const volume_t *vol, unsigned requested)
+{
+    return requested ? requested : vol->has_lost && !disk->copy_on_write ? 80 : 50;
+}
+
 static bool worth_it (const disk_t *disk, const volume_t *vol, unsigned live_percent,
                       uint32_t below)
 {
@@ -56,7 +63,8 @@ static bool worth_it (const disk_t *disk, const volume_t *vol, unsigned live_per
         return false;
     if (vol->cursor || vol->live_count == 0)
         return true;
-    return vol->live_bytes * 100 < held_bytes (disk, vol) * live_percent;
+    return vol->live_bytes * 100 <
+           held_bytes (disk, vol) * threshold (disk, vol, live_percent);
 }
 
 /* The active volume is not compacted; when enough of it is dead, another one takes its
@@ -69,7 +77,8 @@ static void leave_sparse (disk_t *disk, unsigned live_percent)
     uint64_t held = vol ? held_bytes (disk, vol) : 0;
     uint64_t wanted = vol ? vol->live_bytes + vol->carried : 0;
     bool roll = vol && vol->inflight == 0 && !vol->bad && held >= wanted + ROLL_MIN &&
-                wanted * 100 < held * live_percent && disk_writable (disk, NULL) == 0;
+                wanted * 100 < held * threshold (disk, vol, live_percent) &&
+                disk_writable (disk, NULL) == 0;
     dfs_error_t err = {0};
     int rc = roll ? volume_roll (disk, &err) : DFS_OK;
     /* The previous volume waits for the first batch of the new one. A crash or a full

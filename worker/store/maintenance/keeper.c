@@ -21,8 +21,7 @@
 #define ROOM_MIN         (128 * MIB)
 #define ROOM_MAX_SHARE   4 /* … but a small disk may be filled to three quarters */
 #define COMPACT_RATE     (32 * MIB)
-#define COMPACT_PERCENT  80 /* volumes of which less is live are compacted */
-#define HOLES_PERCENT    50 /* the same, where holes count as waste and space is ample */
+#define CROWDED_PERCENT  80 /* for compacting a disk that fills up or has no holes */
 #define SCRUB_EVERY      (30ULL * 24 * 3600 * SEC)
 #define ROUND_EVERY      (3600 * SEC) /* a fresh copy waits so long for its first check */
 #define SAVE_EVERY       (60 * SEC)   /* a crash repeats so much of the scrub */
@@ -180,11 +179,10 @@ static void tend (disk_t *self, const clock_watch_t *clock, uint64_t since, bool
     pthread_mutex_lock (&self->lock);
     uint64_t capacity = disk_capacity (self);
     bool crowded = self->no_holes || self->used > capacity / 100 * 85;
-    const unsigned percent =
-        self->copy_on_write && !crowded ? HOLES_PERCENT : COMPACT_PERCENT;
     volume_trim_idle (self);
     pthread_mutex_unlock (&self->lock);
     uint64_t budget = rate / SEC * since + rate % SEC * since / SEC;
+    const unsigned percent = crowded ? CROWDED_PERCENT : 0;
     if (disk_compact (self, budget, percent, UINT32_MAX, &err) < 0)
         log_warn ("compaction_failed", "disk=%s err=\"%s\"", self->dir, err.text);
     uint64_t scrub_rate = __atomic_load_n (&config->scrub_rate, __ATOMIC_RELAXED);
