@@ -69,20 +69,6 @@ void maintenance_role_changed (links_t *links)
 
 /* --- entries from the configuration --- */
 
-/* A removed worker is not added again, but a worker with a different key may reuse its
- * name. */
-static bool was_removed (const registry_t *self, const Dfs__Member *member)
-{
-    for (size_t i = 0; i < self->directory->n_members; i++) {
-        const Dfs__Member *m = self->directory->members[i];
-        if (m->role == member->role && m->removed &&
-            strcmp (m->name, member->name) == 0 && m->key.len == member->key.len &&
-            memcmp (m->key.data, member->key.data, m->key.len) == 0)
-            return true;
-    }
-    return false;
-}
-
 static void propose_seed (links_t *links)
 {
     if (!founding_is_allowed (links)) {
@@ -157,7 +143,8 @@ static void propose_members (links_t *links, arena_t *arena)
             log_warn ("member_not_added", "name=%s err=\"%s\"", node->name, err.text);
             continue;
         }
-        if (was_removed (links->registry, set.member))
+        /* A worker with a different key may reuse the name of a removed one. */
+        if (registry_key_removed (links->registry, node->name, set.member->key))
             continue;
         id++;
         log_info ("member_added", "name=%s id=%u", node->name, set.member->id);

@@ -138,6 +138,19 @@ bool registry_worker_removed (const registry_t *self, const char *name)
     return by_name (self->removed_names, name) != NULL;
 }
 
+bool registry_key_removed (const registry_t *self, const char *name,
+                           ProtobufCBinaryData key)
+{
+    for (size_t i = 0; i < self->directory->n_members; i++) {
+        const Dfs__Member *m = self->directory->members[i];
+        if (m->role == DFS__MEMBER_ROLE__MEMBER_WORKER && m->removed &&
+            strcmp (m->name, name) == 0 && m->key.len == key.len &&
+            (key.len == 0 || memcmp (m->key.data, key.data, key.len) == 0))
+            return true;
+    }
+    return false;
+}
+
 const Dfs__Member *registry_worker_by_id (const registry_t *self, uint32_t id)
 {
     return map_get (self->workers, id);

@@ -58,6 +58,9 @@ void registry_refresh (links_t *links);
 const Dfs__Member *registry_worker (const registry_t *self, const char *name);
 /* Returns true if a worker with this name was removed. */
 bool registry_worker_removed (const registry_t *self, const char *name);
+/* Returns true if a worker with this name and KEY, which may be empty, was removed. */
+bool registry_key_removed (const registry_t *self, const char *name,
+                           ProtobufCBinaryData key);
 const Dfs__Member *registry_worker_by_id (const registry_t *self, uint32_t id);
 const Dfs__User *registry_user (const registry_t *self, const char *name);
 const Dfs__User *registry_user_by_id (const registry_t *self, uint32_t id);

@@ -8,6 +8,7 @@
 #include "broker/links/membership/founding.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/upgrade.h"
+#include "broker/links/proposals/pending.h"
 #include "broker/links/transport/dispatch.h"
 #include "broker/links/transport/hello.h"
 #include "broker/links/transport/locality.h"
@@ -195,6 +196,28 @@ static bool registration_pending (const links_t *self, const char *name)
             !registry_worker_removed (self->registry, name));
 }
 
+/* Refuses a worker that has the key of the keys directory, but not that of MEMBER. If
+ * the log does not know this key, a restore has undone the replacement of MEMBER. The
+ * leader then removes MEMBER again, after which it registers the successor. */
+static int refuse_successor (links_t *self, const job_t *job, Dfs__Member member,
+                             dfs_error_t *err)
+{
+    const ProtobufCBinaryData key = {32, (uint8_t *)(uintptr_t)job->from.key};
+    Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
+
+    if (registry_key_removed (self->registry, member.name, key))
+        return fail (err, DFS_EAUTH, "worker %s is registered with a different key",
+                     member.name);
+    if (self->leads && self->pending->internal_members == 0) {
+        log_warn ("member_replaced", "name=%s id=%u", member.name, member.id);
+        member.has_removed = member.removed = true;
+        set.member = &member;
+        pending_propose_internal (self, &set.base, NULL, false);
+    }
+    return fail (err, DFS_EUNAVAIL, "the new key of worker %s is not registered yet",
+                 member.name);
+}
+
 static int check_worker (links_t *self, const job_t *job, const Dfs__Member **member,
                          dfs_error_t *err)
 {
@@ -228,8 +251,7 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
         return fail (err, DFS_EAUTH, "%s is not a worker of this cluster", hello->name);
     if (job->from.has_key && (!(*member)->has_key || (*member)->key.len != 32 ||
                               memcmp ((*member)->key.data, job->from.key, 32) != 0))
-        return fail (err, DFS_EAUTH, "worker %s is registered with a different key",
-                     hello->name);
+        return refuse_successor (self, job, **member, err);
     if (!hello->bucket != !(*member)->bucket)
         return fail (err, DFS_ECONFIG,
                      "worker %s is registered %s a bucket, which cannot change: "

@@ -48,8 +48,29 @@ static char *tls_path (const request_t *self, size_t file)
 static int find_user (const dfs_user_t *user, void *found)
 {
     if (!user->removed && strcmp (user->name, USER) == 0)
-        *(dfs_user_t *)found = (dfs_user_t){.name = USER, .gateway = user->gateway};
+        *(dfs_user_t *)found = (dfs_user_t){
+            .name = USER, .gateway = user->gateway, .disabled = user->disabled};
     return 0;
+}
+
+/* Restored metadata can have the key of a replaced host instead of the local one. Such
+ * a key is revoked, and the local one is deleted, so that the user gets a new key. */
+static int drop_rejected_key (dfs_t *dfs, const cluster_t *cluster, dfs_error_t *err)
+{
+    const dfs_options_t options = {.config = cluster->path, .user = USER};
+    dfs_t *gateway = dfs_open (&options, err);
+    int rc = gateway ? DFS_OK : err->code;
+
+    dfs_close (&gateway);
+    if (rc != DFS_EAUTH)
+        return rc;
+    /* Keys from the keys directory have no machine label. */
+    if ((rc = dfs_user_forget (dfs, USER, "", err)) < 0 && rc != DFS_ENOENT)
+        return rc;
+    keys_forget (cluster->keys_dir, "user", USER);
+    tool_say ("the cluster rejects the key of the user " USER
+              ", which gets a new one; 'dfs-cluster apply' restarts other gateways\n");
+    return DFS_OK;
 }
 
 static int ensure_user (const cluster_t *cluster, dfs_error_t *err)
@@ -64,6 +85,9 @@ static int ensure_user (const cluster_t *cluster, dfs_error_t *err)
     if (rc == 0 && user.name && !user.gateway)
         rc = fail (err, DFS_EEXIST,
                    "the user " USER " exists, but is not a gateway user");
+    if (rc == 0 && user.name && !user.disabled &&
+        keys_load_secret (cluster->keys_dir, "user", USER, &key, NULL) == 0)
+        rc = drop_rejected_key (dfs, cluster, err);
     if (rc == 0 && (!user.name || keys_load_secret (cluster->keys_dir, "user", USER,
                                                     &key, NULL) < 0)) {
         const dfs_user_options_t options = {.gateway = true, .here = true};
