@@ -27,6 +27,20 @@ test_expect_success 'share --all and --reach' '
     dfs-client share --reach admin --json >out && rows_are "/ manage" "" path right && test_must_fail dfs-client share --reach nobody
 '
 
+test_expect_success 'a command that takes access away names the shares that remain' '
+    dfs-client mkdir -p /old/a/b /old/c && dfs-client share --write /old anna ben && dfs-client share /old/a/b staff &&
+    dfs-client unshare --dry-run /old anna 2>err && grep "remain for anna (1): staff has read permission on /old/a/b" err &&
+    dfs-client unshare /old anna ben 2>err && grep "remain for anna" err && ! grep ben err &&
+    dfs-client share --private /old/a 2>err && grep "staff has read permission on /old/a/b" err &&
+    dfs-client share --private --write /old/c staff 2>err && test_must_be_empty err &&
+    dfs-client share /old/c anna 2>err && grep "anna still has write permission" err
+'
+
+test_expect_success 'it admits that a manager cannot check a private subdirectory' '
+    dfs-client share --manage /old ben && dfs-client --user ben unshare /old anna 2>err &&
+    grep "not all were checked" err && ! grep -e staff -e /old/ err && dfs-client rm -r /old
+'
+
 test_expect_success 'whoami' '
     dfs-client whoami | grep "role  *administrator" && dfs-client whoami --json --user anna >out &&
     test "$(json name out) $(json role out) $(json groups.0 out)" = "anna user staff"

@@ -123,9 +123,9 @@ const tool_verb_t access_verbs[] = {
      .checks_operands = true,
      .description = "Revoke the permission that was granted to each WHO on the "
                     "directory PATH. The command warns if WHO still has access through "
-                    "a group or a parent directory. With --private, --enforce-modes or "
-                    "--anonymous, WHO "
-                    "is optional. WHO can also be the name of a download link.",
+                    "a group, a parent directory or the share of a subdirectory. With "
+                    "--private, --enforce-modes or --anonymous, WHO is optional. WHO "
+                    "can also be the name of a download link.",
      .details =
          "--dry-run lists the permissions and the download links that would end. Only "
          "an administrator sees the links of other users.",

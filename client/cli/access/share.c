@@ -426,8 +426,12 @@ int verb_share (tool_call_t *call)
         rc = dfs_share (dfs, path, call->operands[1 + i], right, &err);
     if (rc == 0 && n > 0)
         share_warn_of_private_files (dfs, path);
-    if (rc == 0 && args->make_private)
+    for (int i = 0; rc == 0 && i < n; i++)
+        share_warn_of_higher (dfs, path, call->operands[1 + i], right);
+    if (rc == 0 && args->make_private) {
+        share_warn_of_subdirectories (dfs, path, NULL);
         share_warn_of_mounts (dfs, path);
+    }
     int status = rc < 0 ? tool_fail (path, &err) : 0;
     dfs_close (&dfs);
     free (path);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The warning searches a bounded part of the tree for one example. */
+/* Each warning searches a bounded part of the tree for one example. */
 #include "client/cli/access/share_modes.h"
 
 #include <stdlib.h>
@@ -9,9 +9,11 @@
 #include "client/cli/access/losses.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
+#include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
+#include "common/memory.h"
 
 enum { ENTRIES_MAX = 100000 };
 
@@ -72,6 +74,98 @@ void share_warn_of_private_files (dfs_t *dfs, const char *path)
     free (found);
     free (self.found);
     free (self.skipped);
+}
+
+typedef struct shared_dirs {
+    const char *top;
+    char **paths;
+    size_t n, cap, entries;
+    bool partial;
+} shared_dirs_t;
+
+static int note_shared (const char *rel, const dfs_stat_t *, const tree_entry_t *extra,
+                        void *arg)
+{
+    shared_dirs_t *self = arg;
+
+    if (extra->shares && !extra->denied) {
+        ARRAY_GROW (self->paths, self->cap, self->n);
+        self->paths[self->n++] = path_join (self->top, rel);
+    }
+    self->partial |= extra->denied;
+    return ++self->entries > ENTRIES_MAX;
+}
+
+typedef struct holder {
+    const char *who; /* NULL: any user or group */
+    const char *dir;
+    char *example;
+    size_t n;
+} holder_t;
+
+static int count_grant (const dfs_grant_t *grant, void *arg)
+{
+    holder_t *self = arg;
+
+    if ((!self->who || grant->counts) && self->n++ == 0)
+        self->example = memory_printf ("%s has %s permission on %s", grant->who,
+                                       permission_names[grant->right], self->dir);
+    return 0;
+}
+
+static void warn_of_holder (dfs_t *dfs, shared_dirs_t *dirs, const char *who)
+{
+    holder_t self = {.who = who};
+
+    for (size_t i = 0; i < dirs->n; i++) {
+        self.dir = dirs->paths[i];
+        dirs->partial |= dfs_rights (dfs, self.dir, who, &(dfs_rights_t){0},
+                                     count_grant, &self, NULL) < 0;
+    }
+    if (self.n == 0)
+        return;
+    char *example = tool_shown (self.example), *top = tool_quoted (dirs->top);
+    tool_error (dirs->top,
+                "warning: shares of subdirectories remain%s%s (%zu): %s; 'dfs-client "
+                "share --all %s' lists them",
+                who ? " for " : "", who ? who : "", self.n, example, top);
+    free (top);
+    free (example);
+    free (self.example);
+}
+
+void share_warn_of_subdirectories (dfs_t *dfs, const char *path, char **names)
+{
+    shared_dirs_t dirs = {.top = path};
+
+    if (list_with_extra (dfs, path, &(dfs_list_options_t){.recursive = true},
+                         note_shared, &dirs, &(dfs_error_t){0}) != 0)
+        dirs.partial = true;
+    if (!names)
+        warn_of_holder (dfs, &dirs, NULL);
+    for (; names && *names; names++)
+        warn_of_holder (dfs, &dirs, *names);
+    if (dirs.partial)
+        tool_error (path, "warning: shares of subdirectories remain in force, and not "
+                          "all were checked; an administrator can list them with "
+                          "'dfs-client share --all'");
+    path_free (dirs.paths, (int)dirs.n);
+}
+
+void share_warn_of_higher (dfs_t *dfs, const char *path, const char *who,
+                           enum dfs_right right)
+{
+    dfs_rights_t rights = {0};
+    char *quoted = tool_quoted (path), *quoted_who = tool_quoted (who);
+
+    if (dfs_rights (dfs, path, who, &rights, NULL, NULL, NULL) == 0 &&
+        rights.right > right)
+        tool_error (path,
+                    "%s still has %s permission here; 'dfs-client share %s --why %s' "
+                    "shows its origin",
+                    who, permission_names[rights.right], quoted, quoted_who);
+    free (quoted_who);
+    free (quoted);
 }
 
 void share_warn_of_mounts (dfs_t *dfs, const char *path)

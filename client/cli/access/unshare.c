@@ -9,23 +9,7 @@
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
-#include "client/tool/output.h"
 #include "client/tool/paths.h"
-
-/* A permission can also come from a group or from a directory above. */
-static void warn_remaining (dfs_t *dfs, const char *path, const char *who)
-{
-    dfs_rights_t rights = {0};
-    char *quoted = tool_quoted (path), *quoted_who = tool_quoted (who);
-
-    if (dfs_rights (dfs, path, who, &rights, NULL, NULL, NULL) == 0 && rights.right)
-        tool_error (path,
-                    "%s still has %s permission here; 'dfs-client share %s --why %s' "
-                    "shows its origin",
-                    who, permission_names[rights.right], quoted, quoted_who);
-    free (quoted_who);
-    free (quoted);
-}
 
 static int revoke_all (dfs_t *dfs, const char *path, char **names, bool inherit,
                        dfs_error_t *err)
@@ -35,7 +19,7 @@ static int revoke_all (dfs_t *dfs, const char *path, char **names, bool inherit,
     for (char **name = names; rc == 0 && *name; name++)
         rc = dfs_share (dfs, path, *name, DFS_RIGHT_NONE, err);
     for (char **name = names; rc == 0 && *name; name++)
-        warn_remaining (dfs, path, *name);
+        share_warn_of_higher (dfs, path, *name, DFS_RIGHT_NONE);
     return rc;
 }
 
@@ -74,6 +58,8 @@ int verb_unshare (tool_call_t *call)
     if (rc == 0 && (*names || args->inherit))
         rc = args->dry_run ? losses_of_unshare (dfs, path, names, args->inherit, &err)
                            : revoke_all (dfs, path, names, args->inherit, &err);
+    if (rc == 0 && *names)
+        share_warn_of_subdirectories (dfs, path, names);
     if (rc == 0 && args->modes)
         rc = share_stop_enforcing (dfs, path, args->dry_run, &err);
     if (args->dry_run)
