@@ -83,6 +83,15 @@ test_expect_success 'the printed remedy also works for a key that shares its nam
     dfs-client --user nightly cat /bens/diary
 '
 
+test_expect_success 'a transfer and the preview of a removal name the bucket policies that end' '
+    dfs-client mkdir /site && dfs-client admin user add --here kim && dfs-client share --manage /site kim &&
+    s3_key site --user kim --manage --dir /site && s3_curl -X PUT "$s3/site?policy=" -d "{\"Statement\": [{\"Effect\": \"Allow\",
+        \"Principal\": \"*\", \"Action\": \"s3:GetObject\", \"Resource\": \"arn:aws:s3:::site/*\"}]}" &&
+    dfs-client admin user transfer kim ben 2>err && grep "/site: warning: the bucket policy stays with kim" err &&
+    dfs-client admin user remove --dry-run ben >out && ! grep "bucket policy" out &&
+    dfs-client admin user remove --dry-run kim | grep "/site (bucket policy)" && dfs-client admin user remove kim
+'
+
 test_expect_success 'an active owner passes on neither a secret nor a link' '
     leaver fay && dfs-client --user fay key add job && new_link fay folder /team &&
     dfs-client key set --owner admin job 2>err && grep "user invite job" err && test_must_fail dfs-client --user job cat /bens/diary &&

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/access/share_public.h"
 #include "client/cli/util/settings_scan.h"
 #include "client/lib/internal.h"
 #include "client/tool/admin/access_keys.h"
@@ -162,9 +163,14 @@ static int show_grant (const dfs_grant_t *grant, void *arg)
 static int show_grants (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err)
 {
     subject_t *self = arg;
+    dfs_rights_t rights = {0};
 
     self->path = path;
-    return dfs_rights (dfs, path, NULL, &(dfs_rights_t){0}, show_grant, self, err);
+    int rc = dfs_rights (dfs, path, NULL, &rights, show_grant, self, err);
+    if (rc == 0 && rights.is_public &&
+        (rc = share_public_is_by (dfs, path, self->name, err)) > 0)
+        losses_of_public (path, "bucket policy");
+    return rc < 0 ? rc : 0;
 }
 
 static int show_removal (dfs_t *dfs, subject_t *self, dfs_error_t *err)

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/cli/access/losses.h"
 #include "client/cli/util/settings_scan.h"
@@ -66,6 +67,18 @@ int share_public_show (dfs_t *dfs, const char *path, enum dfs_scope scope,
         tool_error (path, "warning: this directory is large, so only --all finds all "
                           "its public ACLs");
     return rc > 0 || rc == DFS_EVERSION ? 0 : rc;
+}
+
+int share_public_is_by (dfs_t *dfs, const char *path, const char *name,
+                        dfs_error_t *err)
+{
+    dfs_public_t policy;
+    int rc = dfs_public_get (dfs, path, &policy, err);
+
+    if (rc == 0)
+        rc = policy.by && strcmp (policy.by, name) == 0;
+    dfs_public_clear (&policy);
+    return rc;
 }
 
 int share_public_revoke (dfs_t *dfs, const char *path, bool recursive, bool dry_run,

@@ -22,5 +22,9 @@ int share_public_revoke_links (dfs_t *dfs, char **names, bool dry_run,
 
 extern const tool_option_t admin_links_options[];
 int admin_links (tool_call_t *call);
+/* Returns 1 if the user NAME has set the bucket policy of PATH, else 0 or a negative
+ * code. */
+int share_public_is_by (dfs_t *dfs, const char *path, const char *name,
+                        dfs_error_t *err);
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/cli/access/key_owners.h"
+#include "client/cli/access/share_public.h"
 #include "client/cli/access/users.h"
 #include "client/cli/owners/attributes.h"
 #include "client/cli/util/settings_scan.h"
@@ -36,9 +37,17 @@ static int note_grant (const dfs_grant_t *grant, void *arg)
 static int copy_share (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err)
 {
     handover_t *self = arg;
+    dfs_rights_t rights = {0};
 
     self->from_right = self->to_right = DFS_RIGHT_NONE;
-    int rc = dfs_rights (dfs, path, NULL, &(dfs_rights_t){0}, note_grant, self, err);
+    int rc = dfs_rights (dfs, path, NULL, &rights, note_grant, self, err);
+    if (rc == 0 && rights.is_public &&
+        (rc = share_public_is_by (dfs, path, self->from, err)) > 0)
+        tool_error (path,
+                    "warning: the bucket policy stays with %s, and works only while "
+                    "that user is active: to keep it, set it again as %s",
+                    self->from, self->to);
+    rc = rc < 0 ? rc : 0;
     if (rc == 0 && self->from_right > self->to_right &&
         (self->dry_run ||
          (rc = dfs_share (dfs, path, self->to, self->from_right, err)) == 0))
