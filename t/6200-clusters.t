@@ -35,6 +35,12 @@ test_expect_success 'no card makes an administrator of who was let in as another
     test_expect_code 4 away dfs-client admin cluster card --admin 2>err && cat err && grep -q "not an administrator" err && away dfs-client admin cluster card --admin boss >boss && test -s boss
 '
 
+test_expect_success 'a card for another user names the user that the cluster keeps' '
+    away dfs-client remote invite --admin chief | dfs-client remote add - >out 2>err && ! grep added out &&
+    grep "still act there as clusters.* to chief" err &&
+    away dfs-client remote invite | dfs-client remote add - 2>err && test_must_be_empty err && away dfs-client admin user remove chief
+'
+
 test_expect_success 'a tree comes with names, modes and times' '
     dfs-client cp -r away:/docs /docs >out && cat out && grep -q "^5 files copied" out &&
     same_names /docs && test $(wc -l <here) -gt 8 && dfs-client get -r /docs got && diff -r docs got

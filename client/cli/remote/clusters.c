@@ -3,13 +3,13 @@
  * clusters. */
 #include "client/cli/remote/clusters.h"
 
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "client/cli/remote/clusters_users.h"
-#include "client/cli/remote/mirror_admin.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/tool/token_input.h"
@@ -184,7 +184,7 @@ int verb_remote_invite (tool_call_t *call)
      * becomes a mirror, so it needs the user of dfs-link. */
     if (invite (dfs, args, name, &token, &err) < 0 ||
         dfs_rights (dfs, "/", name, &rights, NULL, NULL, &err) < 0 ||
-        (rights.admin && mirror_admin_ensure_user (dfs, &err) < 0))
+        (rights.admin && clusters_users_add_link (dfs, &err) < 0))
         status = tool_fail (name, &err);
     else {
         if (tool_common.json)
@@ -330,6 +330,24 @@ static void remove_unused_keys (const char *path, const Dfs__Invitation *invitat
     free (dir);
 }
 
+/* An existing configuration keeps its user, whose permissions may differ. */
+static void report_added (const char *name, const char *path, const char *user)
+{
+    char *selected = cluster_user (path);
+
+    if (selected && strcmp (selected, user) != 0)
+        tool_error (path,
+                    "warning: cluster %s was already added, and programs still act "
+                    "there as %s: to replace that user, change 'user' in this file to "
+                    "%s, and revoke the old key",
+                    name, selected, user);
+    else
+        tool_say (
+            "added cluster %s; to copy from it, try: dfs-client cp -r %s:/docs /docs\n",
+            name, name);
+    free (selected);
+}
+
 static int add_card (const char *operand, const char *as, bool users)
 {
     char *config = own_config (), *name = NULL, *path = NULL;
@@ -351,9 +369,7 @@ static int add_card (const char *operand, const char *as, bool users)
         if (path)
             remove_unused_keys (path, invitation);
     } else
-        tool_say (
-            "added cluster %s; to copy from it, try: dfs-client cp -r %s:/docs /docs\n",
-            name, name);
+        report_added (name, path, invitation->user);
     if (users && status == 0)
         status = clusters_users_admit (name);
     token_input_free (text);
@@ -411,15 +427,21 @@ int verb_remote_list (tool_call_t *call)
     return 0;
 }
 
-/* Deletes the files of a known cluster: the keys of its brokers, this cluster's key for
- * it, and its cluster.cfg. */
+/* Deletes the files of a known cluster: the keys of its brokers, this cluster's keys
+ * for it, and its cluster.cfg. */
 static int remove_files (const char *path, dfs_error_t *err)
 {
     cluster_t *cluster = cluster_load_client (path, NULL);
     char *dir = path_above (path);
 
     if (cluster && path_is_within (cluster->keys_dir, dir)) {
-        keys_forget (cluster->keys_dir, "user", cluster->user);
+        /* A later invitation may have added the key of another user. */
+        DIR *keys = opendir (cluster->keys_dir);
+        for (const char *name; keys && io_next_name (keys, &name, NULL) > 0;)
+            if (strncmp (name, "user-", strlen ("user-")) == 0)
+                unlinkat (dirfd (keys), name, 0);
+        if (keys)
+            closedir (keys);
         for (size_t i = 0; i < cluster->n_brokers; i++)
             keys_forget (cluster->keys_dir, "broker", cluster->brokers[i].name);
         rmdir (cluster->keys_dir);

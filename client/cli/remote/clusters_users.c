@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "client/cli/remote/clusters.h"
-#include "client/cli/remote/mirror_admin.h"
 #include "client/cli/util/preview.h"
+#include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/link/mirror_record.h"
 #include "client/link/remote_users.h"
@@ -19,6 +19,35 @@
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/config/cluster.h"
+
+/* That user is an administrator, so its key would outlive the revocation of a person's
+ * machine. A machine that has only joined therefore gets no key, and the invitation of
+ * a new user expires at once. */
+int clusters_users_add_link (dfs_t *dfs, dfs_error_t *err)
+{
+    char *config = clusters_config (NULL), *token = NULL;
+    cluster_t *cluster = cluster_load_client (config, err);
+
+    free (config);
+    if (!cluster)
+        return err->code;
+    const dfs_user_options_t options = {
+        .admin = true, .here = cluster->n_workers || cluster->n_links, .for_ns = 1};
+    const dfs_options_t as = {.config = tool_common.config, .user = CLUSTER_LINK_USER};
+    dfs_t *link_dfs = dfs_open (&as, NULL);
+    int rc =
+        link_dfs ? 0 : dfs_user_add (dfs, CLUSTER_LINK_USER, &options, &token, err);
+
+    if (rc == DFS_EEXIST) /* the user has keys only on other machines */
+        rc = options.here
+                 ? dfs_user_invite (dfs, CLUSTER_LINK_USER, &options, &token, err)
+                 : 0;
+    dfs_close (&link_dfs);
+    cluster_destroy (&cluster);
+    free (token);
+    /* In a cluster without authentication, dfs-link needs no user of its own. */
+    return rc == DFS_EINVAL ? 0 : rc;
+}
 
 /* Returns the path of the record for the cluster NAME, which no directory can have. The
  * caller frees the result. */
@@ -74,7 +103,7 @@ int clusters_users_admit (const char *name)
     if (rc == 0)
         rc = remote_users_sync (dfs, config, name, &n, &err);
     if (rc == 0)
-        rc = mirror_admin_ensure_user (dfs, &err);
+        rc = clusters_users_add_link (dfs, &err);
     if (rc == 0)
         rc = save_record (dfs, name, path, &err);
     if (rc == 0 && !(token = remote_user_invitation (dfs, name, &err)))

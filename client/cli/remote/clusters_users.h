@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Manages remote users, who belong to a known cluster and authenticate here with the
- * keys that they already have. The functions run on the main thread, and return an exit
- * status. */
+ * keys that they already have. The functions run on the main thread. Those without ERR
+ * return an exit status. */
 #ifndef CLIENT_CLI_REMOTE_CLUSTERS_USERS_H
 #define CLIENT_CLI_REMOTE_CLUSTERS_USERS_H
 
@@ -22,5 +22,8 @@ int clusters_users_join (const Dfs__Invitation *card, const char *name);
 /* Returns the current name of the user of DFS, or NULL after a failure. The name in the
  * configuration may be from before a rename. The caller frees the result. */
 char *clusters_users_own_name (dfs_t *dfs, dfs_error_t *err);
+/* Creates the user of dfs-link, unless it exists. Only that user may change the
+ * contents of a mirror. If this machine configures nodes, it also gets a key. */
+int clusters_users_add_link (dfs_t *dfs, dfs_error_t *err);
 
 #endif

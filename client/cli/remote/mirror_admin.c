@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Dispatches the subcommands, and implements "follow", "mount", "forget" and "go". */
 #include "client/cli/remote/clusters.h"
+#include "client/cli/remote/clusters_users.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/remote/mirror_admin.h"
 #include "client/cli/remote/mirror_check.h"
@@ -54,24 +55,6 @@ static void check_hours (const tool_value_t *value)
 }
 
 /* --- creating mirrors and remote links --- */
-
-int mirror_admin_ensure_user (dfs_t *dfs, dfs_error_t *err)
-{
-    const dfs_user_options_t options = {.admin = true, .here = true};
-    const dfs_options_t as = {.config = tool_common.config, .user = CLUSTER_LINK_USER};
-    char *token = NULL;
-    dfs_t *link_dfs = dfs_open (&as, NULL);
-    int rc = 0;
-
-    if (!link_dfs)
-        rc = dfs_user_add (dfs, CLUSTER_LINK_USER, &options, &token, err);
-    if (rc == DFS_EEXIST) /* the user has keys only on other machines */
-        rc = dfs_user_invite (dfs, CLUSTER_LINK_USER, &options, &token, err);
-    dfs_close (&link_dfs);
-    free (token);
-    /* In a cluster without authentication, dfs-link needs no user of its own. */
-    return rc == DFS_EINVAL ? 0 : rc;
-}
 
 /* The DIRECTORIES may not count, because an import of settings creates them. */
 static bool is_empty (dfs_t *dfs, const char *path, bool directories)
@@ -144,7 +127,7 @@ static int claim_destination (dfs_t *dfs, const char *name, const char *source,
     int rc = check_destination (dfs, name, source, path, dry_run, tree, err);
 
     if (rc < 0 || dry_run || tree->inode == MIRROR_NO_INODE ||
-        (rc = mirror_admin_ensure_user (dfs, err)) < 0)
+        (rc = clusters_users_add_link (dfs, err)) < 0)
         return rc;
     if ((rc = fence_block_writes (dfs, tool_common.config, path, name, source, err)) <
             0 ||
@@ -198,7 +181,7 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
             tree.is_primary ? "is already the primary of" : "is already a mirror of",
             tree.cluster, tree.source);
     if (rc >= 0 && !args->dry_run)
-        rc = mirror_admin_ensure_user (dfs, err);
+        rc = clusters_users_add_link (dfs, err);
     if (rc == 0)
         rc = clusters_id (name, id, err);
     if (rc == 0 && !args->dry_run) {

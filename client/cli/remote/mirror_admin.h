@@ -10,8 +10,4 @@
 
 #include "client/lib/dfs.h"
 
-/* Creates the user of dfs-link and its key on this machine, unless they exist. Only
- * that user may change the contents of a mirror. */
-int mirror_admin_ensure_user (dfs_t *dfs, dfs_error_t *err);
-
 #endif
