@@ -88,6 +88,22 @@ test_expect_success 'revoking a machine names the other keys that have joined fr
     dfs-client key remove desk && test_expect_code 5 on desk dfs-client ls /
 '
 
+test_expect_success 'the machine of an administrator gets no key of dfs-link' '
+    dfs-client admin user add --admin gail >line && on gails sh -c "$(cat line)" &&
+    on gails dfs-client remote invite --admin annex && on gails dfs-client remote invite --admin annex &&
+    test_must_fail on gails dfs-client --user link ls / && dfs-client admin user list | grep "^link .* -$" &&
+    dfs-client remote invite --admin annex && dfs-client --user link ls / && dfs-client admin user remove annex link
+'
+
+test_expect_success 'disable and remove name the keys of others that an administrator may have' '
+    on gails dfs-client key add --owner dora job && on gails dfs-client key add own &&
+    dfs-client key add --invite --owner dora shared >line && on gails sh -c "$(cat line)" &&
+    for step in disable "remove --dry-run" remove; do
+        dfs-client admin user $step gail 2>err && cat err && grep "key remove job" err && grep "key remove shared" err &&
+            ! grep -e "remove own" -e "user gail has" err || return 1
+    done && dfs-client key remove job && dfs-client key remove shared
+'
+
 # Chunks that are alike are stored once, and sent each time.
 test_expect_success 'also in the middle of a get' '
     random_file part 4194304 y && for i in 1 2 3 4 5 6 7 8; do cat part part part part part; done >long && dfs-client put long / &&

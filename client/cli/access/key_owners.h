@@ -10,6 +10,11 @@
 int key_owners_is_disabled (dfs_t *dfs, const char *name, dfs_error_t *err);
 /* Warns of each mount key of the user NAME, who has just been disabled. */
 void key_owners_warn_of_mounts (dfs_t *dfs, const char *name);
+/* Warns of each user or key that has joined from a machine called MACHINE, except for
+ * the user EXCEPT (0: none) and its keys. */
+void key_owners_warn_of_machine (dfs_t *dfs, const char *machine, uint32_t except);
+/* If NAME is an administrator, warns of the keys of other users that NAME may have. */
+void key_owners_warn_of_admin (dfs_t *dfs, const char *name);
 /* Works like dfs_program_set, and warns if the key has lost its secret. */
 int key_owners_set (dfs_t *dfs, const char *name, const char *owner,
                     uint64_t expires_ns, dfs_error_t *err);

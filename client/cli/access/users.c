@@ -234,36 +234,6 @@ static int uninvite (dfs_t *dfs, const users_options_t *args, const char *user,
                : rc;
 }
 
-/* Machine names are not unique, so the keys of others are named but never revoked. */
-static int warn_of_other_key (const dfs_user_t *holder, void *arg)
-{
-    const char *machine = arg;
-    bool joined = false;
-
-    for (size_t i = 0; i < holder->n_keys; i++)
-        joined |=
-            !holder->keys[i].invitation && strcmp (holder->keys[i].label, machine) == 0;
-    if (!joined || holder->removed)
-        return 0;
-    tool_error (machine,
-                "warning: %s %s has also joined from a machine with this name, and "
-                "keeps its access; to revoke that, run 'dfs-client %s %s%s'",
-                holder->owner ? "key" : "user", holder->name,
-                holder->owner ? "key remove" : "admin user revoke", holder->name,
-                holder->owner ? "" : " MACHINE");
-    return 0;
-}
-
-static void report_revocation (dfs_t *dfs, const char *user, char *machine)
-{
-    dfs_error_t err = {0};
-
-    tool_say ("revoked the key of user %s on machine %s\n", user, machine);
-    fflush (stdout);
-    if (dfs_users (dfs, warn_of_other_key, machine, &err) < 0)
-        tool_error (machine, "warning: cannot check for other keys: %s", err.text);
-}
-
 /* A failure to list the keys must not prevent the revocation. */
 static int revoke_machine (dfs_t *dfs, const users_options_t *args, const char *user,
                            char *machine, dfs_error_t *err)
@@ -273,8 +243,11 @@ static int revoke_machine (dfs_t *dfs, const users_options_t *args, const char *
     const int listed = args->keep_keys ? 0 : access_keys_list (dfs, &keys, &why);
     const int rc = forget (dfs, args, user, machine, err);
 
-    if (rc == 0 && *machine && !args->dry_run)
-        report_revocation (dfs, user, machine);
+    if (rc == 0 && *machine && !args->dry_run) {
+        tool_say ("revoked the key of user %s on machine %s\n", user, machine);
+        fflush (stdout);
+        key_owners_warn_of_machine (dfs, machine, 0);
+    }
     if (rc == 0 && (listed < 0 || losses_of_machine (dfs, user, machine, &keys,
                                                      args->dry_run, &why) < 0))
         tool_error (user, "warning: cannot list the keys that were created there: %s",
@@ -314,17 +287,21 @@ static int change (dfs_t *dfs, const users_options_t *args, enum action action,
     if (action == DISABLE || action == ENABLE) {
         const int rc = dfs_user_disable (dfs, name, action == DISABLE, err);
 
-        if (rc == 0 && action == DISABLE)
+        if (rc == 0 && action == DISABLE) {
             key_owners_warn_of_mounts (dfs, name);
+            key_owners_warn_of_admin (dfs, name);
+        }
         return rc;
     }
     if (user_names_check_local (dfs, name, err) < 0 ||
         (action == ADD && user_names_check_new (dfs, name, err) < 0) ||
         (args->dry_run && user_names_respell (dfs, name, MATCH_EXTERNAL, err) < 0))
         return err->code;
-    if (action == REMOVE)
+    if (action == REMOVE) {
+        key_owners_warn_of_admin (dfs, name); /* the removal deletes the machines */
         return args->dry_run ? losses_of_user (dfs, name, NULL, err)
                              : dfs_user_remove (dfs, name, err);
+    }
     return action == UNINVITE ? uninvite (dfs, args, name, err)
                               : add (dfs, args, action == INVITE, name, err);
 }
