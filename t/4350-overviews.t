@@ -36,7 +36,12 @@ test_expect_success 'a command that takes access away names the shares that rema
     dfs-client share /old/c anna 2>err && grep "anna still has write permission" err
 '
 
-test_expect_success 'it admits that a manager cannot check a private subdirectory' '
+test_expect_success 'a mistyped name does not open a private directory' '
+    test_expect_code 3 dfs-client unshare --private /old/c nobody && dfs-client share /old/c | grep "is private" &&
+    dfs-client unshare --private /old/c staff anna && dfs-client share /old/c >out && ! grep -e private -e staff out
+'
+
+test_expect_success 'unshare admits that a manager cannot check a private subdirectory' '
     dfs-client share --manage /old ben && dfs-client --user ben unshare /old anna 2>err &&
     grep "not all were checked" err && ! grep -e staff -e /old/ err && dfs-client rm -r /old
 '

@@ -14,8 +14,13 @@
 static int revoke_all (dfs_t *dfs, const char *path, char **names, bool inherit,
                        dfs_error_t *err)
 {
-    int rc = inherit ? dfs_share_private (dfs, path, false, err) : 0;
+    int rc = 0;
 
+    /* A mistyped name must not leave a private directory open. */
+    for (char **name = names; inherit && rc == 0 && *name; name++)
+        rc = dfs_rights (dfs, path, *name, &(dfs_rights_t){0}, NULL, NULL, err);
+    if (inherit && rc == 0)
+        rc = dfs_share_private (dfs, path, false, err);
     for (char **name = names; rc == 0 && *name; name++)
         rc = dfs_share (dfs, path, *name, DFS_RIGHT_NONE, err);
     for (char **name = names; rc == 0 && *name; name++)
