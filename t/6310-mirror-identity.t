@@ -105,6 +105,21 @@ test_expect_success 'a bucket is renamed with its versions' '
     away dfs-client version remove --all /docs/a/pail/key && away dfs-client rm -r /docs/a/pail
 '
 
+test_expect_success 'files keep their identity through moves, rotations and replacements, also if they are encrypted' '
+    away dfs-client mkdir /docs/logs && for name in 0 1 2; do echo $name | away dfs-client put - /docs/logs/$name || return 1; done && round &&
+    oldest=$(inode /docs/logs/2) && moves round logs/0 logs/1 "mv /docs/logs/2 /docs/logs/3" "mv /docs/logs/1 /docs/logs/2" "mv /docs/logs/0 /docs/logs/1" \
+        "put text /docs/logs/0" "put card /docs/logs/1" && test "$(inode /docs/logs/3)" = "$oldest" &&
+    moves round logs/1 logs/2 "mv /docs/logs/1 /docs/logs/2" "put text /docs/logs/2" &&
+    moves round logs/3 up/3 "mv /docs/logs /docs/diary" "mkdir /docs/up" "mv /docs/diary/3 /docs/up" &&
+    moves round diary/2 up/2 "mv /docs/diary/2 /docs/up" "rm -r /docs/diary" &&
+    moves round safe/text safe/in/text "mkdir /docs/safe/in" "mv /docs/safe/text /docs/safe/in"
+'
+
+test_expect_success 'a file is copied if it changes while it moves, so that its new readers never see the old content' '
+    echo secret | away dfs-client put - /docs/older/draft && round && before=$(inode /docs/older/draft) &&
+    away dfs-client put text /docs/older/draft && away dfs-client mv /docs/older/draft /docs/up && round && test "$(inode /docs/up/draft)" != "$before"
+'
+
 # Replaces the primary's metadata with the backup.
 restore_primary () {
     dfs-cluster kill away b1 KILL && rm -rf away/data/b1 && dfs-cluster label --new away b1 &&

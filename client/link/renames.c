@@ -11,6 +11,7 @@
 
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
+#include "client/link/file_moves.h"
 #include "client/link/protection.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
@@ -185,10 +186,8 @@ static int find_inode (dfs_t *dfs, dfs_at_t at, uint64_t version, uint64_t now,
                : rc;
 }
 
-/* Works like find_inode for the name of PATH. The parent may have been renamed since,
- * and the top replaced. */
-static int find_former (const tree_root_t *tree, const char *path, uint64_t version,
-                        uint64_t now, uint64_t *inode, dfs_error_t *err)
+int link_former_inode (const tree_root_t *tree, const char *path, uint64_t version,
+                       uint64_t now, uint64_t *inode, dfs_error_t *err)
 {
     char *parent = tree_parent (path), *full = tree_join (tree->path, path);
     tree_entry_t dir = {0};
@@ -216,10 +215,11 @@ static int is_replaced_since (const link_renames_t *self, const tree_entry_t *fr
 
     if (!from_version || from_version == round->version)
         return 0;
-    int rc = find_former (round->to, to->path, to_version, 0, &was, err);
+    int rc = link_former_inode (round->to, to->path, to_version, 0, &was, err);
     if (rc < 0 || was != to->inode) /* a round has put it there since */
         return rc;
-    rc = find_former (round->from, from->path, from_version, round->version, &was, err);
+    rc = link_former_inode (round->from, from->path, from_version, round->version, &was,
+                            err);
     return rc < 0 ? rc : was && was != UNKNOWN && was != from->inode;
 }
 
@@ -291,10 +291,44 @@ int link_renames_is_doubtful (const link_renames_t *self, const tree_entry_t *fr
     return rc < 0 ? rc : ours == to->inode || ours == UNKNOWN;
 }
 
+/* Returns 1 unless the pass was stopped. The next plan meets its other failures. */
+static int apply_pass (link_renames_t *self, dfs_error_t *err)
+{
+    if (self->before_pass (self, err) < 0)
+        return err->code;
+    const int rc = tree_apply (self->pass, TREE_DIRECTORY, TREE_DIRECTORY, err);
+    return tree_result (self->pass)->stopped ? rc : 1;
+}
+
+static int move_directories (link_renames_t *self, dfs_error_t *err)
+{
+    int rc = 0;
+
+    self->done = true;
+    if (self->wanted && !self->origins.count &&
+        (!self->earlier || (rc = find_origins (self, self->earlier, err)) == 0))
+        rc = find_origins (self, self->from_version, err);
+    return rc == 0 && self->wanted && self->origins.count ? apply_pass (self, err) : rc;
+}
+
+static int move_files (link_renames_t *self, const tree_job_t *plan, dfs_error_t *err)
+{
+    link_file_moves_t moves = {.renames = self};
+    int rc = link_file_moves_find (&moves, plan, err);
+
+    self->files_done = true;
+    if (rc == 0 && moves.former.count && (rc = apply_pass (self, err)) > 0 &&
+        !tree_result (self->pass)->failed && !self->failure.code &&
+        link_file_moves_apply (&moves, err) < 0)
+        rc = err->code;
+    link_file_moves_clear (&moves);
+    return rc;
+}
+
 /* The pass is no mirror's job, which would delete a directory with the wrong key. */
 int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_t *err)
 {
-    if (self->done || !self->from_version)
+    if (self->files_done || !self->from_version)
         return 0;
     self->origins.failure = self->moved.failure = self->tried.failure = &self->failure;
     self->pass = tree_job_new (&(tree_options_t){
@@ -302,16 +336,11 @@ int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_
         .compare = true, .key_tree = self->round.to->path, .before = before_step,
         .progress = self->round.progress, .arg = self});
     self->wanted = false;
-    self->done = true;
     int rc = tree_steps (plan, TREE_REPLACE, TREE_DIRECTORY, add_step, self, err);
-    if (rc == 0 && self->wanted && !self->origins.count &&
-        (!self->earlier || (rc = find_origins (self, self->earlier, err)) == 0))
-        rc = find_origins (self, self->from_version, err);
-    if (rc == 0 && self->wanted && self->origins.count &&
-        (rc = self->before_pass (self, err)) == 0) {
-        rc = tree_apply (self->pass, TREE_DIRECTORY, TREE_DIRECTORY, err);
-        rc = tree_result (self->pass)->stopped ? rc : 1; /* the plan meets the others */
-    }
+    if (rc == 0 && !self->done)
+        rc = move_directories (self, err);
+    if (rc == 0)
+        rc = move_files (self, plan, err);
     tree_job_destroy (&self->pass);
     spool_clear (&self->tried);
     return self->failure.code ? fail_from (err, self->failure.code, &self->failure)

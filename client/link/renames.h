@@ -26,12 +26,13 @@ typedef struct link_renames {
     spool_t tried;          /* the paths that this pass leaves to the next one */
     tree_job_t *pass;
     uint64_t created; /* the new directories, which the next plan lacks */
-    bool wanted, done;
+    bool wanted, done, files_done;
     dfs_error_t failure;
 } link_renames_t;
 
-/* Renames those directories that PLAN would create under a new name. Returns 1 if PLAN
- * is outdated. The caller must then make a new one, and call the function again. */
+/* Renames the directories and files that PLAN would create under a new name. Returns 1
+ * if PLAN is outdated. The caller must then make a new one, and call the function
+ * again. */
 int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_t *err);
 /* Counts the entries that the final PLAN creates, and those among its deletions that
  * return under the same path, or in the copy of a renamed directory. Above the limit of
@@ -46,5 +47,10 @@ int link_renames_is_replaced (const link_renames_t *self, const tree_entry_t *fr
  * expired history, and a reused name above FROM. */
 int link_renames_is_doubtful (const link_renames_t *self, const tree_entry_t *from,
                               const tree_entry_t *to, dfs_error_t *err);
+/* Sets *INODE to the entry that had the name of PATH in VERSION, to 0 if there was
+ * none, or to UINT64_MAX if the history has expired. The parent may have been renamed
+ * since, and the top replaced. NOW is the version of the handle. */
+int link_former_inode (const tree_root_t *tree, const char *path, uint64_t version,
+                       uint64_t now, uint64_t *inode, dfs_error_t *err);
 
 #endif

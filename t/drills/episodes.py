@@ -7,7 +7,7 @@ import shutil
 from failback import Failback
 from interfaces import Refused
 from promises import LONG, PLAIN, require
-from sites import ADOPTED, BULK, TOP, wait_until
+from sites import ADOPTED, BULK, TOP, Site, wait_until
 from writer import Writer
 
 
@@ -131,8 +131,8 @@ class Episodes(Failback):
             self.primary.store(entry.path, b"unreadable")
             self.primary.admin.rename(entry.path, f"{dest}/{os.path.basename(entry.path)}.locked")
         self.mirror.start_link()
-        if not self.catch_up():
-            self.fail_back(mass=True)
+        require(not self.catch_up(), "the mirror repeats the rewriting of a large directory")
+        self.fail_back(mass=True)
 
     def busy_drill(self) -> None:
         """People save files at both sites during two planned takeovers, a forced one and its failback."""
@@ -293,8 +293,46 @@ class Episodes(Failback):
         self.rejoin()
         return new
 
+    def rename_file(self, path: str, way: str) -> str:
+        """Renames a file between two rounds, and returns its new path."""
+        site, parent, name = self.primary, os.path.dirname(path), self.fresh("f")
+        other, new = f"{parent}/{name}", f"{TOP}/{self.fresh('d')}"
+        if way in ("replace", "rotate"):
+            site.store(other, b"another file")
+            self.settle()
+        self.mirror.stop_link()
+        if way == "rotate":
+            self.do(site, "mv", other, f"{parent}/{self.fresh('f')}")
+        if way == "move":
+            self.do(site, "mkdir", new)
+            self.do(site, *self.draw.choice([["share", "--private"], ["chmod", "755"]]), new)
+            other = f"{new}/{name}"
+        self.do(site, "mv", path, other)
+        if way != "move" and self.draw.random() < 0.5:
+            site.store(other, self.fresh("to be erased ").encode())
+        if parent != TOP and way != "move" and self.draw.random() < 0.5:
+            self.do(site, "mv", parent, new)
+            other = f"{new}/{name}"
+        return other
+
+    def erase_renamed(self) -> None:
+        """An erasure of a file's last path covers its former paths at both sites."""
+        self.primary.store(path := f"{TOP}/{self.fresh('f')}", b"to be erased")
+        versions: list[tuple[Site, int]] = []
+        paths = []
+        for way in *self.draw.sample(["rename", "move", "move", "replace", "rotate"], 5), "":
+            self.settle()
+            versions += [(site, site.version()) for site in (self.primary, self.mirror)]
+            paths.append(path)
+            path = self.rename_file(path, way) if way else path
+        self.do(self.primary, "rm", "--purge", path)
+        self.settle()
+        self.do(self.mirror, "admin", "history", "prune", path)
+        self.require_erased(versions, paths)
+
     def erasure(self) -> None:
         """Erases a deleted file and shreds a moved directory at both sites."""
+        self.erase_renamed()
         sites, plain, encrypted = (self.primary, self.mirror), f"{TOP}/{self.fresh('f')}", f"{TOP}/{self.fresh('d')}"
         self.primary.admin.mkdir_encrypted(encrypted)
         for path in plain, encrypted + "/f":
@@ -321,8 +359,11 @@ class Episodes(Failback):
         self.switch()
         self.settle()
         require(all(bystanders.items() <= site.files().items() for site in sites), "a shred destroys another directory")
+        self.require_erased(versions, [*former, encrypted + "/f"])
+
+    def require_erased(self, versions: list[tuple[Site, int]], paths: list[str]) -> None:
         for site, version in versions:
-            for path in *former, encrypted + "/f":
+            for path in paths:
                 for words in ["cat", path], ["cat", "--at", str(version), path]:
                     try:
                         require(not site.run(*words), "erased content is readable", site.name, words)

@@ -17,6 +17,10 @@ const tree_result_t *tree_result (const tree_job_t *self);
 int tree_plan (tree_job_t *self, dfs_error_t *err);
 /* Compares the content of the unsure files, so that the plan has only real changes. */
 int tree_verify (tree_job_t *self, dfs_error_t *err);
+/* Returns 1 if the file TO has the content and the attributes of FROM, apart from its
+ * time. Their paths may differ. */
+int tree_is_copy (const tree_job_t *self, const tree_entry_t *from,
+                  const tree_entry_t *to, dfs_error_t *err);
 /* Calls EACH for the steps of the phases FIRST to LAST, until it returns an error. */
 typedef int (tree_step_f) (const tree_step_t *step, void *arg, dfs_error_t *err);
 int tree_steps (const tree_job_t *self, enum tree_phase first, enum tree_phase last,

@@ -29,6 +29,16 @@ static tree_change_t compare_attributes (const tree_job_t *self,
     return change;
 }
 
+int tree_is_copy (const tree_job_t *self, const tree_entry_t *from,
+                  const tree_entry_t *to, dfs_error_t *err)
+{
+    return from->size != to->size ||
+                   compare_attributes (self, from, to, false).differs &
+                       ~(unsigned)KEEP_TIME
+               ? 0
+               : tree_same_content (self, from, to, err);
+}
+
 /* The same bytes may be chunked or encrypted differently, which changes the digest. */
 static bool is_unsure (const tree_job_t *self, const tree_entry_t *from,
                        const tree_entry_t *to)
