@@ -28,6 +28,14 @@ test_expect_success 'history prune: what the tree was goes, what it is stays' '
     test_expect_code 3 dfs-client ls --at $first /tree 2>err && cat err && grep "no longer retained" err && test_expect_code 2 dfs-client admin history
 '
 
+test_expect_success 'a listing names a pruned subdirectory, also if it is pruned between two pages' '
+    mkdir -p wide/sub && (cd wide/sub && seq -f "%040.0f" 17000 | xargs touch) && dfs-client put -q -r wide / && dfs-client put -q one /wide/sub/z &&
+    at=$(version /wide/sub/z) && dfs-client rm /wide/sub/z &&
+    { dfs-client ls -R --at $at /wide 2>err; echo $? >status; } | { read -r first && dfs-client admin history prune /wide/sub && cat >out; } &&
+    test "$(cat status)" = 3 && grep "/wide: subdirectory sub: .*no longer retained" err &&
+    test_expect_code 3 dfs-client get -r --at $at /wide copy 2>err && grep "/wide: subdirectory sub: " err && dfs-client rm -r --now /wide
+'
+
 test_expect_success 'a locked snapshot keeps what it has, and each command says so before and after' '
     dfs-client mkdir /held && dfs-client put -q one /held/a && dfs-client snapshot create legal --lock 30d && dfs-client put -q two /held/a &&
     dfs-client admin history prune --dry-run /held >out && cat out && grep "snapshot legal .*locked for another 29d" out &&

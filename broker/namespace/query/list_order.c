@@ -181,9 +181,17 @@ static int seek_after (lister_t *l, const char *after, size_t len, MDB_val *k,
                           : seek (l, after, len, inclusive, k, v);
 }
 
-static void push_level (lister_t *l, uint64_t dir)
+/* Enters the subdirectory DIR. Each page checks it again, because its history can be
+ * pruned between two pages. */
+static int push_level (lister_t *l, uint64_t dir)
 {
     const level_t *above = current_level (l);
+    char shown[256];
+
+    const int rc = history_names_check_complete (l->view, l->scratch, dir, l->err);
+    if (rc < 0)
+        return wrap (l->err, "subdirectory %s",
+                     path_escape (l->path, l->len, shown, sizeof shown));
     const bool hidden = above->versions
                             ? above->hidden || !list_versions_may_read (l, dir)
                             : !list_may_read (l, dir);
@@ -195,6 +203,7 @@ static void push_level (lister_t *l, uint64_t dir)
                   .prefix = l->len,
                   .hidden = hidden,
                   .versions = above->versions + (above->versions > 0)};
+    return 0;
 }
 
 /* Enters the versions of the current level, if the listing includes them. Returns 1, 0
@@ -221,8 +230,8 @@ static int seek_first (lister_t *l, MDB_val *k, MDB_val *v)
 
 int list_descend (lister_t *l, uint64_t dir, MDB_val *k, MDB_val *v)
 {
-    push_level (l, dir);
-    int rc = history_names_check_complete (l->view, l->scratch, dir, l->err);
+    const int rc = push_level (l, dir);
+
     return rc < 0 ? rc : seek_first (l, k, v);
 }
 
@@ -290,7 +299,8 @@ int list_begin (lister_t *l, MDB_val *k, MDB_val *v)
             return seek_after (l, p, key_len, k, v);
         memcpy (l->path + l->len, p, key_len);
         l->len += key_len;
-        push_level (l, dir);
+        if ((rc = push_level (l, dir)) < 0)
+            return rc;
         p += n + (slash != NULL);
     }
     return seek_first (l, k, v);
