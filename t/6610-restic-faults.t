@@ -29,6 +29,8 @@ test_expect_success 'mistakes in a schedule are named' '
     fails_with --time schedule --time 25:00 disk/repo && fails_with --keep schedule --keep dayly=3 disk/repo &&
     fails_with --include schedule --include missing disk/repo && fails_with "name of a schedule" schedule --name ../x disk/repo &&
     fails_with --keep schedule --keep "" disk/repo && fails_with "all files" schedule --exclude / disk/repo &&
+    fails_with "/tre: cannot exclude it: no such" schedule --exclude /tree --exclude /tre disk/repo &&
+    ln -s tree alias && dfs-client put -r alias / && fails_with symlink schedule --exclude /alias/a disk/repo &&
     fails_with "working directory" schedule --include / disk/repo &&
     fails_with --env-file schedule "s3:$s3/bucket" && test ! -e schedules/nightly.json &&
     mkdir unplugged && echo "none $(pwd -P | sed "s/ /\\\\040/g")/unplugged tmpfs noauto" >fstab && mount --bind fstab /etc/fstab &&

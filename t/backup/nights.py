@@ -112,12 +112,18 @@ class Search:
     def restic(self, *words):
         return [RESTIC, "-r", self.repository, "-p", "../password", "--no-cache", *words]
 
+    def schedule(self, schedule):
+        return self.call("schedule", "--config", self.office.config, "--time=none", "--password-file=../password",
+                         "--name", schedule.name, "--keep", schedule.keep, self.repository,
+                         *(f"--include={path}" for path in sorted(schedule.include)),
+                         *(f"--exclude={path}" for path in sorted(schedule.exclude)))
+
     def store(self, schedule, **changes):
-        schedule = self.schedules[schedule.name] = dataclasses.replace(schedule, **changes)
-        status, output = self.call("schedule", "--config", self.office.config, "--time=none", "--password-file=../password",
-                                   "--name", schedule.name, "--keep", schedule.keep, self.repository,
-                                   *(f"--include={path}" for path in sorted(schedule.include)),
-                                   *(f"--exclude={path}" for path in sorted(schedule.exclude)))
+        schedule = dataclasses.replace(schedule, **changes)
+        stale = {path for path in schedule.exclude if not self.office.admin.exists(path)}
+        assert not stale or self.schedule(schedule)[0], f"unnoticed: the schedule excludes the missing {stale}"
+        schedule = self.schedules[schedule.name] = dataclasses.replace(schedule, exclude=schedule.exclude - stale)
+        status, output = self.schedule(schedule)
         assert status == 0, f"cannot schedule: {output}"
 
     def new_repository(self):
@@ -169,6 +175,8 @@ class Search:
 
         assert status == -9 or bool(condition) == (status != 0), f"the condition does not match the result: {condition}"
         assert status == 0 or obstacles or interrupted or damaged, "spoiled: the run has failed without a reason"
+        for path in () if status else schedule.exclude - new.facts.keys():
+            assert re.search(f"{stem(path)}.*--exclude has no effect", output), f"unnoticed: the excluded {path!r} is missing"
         if status and not interrupted and not damaged:
             assert any(stem(path) in condition for path in obstacles), f"unnamed: the condition names no omitted entry: {condition}"
         listing = subprocess.run(self.restic("snapshots", "--json", "--no-lock"), capture_output=True, check=not damaged)

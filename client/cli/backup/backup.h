@@ -107,6 +107,8 @@ json_t *backup_load (const char *name);
 /* Returns restic's pattern for the path PREFIX + PATH or, with CONTENT, for the entries
  * in that directory. */
 json_t *manifest_pattern (const char *prefix, const char *path, bool content);
+/* Reports each path in EXCLUDED that would omit nothing. Returns an exit status. */
+int manifest_check_exclusions (dfs_t *dfs, json_t *excluded, const char *label);
 /* Writes BACKUP_MANIFEST, BACKUP_VAULTS, BACKUP_OMITTED and BACKUP_PATTERNS for the
  * version that BACKUP reads. Fills its counts and omissions. */
 int manifest_write (backup_t *backup, dfs_error_t *err);

@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/util/error_path.h"
 #include "client/lib/internal.h"
+#include "client/tool/document/codec.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
@@ -120,6 +122,37 @@ static void add_xattr (json_t *xattrs, const char *name, const void *value, size
     if (value && !path_xattr_is_setting (name, strlen (name)))
         json_object_set_new (xattrs, key, escaped (value, size));
     free (key);
+}
+
+/* The listing follows no symlink, so it meets each entry only under its own path. */
+static int check_listed (dfs_t *dfs, char *path, dfs_error_t *err)
+{
+    char *slash = strrchr (path, '/');
+
+    *slash = 0;
+    int rc = *path ? check_listed (dfs, path, err) : 0;
+    *slash = '/';
+    if (rc >= 0 && (rc = path_is_directory (dfs, path, false, err)) == 0 &&
+        path_is_directory (dfs, path, true, NULL) > 0)
+        rc = fail (err, DFS_EINVAL, "the path has a symlink to a directory");
+    return rc;
+}
+
+int manifest_check_exclusions (dfs_t *dfs, json_t *excluded, const char *label)
+{
+    int status = 0;
+
+    for (void *i = json_object_iter (excluded); i;
+         i = json_object_iter_next (excluded, i)) {
+        char *path = codec_unescape (json_object_iter_key (i), NULL);
+        dfs_error_t err = {0};
+        if (check_listed (dfs, path, &err) < 0) {
+            tool_error (path, "%s: %s", label, err.text);
+            tool_worst (&status, dfs_error_status (err.code));
+        }
+        free (path);
+    }
+    return status;
 }
 
 /* Returns true if the backup omits the entry or, for a directory, its content. */
@@ -263,6 +296,8 @@ int manifest_write (backup_t *backup, dfs_error_t *err)
                        .managed_keys = map_new (0)};
 
     backup->lacking = json_array ();
+    manifest_check_exclusions (self.dfs, self.excluded,
+                               "warning: --exclude has no effect");
     int rc = self.file && self.patterns ? write_tree (&self, err) : 0;
     const bool closed = self.patterns && fclose (self.patterns) == 0;
     if ((!self.file || fclose (self.file) != 0 || !closed ||

@@ -130,6 +130,10 @@ int backup_schedule (tool_call_t *call)
     if (schedule_find_cluster (cluster, &err) < 0)
         exit (tool_fail (NULL, &err));
     dfs_t *dfs = tool_cluster (call);
+    const int status =
+        manifest_check_exclusions (dfs, args->exclude, "cannot exclude it");
+    if (status != 0)
+        exit (status);
     json_t *schedule = json_pack ("{s:s, s:s, s:o*, s:o*, s:o}", "cluster", cluster,
                                   "keep", args->keep, "include", args->include,
                                   "exclude", args->exclude, "environment", environment);
