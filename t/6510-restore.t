@@ -18,7 +18,7 @@ test_expect_success 'rm -r, and it is back, with what it was called' '
     dfs-client rm -r /tree && test_expect_code 3 dfs-client stat /tree &&
     dfs-client ls --deleted / >out && grep " tree/$" out && grep " admin " out &&
     dfs-client history /tree >out && grep "removed; to restore it: dfs-client restore /tree" out &&
-    dfs-client restore --dry-run --json /tree >out && grep "\"back\": 1001" out &&
+    dfs-client restore --dry-run --json /tree >out && grep "\"back\": 1002" out &&
     dfs-client restore /tree >out && grep "to undo this: dfs-client rm -r /tree" out &&
     dfs-client get -q -r /tree back && diff -r tree back
 '
@@ -49,6 +49,27 @@ test_expect_success '--missing brings a directory back once, also beside one tha
     dfs-client rm -r /beside/src /beside/src.old /beside/src-2 &&
     dfs-client restore --missing --at $at /beside >out && grep "^restored 4 files" out &&
     dfs-client get -q -r /beside beside.back && rm beside.back/last && diff -r beside beside.back
+'
+
+test_expect_success 'a dry run counts as the restore does' '
+    dfs-client snapshot create counted && dfs-client mv /beside/src/a /beside/renamed && dfs-client put -q -r tree/link /beside &&
+    dfs-client restore --dry-run --json --at counted /beside >plan && dfs-client restore --json --at counted /beside >out &&
+    for count in back changed gone; do test "$(json $count plan)" = "$(json $count out)" || return 1; done &&
+    dfs-client mkdir /newer && test_expect_code 3 dfs-client restore --dry-run --at counted /newer && dfs-client rmdir /newer
+'
+
+test_expect_success 'a final slash lets no file replace a directory, and no symlink stand for one' '
+    dfs-client rm /beside/last && test_must_fail dfs-client restore --to /beside/src/ /beside/last 2>err && grep "not a directory" err &&
+    test_must_fail dfs-client restore --at counted --to /beside/src/ /beside/last && dfs-client stat /beside/src/a &&
+    test_must_fail dfs-client restore --at counted /tree/link/ && dfs-client restore --at counted /beside/ && dfs-client stat /beside/last
+'
+
+test_expect_success 'diff and --missing name a directory that they may not read, unless it is missing as a whole' '
+    dfs-client admin user add --here anna && dfs-client share --write /beside anna && dfs-client share --private /beside/src &&
+    dfs-client rm /beside/last /beside/src/a && test_expect_code 5 dfs-client diff --user anna counted /beside >out 2>err &&
+    grep "^gone */beside/last" out && test "$(grep -c "/beside/src: omitted" err)" = 1 &&
+    test_expect_code 5 dfs-client restore --user anna --missing --at counted /beside && dfs-client stat /beside/last &&
+    dfs-client rm -r /beside/src && dfs-client restore --user anna --missing --at counted /beside && dfs-client stat /beside/src/a
 '
 
 test_expect_success 'one file, beside what is there' '

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/util/omitted.h"
 #include "client/tool/paths.h"
 #include "common/error.h"
 #include "common/memory.h"
@@ -21,6 +22,7 @@ typedef struct entry {
     uint8_t tree[32];
     char *target; /* the target of a symlink */
     bool matched; /* the other side has this entry, too */
+    bool denied;  /* the user may not list this directory */
 } entry_t;
 
 typedef struct side {
@@ -29,13 +31,16 @@ typedef struct side {
 } side_t;
 
 typedef struct comparison {
+    const char *top;
+    bool follow;   /* TOP is a symlink, and stands for its directory */
     side_t before; /* sorted by path */
     side_t added;  /* the entries that BEFORE lacks */
     diff_t *out;
     size_t cap;
 } comparison_t;
 
-static void add_entry (side_t *side, const char *path, const dfs_stat_t *st)
+static void add_entry (side_t *side, const char *path, const dfs_stat_t *st,
+                       bool denied)
 {
     if (side->n == side->cap) {
         side->cap = side->cap ? 2 * side->cap : 1024;
@@ -49,6 +54,7 @@ static void add_entry (side_t *side, const char *path, const dfs_stat_t *st)
                    .version = st->version,
                    .size = st->size,
                    .has_tree = st->has_tree,
+                   .denied = denied,
                    .target = st->target ? memory_strdup (st->target) : NULL};
     memcpy (e->tree, st->sha256_tree, sizeof e->tree);
 }
@@ -108,13 +114,15 @@ static int by_row (const void *a, const void *b)
                        ((const diff_entry_t *)b)->path);
 }
 
-static int visit_before (const char *path, const dfs_stat_t *st, void *arg)
+static int visit_before (const char *path, const dfs_stat_t *st,
+                         const tree_entry_t *extra, void *arg)
 {
-    add_entry (&((comparison_t *)arg)->before, path, st);
+    add_entry (&((comparison_t *)arg)->before, path, st, extra->denied);
     return 0;
 }
 
-static int visit_after (const char *path, const dfs_stat_t *st, void *arg)
+static int visit_after (const char *path, const dfs_stat_t *st,
+                        const tree_entry_t *extra, void *arg)
 {
     comparison_t *self = arg;
     entry_t key = {.path = (char *)(uintptr_t)path};
@@ -122,10 +130,12 @@ static int visit_after (const char *path, const dfs_stat_t *st, void *arg)
                                              sizeof key, by_path)
                                   : NULL;
     if (!old || old->type != st->type) {
-        add_entry (&self->added, path, st);
+        add_entry (&self->added, path, st, extra->denied);
         return 0;
     }
     old->matched = true;
+    if (old->denied || extra->denied)
+        omitted_report (self->top, path, &self->out->status);
     if (old->mode == st->mode && same_content (old, st))
         return 0;
     add (self, DIFF_CHANGED, old)->size_before = old->size;
@@ -133,22 +143,21 @@ static int visit_after (const char *path, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-/* Visits the tree PATH, including its root under the path "". A missing tree counts as
+/* Visits the tree, including its root under the path "". A missing tree counts as
  * empty. */
-static int walk_tree (dfs_t *dfs, const char *path,
-                      int (*visit) (const char *path, const dfs_stat_t *st, void *arg),
-                      void *arg, bool *exists, dfs_error_t *err)
+static int walk_tree (comparison_t *self, dfs_t *dfs, list_with_extra_f *visit,
+                      bool *exists, dfs_error_t *err)
 {
     dfs_list_options_t options = {.recursive = true};
     dfs_stat_t st = {0};
-    int rc = dfs_stat (dfs, path, false, &st, err);
+    int rc = dfs_stat (dfs, self->top, self->follow, &st, err);
     *exists = rc == 0;
     if (rc == DFS_ENOENT)
         return 0;
     if (rc == 0)
-        rc = visit ("", &st, arg);
+        rc = visit ("", &st, &(tree_entry_t){0}, self);
     if (rc == 0 && st.type == DFS_DIRECTORY)
-        rc = dfs_list (dfs, path, &options, visit, arg, err);
+        rc = list_with_extra (dfs, self->top, &options, visit, self, err);
     dfs_stat_clear (&st);
     return rc;
 }
@@ -170,6 +179,8 @@ static void find_moved (comparison_t *self)
             d->from = memory_strdup (old->path);
             d->size_before = old->size;
             now->matched = true;
+            if (old->denied || now->denied)
+                omitted_report (self->top, now->path, &self->out->status);
         } else if (!old->matched)
             add (self, DIFF_DELETED, old)->size_before = old->size;
     }
@@ -178,17 +189,33 @@ static void find_moved (comparison_t *self)
             add (self, DIFF_ADDED, &added->rows[i]);
 }
 
-int diff_trees (dfs_t *before, dfs_t *after, const char *path, diff_t *out,
+/* Returns 1 if PATH is the same symlink on both sides, else 0 or a negative code. */
+static int is_same_symlink (dfs_t *before, dfs_t *after, const char *path,
+                            dfs_error_t *err)
+{
+    dfs_stat_t old = {0}, new = {0};
+    int rc = dfs_stat (before, path, false, &old, err);
+
+    if (rc == 0 && old.target && (rc = dfs_stat (after, path, false, &new, err)) == 0)
+        rc = new.target &&strcmp (old.target, new.target) == 0;
+    dfs_stat_clear (&old);
+    dfs_stat_clear (&new);
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
+int diff_trees (dfs_t *before, dfs_t *after, const char *path, bool follow, diff_t *out,
                 dfs_error_t *err)
 {
-    comparison_t self = {.out = out};
+    int rc = follow ? is_same_symlink (before, after, path, err) : 0;
+    comparison_t self = {.top = path, .follow = rc > 0, .out = out};
     bool in_before = false, in_after = false;
     *out = (diff_t){0};
-    int rc = walk_tree (before, path, visit_before, &self, &in_before, err);
+    if (rc >= 0)
+        rc = walk_tree (&self, before, visit_before, &in_before, err);
     if (self.before.n)
         qsort (self.before.rows, self.before.n, sizeof *self.before.rows, by_path);
     if (rc == 0)
-        rc = walk_tree (after, path, visit_after, &self, &in_after, err);
+        rc = walk_tree (&self, after, visit_after, &in_after, err);
     if (rc == 0 && !in_before && !in_after)
         rc = fail (err, DFS_ENOENT, "%s", dfs_error_text (DFS_ENOENT));
     if (rc == 0)

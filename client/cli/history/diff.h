@@ -20,12 +20,14 @@ typedef struct diff_entry {
 typedef struct diff {
     diff_entry_t *rows; /* sorted by path */
     size_t n;
+    int status; /* an exit status, after a report of unreadable directories */
 } diff_t;
 
 /* Compares the tree PATH as read through BEFORE with the same tree as read through
- * AFTER. PATH may be missing on one side. Free *OUT with diff_clear, even on
- * failure. */
-int diff_trees (dfs_t *before, dfs_t *after, const char *path, diff_t *out,
+ * AFTER. PATH may be missing on one side. With FOLLOW, a symlink at PATH that is equal
+ * on both sides stands for its directory. Free *OUT with diff_clear, even on failure.
+ */
+int diff_trees (dfs_t *before, dfs_t *after, const char *path, bool follow, diff_t *out,
                 dfs_error_t *err);
 void diff_clear (diff_t *self);
 

@@ -90,6 +90,23 @@ int verb_history (tool_call_t *call)
     return status;
 }
 
+static int store_last_version (const dfs_event_t *event, void *arg)
+{
+    *(uint64_t *)arg = event->version - 1;
+    return 1;
+}
+
+int history_find_removal (dfs_t *dfs, const char *path, uint64_t *at, dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+
+    if (dfs_stat (dfs, path, false, &st, NULL) < 0)
+        return dfs_history (dfs, path, true, 1, store_last_version, at, err);
+    dfs_stat_clear (&st);
+    return fail (err, DFS_EEXIST,
+                 "the path exists; use --at to choose the point in time to restore");
+}
+
 /* --- ls --deleted --- */
 
 static int print_deleted (const dfs_removed_t *removed, void *arg)
@@ -194,12 +211,13 @@ int verb_diff (tool_call_t *call)
     out_array_t array = {0};
     dfs_error_t err = {0};
     int status = 0;
-    if (diff_trees (before, after, path, &found, &err) < 0)
+    if (diff_trees (before, after, path, true, &found, &err) < 0)
         status = tool_fail (path, &err);
     for (size_t i = 0; i < found.n && !status; i++)
         print_difference (&found.rows[i], path, &array);
     if (tool_common.json && !status)
         out_array_end (&array);
+    tool_worst (&status, found.status);
     diff_clear (&found);
     dfs_close (&before);
     dfs_close (&after);

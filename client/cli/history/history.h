@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Exports the listing of deleted files to "ls --deleted". The function runs on the main
- * thread and only reads. */
+/* Finds deleted files for "ls --deleted" and "restore". The functions run on the main
+ * thread and only read. */
 #ifndef CLIENT_CLI_HISTORY_HISTORY_H
 #define CLIENT_CLI_HISTORY_HISTORY_H
 
-#include <stdbool.h>
+#include "client/lib/dfs.h"
 
 /* Lists the deleted entries of the N directories in OPERANDS. Returns the exit
  * status. */
 int history_list_deleted (char **operands, int n, bool recursive);
+/* Sets *AT to the last version that had the deleted PATH. */
+int history_find_removal (dfs_t *dfs, const char *path, uint64_t *at, dfs_error_t *err);
 
 #endif

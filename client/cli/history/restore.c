@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "client/cli/history/diff.h"
+#include "client/cli/history/history.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_bucket.h"
 #include "client/lib/dfs_past.h"
@@ -27,9 +28,8 @@ typedef struct restorer {
     uint64_t at; /* version to restore, or 0 for the last one before the deletion */
     const char *to;
     bool missing, dry, partial, permissions;
-    uint64_t changed; /* the count of a dry run, which includes re-encrypted files */
-    uint64_t planned_permissions; /* another count of a dry run */
-    json_t *missing_versions;     /* for --dry-run and --missing */
+    dfs_restore_report_t plan; /* of a dry run; its AT is 0 if the broker gave none */
+    json_t *missing_versions;  /* for --dry-run and --missing */
 } restorer_t;
 
 /* --- one request --- */
@@ -125,12 +125,13 @@ static sums_t summarize (const restorer_t *self, const char *path, const diff_t 
     dfs_list_options_t options = {.recursive = true, .lost = true};
     for (size_t i = 0; i < d->n; i++) {
         const diff_entry_t *row = &d->rows[i];
-        if (row->type != DFS_FILE)
+        if (row->type == DFS_DIRECTORY)
             continue;
         sums.back += row->kind == DIFF_ADDED;
         sums.changed += row->kind == DIFF_CHANGED || row->kind == DIFF_MOVED;
         sums.gone += row->kind == DIFF_DELETED;
-        sums.bytes += row->kind == DIFF_DELETED ? 0 : row->size;
+        if (row->kind != DIFF_DELETED && row->type == DFS_FILE)
+            sums.bytes += row->size;
     }
     dfs_list (self->source, path, &options, count_lost, &sums.lost, NULL);
     return sums;
@@ -140,10 +141,11 @@ static int print_plan (const restorer_t *self, const char *path, const diff_t *d
 {
     char size[32];
     sums_t sums = summarize (self, path, d);
-    if (self->changed > sums.changed)
-        sums.changed = self->changed;
     if (self->missing)
         sums.changed = sums.gone = 0;
+    else if (self->plan.at)
+        sums = (sums_t){self->plan.back, self->plan.changed, self->plan.gone,
+                        sums.bytes, sums.lost};
     if (tool_common.json) {
         json_t *o = json_object ();
         json_object_set_new (o, "path", out_text (path));
@@ -152,7 +154,7 @@ static int print_plan (const restorer_t *self, const char *path, const diff_t *d
         json_object_set_new (o, "gone", out_number (sums.gone));
         json_object_set_new (o, "bytes", out_number (sums.bytes));
         json_object_set_new (o, "lost", out_number (sums.lost));
-        json_object_set_new (o, "permissions", out_number (self->planned_permissions));
+        json_object_set_new (o, "permissions", out_number (self->plan.permissions));
         json_object_set (o, "missing_versions", self->missing_versions);
         out_json (o);
         return 0;
@@ -210,10 +212,12 @@ static int restore_from_diff (const restorer_t *self, const char *path)
 {
     diff_t found;
     dfs_error_t err = {0};
-    int status = diff_trees (self->dfs, self->source, path, &found, &err) < 0
-                     ? tool_fail (path, &err)
-                 : self->dry ? print_plan (self, path, &found)
-                             : restore_missing (self, path, &found);
+    int status =
+        diff_trees (self->dfs, self->source, path, self->missing, &found, &err) < 0
+            ? tool_fail (path, &err)
+        : self->dry ? print_plan (self, path, &found)
+                    : restore_missing (self, path, &found);
+    tool_worst (&status, found.status);
     diff_clear (&found);
     return status;
 }
@@ -313,13 +317,6 @@ static int restore_tree (const restorer_t *self, const char *path)
     return report_status (self, &outcome, rc, &err);
 }
 
-/* Stores the last version in which the deleted path existed. */
-static int store_last_version (const dfs_event_t *event, void *arg)
-{
-    *(uint64_t *)arg = event->version - 1;
-    return 1;
-}
-
 /* --- the root, which brokers below format level 3 cannot restore in one request --- */
 
 /* Restores the entry NAME of the root if it existed at the chosen point in time, and
@@ -378,16 +375,16 @@ static int restore_root (const restorer_t *self)
     dfs_moment_t now = {0};
     dfs_error_t err = {0};
     size_t n;
-    int status = 0;
     if (!self->at) {
         tool_error ("/",
                     "the path exists; use --at to choose the point in time to restore");
         return dfs_error_status (DFS_EEXIST);
     }
     if (dfs_moment (self->dfs, "0s", &now, &err) < 0 ||
-        diff_trees (self->dfs, self->source, "/", &found, &err) < 0)
+        diff_trees (self->dfs, self->source, "/", false, &found, &err) < 0)
         return tool_fail ("/", &err);
     char **names = changed_names (&found, &n);
+    int status = found.status;
     for (size_t i = 0; i < n; i++)
         if ((i == 0 || strcmp (names[i], names[i - 1]) != 0) &&
             strcmp (names[i], PATH_SYSTEM_NAME) != 0)
@@ -403,33 +400,34 @@ static int restore_root (const restorer_t *self)
     return status;
 }
 
-/* Finds the last version that had PATH, for a user or a cluster without dry runs. */
-static int find_removal (const restorer_t *self, const char *path, uint64_t *at,
-                         dfs_error_t *err)
+/* Returns true if PATH had another type than a directory at the restore point. */
+static bool was_leaf (const restorer_t *self, const char *path, dfs_error_t *err)
 {
-    dfs_stat_t st = {0};
+    uint64_t at = self->at;
 
-    if (dfs_stat (self->dfs, path, false, &st, NULL) < 0)
-        return dfs_history (self->dfs, path, true, 1, store_last_version, at, err);
-    dfs_stat_clear (&st);
-    return fail (err, DFS_EEXIST,
-                 "the path exists; use --at to choose the point in time to restore");
+    if (!at && history_find_removal (self->dfs, path, &at, err) < 0)
+        return false; /* the restore itself reports the cause */
+    dfs_read_at (self->source, at);
+    return path_check (self->source, "/", path, false, err) == DFS_ENOTDIR;
 }
 
-static int restore_one (const restorer_t *self, const char *path)
+/* With SLASH, no file may replace a directory, and no symlink may stand for one. */
+static int restore_one (const restorer_t *self, const char *path, bool slash)
 {
     outcome_t trial = {.path = path, .silent = self->missing};
     dfs_error_t err = {0};
     restorer_t own = *self;
     int rc = 0, status = 0;
 
+    if (slash && !self->missing && was_leaf (self, path, &err))
+        return tool_fail (path, &err);
     if (!self->missing && !self->dry)
         return restore_tree (self, path);
     if (!self->missing || !self->at)
         rc = request (
             self, (dfs_restore_options_t){.at = self->at, .flags = DFS_RESTORE_DRY_RUN},
             &trial, &err);
-    if (rc == DFS_EVERSION && self->permissions)
+    if (rc == DFS_ENOENT || (rc == DFS_EVERSION && self->permissions))
         return tool_fail (path, &err);
     const bool answered = trial.report.at && rc != DFS_EEXIST;
     if (answered && !self->missing) {
@@ -439,12 +437,11 @@ static int restore_one (const restorer_t *self, const char *path)
     }
     if (!self->at) {
         own.at = trial.report.at;
-        if (!answered && find_removal (self, path, &own.at, &err) < 0)
+        if (!answered && history_find_removal (self->dfs, path, &own.at, &err) < 0)
             return tool_fail (path, &err);
         dfs_read_at (self->source, own.at);
     }
-    own.changed = trial.report.changed;
-    own.planned_permissions = trial.report.permissions;
+    own.plan = answered ? trial.report : own.plan;
     own.missing_versions = warn_of_versions (self->dfs, path, own.at);
     tool_worst (&status, restore_from_diff (&own, path));
     json_decref (own.missing_versions);
@@ -481,13 +478,15 @@ int verb_restore (tool_call_t *call)
     tool_operands (call, 1, to ? 1 : INT32_MAX);
     if (to && (self.missing || self.dry))
         tool_usage ("--to cannot be used with --missing or --dry-run");
+    const bool into = to && path_means_directory (self.to);
     self.to = to;
     self.dfs = tool_open_now ();
     self.source = tool_open ();
     self.at = tool_moment ();
     for (int i = 0; i < call->n; i++) {
         char *path = path_remote (call->operands[i]);
-        const int result = restore_one (&self, path);
+        const int result =
+            restore_one (&self, path, into || path_means_directory (call->operands[i]));
         if (result == 0)
             warn_of_modes (self.dfs, path);
         tool_worst (&status, result);

@@ -14,17 +14,22 @@ typedef struct lister {
     int *status;
 } lister_t;
 
+void omitted_report (const char *top, const char *rel, int *status)
+{
+    char *path = path_join (top, rel);
+
+    tool_error (path, "omitted: no permission to read this directory");
+    tool_worst (status, dfs_error_status (DFS_EPERM));
+    free (path);
+}
+
 static int visit (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
                   void *arg)
 {
     const lister_t *self = arg;
 
-    if (extra->denied && *rel) {
-        char *path = path_join (self->top, rel);
-        tool_error (path, "omitted: no permission to read this directory");
-        tool_worst (self->status, dfs_error_status (DFS_EPERM));
-        free (path);
-    }
+    if (extra->denied && *rel)
+        omitted_report (self->top, rel, self->status);
     return self->each (rel, st, extra, self->arg);
 }
 

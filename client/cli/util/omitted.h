@@ -7,6 +7,8 @@
 
 #include "client/lib/internal.h"
 
+/* Reports the unreadable directory REL below TOP, and notes it in *STATUS. */
+void omitted_report (const char *top, const char *rel, int *status);
 /* Lists PATH recursively, and notes each unreadable directory in *STATUS. */
 int omitted_list (dfs_t *dfs, const char *path, list_with_extra_f *each, void *arg,
                   int *status, dfs_error_t *err);
