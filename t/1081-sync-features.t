@@ -58,6 +58,15 @@ test_expect_success 'another cluster is reached by its name or through a remote 
     dfs-client sync --delete far/ :/bucket/far && away dfs-client get -r /far direct && diff -r far direct
 '
 
+test_expect_success 'the printed command undoes the deletions, however the destination was named' '
+    mkdir one && echo text >one/file && ln -s undone alias && away dfs-client put -r alias / && dfs-client put -r alias / &&
+    for dest in :/alias away:/undone away:/alias :/bucket/far/undone; do
+        dfs-client sync one/ :/undone && dfs-client sync one/ away:/undone && dfs-client sync one/ $dest &&
+        dfs-client sync --delete nothing/ $dest >out && eval "$(sed -n "s/^to undo the deletions: //p" out)" &&
+        dfs-client sync one/ $dest | grep "^0 files copied" || return 1
+    done && away dfs-client rm -r /far/undone
+'
+
 test_expect_success 'a remote link inside a tree is neither followed nor deleted' '
     dfs-client sync --delete src/ :/bucket && dfs-client stat /bucket/far/sub/added &&
     cp -a far objects/ && dfs-client sync --delete :/bucket/ objects 2>err && grep "remote link" err && diff -r far objects/far &&

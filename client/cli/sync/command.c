@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "client/cli/access/quota.h"
+#include "client/cli/remote/clusters.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/sync/sync.h"
 #include "client/cli/verbs.h"
@@ -81,16 +82,41 @@ static void apply (sync_t *self, tree_job_t *job)
         quota_warn (self->dfs, self->dest);
 }
 
-/* BEFORE is the version of the cluster before an upload, or 0. */
-static void report_deletions (const sync_t *self, uint64_t before)
+/* Returns the command that will undo the deletions of an upload, or NULL. Its version
+ * and its path belong to the cluster that stores the destination. */
+static char *undo_command (const sync_t *self)
+{
+    char *cluster, *there, *command = NULL;
+    dfs_moment_t now;
+    dfs_error_t err = {0};
+    const int linked = dfs_where (self->dfs, self->dest, &cluster, &there, &err);
+    dfs_t *other = linked > 0 ? clusters_open (cluster) : NULL;
+
+    if (linked >= 0 && dfs_moment (other ? other : self->dfs, "0s", &now, &err) == 0) {
+        char *config = clusters_config (cluster), *quoted = tool_quoted (config),
+             *dest = tool_quoted (other ? there : self->dest);
+        const bool named = other || tool_common.config;
+        command =
+            memory_printf ("dfs-client restore %s%s%s--missing --at %" PRIu64 " %s",
+                           named ? "--config " : "", named ? quoted : "",
+                           named ? " " : "", now.version, dest);
+        free (config);
+        free (quoted);
+        free (dest);
+    }
+    dfs_close (&other);
+    free (cluster);
+    free (there);
+    return command;
+}
+
+static void report_deletions (const sync_t *self, const char *undo)
 {
     if (self->done[SYNC_DELETED] == 0 || self->tree.dry_run || tool_common.json)
         return;
     char *dest = tool_quoted (self->dest);
-    if (before)
-        tool_say ("to undo the deletions: dfs-client restore --missing --at %" PRIu64
-                  " %s\n",
-                  before, dest);
+    if (undo)
+        tool_say ("to undo the deletions: %s\n", undo);
     else if (self->download)
         tool_say ("dfs cannot restore the local files that were deleted in %s\n", dest);
     free (dest);
@@ -116,9 +142,8 @@ static void run (sync_t *self, dfs_error_t *err)
                  ? copy_check_deletions (job, self->delete_max, err)
                  : planned;
     const bool applies = rc == 0 || (planned == 0 && options->dry_run);
-    dfs_moment_t before = {0};
-    if (applies && self->upload && options->delete_extra)
-        dfs_moment (self->dfs, "0s", &before, &(dfs_error_t){0});
+    const bool deletes = applies && options->delete_extra && result->deletions > 0;
+    char *undo = deletes && self->upload ? undo_command (self) : NULL;
     if (applies)
         sync_report_begin ();
     if (applies && (!self->missing_parent || make_missing_parent (self)))
@@ -128,7 +153,8 @@ static void run (sync_t *self, dfs_error_t *err)
     losses_finish (&self->losses, &self->status);
     if (applies)
         sync_report_end (self, result);
-    report_deletions (self, before.version);
+    report_deletions (self, undo);
+    free (undo);
     tree_job_destroy (&job);
 }
 
