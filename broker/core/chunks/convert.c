@@ -16,7 +16,7 @@
 #define FRESH_MAX    16384      /* a pass finds the chunks that do not fit */
 #define RATE         (8 * MIB)  /* bytes/s per worker, unless coding is at commit */
 #define BUSY_DIVISOR 8          /* divides that rate while clients are busy */
-#define BACKLOG_PART 20         /* uploads wait above 1/20 of the capacity */
+#define BACKLOG_PART 20         /* uploads wait above 1/20 of the disks' capacity */
 #define PROGRESS_NS  (90 * SEC) /* but only so long after a conversion ended */
 #define RETRY_DELAY  SEC
 #define PASS_MIN     (10 * SEC)
@@ -354,8 +354,7 @@ static bool scan_page (core_t *core)
         self->took = core->now - self->began;
     } else {
         self->tally.starved_bytes += self->full ? self->tally.eager_bytes : 0;
-        self->tally.queued = self->tally.eager_bytes = 0;
-        self->tally.bucket_queued = 0;
+        self->tally.queued = self->tally.bucket_queued = self->tally.eager_bytes = 0;
     }
     begin_phase (self, self->tally.queued + self->tally.bucket_queued > 0 ? PHASE_WORK
                                                                           : PHASE_IDLE);
@@ -416,7 +415,8 @@ bool convert_congested (const core_t *core, const core_policy_t *policy)
         core->now > self->progress_at + PROGRESS_NS)
         return false;
     for (size_t i = 0; i < n; i++)
-        capacity += worker_live (all[i]) ? all[i]->beat.capacity : 0;
+        if (worker_live (all[i]) && !all[i]->member.bucket)
+            capacity += all[i]->beat.capacity;
     return self->fresh_bytes + self->tally.eager_bytes + self->tally.starved_bytes +
                core->figures.coding_running_bytes >
            capacity / BACKLOG_PART;

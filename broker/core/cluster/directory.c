@@ -10,7 +10,8 @@
 #define STEADY_BEATS 10 /* heartbeats between announcements in steady state */
 
 /* Here a failure domain is a complete location path. A domain has failed if all its
- * workers are dead, and the last one died after SINCE and in this term. */
+ * workers are dead, and the last one died after SINCE and in this term. Bucket workers
+ * do not count, because they usually fail with the host of another worker. */
 void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
                              size_t *all)
 {
@@ -27,7 +28,7 @@ void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
         status = worker->state != WORKER_DEAD                   ? ALIVE
                  : worker->since >= since && !worker->long_dead ? DEAD_SINCE
                                                                 : DEAD_BEFORE;
-        if ((uintptr_t)map_get (seen, domain) < status)
+        if (!worker->member.bucket && (uintptr_t)map_get (seen, domain) < status)
             map_put (seen, domain, (void *)status);
     }
     *all = map_count (seen);

@@ -202,6 +202,26 @@ void test_bucket_recovery (void **state)
     }
 }
 
+/* The loss of one host is no mass failure, even if it also has the bucket worker. */
+void test_bucket_host_fails (void **state)
+{
+    EACH_SEED (1)
+    {
+        site_config_t config = with_bucket (seed);
+
+        config.workers = config.bucket = 4;
+        site_t *site = new_settled (config);
+
+        site_stop_worker (site, 1);
+        site_stop_worker (site, config.bucket);
+        for (int i = 0; i < 20; i++) {
+            site_run (site, SEC);
+            REQUIRE (site, !site_status (site).repair_held);
+        }
+        site_destroy (&site);
+    }
+}
+
 void test_bucket_reads_decide (void **state)
 {
     EACH_SEED (4)

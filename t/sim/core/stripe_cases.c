@@ -230,6 +230,8 @@ void test_at_commit (void **state)
     {
         site_config_t config = six_workers (seed);
 
+        if (seed % 2) /* the size of a bucket must not hide the backlog */
+            config.bucket = ++config.workers;
         config.chunks = SITE_CHUNKS;
         config.capacity = 400 * MIB;
         config.code.after_ns = 0;

@@ -382,6 +382,7 @@ int main (void)
         cmocka_unit_test (test_bucket_wrong_objects),
         cmocka_unit_test (test_bucket_faults),
         cmocka_unit_test (test_bucket_recovery),
+        cmocka_unit_test (test_bucket_host_fails),
         cmocka_unit_test (test_bucket_reads_decide),
         cmocka_unit_test (test_bucket_storm),
         cmocka_unit_test (test_carried_admission),

@@ -46,6 +46,7 @@ void test_bucket_each_step (void **state);
 void test_bucket_wrong_objects (void **state);
 void test_bucket_faults (void **state);
 void test_bucket_recovery (void **state);
+void test_bucket_host_fails (void **state);
 void test_bucket_reads_decide (void **state);
 void test_carried_admission (void **state);
 void test_carried_batches (void **state);

@@ -33,12 +33,17 @@ uint64_t site_used (const site_t *self, uint32_t worker)
     return used;
 }
 
+static uint64_t capacity_of (const site_t *self, uint32_t id)
+{
+    return id == self->config.bucket ? 1ULL << 60 : self->config.capacity;
+}
+
 static core_store_t store_of (const site_t *self, uint32_t id)
 {
     return (core_store_t){.id = {(uint8_t)id},
                           .incarnation = self->workers[id].incarnation,
                           .last_seq = self->workers[id].n_changes,
-                          .capacity = self->config.capacity,
+                          .capacity = capacity_of (self, id),
                           .used = site_used (self, id)};
 }
 
@@ -114,7 +119,7 @@ void site_heartbeats (site_t *self, const site_task_t *task)
                                                           self->fault == BUCKET_FOREIGN)
                                                      ? CONDITION_READ_ONLY
                                                      : CONDITION_OK,
-                                    .capacity = self->config.capacity,
+                                    .capacity = capacity_of (self, w),
                                     .used = site_used (self, w)}});
     site_later (self, 500 * MS, task);
 }
@@ -186,7 +191,7 @@ static void store_copy (site_t *self, const site_task_t *task)
         copy.birth = chunk->disks.of[at].birth;
     }
     if (at < 0 && site_used (self, task->worker) + length_of (chunk, &copy) >
-                      self->config.capacity)
+                      capacity_of (self, task->worker))
         code = DFS_ENOSPC;
     else if (task->worker == self->config.bucket)
         code = site_write_object (self, task->chunk, &copy);

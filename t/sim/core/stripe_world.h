@@ -36,7 +36,7 @@ typedef struct site_config {
     uint32_t chunks;
     uint32_t replicas;
     chunk_code_t code;
-    uint64_t capacity; /* of a worker; 0: 100 GiB */
+    uint64_t capacity; /* of a worker with disks; 0: 100 GiB */
     uint32_t lost;     /* percent of the transfers between workers that vanish */
     uint32_t wrong;    /* percent of the splits and new objects with wrong bytes */
     uint64_t shard_delay_ns, stripe_check_ns, session_window;
