@@ -21,6 +21,13 @@ is_compressed () {
 reads_in_parallel () {
     reads_back "$1" && grep OVERLAP s3/requests
 }
+# survives PATH: prints how many workers may fail according to explain.
+survives () {
+    dfs-client explain --json "$1" >out && json 0.survives out
+}
+only_on_disks () {
+    dfs-client analyze --json --fail w1 --fail w2 --fail w3 >out && json unreadable_chunks out
+}
 backup_has () { # INDEX
     dfs-cluster resurrect --look c >backups && awk "\$2 == \"names\" && \$3 >= $1" backups | grep .
 }
@@ -87,6 +94,13 @@ test_expect_success 'a chunk returns when a file under another policy refers to 
 test_expect_success 'a third replica is kept on a disk, and without the option the chunks return in their earlier form' '
     dfs-client admin policy set later --replicas 3 && dfs-client admin policy set coded --bucket-after off &&
     wait_until 60 stored 3 8 && wait_until 30 objects_are 3 && reads_back $all && all_verified /later
+'
+
+test_expect_success 'explain and analyze do not rely on a failing bucket' '
+    test "$(survives /later/words)" = 1 && chunks=$(only_on_disks) && echo deny >s3/mode &&
+    test_must_fail dfs-client verify /later && wait_until 30 status_says "^cold .* read-only" &&
+    test "$(survives /later/words)" = 0 && test "$(only_on_disks)" = $((chunks + 1)) &&
+    rm s3/mode && wait_until 60 status_is health ok
 '
 
 test_expect_success 'an upload under a policy without a bucket does not depend on an object' '

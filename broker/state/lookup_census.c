@@ -17,6 +17,7 @@
 /* A worker whose replicas and shards count before the failure. */
 typedef struct holder {
     bool bucket;
+    bool doubtful; /* a read-only bucket, which may be unreadable */
     bool fails;
     uint64_t failing_disks; /* bit i: the disk at position i */
 } holder_t;
@@ -159,6 +160,7 @@ static int count_chunk (census_t *self, const copykey_t *key, dfs_error_t *err)
     location_t found[LOCATIONS_MAX];
     copies_t before = {0}, after = {0};
     uint64_t replica_bytes = 0, shard_bytes = 0;
+    bool affected = false;
     chunk_facts_t facts;
     int n = namespace_chunk (self->tables->ns, key, &facts, err);
 
@@ -172,7 +174,9 @@ static int count_chunk (census_t *self, const copykey_t *key, dfs_error_t *err)
             lookup_is_dropped (self->tables, key, &found[i]))
             continue;
         add_copy (&before, holder, &found[i]);
-        if (!is_failing (self, holder, &found[i]))
+        if (is_failing (self, holder, &found[i]))
+            affected = true;
+        else if (!holder->doubtful)
             add_copy (&after, holder, &found[i]);
         if (found[i].part > 0)
             shard_bytes = found[i].stored;
@@ -183,7 +187,7 @@ static int count_chunk (census_t *self, const copykey_t *key, dfs_error_t *err)
     if (now.workers == 0)
         return n;
     count_form (out, &before, &now, facts.length, replica_bytes);
-    if (after.n == before.n)
+    if (!affected)
         return DFS_OK;
     redundancy_t then = redundancy_of (after.rows, after.n);
     uint32_t replicas = now.replicas - then.replicas;
@@ -245,6 +249,8 @@ int lookup_census (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     for (size_t i = 0; i < n; i++)
         if (workers[i].state != WORKER_DEAD && workers[i].state != WORKER_REMOVED) {
             holders[i].bucket = workers[i].member.bucket;
+            holders[i].doubtful =
+                holders[i].bucket && workers[i].condition == CONDITION_READ_ONLY;
             map_put (self.holders, workers[i].member.id, &holders[i]);
         }
     int rc = mark_failures (&self, request, err);

@@ -29,8 +29,10 @@ typedef struct explainer {
     char gap[TOLERANCE_TEXT];                /* of the first weak stripe */
     tolerance_cluster_t cluster;
     char code[LAYOUT_TEXT]; /* of the stripes */
-    uint64_t in_bucket;     /* chunks */
-    uint32_t weakest;       /* the least redundancy_t.workers of all chunks */
+    const dfs_status_t *status;
+    uint64_t in_bucket; /* chunks */
+    bool needs_bucket;  /* one of them has no replica on a disk */
+    uint32_t weakest;   /* the least redundancy_t.workers of all chunks */
 } explainer_t;
 
 /* The evaluation of a chunk that is not inline. */
@@ -202,6 +204,9 @@ static verdict_t judge (explainer_t *e, const dfs_layout_t *layout)
         crowded = v.level > 0;
         e->chunks++;
         e->in_bucket += bucket;
+        e->needs_bucket |= bucket && n == 0;
+        if (n > 0)
+            v.redundancy.workers -= layout_doubtful (layout, is_usable, e->status);
         e->short_of += is_short;
         if (crowded)
             e->crowded[v.level - 1]++;
@@ -271,7 +276,7 @@ static void explain_why (const explainer_t *e)
         explain_stripes (e);
     if (e->weakest == 0)
         puts ("parts of the file are unreadable");
-    else if (e->weakest == 1 && e->in_bucket)
+    else if (e->weakest == 1 && e->needs_bucket)
         puts ("the file is readable only while its bucket is reachable");
     else if (e->weakest == 1)
         puts ("the loss of one more worker can make the file unreadable");
@@ -455,12 +460,12 @@ static void find_policy (explainer_t *e, dfs_t *dfs)
 
 int verb_explain (tool_call_t *call)
 {
-    explainer_t e = {.weakest = UINT32_MAX};
+    dfs_status_t cluster = {0};
+    explainer_t e = {.status = &cluster, .weakest = UINT32_MAX};
     dfs_error_t err = {0};
     int status = 0;
     char *path = path_remote (call->operands[0]);
     dfs_t *dfs = tool_open ();
-    dfs_status_t cluster = {0};
     int rc = dfs_status (dfs, &cluster, &err);
     if (rc == 0)
         count_domains (&e, &cluster);

@@ -3,6 +3,7 @@
 #include "client/cli/status/layout.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "msgs/frames/stripe.h"
 
@@ -20,6 +21,21 @@ redundancy_t layout_redundancy (const dfs_layout_t *layout, layout_filter_f *cou
         n++;
     }
     return redundancy_of (n > 0 ? copies : NULL, n);
+}
+
+uint32_t layout_doubtful (const dfs_layout_t *layout, layout_filter_f *counts,
+                          const dfs_status_t *status)
+{
+    uint32_t n = 0;
+
+    for (size_t i = 0; i < layout->chunk.n_replicas; i++) {
+        const dfs_replica_t *row = &layout->chunk.replicas[i];
+
+        for (size_t w = 0; layout->stored[i].bucket && w < status->n_workers; w++)
+            n += status->workers[w].id == row->worker && counts (row) &&
+                 strcmp (status->workers[w].condition, "read-only") == 0;
+    }
+    return n;
 }
 
 tolerance_stripe_t layout_stripe (const dfs_layout_t *layout, layout_filter_f *counts,

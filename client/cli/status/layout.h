@@ -4,7 +4,7 @@
 #ifndef CLIENT_CLI_STATUS_LAYOUT_H
 #define CLIENT_CLI_STATUS_LAYOUT_H
 
-#include "client/lib/dfs.h"
+#include "client/lib/dfs_admin.h"
 #include "msgs/frames/redundancy.h"
 #include "msgs/frames/tolerance.h"
 
@@ -25,6 +25,10 @@ static inline uint32_t layout_width (const dfs_layout_t *layout)
 }
 
 redundancy_t layout_redundancy (const dfs_layout_t *layout, layout_filter_f *counts);
+/* Returns how many of the rows that count are in a bucket that is read-only according
+ * to STATUS, and that may therefore be unreadable. */
+uint32_t layout_doubtful (const dfs_layout_t *layout, layout_filter_f *counts,
+                          const dfs_status_t *status);
 /* Returns whether the chunk relies on its stripe. A conversion that is under way can
  * leave a chunk with replicas and too few shards. */
 bool layout_is_coded (const dfs_layout_t *layout, const redundancy_t *redundancy);
