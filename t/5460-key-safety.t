@@ -24,6 +24,18 @@ encrypted () {
 intact () {
     anna cat "$1/f" >got && cmp data got
 }
+pieces_read () {
+    dfs-client status --json >status.json && json reads.pieces status.json
+}
+has_read_more () {
+    test "$(pieces_read)" -gt "$1"
+}
+thaw_worker () {
+    kill -CONT "$(cluster_pid c w1)"
+}
+case_failed () {
+    thaw_worker
+}
 key_file () { # USER TOKEN-FILE
     grep -lFf "$2" c/keys/vault-"$1"-*
 }
@@ -138,6 +150,14 @@ test_expect_success 'rekey --rewrite names an unreadable directory, unless that 
     dfs-client share --private /hr/own && dfs-client share --private /hr/closed &&
     test_expect_code 5 ben rekey --rewrite /hr 2>err && grep "/hr/closed: omitted" err && ! grep /hr/own err &&
     dfs-client rekey --resume --json /hr >out && test "$(json rewritten out)" = 1
+'
+
+# The rewrite has its listing when it waits for the stopped worker.
+test_expect_success 'rekey --rewrite finds a copy that is made behind its listing' '
+    encrypted managed /busy && anna cp /busy/f /busy/z && pieces=$(pieces_read) &&
+    kill -STOP "$(cluster_pid c w1)" && { dfs-client rekey --rewrite /busy & } && rewrite=$! &&
+    wait_until 60 has_read_more "$pieces" && anna cp /busy/z /busy/b && thaw_worker && wait $rewrite &&
+    dfs-client rekey --resume --json /busy >out && test "$(json rewritten out)" = 0
 '
 
 # The first write is larger than a pipe, so the upload has its key before the rekey.

@@ -18,7 +18,10 @@
 #include "common/memory.h"
 #include "msgs/reason.h"
 
-enum { REWRITE_ATTEMPTS = 3 }; /* of a file that is being written */
+enum {
+    REWRITE_ATTEMPTS = 3, /* of a file that is being written */
+    REWRITE_PASSES = 4,   /* over a tree in which files move */
+};
 
 const char *encryption_kind_name (enum dfs_key_kind kind)
 {
@@ -86,7 +89,8 @@ typedef struct rewrite {
     uint64_t key_id;
     uint64_t files;
     uint64_t locked; /* files that an object lock protects from the rewrite */
-    bool missed;     /* a listed file was gone, and may have another name now */
+    bool again;      /* a file was rewritten or gone, so another pass must follow */
+    int pass;
     int status;
 } rewrite_t;
 
@@ -118,9 +122,10 @@ static int rewrite_entry (const char *name, const dfs_stat_t *st,
          i++)
         rc = rewrite_file (self, path, &err);
     self->files += rc > 0;
-    self->missed |= rc == DFS_ENOENT;
+    self->again |= rc > 0 || rc == DFS_ENOENT;
     if (rc == DFS_EPERM && error_reason (&err) == REASON_MERGE_LOCKED_VERSION) {
-        tool_fail (path, &err);
+        if (self->pass == 0)
+            tool_fail (path, &err);
         self->locked++;
     } else if (rc < 0 && rc != DFS_ENOENT)
         tool_worst (&self->status, tool_fail (path, &err));
@@ -146,21 +151,24 @@ static void warn_of_versions (const rewrite_t *self)
                     usage.versions == 1 ? "it" : "them");
 }
 
+/* During a pass, a move or a copy can take old chunks to a name that the listing has
+ * passed. The work therefore ends only with a pass that finds nothing to rewrite. */
 static void rewrite_tree (rewrite_t *self)
 {
     const dfs_list_options_t options = {.recursive = true};
     dfs_error_t err = {0};
 
-    self->missed = true;
-    for (int i = 0; i < REWRITE_ATTEMPTS && self->missed && self->status == 0; i++) {
-        self->missed = false;
+    self->again = true;
+    for (; self->pass < REWRITE_PASSES && self->again && self->status == 0;
+         self->pass++) {
+        self->again = false;
         self->locked = 0;
         if (list_with_extra (self->dfs, self->root, &options, rewrite_entry, self,
                              &err) < 0 &&
             self->status == 0)
             self->status = tool_fail (self->root, &err);
     }
-    if (self->missed && self->status == 0)
+    if (self->again && self->status == 0)
         self->status = dfs_error_status (DFS_ECONFLICT);
     if (self->status != 0)
         tool_error (self->root,
