@@ -158,7 +158,8 @@ static int ask_for (disk_t *disk, const record_t *rec, extent_place_t *place,
 int reserve_extent (disk_t *disk, const record_t *rec, extent_place_t *place,
                     dfs_error_t *err)
 {
-    if (disk->config->n_dirs == 1)
+    /* A disk that is not in service must get no thread, because nothing stops it. */
+    if (disk->config->n_dirs == 1 || !disk->usable)
         return reserve_here (disk, rec, place, err);
     int rc = disk_answers (disk, err);
     return rc < 0 ? rc : ask_for (disk, rec, place, err);

@@ -11,6 +11,7 @@
 #include "t/lib/iofault.h"
 #include "t/lib/seeds.h"
 #include "t/unit/worker/store/tier_fixture.h"
+#include "worker/store/disk/store_private.h"
 
 enum fault { FAULT_EIO, FAULT_ENOSPC, FAULT_KILL, FAULT_POWER };
 enum cause { MOVE_DOWN, MOVE_UP, MOVE_DRAIN, CAUSES };
@@ -31,6 +32,25 @@ static void request_drain (storetest_t *t)
     assert_int_equal (io_mkdir (path, 0700, NULL), 0);
     assert_int_equal (io_sync_dir (t->dirs[SSD], NULL), 0);
     t->config.classes = same;
+}
+
+/* The full SSD makes the store try the HDD, which has no label. */
+static void a_missing_disk_does_not_block_the_stop (void **state)
+{
+    char path[1024];
+    storetest_t t;
+    uint64_t seed = 1;
+
+    (void)state;
+    prepare (&t, MIB);
+    snprintf (path, sizeof path, "%s/dfs-mark", t.dirs[HDD]);
+    assert_int_equal (unlink (path), 0);
+    storetest_open (&t);
+    while (storetest_put_wait (&t, seed, LARGE, seed) == 0)
+        seed++;
+    assert_true (seed > 1);
+    assert_false (t.store->disks[HDD]->opener_runs);
+    storetest_end (&t);
 }
 
 static void a_drain_without_space_keeps_its_replicas (void **state)
@@ -141,6 +161,7 @@ int main (void)
         {"a_full_disk_loses_nothing", fail_each_operation, NULL, NULL, &faults[1]},
         {"a_kill_loses_nothing", fail_each_operation, NULL, NULL, &faults[2]},
         {"a_power_loss_loses_nothing", fail_each_operation, NULL, NULL, &faults[3]},
+        cmocka_unit_test (a_missing_disk_does_not_block_the_stop),
         cmocka_unit_test (a_drain_without_space_keeps_its_replicas),
     };
     storetest_quiet ();
