@@ -198,9 +198,30 @@ test_expect_success FUSE,ACL,rsync 'the copies of cp -p, gzip and rsync on a lap
             cp -p .at/$user-copies/f old && cp f plain && touch -r f plain && chown 4000:4000 plain" &&
         (cd m/p/open/$user && test "$(stat -c %g:%a copy z.gz old tree/f synced/f tree synced | uniq | xargs)" = "2000:660 2000:770" &&
             test "$(stat -c %g plain)" != 2000) &&
-        on_laptop sh -c "cd laptop/$user/$user && mkdir -m 770 e && perl -e \"opendir E, q(e); opendir D, q(d); utime 1e9, 1e9, q(e) or die\"" &&
-        test "$(stat -c %g m/p/open/$user/e)" != 2000 && umount laptop/$user || return 1
+        on_laptop sh -c "cd laptop/$user/$user && mkdir -m 770 e && perl -e \"opendir E, q(e); readdir E; opendir D, q(d); readdir D; utime 1e9, 1e9, q(e) or die\"" &&
+        test "$(stat -c %g m/p/open/$user/e)" != 2000 || return 1
     done
+'
+
+# groups_in DIR: lists the group of each entry.
+groups_in () {
+    (cd "m/p/open/equal/$1" && find . -printf "%p %G\n" | sort)
+}
+# keeps_groups DIR COMMAND: after the COMMAND on ben's laptop, DIR has the first groups of "tree".
+keeps_groups () {
+    on_laptop sh -c "cd laptop/ben/equal && $2" && groups_in "$1" >actual && test_cmp expected actual
+}
+test_expect_success FUSE,ACL,rsync 'entries with equal times and sizes do not exchange their groups' '
+    as_ben sh -c "mkdir -m 777 m/p/open/equal && cd m/p/open/equal && umask 7 && mkdir -p tree/a/d tree/b/d &&
+        echo x | tee tree/a/f tree/a/.g tree/a/d/f tree/b/f tree/b/.g tree/b/d/f && chgrp 2000 tree tree/a tree/a/f tree/b/.g tree/b/d tree/b/d/f" &&
+    find m/p/open/equal/tree -exec touch -d @1000000000 {} + && groups_in tree >expected &&
+    keeps_groups tree "find tree -exec touch -d @1000000000 {} +" &&
+    keeps_groups tree "ls tree/a && touch -r tree/a tree/b && cat tree/a/f && touch -r tree/a/f tree/b/f" &&
+    keeps_groups tree "perl -MFile::Find -e \"find sub { utime 1e9, 1e9, \\\$_ or die }, q(tree)\"" &&
+    keeps_groups synced "rsync -a tree/ synced" && keeps_groups synced "rm -r synced/b && rsync -a --delete tree/ synced" &&
+    keeps_groups copied "cp -a tree copied" &&
+    keeps_groups resynced "mkdir -m 755 resynced && rsync -a tree/ resynced" &&
+    keeps_groups recopied "mkdir -m 755 recopied && cp -a tree/. recopied"
 '
 
 test_expect_success FUSE,ACL 'an ordinary user can give only own files to own groups' '

@@ -348,8 +348,10 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
     int set = parse_setattr (st, to_set, &to);
     if (set & DFS_ATTR_SIZE && !fi && !confirm_path (&request))
         return;
-    if (to_set & FUSE_SET_ATTR_MTIME && !(to_set & FUSE_SET_ATTR_MTIME_NOW) &&
-        (rc = hidden_ids_copy_group (&request, to.mtime_ns)) < 0) {
+    rc = set & DFS_ATTR_MODE ? hidden_ids_set_mode (&request, to.mode) : 0;
+    if (rc == 0 && to_set & FUSE_SET_ATTR_MTIME && !(to_set & FUSE_SET_ATTR_MTIME_NOW))
+        rc = hidden_ids_set_time (&request, to.mtime_ns);
+    if (rc < 0) {
         request_reply (&request, rc);
         return;
     }

@@ -7,7 +7,9 @@
 
 #include "client/lib/tree/move.h"
 #include "client/mount/handlers/handlers.h"
+#include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/hidden_ids.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/tree_move.h"
 #include "client/mount/request/vaults.h"
@@ -23,6 +25,8 @@ static void reply_entry (request_t *request, int code, dfs_at_t at,
         return;
     }
     entry_fill (request->mount, at, *attr, request->mount->cache_ns, &entry);
+    if (S_ISDIR (attr->mode))
+        hidden_ids_note_new (request, node_of (request->mount, entry.ino));
     request_reply_entry (request, &entry);
 }
 

@@ -396,6 +396,7 @@ static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *
         open_files_add (mount->open_files, out->node, opened, request->started_at);
     out->file->written = true; /* a new file is about to be written */
     out->file->creator = request->caller + 1;
+    hidden_ids_note_new (request, out->node);
     return 0;
 }
 

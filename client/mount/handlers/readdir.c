@@ -215,7 +215,6 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         request_reply (&request, rc);
         return;
     }
-    hidden_ids_note_source (&request);
     fi->fh = handles_add (
         (saved_handle_t){.kind = HANDLE_DIRECTORY, .node = id, .object = self});
     request_end (&request);
@@ -362,6 +361,8 @@ static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
         request.node->lister_fh = fi->fh;
         request.node->lister = request.caller;
     }
+    if (offset == 0)
+        hidden_ids_note_source (&request);
     pthread_mutex_lock (&self->lock);
     if (offset == 0) /* rewinddir starts a new listing */
         restart (self);

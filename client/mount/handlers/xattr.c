@@ -13,6 +13,7 @@
 #include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_access.h"
+#include "client/mount/request/hidden_ids.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/verdicts.h"
@@ -149,10 +150,12 @@ static int set_access_acl (request_t *request, open_file_t *open, posix_acl_t ac
 {
     dfs_attr_t attr;
     struct stat st;
-    int rc = 0;
 
     if (!posix_acl_is_valid (acl))
         return acl.len > POSIX_ACL_SIZE_MAX ? DFS_ETOOBIG : DFS_EINVAL;
+    int rc = hidden_ids_set_mode (request, posix_acl_mode (acl));
+    if (rc < 0)
+        return rc;
     const bool only_mode =
         open && posix_acl_is_minimal (acl) &&
         node_xattrs_read (request, XATTR_ACL_ACCESS, NULL, 0) == DFS_ENOATTR;

@@ -35,6 +35,7 @@ int content_begin_change (const request_t *request, open_file_t *file, handle_t 
 {
     const uint32_t process = caller_process (request->caller, file->process);
 
+    file->node->writer = process;
     file->process =
         !open_file_is_dirty (file) || process == file->process ? process : 0;
     return file_begin_change (file->file, handle_writer (handle),

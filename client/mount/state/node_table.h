@@ -47,9 +47,12 @@ typedef struct node {
     atomic_bool enforced;     /* the node is in a tree that limits callers */
     atomic_bool checks_walks; /* the kernel must send a getattr for each path walk */
     atomic_bool times_set;    /* by this mount, and no open has followed */
-    atomic_int group_copier;  /* a thread, or 0; see request/hidden_ids.h */
     atomic_int lister;        /* the thread of nfs-ganesha that lists it, or 0 */
     atomic_ullong lister_fh;  /* the directory handle of that thread */
+    /* See request/hidden_ids.h. Each is 0 if there is none. */
+    atomic_uint writer;      /* the process that has created it, or written it last */
+    atomic_uint time_setter; /* another process, which has set its modification time */
+    atomic_int group_copier; /* a thread */
     /* After a crash. The kernel must ask before it reads its pages for a lost handle.
      */
     atomic_bool has_lost_handles;
