@@ -25,6 +25,11 @@ WEIGHTS = dict(open=12, read=20, stat=8, write=20, truncate=3, sync=5, lock=12, 
                wait=0.4, put=2, append=1, get=3, large=2, overlap=1)
 
 
+def put_by_copy(path, data):
+    put_by_client(DIR + "-source", data)
+    run("dfs-client", "cp", DIR + "-source", path)
+
+
 class Descriptor:
     def __init__(self, fd, mount, file, flags):
         self.fd, self.mount, self.file, self.content = fd, mount, file, file.content
@@ -271,7 +276,7 @@ class Programs:
     def step_put(self):
         name, data = self.pick_name(), self.some_bytes(SIZE)
         if self.is_removable(name):
-            self.random.choice((put_by_client, put_by_s3))(f"{DIR}/{name}", data)
+            self.random.choice((put_by_client, put_by_s3, put_by_copy))(f"{DIR}/{name}", data)
             file = self.names.setdefault(name, File(Content(b"", MOUNTS)))
             file.content.current = False
             file.content = Content(data, MOUNTS)

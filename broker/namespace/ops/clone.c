@@ -16,6 +16,7 @@
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/records/xattrs.h"
@@ -146,6 +147,32 @@ static int protect_copy (op_t *op, const Dfs__RecInode *source, place_t *to,
                            posix_acl_is_minimal (acl) ? (posix_acl_t){0} : acl, err);
 }
 
+/* Gives the file OLD at TO the content of SOURCE. As after an upload, it keeps its
+ * inode, and so its locks. It also keeps its policy if a history lock demands that. */
+static int overwrite (op_t *op, const Dfs__RecInode *source, place_t *to,
+                      const Dfs__RecInode *old, bool object, version_change_t *change,
+                      dfs_error_t *err)
+{
+    Dfs__RecInode copy = *old;
+
+    copy.mode = source->mode & 07777;
+    message_tell (&copy, serial, 0);
+    if (lock_check_reassign (op, old->policy, source->policy, &(dfs_error_t){0}) == 0)
+        set_field (&copy, policy, source->policy);
+    int rc = quota_check_size (op, old, source->size, err);
+    if (rc == 0)
+        rc = file_take_content (op, &copy, source, err);
+    if (rc == 0)
+        rc = xattrs_keep_privileged (op, old, &copy, err);
+    if (rc == 0)
+        rc = protect_copy (op, source, to, old, object, &copy, err);
+    if (rc < 0)
+        return rc;
+    answer (op, to->inode, &copy);
+    recent_changes_add (op, to->parent, to->name, to->name_len, to->inode);
+    return version_replace (op, change, to, &copy, err);
+}
+
 int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
 {
     place_t from, to;
@@ -193,6 +220,9 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     const uint32_t owner = old ? usage_owner (old) : principal_creator (op);
     if (rc == 0)
         rc = version_check_quota (op, &change, rec->size, owner, err);
+    if (rc == 0 && old && old->nlink == 1 && to.name_len > 0 &&
+        rec->type == old->type && namespace_level (op->ns) >= FEATURE_LOCK_FENCING)
+        return overwrite (op, rec, &to, old, clone->object, &change, err);
     if (rc == 0 && !change.older)
         rc = quota_check_new_for (op, &to, &growth, owner, err);
     if (rc == 0)
