@@ -25,7 +25,7 @@ sharing 'it does so in WAL mode if they share one mount' locks sqlite_wal_writer
 sharing 'with close=behind the next holder of a lock sees the files that were closed' locks lock_covers_closed_files
 sharing 'the next holder of a lock sees the changes of other files and names' locks lock_orders_other_files
 sharing 'so does the holder of a new lock file that has taken the name' locks new_lock_file_hands_over
-sharing 'a lock covers the writes of the processes that share its descriptor' locks inherited_lock_hands_over
+sharing 'a relay of holders loses no update, however they share, replace and release the lock' locks lock_relay '$(mount_pid a) $(mount_pid long)'
 sharing 'a waiter gets the lock on a lock file that was removed, and excludes others' locks wait_for_removed_file
 sharing 'an unlock commits the other files of its process, and no others' locks unlock_commits_own_files
 sharing 'the late release of a replaced file ends no new lock' locks relock_replaced_file

@@ -7,6 +7,7 @@
 
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/stats.h"
+#include "client/mount/request/caller.h"
 #include "client/mount/request/lock_recovery.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
@@ -144,6 +145,16 @@ static bool restore_handle (recovery_t *self, saved_handle_t *saved)
                                 : readdir_open_handle (&request, true, &saved->object));
 }
 
+/* The locks of a handle cover the changes of the process that has opened it. */
+static void restore_opener (const saved_handle_t *saved)
+{
+    const handle_t *handle = saved->object;
+
+    if (saved->kind == HANDLE_FILE && !saved->lost && handle->file->owners.used)
+        lock_owners_share (&handle->file->owners, handle->fh, LOCK_OPENER,
+                           caller_process (saved->opener, 0));
+}
+
 void recovery_restore (mount_t *mount, handover_t *state)
 {
     recovery_t self = {.mount = mount, .crashed = !state};
@@ -173,6 +184,8 @@ void recovery_restore (mount_t *mount, handover_t *state)
         fclose (state->stream);
     }
     lock_recovery_finish (mount, locks, handles);
+    for (size_t i = 0; handles[i]; i++)
+        restore_opener (handles[i]);
     for (size_t i = 0; files[i]; i++) {
         node = node_of (mount, files[i]->node);
         shared_free (files[i]);

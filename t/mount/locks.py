@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Cases of t/5150-sharing.t: locks between machines. usage: locks.py CASE [PID]"""
+"""Cases of t/5150-sharing.t: locks between machines. usage: locks.py CASE [PID…]"""
 import errno
 import fcntl
 import mmap
 import os
+import shutil
 import signal
 import sqlite3
 import sys
 import threading
 
+from draws import Draws
 from tools import (A, B, DIR, LOCK_CALLS, LONG, MIB, by_fcntl, by_flock, by_ofd, fails, fork, is_in_request, join, kill, noise,
                    outlast_cache, put_by_client, read, repeats, run, run_case, wait_for, write)
 
@@ -144,59 +146,103 @@ def replace_lock_file(path):
 
 
 def remove_lock_directory(path):
-    run("rm", "-r", os.path.dirname(path))
+    shutil.rmtree(os.path.dirname(path))
     os.mkdir(os.path.dirname(path))
 
 
-ENDS_OF_LOCK_FILES = (os.unlink, replace_lock_file, lambda path: os.rename(path, path + ".old"), remove_lock_directory)
+def move_lock_directory(path):
+    os.rename(os.path.dirname(path), f"{os.path.dirname(path)}.{os.getpid()}")
+    os.mkdir(os.path.dirname(path))
+
+
+# A replaced lock file no longer excludes anybody, but an overwritten one does.
+REPLACEMENTS = dict(unlink=os.unlink, replace=replace_lock_file, rename=lambda path: os.rename(path, path + ".old"),
+                    rmtree=remove_lock_directory, move=move_lock_directory)
+OVERWRITES = dict(none=lambda _: None, put=lambda _: put_by_client(DIR + "/locks/lock", b"put"),
+                  cp=lambda _: run("dfs-client", "cp", DIR + "/n", DIR + "/locks/lock"))
+SERVERS = sys.argv[2:]  # of the mounts a and long, which crash under the first two holders
+
+
+def hold_in_relay(number, mount, reader, lock, roles, change, release):
+    """The process that writes may have opened the lock file, taken the lock, both or neither."""
+    path = mount + "/locks/lock"
+    guard = os.open(path, os.O_RDWR | os.O_CREAT)
+    join(fork(lock, guard, fcntl.LOCK_EX)) if "child" in roles else lock(guard, fcntl.LOCK_EX)
+    assert int(os.pread(reader, 8, 0)) == number, "a new holder misses the write of the last one"
+    if number < len(SERVERS):
+        os.kill(int(SERVERS[number]), signal.SIGKILL)
+        wait_for(lambda: not os.path.exists(f"/proc/{SERVERS[number]}"))
+    if "heir" in roles:
+        closed, tell = os.pipe()
+        if os.fork():
+            os.close(guard)
+            os.write(tell, b"!")
+            os.wait()
+            os._exit(1)
+        os.read(closed, 1)
+    os.pwrite(os.open(mount + "/n", os.O_WRONLY), b"%8d" % (number + 1), 0)
+    if release == "before":
+        lock(guard, fcntl.LOCK_UN)
+    (REPLACEMENTS | OVERWRITES)[change](path)
+    if change in OVERWRITES and release != "before":
+        fails(errno.EAGAIN, lock, os.open(B + "/locks/lock", os.O_RDWR), fcntl.LOCK_EX, False)
+    if release == "after":
+        lock(guard, fcntl.LOCK_UN)
+    elif release == "close" or change in OVERWRITES:
+        os.close(guard)
+
+
+def lock_relay():
+    """Two mounts increment a counter in turns. A holder lives on during the next turn, because its exit would commit."""
+    def take_part(*turn):
+        os.setpgid(0, 0)
+        hold_in_relay(*turn)
+        os.write(tell, b"!")
+        signal.pause()
+
+    draw, groups = Draws(int(os.environ["DFS_SEED"]), os.environ.get("MODEL_CASE", "").split()), []
+    is_closing = False
+    os.mkdir(A + "/locks")
+    write(A + "/n", b"%8d" % 0)
+    readers = {mount: os.open(mount + "/n", os.O_RDONLY) for mount in (A, LONG)}
+    try:
+        for number in repeats(64, 640):
+            mount, change = (A, LONG)[number % 2], draw("change", *REPLACEMENTS, *OVERWRITES, deck=str(number % 2))
+            roles = draw("roles", "self", "child", "heir", "child+heir", deck=f"{mount} {change}")
+            release = draw("release", "before", "after", "close", "never", deck=f"{mount} {change}")
+            if number < len(SERVERS):
+                roles, change, release = ("child", "heir")[number], "none", "close"
+            if not is_closing:  # A close releases late, and a flock does not wait for the other kinds.
+                is_flock = draw("flock", 0, 1)
+            lock = by_flock if is_flock else by_fcntl if roles == "self" and draw("fcntl", 0, 1, 1) else by_ofd
+            is_closing = release in ("close", "never")
+            print(f"{number}: {mount} {lock.__name__} roles={roles} change={change} release={release}", flush=True)
+            done, tell = os.pipe()
+            groups.append(fork(take_part, number, mount, readers[mount], lock, roles, change, release))
+            os.close(tell)
+            assert os.read(done, 1)
+            os.close(done)
+            if len(groups) > 1:
+                os.killpg(groups.pop(0), signal.SIGKILL)
+    finally:
+        for group in groups:
+            os.killpg(group, signal.SIGKILL)
 
 
 def new_lock_file_hands_over():
+    """Unlike in the relay, the mount of the next holder changes nothing, so only the lock can expire its caches."""
     os.mkdir(A + "/locks")
     write(A + "/n", b"%8d" % 0)
-    counters = {mount: os.open(mount + "/n", os.O_RDWR) for mount in (A, LONG)}
-    turns = [(end, unlocks) for end in ENDS_OF_LOCK_FILES for unlocks in ("before", "after", "never")]
-    for number, (end, unlocks) in enumerate(turns):
-        lock = LOCK_CALLS[(number + number // 3) % 3]
-        for mount, counter in counters.items():
-            assert os.pread(counters[LONG], 8, 0)  # which fills the caches
-            guard = os.open(mount + "/locks/lock", os.O_RDWR | os.O_CREAT)
-            lock(guard, fcntl.LOCK_EX)
-            increment(counter)
-            if unlocks == "before":
-                lock(guard, fcntl.LOCK_UN)
-            end(mount + "/locks/lock")
-            if unlocks == "after":
-                lock(guard, fcntl.LOCK_UN)
-        assert int(run("dfs-client", "cat", DIR + "/n")) == 2 * (number + 1), (end, unlocks)
-
-
-def inherited_lock_hands_over():
-    def write_as_heir(pipe):
-        os.read(pipe, 1)
-        os.pwrite(data, b"heir", 0)
-        os.close(guard)
-        signal.pause()
-
-    def read_as_next_holder():
-        take_turn(following)
-        return read(B + "/data")
-
-    data, following = os.open(A + "/data", os.O_RDWR | os.O_CREAT), os.open(B + "/lock", os.O_RDWR | os.O_CREAT)
-    guard = os.open(A + "/lock", os.O_RDWR)
-    join(fork(by_flock, guard, fcntl.LOCK_EX))
-    os.pwrite(data, b"open", 0)
-    os.close(guard)
-    assert read_as_next_holder() == b"open"
-    by_flock(guard := os.open(A + "/lock", os.O_RDWR), fcntl.LOCK_EX)
-    closed, tell = os.pipe()
-    heir = fork(write_as_heir, closed)
-    try:
-        os.close(guard)
-        os.write(tell, b"!")
-        assert read_as_next_holder() == b"heir"
-    finally:
-        kill(heir)
+    counter, reader = os.open(A + "/n", os.O_RDWR), os.open(LONG + "/n", os.O_RDONLY)
+    for number, (name, replace) in enumerate(REPLACEMENTS.items()):
+        take_turn(os.open(LONG + "/locks/lock", os.O_RDWR | os.O_CREAT))
+        assert int(os.pread(reader, 8, 0)) == number
+        by_flock(guard := os.open(A + "/locks/lock", os.O_RDWR), fcntl.LOCK_EX)
+        increment(counter)
+        by_flock(guard, fcntl.LOCK_UN)
+        replace(A + "/locks/lock")
+        take_turn(os.open(LONG + "/locks/lock", os.O_RDWR | os.O_CREAT))
+        assert int(os.pread(reader, 8, 0)) == number + 1, name
 
 
 def wait_for_removed_file():

@@ -172,6 +172,8 @@ static int retire (op_t *op, const uint8_t *key, size_t n, bool replaced,
     if (rc > 0) {
         uint64_t id = old->inode;
         recent_changes_add (op, get_be64 (key), key + 8, n - 8, id);
+        if (op->to && old->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+            file_locks_note_move (op, get_be64 (key));
         rc = dirstat_backfill_pending (op, key, n, old->since, err);
         op->uncounted = rc > 0;
         rc = rc < 0 ? rc : policy_of (op, id, &inode, err);

@@ -115,6 +115,13 @@ void file_locks_pass_releases (op_t *op, uint64_t source, uint64_t target)
     }
 }
 
+void file_locks_note_move (op_t *op, uint64_t dir)
+{
+    for (int any_type = 0; any_type < 2; any_type++)
+        *release_of (op->ns, dir, any_type) =
+            (lock_release_t){.index = op->index, .foreign = op->index};
+}
+
 int file_locks_note_leaving (op_t *op, arena_t *arena, uint64_t dir, uint64_t id,
                              dfs_error_t *err)
 {

@@ -18,6 +18,9 @@ int file_locks_check_fence (op_t *op, const Dfs__Fence *fence, dfs_error_t *err)
 int file_locks_find_removed (op_t *op, uint64_t id, uint64_t *at, dfs_error_t *err);
 /* Makes the last releases of locks on, or in, the inode SOURCE count for TARGET too. */
 void file_locks_pass_releases (op_t *op, uint64_t source, uint64_t target);
+/* Records that a subdirectory has moved away from its name in DIR. It may contain lock
+ * files, so this counts as a release in DIR for every session. */
+void file_locks_note_move (op_t *op, uint64_t dir);
 /* Records that inode ID loses a name in DIR. Another lock file may take that name, so
  * the past and present locks on ID count as released in DIR. Resets ARENA. */
 int file_locks_note_leaving (op_t *op, arena_t *arena, uint64_t dir, uint64_t id,

@@ -267,7 +267,7 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     /* The commit of refused changes could publish the next writer's truncation. */
     if (file_writer_leave (handle->file->file, &handle->writer))
         handle->wrote = false;
-    if (handle->locked) /* the last holder may have inherited the descriptor */
+    if (owners->used) /* the last holder may have inherited the descriptor */
         lock_owners_share (owners, handle->fh, LOCK_CLOSER,
                            caller_process (handle->closer, 0));
     if (lock_owners_abandon (owners, NULL, handle->fh) ||

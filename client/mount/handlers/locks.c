@@ -60,11 +60,10 @@ static int take_lock (request_t *request, handle_t *handle, const lock_owner_t *
         (lost ? !lock->offset && !lock->length : !lock_is_held (dfs, inode, lock)))
         lock_owners_granted (&handle->file->owners, lock, handle->fh, grant->proof);
     /* A shell opens the lock file, and lets flock(1) take the lock. */
-    if (!unlocks) {
-        handle->locked = true;
-        lock_owners_share (&handle->file->owners, handle->fh, LOCK_OPENER,
-                           caller_process (handle->opener, lock->pid));
-    }
+    if (!unlocks)
+        lock_owners_share (
+            &handle->file->owners, handle->fh, LOCK_OPENER,
+            caller_process (handles_get (handle->fh)->opener, lock->pid));
     return 0;
 }
 

@@ -113,13 +113,20 @@ static void do_link (fuse_req_t req, fuse_ino_t id, fuse_ino_t parent, const cha
 
 /* --- removal and rename; libdfs keeps removed files that are open --- */
 
+static int commit_holders (request_t *request, dfs_at_t at)
+{
+    return open_files_commit_holders (request->mount->open_files, at,
+                                      caller_process (request->caller, 0),
+                                      &request->err);
+}
+
 static void remove_name (fuse_req_t req, fuse_ino_t parent, const char *name,
                          bool directory)
 {
     request_t request;
     request_begin (&request, req, parent);
     dfs_at_t at = at_name (request.node, name);
-    int rc = open_files_commit_holders (request.mount->open_files, at, &request.err);
+    int rc = commit_holders (&request, at);
     if (rc == 0)
         rc = dfs_at_remove (request.mount->dfs, at, directory, &request.err);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, directory ? 0 : at.inode);
@@ -209,9 +216,9 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     dfs_at_t to = at_name (to_dir, new_name);
     if (new_parent != parent)
         request_send_groups (&request);
-    int rc = open_files_commit_holders (request.mount->open_files, from, &request.err);
+    int rc = commit_holders (&request, from);
     if (rc == 0)
-        rc = open_files_commit_holders (request.mount->open_files, to, &request.err);
+        rc = commit_holders (&request, to);
     if (rc == 0)
         rc = exchange ? exchange_complete (&request, from, to)
                       : rename_complete (&request, from, to, flags & RENAME_NOREPLACE);

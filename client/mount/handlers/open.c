@@ -244,7 +244,6 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
     handle_t *handle = memory_zalloc (sizeof *handle);
     handle->file = file;
     handle->uid = request->uid;
-    handle->opener = request->caller;
     handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
     handle->unflushed = true;
     fi->direct_io = is_direct (request, file, fi->flags);
@@ -253,7 +252,8 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
                                                         .object = handle,
                                                         .uid = handle->uid,
                                                         .writable = handle->writable,
-                                                        .direct = fi->direct_io});
+                                                        .direct = fi->direct_io,
+                                                        .opener = request->caller});
     handle->writer.error = &handles_get (fi->fh)->error;
     if (truncate) {
         content_begin_change (request, file, handle);

@@ -20,9 +20,10 @@ typedef struct saved_handle {
     atomic_int error; /* see handle_error */
     bool unused;
     bool lost; /* every request fails with EIO */
-    /* The kernel bypasses its pages. In the records of dfs 0.5.0, this is padding, and
-     * a wrong value only costs requests. */
+    /* The kernel bypasses its pages. In the records of dfs 0.5.0, this member and the
+     * next are padding, and a wrong value only costs requests. */
     uint8_t direct;
+    pid_t opener; /* a thread, or 0 */
 } saved_handle_t;
 
 /* The ID of the request that this thread has read last. */

@@ -27,6 +27,7 @@ static lock_owner_t *find_or_add (lock_owners_t *self, uint64_t id, bool flock)
     for (size_t i = 0; i < self->n; i++)
         if (self->list[i].id == id && self->list[i].flock == flock)
             return &self->list[i];
+    self->used = true;
     ARRAY_GROW (self->list, self->cap, self->n);
     self->list[self->n] = (lock_owner_t){.id = id, .flock = flock};
     return &self->list[self->n++];

@@ -6,6 +6,7 @@
 #define CLIENT_MOUNT_STATE_LOCK_OWNERS_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "client/mount/state/handles.h"
 
@@ -29,6 +30,7 @@ typedef struct lock_owners {
     lock_owner_t *list;
     size_t n, cap;
     saved_file_t *file; /* borrowed */
+    atomic_bool used;   /* it has ever had an owner */
 } lock_owners_t;
 
 void lock_owners_init (lock_owners_t *self, saved_file_t *file);

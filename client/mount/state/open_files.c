@@ -349,7 +349,8 @@ static bool has_failed (const open_files_t *self, const open_file_t *file)
     return state.commit_error || state.write_error;
 }
 
-static bool is_below (open_files_t *self, const open_file_t *file, uint64_t directory)
+bool open_files_is_below (open_files_t *self, const open_file_t *file,
+                          uint64_t directory)
 {
     uint64_t ancestors[ANCESTORS_MAX];
     const size_t n =
@@ -385,7 +386,7 @@ int open_files_check_below (open_files_t *self, uint64_t directory, dfs_error_t 
     int rc = 0;
 
     for (size_t i = 0; i < n; i++) {
-        if (rc == 0 && is_below (self, files[i], directory))
+        if (rc == 0 && open_files_is_below (self, files[i], directory))
             rc = check_failed (self, files[i], err);
         open_files_put (self, files[i]);
     }

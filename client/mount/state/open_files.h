@@ -64,9 +64,7 @@ typedef struct handle {
     /* The length of that write, if it is a buffered append without O_DIRECT, or 0. */
     atomic_size_t undo_length;
     file_writer_t writer;
-    pid_t opener;       /* a thread, or 0 */
-    atomic_bool locked; /* a lock has been granted through this handle */
-    atomic_int closer;  /* the thread that has closed one of its descriptors last */
+    atomic_int closer; /* the thread that has closed one of its descriptors last */
 } handle_t;
 
 /* Returns true if the commits have not covered all changes. */
@@ -182,9 +180,11 @@ int open_files_commit_process (open_files_t *self, uint32_t process,
 /* Works like open_files_commit_process, for all processes of OWNER. */
 int open_files_commit_owner (open_files_t *self, const lock_owner_t *owner,
                              const open_file_t *except, dfs_error_t *err);
-/* Commits the other files of the processes that hold locks on the file AT, before that
- * file loses its name. A lock on a new file of that name does not wait for them. */
-int open_files_commit_holders (open_files_t *self, dfs_at_t at, dfs_error_t *err);
+/* Commits the other files of the processes that hold locks on or below AT, before that
+ * name is taken away. A lock on a new file of the same path does not wait for them. The
+ * calling PROCESS counts too, because it may have inherited such a lock. */
+int open_files_commit_holders (open_files_t *self, dfs_at_t at, uint32_t process,
+                               dfs_error_t *err);
 /* Releases the abandoned locks of FILE. The caller holds file->releasing. The file is
  * committed first if COMMIT is true or one of the locks is a write lock. If the commit
  * fails, the locks stay abandoned, because their next holder would read outdated

@@ -4,6 +4,7 @@
 #include "client/mount/state/open_files_private.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "common/memory.h"
 
@@ -84,24 +85,46 @@ int open_files_commit_owner (open_files_t *self, const lock_owner_t *owner,
     return rc;
 }
 
-int open_files_commit_holders (open_files_t *self, dfs_at_t at, dfs_error_t *err)
+static bool may_be_locked (const open_files_t *self, const open_file_t *file)
 {
-    dfs_attr_t attr;
-    node_t *node = node_table_find_name (self->nodes, at, &attr)
-                       ? node_table_find (self->nodes, attr.inode)
-                       : NULL;
-    open_file_t *file = node ? open_files_find (self, node) : NULL;
-    size_t n = 0;
-    lock_owner_t *holders = file ? lock_owners_holders (&file->owners, &n) : NULL;
-    int rc = 0;
+    (void)self;
+    return file->owners.used;
+}
+
+static int commit_holders (open_files_t *self, open_file_t *file, uint32_t process,
+                           dfs_error_t *err)
+{
+    size_t n;
+    lock_owner_t *holders = lock_owners_holders (&file->owners, &n);
+    int rc =
+        n > 0 && process ? open_files_commit_process (self, process, file, err) : 0;
 
     for (size_t i = 0; rc == 0 && i < n; i++)
         rc = open_files_commit_owner (self, &holders[i], file, err);
     free (holders);
-    if (file)
+    return rc;
+}
+
+int open_files_commit_holders (open_files_t *self, dfs_at_t at, uint32_t process,
+                               dfs_error_t *err)
+{
+    dfs_attr_t attr;
+    size_t n = 0;
+    void **files = node_table_find_name (self->nodes, at, &attr)
+                       ? open_files_select (self, may_be_locked, &n)
+                       : NULL;
+    int rc = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        open_file_t *file = files[i];
+
+        if (rc == 0 &&
+            (S_ISDIR (attr.mode) ? open_files_is_below (self, file, attr.inode)
+                                 : file->node->inode == attr.inode))
+            rc = commit_holders (self, file, process, err);
         open_files_put (self, file);
-    if (node)
-        node_table_put (self->nodes, node, 1);
+    }
+    free (files);
     return rc;
 }
 

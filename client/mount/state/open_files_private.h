@@ -22,5 +22,8 @@ void **open_files_select (open_files_t *self,
                           size_t *n);
 /* Releases the remaining locks of FILE, which has been closed. */
 void open_files_drop_locks (open_files_t *self, open_file_t *file);
+/* Returns true if FILE is below DIRECTORY, or if its path is unknown. */
+bool open_files_is_below (open_files_t *self, const open_file_t *file,
+                          uint64_t directory);
 
 #endif
