@@ -28,7 +28,8 @@ test_expect_success 'a disk that is not mounted prevents the removal' '
     grep "w1 had data, but is not mounted" err && mv away disk/w1 && test -e disk/w2/dfs-mark &&
     mv c/data/b1/journal moved && ln -s "$PWD/moved" c/data/b1/journal && touch c/data/b1/locations.csv &&
     dfs-cluster destroy c >out && grep "would keep .*/moved, the target" out && grep "would keep .*/locations.csv" out &&
-    rm c/data/b1/locations.csv && touch disk/w1/journal ssd/other && ln -s "$PWD/copy" disk/w1/volumes/link
+    rm c/data/b1/locations.csv && touch disk/w1/{journal,names.79,names.unreadable.12} ssd/other &&
+    ln -s "$PWD/copy" disk/w1/volumes/link
 '
 
 # Each run deletes a few more entries than the one before.

@@ -29,8 +29,8 @@
 
 static const char worker_names[] =
     "@(dfs-@(lock|mark.new)|store-state|volumes|index?(-bad|-location)|probe|try|spare|"
-    "last-@(scrub|damage)|epoch|names?(.part|.previous)|bucket-@(index|claim)|"
-    "spool-+([0-9])|drain|labeled-by-init)?(.new)";
+    "last-@(scrub|damage)|epoch|names?(.part|.previous|?(.unreadable).+([0-9]))|"
+    "bucket-@(index|claim)|spool-+([0-9])|drain|labeled-by-init)?(.new)";
 static const char broker_names[] =
     "@(lock|dfs-mark.new|journal|witness|namespace?(.damaged)|locations|last-damage|"
     "labeled-by-init|@(label|state|backup).copy|@(state|replay).part|"
