@@ -19,6 +19,7 @@
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/sts.h"
 #include "client/gateway/s3/subresources/cors.h"
+#include "common/clock.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
 
@@ -208,14 +209,18 @@ void s3_serve (void *arg, request_t *request)
     s3_t s3 = {.gateway = &scoped,
                .own_backend = gateway->backend,
                .request = request,
-               .head = &head};
+               .head = &head,
+               .silent_since = clock_mono ()};
 
     head.fields =
         memory_calloc (sent->n_fields + QUERY_MAX + FORM_FIELDS, sizeof *head.fields);
     memcpy (head.fields, sent->fields, sent->n_fields * sizeof *head.fields);
     reply_field (request, "x-amz-request-id", "%s", request_id (request));
     const failure_t *failure = serve (&s3);
-    if (failure)
+    /* mc takes an error document with status 200 for a complete copy. */
+    if (failure && s3_is_copy (&s3) && reply_status (request))
+        reply_abort (request);
+    else if (failure)
         failure_reply (request, minio_explain (&s3, failure));
     if (access_log_is_on (request))
         log_target (&s3, failure != NULL);

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "client/gateway/s3/multipart/operations.h"
@@ -35,6 +36,7 @@
 #define BODY_MAX    (64 * 1024)
 #define WEEK        (7 * 24 * 3600 * SEC)
 #define SWEEP_EVERY (3600 * SEC)
+#define SLICE       (16 * MIB) /* copied between two keepalives, if the data moves */
 
 /* --- finding an upload --- */
 
@@ -317,17 +319,25 @@ static const failure_t *read_range (const char *text, uint64_t size, uint64_t *o
 }
 
 /* Creates the file TO from LENGTH bytes at OFFSET of FROM. */
-static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t length,
+static int copy_range (s3_t *s3, dfs_at_t from, uint64_t offset, uint64_t length,
                        const char *to, dfs_error_t *err)
 {
-    dfs_file_t *source = dfs_file_open_at (dfs, from, O_RDONLY, NULL, err);
+    dfs_file_t *source = dfs_file_open_at (s3->dfs, from, O_RDONLY, NULL, err);
     dfs_file_t *file = source
-                           ? dfs_file_open_at (dfs, (dfs_at_t){0, to},
+                           ? dfs_file_open_at (s3->dfs, (dfs_at_t){0, to},
                                                O_WRONLY | O_CREAT | O_TRUNC, NULL, err)
                            : NULL;
-    int64_t n = file ? 1 : err->code;
-    for (uint64_t done = 0; n > 0 && done<length; done += n> 0 ? (uint64_t)n : 0)
-        n = dfs_file_copy (source, offset + done, file, done, length - done, err);
+    dfs_attr_t in = {0}, out = {0};
+    int64_t n = file && dfs_file_stat (source, &in, err) == 0 &&
+                        dfs_file_stat (file, &out, err) == 0
+                    ? 1
+                    : err->code;
+    const uint64_t slice = in.key_id == out.key_id ? length : SLICE;
+    for (uint64_t done = 0; n > 0 && done < length; done += (uint64_t)n) {
+        n = dfs_file_copy (source, offset + done, file, done,
+                           MIN (slice, length - done), err);
+        s3_keep_alive (s3);
+    }
     if (file && n == 0)
         n = fail (err, DFS_EIO,
                   "unexpected end of the source object while copying to %s", to);
@@ -340,7 +350,7 @@ static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t leng
 
 /* Copies RANGE of FROM to the file PATH. Sets *RC to DFS_ESTALE if FROM has changed
  * since it was loaded. */
-static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
+static const failure_t *copy_source_range (s3_t *s3, const object_t *from,
                                            const char *range, const char *path, int *rc,
                                            dfs_error_t *err)
 {
@@ -350,9 +360,9 @@ static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
     const failure_t *failure = read_range (range, from->st.size, &offset, &length);
     if (failure)
         return failure;
-    *rc = copy_range (dfs, source, offset, length, path, err);
+    *rc = copy_range (s3, source, offset, length, path, err);
     dfs_error_t stat_err = {0};
-    if (dfs_at_stat (dfs, source, false, &attr, &stat_err) < 0)
+    if (dfs_at_stat (s3->dfs, source, false, &attr, &stat_err) < 0)
         *rc = fail_from (err, stat_err.code, &stat_err);
     else if (attr.version != from->st.version)
         *rc = fail (err, DFS_ESTALE, "the source object was replaced during the copy");
@@ -373,7 +383,7 @@ static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
         if (!(failure = copy_find_source (s3, dfs, &from))) {
             uint64_t version = copy_required_version (s3, &from);
             if (range)
-                failure = copy_source_range (dfs, &from, range, path, &rc, &err);
+                failure = copy_source_range (s3, &from, range, path, &rc, &err);
             else
                 rc = dfs_object_clone (dfs, (dfs_at_t){from.st.inode, ""}, version,
                                        path, NULL, &err);
@@ -406,7 +416,7 @@ static int add_to_digests (const void *data, size_t len, void *arg, dfs_error_t 
 
 /* Gives a copied PART the MD5 and the checksum of KIND that an uploaded part has. The
  * data is read only if the part has not inherited both from its source. */
-static int describe_part (dfs_t *dfs, object_t *part, enum checksum_kind kind,
+static int describe_part (s3_t *s3, object_t *part, enum checksum_kind kind,
                           dfs_error_t *err)
 {
     const dfs_at_t at = {part->st.inode, ""};
@@ -418,7 +428,7 @@ static int describe_part (dfs_t *dfs, object_t *part, enum checksum_kind kind,
         return 0;
     digests_t digests = {checksum_new (CHECKSUM_MD5),
                          kind == CHECKSUM_NONE ? NULL : checksum_new (kind)};
-    int rc = assemble_read (dfs, at, add_to_digests, &digests, err);
+    int rc = assemble_read (s3, at, add_to_digests, &digests, err);
 
     content_clear (content);
     content->kind = kind;
@@ -431,7 +441,7 @@ static int describe_part (dfs_t *dfs, object_t *part, enum checksum_kind kind,
     checksum_destroy (&digests.extra);
     char *text = content_format (content);
     if (rc == 0)
-        rc = dfs_xattr_set (dfs, at, CONTENT_XATTR, text, strlen (text), 0, err);
+        rc = dfs_xattr_set (s3->dfs, at, CONTENT_XATTR, text, strlen (text), 0, err);
     free (text);
     return rc;
 }
@@ -454,7 +464,7 @@ const failure_t *s3_copy_part (s3_t *s3)
         failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
     if (!failure)
         failure = object_load (dfs, &part, NULL);
-    if (!failure && (describe_part (dfs, &part, target.kind, &err) < 0 ||
+    if (!failure && (describe_part (s3, &part, target.kind, &err) < 0 ||
                      dfs_rename (dfs, part.data_path, path, false, &err) < 0))
         failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
     if (failure)

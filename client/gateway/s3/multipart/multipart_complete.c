@@ -21,10 +21,9 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define BODY_MAX           (4 * 1024 * 1024)
-#define PART_MIN           (5 * 1024 * 1024) /* the last part may be smaller */
-#define KEEPALIVE_INTERVAL (10 * SEC) /* clients time out after a silent minute */
-#define QUOTA_WAIT         (60 * SEC) /* for removed parts to release their quota */
+#define BODY_MAX   (4 * 1024 * 1024)
+#define PART_MIN   (5 * 1024 * 1024) /* the last part may be smaller */
+#define QUOTA_WAIT (60 * SEC)        /* for removed parts to release their quota */
 
 typedef struct part {
     unsigned number;
@@ -50,9 +49,8 @@ typedef struct completion {
     char *dir;
     const char *path; /* of the new object */
     multipart_target_t target;
-    content_t content;  /* of the new object */
-    bool encrypted;     /* the parts are */
-    uint64_t last_sent; /* time of the last keepalive */
+    content_t content; /* of the new object */
+    bool encrypted;    /* the parts are */
 } completion_t;
 
 /* --- parsing the request --- */
@@ -215,24 +213,6 @@ static const failure_t *check_parts (completion_t *self, dfs_t *dfs)
 
 /* --- creating the object --- */
 
-/* Sends whitespace during a long operation, so that the client does not time out. The
- * first call that does so commits the reply to status 200, and a later error appears
- * only in the body. */
-static void send_keepalive (void *arg)
-{
-    completion_t *self = arg;
-    request_t *request = self->s3->request;
-    if (clock_mono () - self->last_sent < KEEPALIVE_INTERVAL)
-        return;
-    if (!reply_status (request)) {
-        reply_field (request, "Content-Type", "application/xml");
-        reply_begin (request, 200, REPLY_UNKNOWN);
-        reply_write (request, XML_DECLARATION, strlen (XML_DECLARATION));
-    }
-    reply_write (request, " ", 1);
-    self->last_sent = clock_mono ();
-}
-
 static int compare_part (unsigned number, const dfs_attr_t *attr,
                          const content_t *content, void *arg)
 {
@@ -269,7 +249,7 @@ static int drop_parts (void *arg, dfs_error_t *err)
     while (rc == 0 && clock_mono () < end &&
            dfs_quota_fits (self->s3->dfs, self->path, size, false, &quota_err) ==
                DFS_EQUOTA) {
-        send_keepalive (self);
+        s3_keep_alive (self->s3);
         usleep (50 * 1000);
     }
     return rc;
@@ -281,13 +261,13 @@ static int drop_parts (void *arg, dfs_error_t *err)
 static int commit_object (completion_t *self, assembly_t *assembly, dfs_error_t *err)
 {
     dfs_error_t quota_err = {0};
-    int rc = assemble (self->s3->gateway->backend, assembly, err);
+    int rc = assemble (self->s3, assembly, err);
     if (rc != DFS_EQUOTA ||
         dfs_quota_fits (self->s3->dfs, self->path, size_of (&self->content), true,
                         &quota_err) < 0)
         return rc;
     assembly->before_commit = drop_parts;
-    return assemble (self->s3->gateway->backend, assembly, err);
+    return assemble (self->s3, assembly, err);
 }
 
 static int join_parts (completion_t *self, const backend_put_options_t *options,
@@ -304,7 +284,6 @@ static int join_parts (completion_t *self, const backend_put_options_t *options,
                            &self->content,
                            sources,
                            self->n,
-                           .progress = send_keepalive,
                            .before_commit = check_unchanged,
                            .arg = self};
 
@@ -432,7 +411,7 @@ static const failure_t *complete (completion_t *self)
 
 const failure_t *s3_complete_multipart (s3_t *s3)
 {
-    completion_t self = {.s3 = s3, .last_sent = clock_mono ()};
+    completion_t self = {.s3 = s3};
     const failure_t *failure = complete (&self);
     content_clear (&self.content);
     free (self.parts);

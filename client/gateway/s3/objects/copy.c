@@ -98,7 +98,7 @@ const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from)
 
 void copy_add_source_id (s3_t *s3, const object_t *from)
 {
-    if (*from->version.id)
+    if (*from->version.id && !reply_status (s3->request))
         reply_field (s3->request, "x-amz-copy-source-version-id", "%s",
                      from->version.id);
 }
@@ -185,7 +185,7 @@ static int make_checksum (object_copy_t *self, dfs_error_t *err)
         return 0;
     checksum_t *checksum = checksum_new (self->kind);
     int rc = self->from.st.type == DFS_FILE
-                 ? assemble_read (self->s3->dfs, (dfs_at_t){self->from.st.inode, ""},
+                 ? assemble_read (self->s3, (dfs_at_t){self->from.st.inode, ""},
                                   add_to_checksum, checksum, err)
                  : 0;
     checksum_to_base64 (raw, checksum_finish (checksum, raw), content->checksum);
@@ -229,7 +229,7 @@ int copy_rewrite_part (s3_t *s3, const object_t *from, const char *path,
         .arg = &copy,
         .rewrite = true};
 
-    return assemble (s3->gateway->backend, &assembly, err);
+    return assemble (s3, &assembly, err);
 }
 
 /* A lookup could return the ETag of a later upload. */
@@ -278,7 +278,7 @@ static int store_copy (object_copy_t *self, backend_put_options_t options,
                            .before_commit = has_bytes ? check_source : NULL,
                            .arg = self};
     if (rc == 0)
-        rc = assemble (self->s3->gateway->backend, &assembly, err);
+        rc = assemble (self->s3, &assembly, err);
     if (rc == 0)
         describe_created (&assembly, &self->created);
     return rc;

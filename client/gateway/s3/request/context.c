@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Accessors for the query and the headers of an S3 request. */
+/* Accessors for the query and the headers of an S3 request, and its keepalive. */
 #include "client/gateway/s3/request/context.h"
 
 #include <ctype.h>
@@ -8,7 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/protocol/xml.h"
+#include "common/clock.h"
 #include "common/memory.h"
+#include "common/units.h"
+
+#define KEEPALIVE_INTERVAL (10 * SEC) /* clients time out after 30 or 60 seconds */
+/* A copy waits longer, because its reply then lacks the version IDs and the error. */
+#define KEEPALIVE_OF_COPY (20 * SEC)
 
 const char *s3_query (const s3_t *self, const char *name)
 {
@@ -54,6 +61,28 @@ void s3_drop_headers (s3_t *self)
     for (size_t i = 0; i < request_head (self->request)->n_fields; i++)
         /* the old name is borrowed, so do not free it */
         self->head->fields[i].name = none;
+}
+
+bool s3_is_copy (const s3_t *self)
+{
+    return self->route && self->route->header;
+}
+
+void s3_keep_alive (s3_t *self)
+{
+    request_t *request = self->request;
+    const bool begun = reply_status (request);
+
+    if (clock_mono () - self->silent_since <
+        (s3_is_copy (self) && !begun ? KEEPALIVE_OF_COPY : KEEPALIVE_INTERVAL))
+        return;
+    if (!begun) {
+        reply_field (request, "Content-Type", "application/xml");
+        reply_begin (request, 200, REPLY_UNKNOWN);
+        reply_write (request, XML_DECLARATION, strlen (XML_DECLARATION));
+    }
+    reply_write (request, " ", 1);
+    self->silent_since = clock_mono ();
 }
 
 const failure_t *s3_refuse (s3_t *self, const failure_t *kind, const char *format, ...)

@@ -27,6 +27,7 @@ typedef struct s3 {
     char *source_id; /* the version that x-amz-copy-source names, or NULL */
     form_t *form;    /* NULL unless the request is a POST form */
     const route_t *route;
+    uint64_t silent_since; /* the start of the request, or its last keepalive */
 
     char key_id[SIGNATURE_ID_SIZE];
     keyring_key_t access; /* the access key; its directory bounds the request */
@@ -52,6 +53,11 @@ bool s3_is_read (const s3_t *self);
 void s3_add_header (s3_t *self, const char *name, const char *value);
 /* Hides all headers that the client sent. */
 void s3_drop_headers (s3_t *self);
+/* Returns true for CopyObject and UploadPartCopy. */
+bool s3_is_copy (const s3_t *self);
+/* Sends whitespace during a long operation, so that the client does not time out. The
+ * first call that does so commits the reply to status 200, without further headers. */
+void s3_keep_alive (s3_t *self);
 
 /* Returns a failure with the code and status of KIND, and a message of its own. It is
  * valid until the next call. */

@@ -9,14 +9,14 @@
 #include "client/lib/dfs_encryption.h"
 #include "common/memory.h"
 
-enum { PIECE = 1024 * 1024, BATCH = 64 /* sources between two progress calls */ };
+enum { PIECE = 1024 * 1024, BATCH = 64 /* sources between two keepalives */ };
 
-int assemble_read (dfs_t *dfs, dfs_at_t source,
+int assemble_read (s3_t *s3, dfs_at_t source,
                    int (*consume) (const void *data, size_t len, void *arg,
                                    dfs_error_t *err),
                    void *arg, dfs_error_t *err)
 {
-    dfs_file_t *file = dfs_file_open_at (dfs, source, O_RDONLY, NULL, err);
+    dfs_file_t *file = dfs_file_open_at (s3->dfs, source, O_RDONLY, NULL, err);
     char *piece = memory_alloc (PIECE);
     int rc = file ? 0 : err->code;
 
@@ -24,48 +24,38 @@ int assemble_read (dfs_t *dfs, dfs_at_t source,
         const ssize_t n = dfs_file_read (file, piece, PIECE, at, err);
         rc = n > 0 ? consume (piece, (size_t)n, arg, err) : n == 0 ? 1 : (int)n;
         at += (uint64_t)n;
+        s3_keep_alive (s3);
     }
     free (piece);
     dfs_file_close (&file);
     return rc < 0 ? rc : 0;
 }
 
-typedef struct rewriter {
-    const assembly_t *assembly;
-    dfs_upload_t *upload;
-} rewriter_t;
-
-static int write_piece (const void *data, size_t len, void *arg, dfs_error_t *err)
+static int write_piece (const void *data, size_t len, void *upload, dfs_error_t *err)
 {
-    const rewriter_t *self = arg;
-
-    if (self->assembly->progress)
-        self->assembly->progress (self->assembly->arg);
-    return dfs_upload_write (self->upload, data, len, err);
+    return dfs_upload_write (upload, data, len, err);
 }
 
-static int add_sources (dfs_t *dfs, const assembly_t *self, dfs_upload_t *upload,
+static int add_sources (s3_t *s3, const assembly_t *self, dfs_upload_t *upload,
                         dfs_error_t *err)
 {
-    rewriter_t rewriter = {self, upload};
     int rc = 0;
 
     for (size_t i = 0, n; rc == 0 && i < self->n; i += n) {
         n = self->rewrite ? 1 : self->n - i < BATCH ? self->n - i : BATCH;
         rc = self->rewrite
-                 ? assemble_read (dfs, self->sources[i], write_piece, &rewriter, err)
+                 ? assemble_read (s3, self->sources[i], write_piece, upload, err)
                  : dfs_compose (upload, self->sources + i, n, err);
-        if (self->progress)
-            self->progress (self->arg);
+        s3_keep_alive (s3);
     }
     return rc;
 }
 
-static int assemble_once (backend_t *backend, assembly_t *self, dfs_error_t *err)
+static int assemble_once (s3_t *s3, assembly_t *self, dfs_error_t *err)
 {
-    dfs_upload_t *upload = backend_upload (backend, self->path, &self->options, err);
-    int rc = upload ? add_sources (backend_dfs (backend, NULL), self, upload, err)
-                    : err->code;
+    dfs_upload_t *upload =
+        backend_upload (s3->gateway->backend, self->path, &self->options, err);
+    int rc = upload ? add_sources (s3, self, upload, err) : err->code;
 
     if (rc == 0)
         rc = metadata_store (upload, self->metadata, self->content, err);
@@ -78,13 +68,13 @@ static int assemble_once (backend_t *backend, assembly_t *self, dfs_error_t *err
     return rc;
 }
 
-int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err)
+int assemble (s3_t *s3, assembly_t *self, dfs_error_t *err)
 {
-    int rc = assemble_once (backend, self, err);
+    int rc = assemble_once (s3, self, err);
 
     if ((rc != DFS_EPOLICY && rc != DFS_EMISSING && rc != DFS_EXDEV) || self->rewrite)
         return rc;
     self->rewrite = true;
     *err = (dfs_error_t){0};
-    return assemble_once (backend, self, err);
+    return assemble_once (s3, self, err);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Builds an object from the content of other files, for CopyObject and
  * CompleteMultipartUpload. One commit stores the content and the attributes, under the
- * same rules as for PutObject. The functions run on the request's thread. */
+ * same rules as for PutObject. The functions run on the request's thread, and call
+ * s3_keep_alive. */
 #ifndef CLIENT_GATEWAY_S3_STORAGE_ASSEMBLE_H
 #define CLIENT_GATEWAY_S3_STORAGE_ASSEMBLE_H
 
@@ -16,8 +17,7 @@ typedef struct assembly {
     const content_t *content; /* NULL: the object gets no stored ETag */
     const dfs_at_t *sources;
     size_t n;
-    /* Both callbacks may be NULL. An error from before_commit prevents the commit. */
-    void (*progress) (void *arg);
+    /* The callback may be NULL. Its error prevents the commit. */
     int (*before_commit) (void *arg, dfs_error_t *err);
     void *arg;
     /* If true, the data is read and uploaded again; otherwise the object shares the
@@ -29,10 +29,10 @@ typedef struct assembly {
     dfs_put_item_t result;      /* receives the size and the version of the file */
 } assembly_t;
 
-int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err);
+int assemble (s3_t *s3, assembly_t *self, dfs_error_t *err);
 /* Passes the content of the file SOURCE to CONSUME, which returns 0 or a negative
  * code. */
-int assemble_read (dfs_t *dfs, dfs_at_t source,
+int assemble_read (s3_t *s3, dfs_at_t source,
                    int (*consume) (const void *data, size_t len, void *arg,
                                    dfs_error_t *err),
                    void *arg, dfs_error_t *err);

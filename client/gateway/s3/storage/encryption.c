@@ -9,7 +9,7 @@
 
 void encryption_add_header (const s3_t *s3, bool encrypted)
 {
-    /* A slow CompleteMultipartUpload has already sent its headers. */
+    /* A slow operation has already sent its headers. */
     if (encrypted && !reply_status (s3->request))
         reply_field (s3->request, ENCRYPTION_HEADER, ENCRYPTION_ALGORITHM);
 }

@@ -89,7 +89,7 @@ const failure_t *versions_lock_failure (s3_t *s3, const dfs_object_lock_t *lock,
 
 void versions_add_id (const s3_t *s3, const dfs_version_info_t *version)
 {
-    /* A slow CompleteMultipartUpload has already sent its headers. */
+    /* A slow operation has already sent its headers. */
     if (!*version->id || reply_status (s3->request))
         return;
     reply_field (s3->request, "x-amz-version-id", "%s", version->id);
