@@ -320,6 +320,17 @@ def case_deletes_may_depend_on_what_is_there(s3, bucket):
     assert keys_of(s3, bucket) == ([], [])
 
 
+def case_parts_add_up_to_their_object(s3, bucket):
+    """A stream that ends with a full part leaves an empty last one."""
+    for bodies in [b""], [noise(5 * MIB), b""]:
+        name = {"Bucket": bucket, "Key": "k", "UploadId": s3.create_multipart_upload(Bucket=bucket, Key="k")["UploadId"]}
+        parts = [{"PartNumber": n, "ETag": s3.upload_part(PartNumber=n, Body=body, **name)["ETag"]} for n, body in enumerate(bodies, 1)]
+        s3.complete_multipart_upload(MultipartUpload={"Parts": parts}, **name)
+        for n, body in enumerate(bodies, 1):
+            assert s3.head_object(Bucket=bucket, Key="k", PartNumber=n)["ContentLength"] == len(body)
+            assert s3.get_object(Bucket=bucket, Key="k", PartNumber=n)["Body"].read() == body
+
+
 def case_copies(s3, bucket):
     data = noise(6 * MIB)
     s3.put_object(Bucket=bucket, Key="from/ä b", Body=data)

@@ -78,9 +78,9 @@ const failure_t *s3_get (s3_t *s3)
             headers_describe_content (s3, &object, part);
         if (unchanged)
             reply_send (s3->request, 304, NULL, "", 0);
-        else if (!has_bytes)
+        else if (!has_bytes || (part > 0 && length == 0))
             reply_send (s3->request, 200, NULL, "", 0);
-        else if (part > 0 && length > 0)
+        else if (part > 0)
             rc = send_part (s3->request, file, object.st.size, offset, length, &err);
         else
             rc = send_file (s3->request, file, object.st.size, &err);
