@@ -74,6 +74,12 @@ test_expect_success 'encrypted objects give one line for their bucket in every r
     dfs-client mkdir --encrypt managed /vault && predicts 0 "$old/secret" /vault && counts copied=3
 '
 
+test_expect_success 'encoded metadata is copied as it is, and other non-ASCII metadata gives one warning' '
+    at_minio words && at_minio words/encoded -H "x-amz-meta-m: =?utf-8?q?a=C3=BC?=" && imports 0 "$old/words" &&
+    test_must_fail grep "RFC 2047" err && s3_curl -I "$s3/words/encoded" | grep -F "=?utf-8?q?a=C3=BC?=" &&
+    at_minio "words/raw[1-2]" -H "x-amz-meta-m: ü" && imports 0 "$old/words" && test "$(grep -c "words: .*RFC 2047" err)" = 1
+'
+
 test_expect_success 'a dry run finds too much metadata, and a lock of 30 years' '
     mc mb --with-lock old/limits && at_minio limits/metadata $(seq -f "-H x-amz-meta-m%02g:1" 45) && at_minio limits/lock &&
     mc retention set compliance 30y old/limits/lock && predicts 1 "$old/limits" && counts copied=0 failed=2

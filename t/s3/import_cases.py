@@ -90,7 +90,7 @@ def fill() -> None:
         ContentDisposition="inline",
         CacheControl="max-age=5",
         Expires=later(1),
-        Metadata={"author": "anna", "$c++": "17", "mtime": "1500000000.5"},
+        Metadata={"author": "anna", "$c++": "17", "mtime": "1500000000.5", "word": "=?UTF-8?Q?_a?= b"},
     )
     put_parts("versions", "film", [5 << 20, (5 << 20) + 3, 17])
     old.put_bucket_tagging(Bucket="plain", Tagging=tags(team="web"))

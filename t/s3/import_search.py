@@ -84,7 +84,7 @@ class Side:
     def headers(self):
         if self.s3 is old and self.rng.random() < 0.1:
             return self.pick({"ServerSideEncryption": "AES256"}, {"Metadata": {f"m{i}": "1" for i in range(45)}})
-        return self.pick({}, {"Metadata": {"m": self.pick("1", "2")}}, {"ContentType": "text/html"}, {"Tagging": "t=0"},
+        return self.pick({}, {"Metadata": {"m": self.pick("1", "=?utf-8?q?Gr=C3=BC=C3=9Fe?=")}}, {"ContentType": "text/html"}, {"Tagging": "t=0"},
                          {"CacheControl": "no-cache", "ContentDisposition": "inline"}, {"StorageClass": "REDUCED_REDUNDANCY"})
 
     def put(self):

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/cli/import/import.h"
+#include "client/gateway/s3/protocol/mime.h"
 #include "client/gateway/s3/protocol/stored_headers.h"
 #include "client/lib/internal.h"
 #include "common/clock.h"
@@ -50,6 +51,21 @@ uint64_t import_headers_fingerprint (const char *headers)
     return import_fingerprint ("?%s", headers ? headers : "");
 }
 
+/* MinIO sends metadata that is not printable ASCII as it is, unlike a gateway. */
+static void warn_if_recoded (const import_key_t *key, const field_t *field)
+{
+    import_bucket_t *bucket = key->bucket;
+    char *sent = mime_encode (field->value);
+
+    if (stored_headers_is_user (field->name) && strcmp (sent, field->value) != 0 &&
+        !atomic_exchange (&bucket->recoded, true))
+        import_report_note (
+            bucket->import, bucket->name,
+            "some metadata is not printable ASCII, so dfs returns it in the encoding "
+            "of RFC 2047 (=?UTF-8?B?...?=); applications must decode it");
+    free (sent);
+}
+
 char *import_admit (const import_key_t *key, const s3_reply_t *reply,
                     import_record_t *record, dfs_error_t *err)
 {
@@ -60,9 +76,11 @@ char *import_admit (const import_key_t *key, const s3_reply_t *reply,
         fail (err, DFS_ENOKEY, "it would be stored unencrypted");
         return NULL;
     }
-    for (size_t i = 0; i < reply->n_headers; i++)
+    for (size_t i = 0; i < reply->n_headers; i++) {
         fields[i] = (field_t){reply->headers[i].name, reply->headers[i].value};
-    char *text = stored_headers_encode (fields, reply->n_headers, key->name);
+        warn_if_recoded (key, &fields[i]);
+    }
+    char *text = stored_headers_encode (fields, reply->n_headers, key->name, false);
     if (!text)
         fail (err, DFS_ETOOBIG, "its metadata exceeds 8 KiB or %d headers",
               STORED_FIELDS_MAX);

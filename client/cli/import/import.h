@@ -113,6 +113,7 @@ typedef struct import_bucket {
     bool unrecorded;               /* FIELD_UNRECORDED, for the pool threads */
     atomic_bool incomplete;        /* a version or a lock could not be copied */
     atomic_bool has_others;        /* it may have versions that the source lacks */
+    atomic_bool recoded;           /* reads will encode some of the copied metadata */
     dfs_public_t policy;           /* the source's grants */
     bool policy_pending;           /* they are to be set after the objects */
     pthread_mutex_t lock;          /* guards the next two members while tasks run */

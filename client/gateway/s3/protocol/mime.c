@@ -30,7 +30,7 @@ static bool is_utf8 (const char *text)
     return true;
 }
 
-/* Decodes base64. Returns false if TEXT is invalid. */
+/* Decodes base64. Returns false if TEXT is invalid, or encodes a NUL byte. */
 static bool decode_b (const char *text, size_t len, char *out)
 {
     size_t padding = len > 1 && text[len - 1] == '=' ? 1 + (text[len - 2] == '=') : 0;
@@ -39,7 +39,7 @@ static bool decode_b (const char *text, size_t len, char *out)
                          : -1;
     if (n >= (int)padding)
         out[(size_t)n - padding] = 0;
-    return n >= (int)padding;
+    return n >= (int)padding && strlen (out) == (size_t)n - padding;
 }
 
 /* Decodes the Q encoding, which writes a byte as "=C3" and a space as '_'. */
@@ -49,7 +49,8 @@ static bool decode_q (const char *text, size_t len, char *out)
         char hex[3] = "";
         if (text[i] == '=') {
             memcpy (hex, text + i + 1, 2); /* safe, because "?=" follows the text */
-            if (strspn (hex, "0123456789abcdefABCDEF") != 2 || i + 2 >= len)
+            if (strspn (hex, "0123456789abcdefABCDEF") != 2 || i + 2 >= len ||
+                strcmp (hex, "00") == 0)
                 return false;
             i += 2;
         }

@@ -96,7 +96,8 @@ static bool is_stored (const field_t *field, const char *key)
     return stored_headers_is_user (field->name);
 }
 
-char *stored_headers_encode (const field_t *fields, size_t n_fields, const char *key)
+char *stored_headers_encode (const field_t *fields, size_t n_fields, const char *key,
+                             bool decode)
 {
     size_t len, bytes = 0, n = 0;
     char *text = NULL;
@@ -108,7 +109,7 @@ char *stored_headers_encode (const field_t *fields, size_t n_fields, const char 
             continue;
         bool coding = strcmp (field->name, "content-encoding") == 0;
         char *decoded = coding ? stored_encodings (field->value)
-                        : stored_headers_is_user (field->name)
+                        : decode && stored_headers_is_user (field->name)
                             ? mime_decode (field->value)
                             : memory_strdup (field->value);
         char *name = url_encode (field->name, true),

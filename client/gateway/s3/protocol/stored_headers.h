@@ -25,8 +25,10 @@
 extern const char *const stored_headers[STORED_HEADERS][3];
 
 /* Returns the stored form of FIELDS, whose names are in lower case, for the object KEY.
- * The caller frees it. Returns NULL if the metadata is too large. */
-char *stored_headers_encode (const field_t *fields, size_t n_fields, const char *key);
+ * The caller frees it. Returns NULL if the metadata is too large. With DECODE, the
+ * encoded words of RFC 2047 are stored as text, so they can return in another form. */
+char *stored_headers_encode (const field_t *fields, size_t n_fields, const char *key,
+                             bool decode);
 /* Returns the content type of the object KEY if it has no stored one. */
 const char *stored_headers_type (const char *key);
 /* Adds that type to the allocated stored form *TEXT, unless it has one or is full. The

@@ -41,7 +41,7 @@ const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self)
         memory_strdup (label && strcmp (label, CLASS_REDUCED) == 0 ? label : "");
     self->text[METADATA_TAGS] = tags_from_header (tags ? tags : "", &failure);
     self->text[METADATA_HEADERS] =
-        stored_headers_encode (s3->head->fields, s3->head->n_fields, s3->key);
+        stored_headers_encode (s3->head->fields, s3->head->n_fields, s3->key, true);
     return self->text[METADATA_HEADERS] ? failure : &FAILURE_METADATA_TOO_LARGE;
 }
 
