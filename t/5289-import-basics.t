@@ -44,6 +44,16 @@ test_expect_success 'a later run removes the rules before it changes an object' 
 
 test_expect_success BOTO3 'those keys have their versions in the order of the source' 'steps compare_mocks'
 
+# A private directory makes the user prove the possession of each chunk.
+test_expect_success 'objects with a common chunk are imported in parallel, also if one ends before the others' '
+    dfs-client mkdir /common /Closed /small && dfs-client share /Closed --private && random_file head 65536 1 &&
+    dfs-client admin policy create small --replicas 1 --chunk-size 64KiB && dfs-client admin policy assign small /small &&
+    for n in 1 2 3 4 5 6; do
+        random_file tail $(((n - 1) / 3 * 1000000 + 1)) $((n + 1)) && cat head tail | dfs-client put - /common/$n || return 1
+    done &&
+    for n in 1 2 3 4; do imports 0 "$s3/common" /small/$n && counts copied=6 || return 1; done
+'
+
 test_expect_success 'the cluster stops, and its metadata is consistent' '
     cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '

@@ -353,10 +353,12 @@ void put_chunk_done (put_chunk_t *chunk)
     uint32_t policy = chunk->file->policy.id;
 
     chunk->put->stored += chunk->state == CHUNK_SENT;
-    /* What is enough for one file need not be for another. */
+    /* What is enough for one file need not be for another. A stream of another put must
+     * ask while it has the bytes, because the proof of possession is for one put. */
     for (follower = chunk->followers; follower; follower = next) {
         next = follower->follow;
-        if (follower->file->policy.id == policy)
+        if (follower->file->policy.id == policy &&
+            (follower->put == chunk->put || !follower->file->source.stream))
             settle (follower, index, copies);
     }
     settle (chunk, index, copies);
