@@ -69,6 +69,14 @@ test_expect_success 'directories keep their identity below new parents, in chain
     exec 7>&- 8<&- && wait $!
 '
 
+test_expect_success 'a rotation is not repeated if the renamed file changes in the next round' '
+    { "$builddir/t/sweep/mirror_steps" "$PWD/home/cluster.cfg" /docs <requests >replies & } && exec 7>requests 8<replies &&
+    away dfs-client put text /docs/log && away dfs-client put text /docs/pid && step /docs/log && rotated=$(inode /docs/log) &&
+    away dfs-client mv /docs/log /docs/log.1 && echo new | away dfs-client put - /docs/log && step /docs/log.1 && current=$(inode /docs/log) &&
+    away dfs-client put card /docs/log.1 && away dfs-client rm /docs/pid && next_round &&
+    test "$(inode /docs/log) $(inode /docs/log.1)" = "$current $rotated" && exec 7>&- 8<&- && wait $!
+'
+
 test_expect_success 'a directory is copied if it leaves a private one, but only if it has changed' '
     away dfs-client share --private /docs/older && echo | away dfs-client put - /docs/older/er/secret && round && before=$(inode /docs/older/er) &&
     away dfs-client mv /docs/older/er /docs/out && round && test "$(inode /docs/out)" = "$before" &&

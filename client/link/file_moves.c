@@ -30,7 +30,9 @@ static int check_canceled (link_renames_t *renames, dfs_error_t *err)
                : 0;
 }
 
-/* Returns 1 if the source had the file INODE at PATH when the trees matched. */
+/* Returns 1 if the source had the file INODE at PATH when the trees matched. The
+ * earlier version does not count if another file has taken PATH since, because the
+ * mirror may already have that file there. */
 static int was_at (const link_renames_t *renames, const char *path, uint64_t inode,
                    dfs_error_t *err)
 {
@@ -39,7 +41,7 @@ static int was_at (const link_renames_t *renames, const char *path, uint64_t ino
     int rc = link_former_inode (round->from, path, renames->from_version,
                                 round->version, &was, err);
 
-    if (rc == 0 && was != inode && renames->earlier)
+    if (rc == 0 && !was && renames->earlier)
         rc = link_former_inode (round->from, path, renames->earlier, round->version,
                                 &was, err);
     return rc < 0 ? rc : was == inode;
