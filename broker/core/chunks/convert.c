@@ -47,7 +47,7 @@ typedef struct convert {
         uint64_t code_after_ns; /* a chunk too warm for a bucket may still be coded */
     } batch[BATCH_MAX];
     size_t n_batch;
-    core_verified_t rows[BATCH_MAX * STRIPE_DATA_MAX];
+    core_verified_t rows[BATCH_MAX * STRIPE_SHARDS_MAX];
     size_t n_rows;
     bool peeking;
     uint64_t paced; /* no batch starts before this time */
@@ -222,7 +222,7 @@ static void on_peeked (core_t *core, const core_verified_t *rows)
     core_ring (core, TIMER_CONVERT);
 }
 
-/* Reads are recorded by the replicas, or else by the data shards. */
+/* Any copy may have recorded a read, because a gather marks the shard of its worker. */
 static void add_to_batch (core_t *core, const core_chunk_t *found, enum conversion kind)
 {
     convert_t *self = core->convert;
@@ -230,14 +230,13 @@ static void add_to_batch (core_t *core, const core_chunk_t *found, enum conversi
     worker_t *holders[CORE_REPLICAS];
     uint32_t n = health_replicas (core, found, FOR_READ, holders);
 
-    n = n < STRIPE_DATA_MAX ? n : STRIPE_DATA_MAX;
+    n = n < STRIPE_SHARDS_MAX ? n : STRIPE_SHARDS_MAX;
     for (uint32_t i = 0; i < n; i++)
         rows[i] = (core_verified_t){.key = found->key, .worker = holders[i]->member.id};
-    for (uint32_t i = 0; i < found->n_shards && n < STRIPE_DATA_MAX; i++) {
+    for (uint32_t i = 0; i < found->n_shards && n < STRIPE_SHARDS_MAX; i++) {
         const core_shard_t *shard = &found->shards[i];
 
-        if (shard_index (shard) >= shard_k (shard) ||
-            !health_shard (core, found, shard, FOR_READ))
+        if (!health_shard (core, found, shard, FOR_READ))
             continue;
         rows[n] = (core_verified_t){.key = found->key, .worker = shard->worker};
         rows[n++].key.part = shard->part;

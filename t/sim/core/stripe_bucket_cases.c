@@ -246,4 +246,19 @@ void test_bucket_reads_decide (void **state)
         site_settle (site, false);
         site_destroy (&site);
     }
+    /* A gather records a read on one shard, which may have data or parity. */
+    for (uint32_t i = 0; i < 6; i++) {
+        site_config_t config = with_bucket (i + 1);
+
+        config.code = CODE (4, 2);
+        site_t *site = new_settled (config);
+
+        site->chunks[0].read_day = (uint32_t)(site_log_time (site) / SITE_DAY);
+        site->chunks[0].read_days = 7;
+        site->chunks[0].read_part = stripe_part (4, i);
+        site_set_policy (site, 2, archiving (config.code, 20 * SEC));
+        site_run (site, 300 * SEC);
+        REQUIRE (site, !site_object (site, 0) && site->objects_written == MOVED - 1);
+        site_destroy (&site);
+    }
 }

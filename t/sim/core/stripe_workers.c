@@ -353,11 +353,12 @@ static void verify_or_drop (site_t *self, const site_task_t *task)
         uint32_t c = site_chunk_of (&task->rows[i].key);
         site_chunk_t *chunk = &self->chunks[c];
         int at = site_find (&chunk->disks, task->worker, task->rows[i].key.part);
+        bool read = !chunk->read_part || chunk->read_part == task->rows[i].key.part;
 
         rows[i] = (core_verified_t){.key = task->rows[i].key,
                                     .code = at < 0 ? DFS_ENOENT : DFS_OK,
-                                    .read_day = chunk->read_day,
-                                    .read_days = chunk->read_days};
+                                    .read_day = read ? chunk->read_day : 0,
+                                    .read_days = read ? chunk->read_days : 0};
         if (task->worker == self->config.bucket && !drop &&
             !task->action.u.verify_order.peek)
             rows[i].code = site_read_object (self, c);

@@ -64,6 +64,7 @@ typedef struct site_chunk {
     bool wanted;                /* a client keeps uploading until it has committed */
     bool doomed;                /* more failures than tolerated have hit it */
     uint32_t read_day, read_days;
+    uint16_t read_part; /* the only shard with these reads; 0: all copies */
     /* The record in the namespace. */
     bool recorded;
     uint64_t refs, freed, condemned, since;
