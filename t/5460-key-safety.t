@@ -145,11 +145,12 @@ test_expect_success 'restore undoes rekey --rewrite, and the history shows who r
     anna cp -r /r /r2 >/dev/null && intact /r2
 '
 
-test_expect_success 'rekey --rewrite names an unreadable directory, unless that has its own key' '
+test_expect_success 'rekey --rewrite names an unreadable directory, and warns of one that has its own key' '
     encrypted managed /hr && encrypted managed /hr/own && anna put -p data /hr/closed/f && dfs-client share --manage /hr ben &&
     dfs-client share --private /hr/own && dfs-client share --private /hr/closed &&
-    test_expect_code 5 ben rekey --rewrite /hr 2>err && grep "/hr/closed: omitted" err && ! grep /hr/own err &&
-    dfs-client rekey --resume --json /hr >out && test "$(json rewritten out)" = 1
+    test_expect_code 5 ben rekey --rewrite /hr 2>err && grep "/hr/closed: omitted" err && ! grep "/hr/own: omitted" err &&
+    dfs-client rekey --resume --json /hr >out 2>err && test "$(json rewritten out)" = 1 &&
+    grep "/hr/own: warning: .* its own key" err && test "$(grep -c warning: err)" = 1
 '
 
 # The rewrite has its listing when it waits for the stopped worker.

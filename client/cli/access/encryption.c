@@ -15,7 +15,9 @@
 #include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
+#include "common/map.h"
 #include "common/memory.h"
+#include "msgs/path.h"
 #include "msgs/reason.h"
 
 enum {
@@ -90,6 +92,7 @@ typedef struct rewrite {
     uint64_t files;
     uint64_t locked; /* files that an object lock protects from the rewrite */
     bool again;      /* a file was rewritten or gone, so another pass must follow */
+    map_t *nested;   /* the IDs of the other keys that have been reported */
     int pass;
     int status;
 } rewrite_t;
@@ -105,6 +108,20 @@ static int64_t rewrite_file (const rewrite_t *self, const char *path, dfs_error_
     return rc;
 }
 
+/* The first entry with another key is its key root. Uploads only borrow their keys. */
+static void warn_of_nested (rewrite_t *self, const char *name, uint64_t key_id)
+{
+    if (!key_id || map_get (self->nested, key_id))
+        return;
+    char *path = memory_printf ("%s/%s", self->root[1] ? self->root : "", name);
+    if (!path_is_within (path, PATH_PARTS)) {
+        map_put (self->nested, key_id, self);
+        tool_error (path, "warning: skipped, because the directory has its own key: "
+                          "run 'dfs-client rekey' on it separately");
+    }
+    free (path);
+}
+
 static int rewrite_entry (const char *name, const dfs_stat_t *st,
                           const tree_entry_t *extra, void *arg)
 {
@@ -112,7 +129,8 @@ static int rewrite_entry (const char *name, const dfs_stat_t *st,
     dfs_error_t err = {0};
     int64_t rc = DFS_ECONFLICT;
 
-    /* A nested directory can have its own key. */
+    if (extra->key_id != self->key_id)
+        warn_of_nested (self, name, extra->key_id);
     if (extra->key_id != self->key_id || (st->type != DFS_FILE && !extra->denied))
         return 0;
     char *path = memory_printf ("%s/%s", self->root[1] ? self->root : "", name);
@@ -159,6 +177,7 @@ static void rewrite_tree (rewrite_t *self)
     dfs_error_t err = {0};
 
     self->again = true;
+    self->nested = map_new (0);
     for (; self->pass < REWRITE_PASSES && self->again && self->status == 0;
          self->pass++) {
         self->again = false;
@@ -168,6 +187,7 @@ static void rewrite_tree (rewrite_t *self)
             self->status == 0)
             self->status = tool_fail (self->root, &err);
     }
+    map_destroy (&self->nested, NULL);
     if (self->again && self->status == 0)
         self->status = dfs_error_status (DFS_ECONFLICT);
     if (self->status != 0)
