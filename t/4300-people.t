@@ -42,6 +42,14 @@ test_expect_success 'a slip in the path makes no user' '
     test ! -s out && dfs-client admin user list >out && test_must_fail grep carl out
 '
 
+test_expect_success 'a repeated option that would drop a directory or a key is refused' '
+    for command in "admin user add carl --read" "admin user add carl --write" "admin user add carl --key" \
+        "admin user invite anna --key" "remote invite --read" "remote invite --write" "admin links --allow" "key add carl --policy"; do
+        test_expect_code 2 dfs-client $command /a ${command##* } / 2>err && grep "accepts only one .* repeated" err || return 1
+    done &&
+    dfs-client admin user list >out && test_must_fail grep carl out
+'
+
 test_expect_success 'who is no administrator cannot let people in, or shut them out' '
     test_expect_code 5 on laptop dfs-client admin user add carl --admin 2>err && grep -q administrators err &&
     test_expect_code 5 on laptop dfs-client admin user disable admin &&

@@ -12,9 +12,9 @@ static const tool_option_t dry_run_options[] = {
 
 static const tool_option_t invite_options[] = {
     {0, "read", "DIR", "grant the other cluster read permission on DIR",
-     TOOL_TEXT (users_options_t, read)},
+     TOOL_TEXT (users_options_t, read), .once = true},
     {0, "write", "DIR", "grant the other cluster write permission on DIR",
-     TOOL_TEXT (users_options_t, write)},
+     TOOL_TEXT (users_options_t, write), .once = true},
     {0, "admin", NULL,
      "make the other cluster an administrator, which a takeover requires",
      TOOL_FLAG (users_options_t, admin)},

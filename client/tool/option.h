@@ -50,6 +50,7 @@ typedef struct tool_option {
     void (*callback) (const tool_value_t *value); /* runs after the value is stored */
     uint64_t unit;    /* of a duration that is a plain number; 0 requires a unit */
     bool none;        /* the value "none" stores 0, regardless of MIN */
+    bool once;        /* refuses a second text, which users might expect to add up */
     const char *hint; /* the remedy for a value below MIN, or for a misplaced flag */
 } tool_option_t;
 

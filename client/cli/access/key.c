@@ -261,7 +261,7 @@ const tool_option_t key_add_options[] = {
      "repeated",
      TOOL_CALL (key_args_t, add_grant), .constant = true},
     {0, "policy", "FILE", "create an S3 access key with the IAM policy in FILE",
-     TOOL_TEXT (key_args_t, policy)},
+     TOOL_TEXT (key_args_t, policy), .once = true},
     {0, "buckets-in", "DIR",
      "with --policy: find the buckets in DIR, the s3-root of the gateways (default /)",
      TOOL_TEXT (key_args_t, root)},
@@ -293,7 +293,7 @@ const tool_option_t key_add_options[] = {
 
 const tool_option_t key_set_options[] = {
     {0, "policy", "FILE", "replace the key's IAM policy with that in FILE",
-     TOOL_TEXT (key_args_t, policy)},
+     TOOL_TEXT (key_args_t, policy), .once = true},
     {0, "buckets-in", "DIR",
      "with --policy: find the buckets in DIR, the s3-root of the gateways (default /)",
      TOOL_TEXT (key_args_t, root)},

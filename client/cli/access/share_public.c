@@ -120,7 +120,7 @@ typedef struct links_args {
 
 const tool_option_t admin_links_options[] = {
     {0, "allow", "WHO", "allow only the links of this user or group, or of 'everyone'",
-     TOOL_TEXT (links_args_t, who)},
+     TOOL_TEXT (links_args_t, who), .once = true},
     {0, "forbid", NULL, "revoke all links, and refuse new ones",
      TOOL_FLAG (links_args_t, forbid)},
     {0, "max-lifetime", "DURATION",

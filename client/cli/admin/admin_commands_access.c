@@ -8,9 +8,9 @@
 
 static const tool_option_t add_options[] = {
     {0, "read", "DIR", "grant read permission on DIR",
-     TOOL_TEXT (users_options_t, read)},
+     TOOL_TEXT (users_options_t, read), .once = true},
     {0, "write", "DIR", "grant write permission on DIR",
-     TOOL_TEXT (users_options_t, write)},
+     TOOL_TEXT (users_options_t, write), .once = true},
     {0, "admin", NULL, "make the user an administrator",
      TOOL_FLAG (users_options_t, admin)},
     {0, "web", NULL,
@@ -28,7 +28,7 @@ static const tool_option_t add_options[] = {
     {0, "for", "TIME", "let the invitation token expire after TIME (default: 3d)",
      TOOL_DURATION (users_options_t, for_ns, 1, UINT64_MAX)},
     {0, "key", "KEY", "register this public key instead of printing a token",
-     TOOL_TEXT (users_options_t, key)},
+     TOOL_TEXT (users_options_t, key), .once = true},
     {0, "here", NULL,
      "create the key on this machine instead of printing a token, so that '--user "
      "NAME' works immediately",
@@ -40,7 +40,7 @@ static const tool_option_t invite_options[] = {
     {0, "for", "TIME", "let the invitation token expire after TIME (default: 3d)",
      TOOL_DURATION (users_options_t, for_ns, 1, UINT64_MAX)},
     {0, "key", "KEY", "register this public key instead of printing a token",
-     TOOL_TEXT (users_options_t, key)},
+     TOOL_TEXT (users_options_t, key), .once = true},
     {0, "here", NULL,
      "create the key on this machine instead of printing a token, so that '--user "
      "NAME' works immediately",

@@ -89,7 +89,7 @@ const tool_option_t bucket_set_options[] = {
 
 const tool_option_t bucket_rule_options[] = {
     {0, "prefix", "TEXT", "match only keys that begin with TEXT",
-     TOOL_TEXT (request_t, rule.prefix)},
+     TOOL_TEXT (request_t, rule.prefix), .once = true},
     {0, "tag", "KEY=VALUE", "match only objects with this S3 tag; repeatable",
      TOOL_CALL (request_t, add_tag)},
     {0, "larger-than", "SIZE", "match only objects that are larger than SIZE",

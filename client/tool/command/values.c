@@ -142,9 +142,14 @@ void tool_apply (tool_call_t *call, const tool_option_t *row, char *text)
         return;
     unsigned char *args = tool_args (call, row->owner, row->owner_size);
     snprintf (option, sizeof option, "--%s", row->name);
-    if (row->type == TOOL_TYPE_TEXT)
+    if (row->type == TOOL_TYPE_TEXT) {
+        const char *earlier;
+
+        memcpy (&earlier, args + row->offset, sizeof earlier);
+        if (row->once && earlier && strcmp (earlier, text) != 0)
+            tool_usage ("%s accepts only one %s, but was repeated", option, row->value);
         memcpy (args + row->offset, &text, sizeof text);
-    else if (row->type != TOOL_TYPE_NONE)
+    } else if (row->type != TOOL_TYPE_NONE)
         store (row, args + row->offset,
                row->value ? convert (row, option, text) : row->constant);
     if (row->also)
