@@ -51,6 +51,17 @@ test_expect_success 'a new user with the earlier name shares nothing with the re
     on m4 put big /new/ && dfs-client admin user enable juergen.berg
 '
 
+test_expect_success 'an export from before a rename keeps the access of that user, and adds none' '
+    dfs-client mkdir /solo /direct /lost /later && dfs-client admin user add kim --read /direct >/dev/null &&
+    dfs-client admin group add solo kim && dfs-client admin group add left kim jürgen && dfs-client share /solo solo &&
+    dfs-client share /lost kim && dfs-client share /later jürgen && dfs-client admin settings export >old.json &&
+    dfs-client admin user rename kim kim.lee && dfs-client admin group remove left kim.lee && dfs-client unshare /lost kim.lee &&
+    dfs-client share --write /direct kim.lee && dfs-client share /later kim.lee &&
+    test_expect_code 1 dfs-client admin settings import old.json &&
+    dfs-client share --reach kim.lee --json >out && test "$(json "" out path right | xargs)" = "/direct read /solo read" &&
+    dfs-client admin group list >out && ! grep "^left.*kim" out
+'
+
 test_expect_success 'a rename needs an administrator, a free name, and a user whose name is not fixed' '
     test_expect_code 5 on m1 admin user rename juergen.berg boss &&
     test_must_fail dfs-client admin user rename juergen.berg JÜRGEN 2>err && grep "already exists" err &&

@@ -264,6 +264,7 @@ int settings_import (dfs_t *dfs, const settings_options_t *options, dfs_error_t 
                   options->dry_run ? "would change" : "changed", self.changes,
                   self.changes == 1 ? "" : "s");
     json_decref (self.dropped);
+    json_decref (self.kept);
     json_decref (self.renamed);
     return settings_finish (&self, err);
 }

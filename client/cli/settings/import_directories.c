@@ -144,7 +144,9 @@ static void lower_permissions (settings_job_t *self, const directory_t *dir)
                                    *wanted =
                                        SETTINGS_FIND (dir->wanted, permissions,
                                                       listed_name (self, now->name));
-        const Dfs__Right right = wanted ? wanted->permission : 0;
+        const Dfs__Right right =
+            wanted ? wanted->permission
+                   : settings_kept_right (self, dir->wanted->path, now->name);
 
         if (now->permission > right)
             give_permission (self, dir, now->name, right);

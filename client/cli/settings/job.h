@@ -39,6 +39,7 @@ typedef struct settings_job {
     Dfs__Doc__Settings *wanted;
     json_t
         *dropped; /* its keys are the accounts that settings_drop_removed has removed */
+    json_t *kept; /* see settings_kept_right */
     json_t *renamed; /* maps the names that the import changes to those of the file */
     struct settings_directory *directories;
     map_t *warned; /* the IDs of the policies whose paths get fewer snapshots */
@@ -148,6 +149,10 @@ void settings_export_reserved (settings_job_t *self);
 /* Removes the users who have left the cluster from the file of an import, together with
  * their permissions and credentials. */
 void settings_drop_removed (settings_job_t *self);
+/* Returns the permission on PATH that the file lists for an earlier name of the local
+ * user NAME, or 0. The user may keep that much. */
+Dfs__Right settings_kept_right (settings_job_t *self, const char *path,
+                                const char *name);
 /* Removes the credentials of the user NAME from the file. Returns true if it had any.
  */
 bool settings_drop_credentials (settings_job_t *self, const char *name);

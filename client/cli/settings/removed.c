@@ -199,6 +199,72 @@ static bool has_left (settings_job_t *self, const json_t *left, const json_t *pr
     return group || !account->external;
 }
 
+/* No name has a colon. */
+static char *kept_key (settings_job_t *self, const char *path, const char *name)
+{
+    return settings_text (self, "%s:%s", name, path);
+}
+
+Dfs__Right settings_kept_right (settings_job_t *self, const char *path,
+                                const char *name)
+{
+    return (Dfs__Right)json_integer_value (
+        json_object_get (self->kept, kept_key (self, path, name)));
+}
+
+static bool has_member (const Dfs__Doc__Account *group, const char *name)
+{
+    for (size_t i = 0; group && i < group->n_members; i++)
+        if (strcmp (group->members[i], name) == 0)
+            return true;
+    return false;
+}
+
+/* Lets the user NAME keep the access that the file lists for the earlier name FORMER.
+ * The user gains none, because the file may mean another holder of that name. */
+static void keep_access (settings_job_t *self, char *name, const char *former)
+{
+    const Dfs__Doc__Settings *all = self->wanted;
+    const Dfs__Doc__Account *listed = SETTINGS_FIND (all, users, former);
+
+    if (!listed || listed->external)
+        return;
+    for (size_t i = 0; i < all->n_groups; i++) {
+        Dfs__Doc__Account *group = all->groups[i];
+
+        if (has_member (group, former) && !has_member (group, name) &&
+            has_member (SETTINGS_FIND (self->now, groups, group->name), name)) {
+            /* A decoded list lacks the capacity that message_add expects. */
+            char **members =
+                arena_need (self->arena, (group->n_members + 1) * sizeof *members);
+            memcpy (members, group->members, group->n_members * sizeof *members);
+            members[group->n_members++] = name;
+            group->members = members;
+            codec_sort (CODEC (self), group);
+        }
+    }
+    for (size_t i = 0; i < all->n_directories; i++) {
+        const Dfs__Doc__Directory *dir = all->directories[i];
+        const Dfs__Doc__Permission *share = SETTINGS_FIND (dir, permissions, former);
+
+        if (share && share->permission > settings_kept_right (self, dir->path, name))
+            json_object_set_new_nocheck (self->kept, kept_key (self, dir->path, name),
+                                         json_integer (share->permission));
+    }
+}
+
+static void keep_renamed_users (settings_job_t *self)
+{
+    const Dfs__User *user;
+
+    self->kept = json_object ();
+    for (size_t cursor = 0; (user = map_next (self->principals, &cursor));)
+        if (!user->removed && !user->external &&
+            !SETTINGS_FIND (self->wanted, users, user->name))
+            for (size_t i = 0; i < user->n_former_names; i++)
+                keep_access (self, user->name, user->former_names[i]);
+}
+
 /* Removes the elements from LIST of MESSAGE for which the expression NAME, of ITEM, is
  * a dropped account. */
 #define DROP(message, list, item, name)                                                \
@@ -218,6 +284,7 @@ void settings_drop_removed (settings_job_t *self)
     json_t *left = json_object (), *present = json_object ();
 
     self->dropped = json_object ();
+    keep_renamed_users (self);
     list_people (self, left, present);
     for (size_t i = 0; i < all->n_users; i++)
         if (has_left (self, left, present, all->users[i], false)) {

@@ -32,6 +32,11 @@ unsigned model_person (const Dfs__User *user)
     return user->owner ? suffix (user->access, "KEY-") : person_of (user);
 }
 
+unsigned model_name (const Dfs__User *user)
+{
+    return strncmp (user->name, "name", 4) == 0 ? BIT (suffix (user->name, "name")) : 0;
+}
+
 unsigned model_serial (const Dfs__UserKey *key)
 {
     unsigned serial;
@@ -110,6 +115,8 @@ sight_t model_observe (const backup_t *from)
         if (user->external)
             w.memory.managed |= BIT (person_of (user));
     }
+    EACH (team, TEAMS)
+        out.members[team] = members_of (model_team (team));
     return out;
 }
 
@@ -244,6 +251,24 @@ void model_check_run (const sight_t *before, bool accepted, int rc)
         check_complete (&after);
 }
 
+/* A local user stays in the teams of the file after a rename, unless the file has the
+ * new name for another account. The brokers know of renames from level 6 on. */
+static void check_teams (const sight_t *before, const sight_t *after,
+                         const backup_t *from)
+{
+    EACH (person, w.level > 5 && from->cluster == w.cluster ? PEOPLE : 0) {
+        const Dfs__User *user = model_account (person);
+
+        if (!user || user->external || user->id != from->account[person] ||
+            from->names & model_name (user))
+            continue;
+        EACH (team, TEAMS)
+            REQUIRE (!(from->members[team] & before->members[team] &
+                       ~after->members[team] & BIT (person)),
+                     "the renamed person %u has lost team %u", person, team);
+    }
+}
+
 void model_check_import (const sight_t *before, const backup_t *from, bool first,
                          int rc)
 {
@@ -252,6 +277,7 @@ void model_check_import (const sight_t *before, const backup_t *from, bool first
     REQUIRE (!(after.enters & before->present & ~before->enters),
              "the import has enabled a person");
     check_transition (before, &after);
+    check_teams (before, &after, from);
     /* The locks of an administrator apply even from an old file, to a local user by
      * name. */
     EACH (person, PEOPLE)

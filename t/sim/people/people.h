@@ -53,6 +53,7 @@ typedef struct memory {
 typedef struct sight {
     unsigned present, enters; /* they have an account, and they can use one */
     unsigned grouped;         /* they belong to a team */
+    unsigned members[TEAMS + 1];
     uint32_t number[ACCOUNTS_MAX], primary[ACCOUNTS_MAX];
 } sight_t;
 
@@ -60,7 +61,10 @@ typedef struct backup {
     char path[96]; /* empty: unused */
     memory_t memory;
     unsigned enters, cluster;
-    char local[PEOPLE + 1][32]; /* the name of each person's local account */
+    char local[PEOPLE + 1][32];   /* the name of each person's local account */
+    uint32_t account[PEOPLE + 1]; /* the ID of that account */
+    unsigned members[TEAMS + 1];
+    unsigned names; /* the numbers of the names that accounts had */
 } backup_t;
 
 /* A fault between an importer and its cluster, which the search must find. */
@@ -145,6 +149,8 @@ unsigned model_serial (const Dfs__UserKey *key);
 const Dfs__User *model_account (unsigned person);
 const Dfs__User *model_team (unsigned team);
 unsigned model_grouped (void);
+/* Returns the bit of the number in the name of USER, or 0 for another kind of name. */
+unsigned model_name (const Dfs__User *user);
 /* Finds out whose the new accounts are. FROM is the imported file, or NULL. */
 sight_t model_observe (const backup_t *from);
 /* Checks the rules that hold after each step. */

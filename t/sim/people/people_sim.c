@@ -340,9 +340,13 @@ static void export_to (backup_t *to, const sight_t *now)
     EACH (person, PEOPLE) {
         const Dfs__User *user = model_account (person);
 
-        if (user && !user->external)
+        to->names |= user ? model_name (user) : 0;
+        if (user && !user->external) {
             snprintf (to->local[person], sizeof to->local[person], "%s", user->name);
+            to->account[person] = user->id;
+        }
     }
+    memcpy (to->members, now->members, sizeof to->members);
     NOTE ("export %td", to - w.backups);
     if (settings_export (office_handle,
                          &(settings_options_t){.file = to->path, .secrets = true},
@@ -391,6 +395,28 @@ static void import_from (const backup_t *from, bool first)
                          &err);
         REQUIRE (cluster_fingerprint (&w.fx) == state,
                  "a second import changes accounts");
+    }
+}
+
+/* Single steps rarely put the rename of a team's member between these two. */
+static void export_rename_and_import (void)
+{
+    const sight_t now = model_observe (NULL);
+
+    EACH (person, PEOPLE) {
+        const Dfs__User *user = model_account (person);
+
+        if (!user || user->external || !(now.grouped & BIT (person)))
+            continue;
+        char *name = format ("%s", user->name);
+        export_to (&w.backups[0], &now);
+        NOTE ("rename %s married", name);
+        assert_ok (cluster_apply (MESSAGE (OpUserEdit, op_user_edit, .name = name,
+                                           .step = DFS__USER_STEP__USER_RENAME,
+                                           .new_name = format ("married"))));
+        w.memory.names = ++w.counter;
+        import_from (&w.backups[0], false);
+        return;
     }
 }
 
@@ -469,6 +495,8 @@ static const char *run (uint64_t seed, uint32_t level, bool annex, enum plant pl
             step ();
         else
             (chance (80) ? annex_step : minio_step) ();
+    if (!annex && level > 5 && !*w.failure)
+        export_rename_and_import ();
     return w.failure;
 }
 
