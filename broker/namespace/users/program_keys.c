@@ -287,7 +287,8 @@ static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *req
         user.owner = owner->id;
     }
     if (request->has_expires_ns) {
-        if (old->expired || (old->expires_ns && old->expires_ns <= op->time))
+        if (old->expired || (op->view->level < FEATURE_DISABLED_KEYS &&
+                             old->expires_ns && old->expires_ns <= op->time))
             user.has_disabled = user.disabled = user.has_expired = false;
         user.has_expires_ns = request->expires_ns != 0;
         user.expires_ns = request->expires_ns;

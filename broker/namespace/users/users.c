@@ -16,6 +16,7 @@
 #include "common/units.h"
 #include "msgs/auth/credentials.h"
 #include "msgs/auth/names.h"
+#include "msgs/config/cluster.h"
 #include "msgs/features.h"
 
 enum {
@@ -111,14 +112,17 @@ static bool can_authenticate (const Dfs__User *user)
 }
 
 /* Returns DFS_EINUSE if USER is an administrator, and no other active administrator has
- * a key with which to authenticate. */
-static int check_last_admin (const catalog_t *catalog, const Dfs__User *user,
-                             dfs_error_t *err)
+ * a key with which to authenticate. The mirroring daemon does not count. */
+static int check_last_admin (const op_t *op, const Dfs__User *user, dfs_error_t *err)
 {
+    const catalog_t *catalog = &op->ns->catalog;
+
     for (size_t i = 0; i < catalog->n_users; i++) {
         const Dfs__User *other = catalog->users[i];
         if (other != user && can_authenticate (other) &&
-            principal_is_admin (catalog, other->id))
+            principal_is_admin (catalog, other->id) &&
+            (op->view->level < FEATURE_HUMAN_ADMIN ||
+             strcmp (other->name, CLUSTER_LINK_USER) != 0))
             return 0;
     }
     return !user->admin ? 0
@@ -208,7 +212,7 @@ static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
         return 0;
     if (n == old->n_keys && user->has_key == old->has_key)
         return fail_reason (err, DFS_ENOENT, REASON_NO_MACHINE_KEY, old->name, label);
-    return can_authenticate (user) ? 0 : check_last_admin (&op->ns->catalog, old, err);
+    return can_authenticate (user) ? 0 : check_last_admin (op, old, err);
 }
 
 int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
@@ -242,7 +246,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
             rc = users_add_key (op, &user, key, err);
         break;
     case DFS__USER_STEP__USER_DISABLE:
-        rc = check_last_admin (catalog, old, err);
+        rc = check_last_admin (op, old, err);
         set_field (&user, disabled, true);
         user.has_expired = false;
         break;
@@ -252,7 +256,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         user.has_disabled = user.disabled = user.has_expired = 0;
         break;
     case DFS__USER_STEP__USER_REMOVE:
-        rc = check_last_admin (catalog, old, err);
+        rc = check_last_admin (op, old, err);
         principal_keep_gid (&user);
         set_field (&user, removed, true);
         user.has_key = user.has_secret = 0;

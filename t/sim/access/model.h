@@ -75,6 +75,7 @@ typedef struct acl_entry {
 typedef struct principal {
     const char *name, *access; /* ACCESS is the ID of an access key */
     bool active, link;
+    bool blocked;   /* an administrator has disabled it */
     unsigned owner; /* of a key */
     uint32_t uid, gid;
     uint32_t first_gid; /* the group of the files that store none */

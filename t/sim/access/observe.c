@@ -81,6 +81,7 @@ static void read_principals (world_t *w, state_t *s)
         *self =
             (principal_t){.name = keep (w, user->name),
                           .access = keep (w, user->access),
+                          .blocked = user->disabled && !user->expired,
                           .active = !user->disabled && !user->removed &&
                                     (!user->expires_ns || user->expires_ns > s->time),
                           .link = user->has_linked_ns,

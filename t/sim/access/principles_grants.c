@@ -115,7 +115,8 @@ static set_t granted_by_group_edit (const review_t *r, const Dfs__OpGroupEdit *e
 /* --- keys and links --- */
 
 /* A new subject has a new secret. An existing key gains only by a later expiry or a new
- * policy, which its owner or an administrator has asked for. */
+ * policy, which its owner or an administrator has asked for. A disabled key gains
+ * nothing. */
 static set_t granted_by_key_edit (const review_t *r, const Dfs__OpKeyEdit *edit,
                                   unsigned inode)
 {
@@ -125,7 +126,9 @@ static set_t granted_by_key_edit (const review_t *r, const Dfs__OpKeyEdit *edit,
     const set_t key = own & BIT (find (r, edit->name)) & ~BIT (0);
 
     if (edit->update && !edit->owner && (edit->has_expires_ns || edit->n_grants))
-        return key | published_by (r, key, inode);
+        return r->before->principals[find (r, edit->name)].blocked
+                   ? 0
+                   : key | published_by (r, key, inode);
     return edit->remove ? 0 : own & r->after->subjects & ~r->before->subjects;
 }
 

@@ -6,6 +6,7 @@
 
 #include "broker/namespace/db/state.h"
 #include "msgs/control.pb-c.h"
+#include "msgs/message.h"
 #include "t/unit/broker/namespace/ns_users.h"
 
 #define DAY (24 * 3600 * SECOND)
@@ -331,10 +332,72 @@ static void one_machine_is_shut_out (void **state)
     assert_code (edit_user (fx, 0, "boss", forget, 0, NULL), DFS_EINUSE);
 }
 
+static void the_mirroring_daemon_is_not_the_last_administrator (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    add_somebody (fx, "boss", true);
+    add_somebody (fx, "link", true);
+    assert_ok (edit_user (fx, 0, "boss", DFS__USER_STEP__USER_INVITE, 1, "laptop"));
+    assert_ok (edit_user (fx, 0, "link", DFS__USER_STEP__USER_INVITE, 2, "host"));
+    assert_code (edit_user (fx, 0, "boss", DFS__USER_STEP__USER_DISABLE, 0, NULL),
+                 DFS_EINUSE);
+    assert_code (edit_user (fx, 0, "boss", DFS__USER_STEP__USER_REMOVE, 0, NULL),
+                 DFS_EINUSE);
+    assert_code (edit_user (fx, 0, "boss", DFS__USER_STEP__USER_FORGET, 0, "laptop"),
+                 DFS_EINUSE);
+    assert_ok (edit_user (fx, 0, "link", DFS__USER_STEP__USER_DISABLE, 0, NULL));
+}
+
+static int edit_key (ns_fixture_t *fx, uint32_t user, Dfs__OpKeyEdit *body)
+{
+    Dfs__Op op = DFS__OP__INIT;
+
+    op.op_case = DFS__OP__OP_KEY_EDIT;
+    op.key_edit = body;
+    body->name = message_text ("job");
+    return apply_as (fx, user, &op);
+}
+
+/* An administrator disables the key never, before its expiry, or after it. */
+static void a_later_expiry_enables_no_disabled_key (void **state)
+{
+    const Dfs__UserStep disable = DFS__USER_STEP__USER_DISABLE;
+    ns_fixture_t *fx = *state;
+    const uint32_t owner = add_somebody (fx, "owner", false);
+    Dfs__User **users;
+    size_t n;
+
+    assert_ok (edit_key (fx, owner,
+                         MESSAGE (OpKeyEdit, op_key_edit, WITH (path, BYTES ("/")),
+                                  WITH (most, DFS__RIGHT__RIGHT_READ),
+                                  .access = (char[]){"AAAAAAAAAAAAAAAAAAAA"})));
+    for (int when = 0; when < 3; when++) {
+        assert_ok (edit_user (fx, 0, "job", DFS__USER_STEP__USER_ENABLE, 0, NULL));
+        assert_ok (edit_key (fx, owner,
+                             MESSAGE (OpKeyEdit, op_key_edit, WITH (update, true),
+                                      WITH (expires_ns, fx->time + 10 * SECOND))));
+        if (when == 1)
+            assert_ok (edit_user (fx, 0, "job", disable, 0, NULL));
+        fx->time += 10 * SECOND;
+        assert_ok (
+            edit_key (fx, 0, MESSAGE (OpKeyEdit, op_key_edit, WITH (update, true))));
+        if (when == 2)
+            assert_ok (edit_user (fx, 0, "job", disable, 0, NULL));
+        assert_ok (edit_key (fx, owner,
+                             MESSAGE (OpKeyEdit, op_key_edit, WITH (update, true),
+                                      WITH (expires_ns, 0))));
+        assert_ok (namespace_users (fx->ns, fx->arena, &users, &n, NULL));
+        assert_int_equal (users[n - 1]->disabled, when > 0);
+    }
+}
+
 int main (void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown (f, ns_setup, ns_teardown)
     const struct CMUnitTest tests[] = {
+        TEST (the_mirroring_daemon_is_not_the_last_administrator),
+        TEST (a_later_expiry_enables_no_disabled_key),
         TEST (no_restore_takes_what_is_private),
         TEST (objects_are_added_by_who_may_add),
         TEST (one_name_of_a_file_is_enough),
