@@ -112,6 +112,7 @@ enum {
     FEATURE_PART_MODES = 6,      /* enforced modes protect the parts of uploads */
     FEATURE_STRICT_MIRRORS = 6,  /* only dfs-link changes a mirror; /.dfs is in none */
     FEATURE_COPIED_KEYS = 6,     /* a shred covers the copies that a mirror has made */
+    FEATURE_DELETED_SHARES = 6,  /* a share of a deleted directory can be revoked */
     FEATURE_DISABLED_KEYS = 6,   /* a later expiry does not enable a disabled key */
     FEATURE_HUMAN_ADMIN = 6,     /* the user link is not the last administrator */
 };

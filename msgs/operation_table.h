@@ -82,7 +82,7 @@
        CATALOG_STAYS, op_dir_key, audit_dir_key) \
     /* Tracked buckets and object versions. */ \
     X (BUCKET, bucket, 4, BY_CLIENT, check_bucket, admit_bucket, \
-       content_none, cost_request, need_share, TRANSFER_NONE, LOCKS_RETIRE, \
+       content_none, cost_request, need_manage, TRANSFER_NONE, LOCKS_RETIRE, \
        CATALOG_STAYS, op_bucket, audit_bucket) \
     X (VERSION_DELETE, version_delete, 4, BY_CLIENT, check_one_path, admit_all, \
        content_none, cost_removal, need_version_delete, TRANSFER_REMOVE, LOCKS_RETIRE, \
@@ -145,7 +145,7 @@
        content_none, cost_request, need_share, TRANSFER_ENCLOSE, LOCKS_RETIRE, \
        CATALOG_CHANGES, op_share, audit_share) \
     X (PUBLISH, publish, 4, BY_CLIENT, check_publish, admit_all, \
-       content_none, cost_request, need_share, TRANSFER_NONE, LOCKS_UNAFFECTED, \
+       content_none, cost_request, need_manage, TRANSFER_NONE, LOCKS_UNAFFECTED, \
        CATALOG_CHANGES, op_publish, audit_publish) \
     X (LIMIT_SET, limit_set, 3, BY_CLIENT, check_nothing, admit_all, \
        content_none, cost_exempt, need_admin, TRANSFER_NONE, LOCKS_UNAFFECTED, \

@@ -46,6 +46,36 @@ test_expect_success 'unshare admits that a manager cannot check a private subdir
     grep "not all were checked" err && ! grep -e staff -e /old/ err && dfs-client rm -r /old
 '
 
+test_expect_success 'an administrator sees the shares of deleted directories' '
+    echo secret >f && dfs-client mkdir -p /past/gone/sub && dfs-client put f /past/gone/ && dfs-client put f /past/gone/sub/ &&
+    dfs-client share /past/gone ben && dfs-client share /past/gone/sub staff && dfs-client snapshot create first &&
+    dfs-client rm -r /past/gone && dfs-client mkdir /past/gone && dfs-client put f /past/gone/ && dfs-client share /past/gone ben &&
+    dfs-client snapshot create second && dfs-client rm -r /past/gone &&
+    dfs-client --user ben cat --at first /past/gone/f && dfs-client --user ben cat --at second /past/gone/f &&
+    dfs-client share --reach anna /past >out && grep "^read  */past/gone/sub (deleted)" out && test $(wc -l <out) = 2 &&
+    dfs-client share --all /past | grep "^ben  *read  */past/gone (deleted)" &&
+    dfs-client share --all --json /past >out && rows_are "/past/gone ben /past/gone/sub staff /past/gone ben" deleted_shares path who &&
+    dfs-client share --all --user ben >out && ! grep deleted out
+'
+
+test_expect_success 'only an administrator revokes them, also if the path exists again' '
+    test_must_fail dfs-client --user ben unshare /past/gone ben && test_expect_code 3 dfs-client unshare /past/typo ben &&
+    dfs-client unshare --dry-run /past/gone ben >out && test $(grep -c "on a deleted directory" out) = 2 &&
+    dfs-client --user ben cat --at first /past/gone/f && dfs-client unshare /past/gone ben anna 2>err &&
+    grep "history to anna (1): staff has read permission on /past/gone/sub" err && ! grep ben err &&
+    test_expect_code 5 dfs-client --user ben cat --at first /past/gone/f &&
+    test_expect_code 5 dfs-client --user ben cat --at second /past/gone/f &&
+    dfs-client admin audit | tail -n 1 | grep "unshare /past/gone ben" &&
+    dfs-client mkdir -p /past/gone/sub && dfs-client --user anna cat --at first /past/gone/sub/f &&
+    dfs-client unshare /past/gone/sub staff && test_expect_code 5 dfs-client --user anna cat --at first /past/gone/sub/f &&
+    dfs-client snapshot remove first && dfs-client snapshot remove second
+'
+
+test_expect_success 'the list of deleted shares has several pages' '
+    dfs-client mkdir $(seq -f /past/%g 17) && for i in $(seq 17); do dfs-client share /past/$i ben || return 1; done &&
+    dfs-client rm -r /past && test $(dfs-client share --reach ben | grep -c "/past/.* (deleted)") = 17
+'
+
 test_expect_success 'whoami' '
     dfs-client whoami | grep "role  *administrator" && dfs-client whoami --json --user anna >out &&
     test "$(json name out) $(json role out) $(json groups.0 out)" = "anna user staff"

@@ -339,6 +339,11 @@ int namespace_users (namespace_t *self, arena_t *arena, Dfs__User ***out, size_t
 /* What is said of rights at one directory, and what they come to. */
 int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
                       arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);
+/* Serves a Rights request with `deleted_after`: one page of the shares of deleted
+ * directories. It is empty unless ASKER is an administrator. */
+int namespace_deleted_shares (namespace_t *self, const Dfs__Rights *request,
+                              uint32_t asker, arena_t *arena, Dfs__RightsReply *out,
+                              dfs_error_t *err);
 /* Serves a Rights request with `explain` at the log time NOW: one page of the
  * principals that can access the path, or the row of request->who. msgs/access.h has
  * the values. */

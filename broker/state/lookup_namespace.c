@@ -110,6 +110,9 @@ int lookup_rights (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     if (job->env->rights->outside)
         return namespace_outside (tables->ns, job->env->rights, job->user, job->out,
                                   out, err);
+    if (job->env->rights->has_deleted_after)
+        return namespace_deleted_shares (tables->ns, job->env->rights, job->user,
+                                         job->out, out, err);
     if (job->env->rights->explain)
         return namespace_who (tables->ns, job->env->rights, job->user, job->log_time,
                               job->out, out, err);

@@ -105,7 +105,8 @@ const tool_verb_t access_verbs[] = {
          "grants that can access a file or directory, with the reasons. --why also "
          "explains what one user, group or key cannot do. "
          "--reach lists each directory at which the effective "
-         "permission of WHO changes, and --all includes the private directories.\n\n"
+         "permission of WHO changes, and --all includes the private directories. For "
+         "an administrator, both also list the shares of deleted directories.\n\n"
          "A permission ignores the modes and ACLs of files, unless an administrator "
          "has set --enforce-modes on the tree. See 'dfs-client admin id' for the UIDs "
          "that then apply.",
@@ -127,6 +128,9 @@ const tool_verb_t access_verbs[] = {
                     "--private, --enforce-modes or --anonymous, WHO is optional. WHO "
                     "can also be the name of a download link.",
      .details =
+         "The share of a deleted directory still opens its history. An administrator's "
+         "command also revokes the shares of all deleted directories whose last path "
+         "was PATH.\n\n"
          "--dry-run lists the permissions and the download links that would end. Only "
          "an administrator sees the links of other users.",
      .examples = "dfs-client unshare /projects anna\n"

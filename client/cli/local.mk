@@ -26,6 +26,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/buckets/version.c \
 	client/cli/access/audit.c \
 	client/cli/access/gateways.c client/cli/access/gateways.h \
+	client/cli/access/share_deleted.c client/cli/access/share_deleted.h \
 	client/cli/access/share_modes.c client/cli/access/share_modes.h \
 	client/cli/access/share_public.c client/cli/access/share_public.h \
 	client/cli/access/ids.c \

@@ -63,7 +63,7 @@ static enum access_action use_for_create (bool is_object)
 #define need_ensure(body)  AT (body, ACCESS_ENSURE)
 #define need_remove(body)  AT (body, ACCESS_REMOVE)
 #define need_write(body)   with_flags (AT (body, ACCESS_CHANGE), WALK_FOLLOW)
-#define need_share(body)   with_flags (AT (body, ACCESS_MANAGE), WALK_FOLLOW)
+#define need_manage(body)  with_flags (AT (body, ACCESS_MANAGE), WALK_FOLLOW)
 /* The new name would allow changes to the file. */
 #define need_link(body) FROM_TO (body, ACCESS_CHANGE, ACCESS_ENSURE)
 
@@ -186,6 +186,11 @@ static need_t need_dir_key (const Dfs__OpDirKey *request)
     default:
         return AT (request, ACCESS_ADMIN);
     }
+}
+
+static need_t need_share (const Dfs__OpShare *request)
+{
+    return request->has_deleted ? need_admin (request) : need_manage (request);
 }
 
 static need_t need_quota_set (const Dfs__OpQuotaSet *request)

@@ -11,11 +11,14 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/transport/envelope.h"
 
 enum { SHARES_MAX = 256 }; /* users and groups on one directory */
+/* A page ends after it has examined this many rows of `acl`, or reported this many. */
+enum { PAGE_EXAMINED = 10000, PAGE_DIRS = 16 };
 
 /* --- changing permissions --- */
 
@@ -38,8 +41,46 @@ static bool is_obsolete (const catalog_t *catalog, const Dfs__Share *share)
     return share->who && (!user || user->removed);
 }
 
+/* Returns 1 if DIR no longer exists, else 0 or a negative code. */
+static int is_deleted (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    const int rc = inode_read (view, arena, dir, &rec, err);
+
+    return rc < 0 ? rc : !rc;
+}
+
+/* The path serves only the audit record. A mirror allows this change too, because no
+ * round copies the shares of a deleted directory. */
+static int revoke_deleted (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
+{
+    Dfs__RecAcl acl;
+    uint32_t who;
+    size_t n = 0;
+
+    if (!request->deleted || !request->who || request->has_right ||
+        request->has_closed || request->home || request->has_enforce_modes)
+        return refuse (err, DFS_EINVAL);
+    int rc = find_principal (&op->ns->catalog, request->who, &who, err);
+    if (rc == 0)
+        rc = is_deleted (op->view, op->scratch, request->deleted, err);
+    if (rc > 0)
+        rc = acl_read (op, request->deleted, &acl, err);
+    if (rc <= 0)
+        return rc < 0 ? rc : refuse (err, DFS_ENOENT);
+    for (size_t i = 0; i < acl.n_shares; i++)
+        if (acl.shares[i]->who != who)
+            acl.shares[n++] = acl.shares[i];
+    acl.n_shares = n;
+    set_field (op->result, inode, request->deleted);
+    rc = acl_write (op, request->deleted, &acl, err);
+    return rc < 0 ? rc : acl_note_revoked (op, err);
+}
+
 int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
 {
+    if (request->has_deleted)
+        return revoke_deleted (op, request, err);
     place_t at;
     Dfs__RecAcl acl;
     Dfs__Share share = DFS__SHARE__INIT;
@@ -151,6 +192,45 @@ static int describe_right (namespace_t *self, uint32_t who, const place_t *at,
     return rc < 0 ? rc : 0;
 }
 
+/* Returns true if SHARE has an effect on WHO, or on anyone if WHO is 0. */
+static bool is_listed (const catalog_t *catalog, const Dfs__Share *share, uint32_t who)
+{
+    return !is_obsolete (catalog, share) &&
+           (!who || principal_includes (catalog, share->who, who));
+}
+
+/* Returns the *N shares of ACL, or with FILTER those that count for WHO. Returns NULL
+ * if ARENA is full. */
+static Dfs__RightsRow **describe_shares (const catalog_t *catalog,
+                                         const Dfs__RecAcl *acl, uint32_t who,
+                                         bool filter, arena_t *arena, size_t *n)
+{
+    Dfs__RightsRow **rows = arena_alloc (arena, (acl->n_shares + 1) * sizeof *rows);
+
+    for (size_t i = 0; rows && i < acl->n_shares; i++) {
+        const Dfs__Share *share = acl->shares[i];
+        const char *name = principal_name (catalog, share->who);
+        const char *by = share->by ? principal_name (catalog, share->by) : NULL;
+        if (!is_listed (catalog, share, filter ? who : 0))
+            continue;
+        Dfs__RightsRow *row = arena_alloc (arena, sizeof *row);
+        if (!row) {
+            *n = 0;
+            return NULL;
+        }
+        dfs__rights_row__init (row);
+        row->who = arena_dup (arena, name, strlen (name));
+        row->right = share->right;
+        set_field (row, id, share->who);
+        row->by = by ? arena_dup (arena, by, strlen (by)) : NULL;
+        row->has_time_ns = share->has_time_ns;
+        row->time_ns = share->time_ns;
+        set_field (row, counts, principal_includes (catalog, share->who, who));
+        rows[(*n)++] = row;
+    }
+    return rows;
+}
+
 int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t asker,
                       arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err)
 {
@@ -192,25 +272,60 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t as
     rc = public_describe (&self->view, at.inode, acl, request->policy, arena, out, err);
     if (rc < 0)
         return rc;
-    out->rows = arena_alloc (arena, (acl->n_shares + 1) * sizeof *out->rows);
-    for (size_t i = 0; out->rows && i < acl->n_shares; i++) {
-        const Dfs__Share *share = acl->shares[i];
-        const char *name = principal_name (catalog, share->who);
-        const char *by = share->by ? principal_name (catalog, share->by) : NULL;
-        if (is_obsolete (catalog, share))
-            continue;
-        Dfs__RightsRow *row = arena_alloc (arena, sizeof *row);
-        if (!row)
-            return refuse (err, DFS_ENOMEM);
-        dfs__rights_row__init (row);
-        row->who = arena_dup (arena, name, strlen (name));
-        row->right = share->right;
-        set_field (row, id, share->who);
-        row->by = by ? arena_dup (arena, by, strlen (by)) : NULL;
-        row->has_time_ns = share->has_time_ns;
-        row->time_ns = share->time_ns;
-        set_field (row, counts, principal_includes (catalog, share->who, who));
-        out->rows[out->n_rows++] = row;
-    }
+    out->rows = describe_shares (catalog, acl, who, false, arena, &out->n_rows);
     return out->rows ? 0 : refuse (err, DFS_ENOMEM);
+}
+
+/* Adds DIR to OUT if it has shares. Unless WHO is 0, only those of WHO count. */
+static int add_deleted (namespace_t *self, uint64_t dir, const Dfs__RecAcl *acl,
+                        uint32_t who, arena_t *arena, Dfs__RightsReply *out,
+                        dfs_error_t *err)
+{
+    Dfs__DeletedShares shares = DFS__DELETED_SHARES__INIT;
+    bool any = false;
+
+    for (size_t i = 0; i < acl->n_shares; i++)
+        any |= is_listed (&self->catalog, acl->shares[i], who);
+    int rc = any ? is_deleted (&self->view, self->scratch, dir, err) : 0;
+    if (rc <= 0)
+        return rc;
+    shares.inode = dir;
+    shares.rows =
+        describe_shares (&self->catalog, acl, who, true, arena, &shares.n_rows);
+    if ((rc = dir_path_get (self, arena, dir, &shares.path, err)) < 0)
+        return rc;
+    Dfs__DeletedShares *copy = arena_dup (arena, &shares, sizeof shares);
+    if (!shares.rows || !copy)
+        return refuse (err, DFS_ENOMEM);
+    out->deleted[out->n_deleted++] = copy;
+    return 0;
+}
+
+int namespace_deleted_shares (namespace_t *self, const Dfs__Rights *request,
+                              uint32_t asker, arena_t *arena, Dfs__RightsReply *out,
+                              dfs_error_t *err)
+{
+    uint64_t dir = request->deleted_after;
+    uint32_t who = 0;
+    Dfs__RecAcl *acl;
+    int rc = state_begin (self, err);
+
+    dfs__rights_reply__init (out);
+    if (rc < 0 || !principal_is_admin (&self->catalog, asker) || dir == UINT64_MAX)
+        return rc;
+    if (request->who &&
+        (rc = find_principal (&self->catalog, request->who, &who, err)) < 0)
+        return rc;
+    if (request->who && who == 0)
+        who = PRINCIPAL_ANYONE;
+    if (!(out->deleted = arena_alloc (arena, PAGE_DIRS * sizeof *out->deleted)))
+        return refuse (err, DFS_ENOMEM);
+    for (int i = 0; i < PAGE_EXAMINED && out->n_deleted < PAGE_DIRS; i++) {
+        arena_reset (self->scratch);
+        if ((rc = acl_next (&self->view, self->scratch, &dir, &acl, err)) <= 0 ||
+            (rc = add_deleted (self, dir, acl, who, arena, out, err)) < 0)
+            return rc;
+    }
+    set_field (out, deleted_next, dir);
+    return 0;
 }

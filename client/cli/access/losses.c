@@ -51,6 +51,14 @@ static void show (const char *holder, const char *kind, const char *name,
     free (shown_detail);
 }
 
+void losses_of_deleted (const char *holder, const char *path, const char *permission)
+{
+    char detail[64];
+
+    snprintf (detail, sizeof detail, "%s, on a deleted directory", permission);
+    show (holder, "permission", path, detail);
+}
+
 void losses_of_public (const char *path, const char *what)
 {
     show ("anonymous", "permission", path, what);

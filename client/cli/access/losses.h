@@ -22,6 +22,8 @@ int losses_of_key (dfs_t *dfs, const char *name, dfs_error_t *err);
 /* Previews "unshare" for NAMES, which ends with NULL. INHERIT stands for --private. */
 int losses_of_unshare (dfs_t *dfs, const char *path, char **names, bool inherit,
                        dfs_error_t *err);
+/* Previews "unshare" for one share of a deleted directory. */
+void losses_of_deleted (const char *holder, const char *path, const char *permission);
 /* Previews "unshare --anonymous" for one policy, ACL or link. */
 void losses_of_public (const char *path, const char *what);
 /* Previews "unshare --enforce-modes". */

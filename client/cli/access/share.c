@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/cli/access/key_owners.h"
+#include "client/cli/access/share_deleted.h"
 #include "client/cli/access/share_modes.h"
 #include "client/cli/access/share_public.h"
 #include "client/cli/util/settings_scan.h"
@@ -217,6 +218,18 @@ static int show_directory (dfs_t *dfs, const char *path, void *arg, dfs_error_t 
     return rc;
 }
 
+static int show_deleted (const deleted_share_t *share, void *arg)
+{
+    listing_t *listing = arg;
+    char *path = memory_printf ("%s%s", share->path, listing->rows ? "" : " (deleted)");
+
+    listing->path = path;
+    show (&share->grant, listing);
+    listing->path = NULL;
+    free (path);
+    return 0;
+}
+
 static void print_paths (const json_t *paths, const char *property)
 {
     for (size_t i = 0; !tool_common.json && i < json_array_size (paths); i++)
@@ -232,17 +245,23 @@ static int show_all (dfs_t *dfs, const char *top, dfs_error_t *err)
 
     if (rc == 0)
         begin_table (&self.listing);
+    listing_t deleted = {.table = self.listing.table,
+                         .rows = tool_common.json ? json_array () : NULL};
+    if (rc == 0)
+        rc = share_deleted_list (dfs, top, NULL, show_deleted, &deleted, err);
     if (rc == 0)
         rc = share_public_show (dfs, top, DFS_SCOPE_TREE, self.listing.table,
                                 &self.listing.anonymous, err);
     table_destroy (&self.listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:O, s:O, s:O, s:O*, s:O*}", "shares", self.listing.rows,
+        out_json (json_pack ("{s:O, s:O, s:O, s:O, s:O*, s:O*}", "shares",
+                             self.listing.rows, "deleted_shares", deleted.rows,
                              "private_directories", self.private_dirs, "modes_enforced",
                              self.enforcing_dirs, "public", self.listing.public_grants,
                              "public_grants", self.listing.anonymous));
     print_paths (self.private_dirs, "is private");
     print_paths (self.enforcing_dirs, "enforces modes and ACLs");
+    json_decref (deleted.rows);
     json_decref (self.enforcing_dirs);
     json_decref (self.listing.rows);
     json_decref (self.listing.public_grants);
@@ -277,6 +296,23 @@ static int show_if_changed (dfs_t *dfs, const char *path, void *arg, dfs_error_t
     return rc;
 }
 
+static int show_deleted_tree (const deleted_share_t *share, void *arg)
+{
+    reach_t *self = arg;
+    const char *right = permission_names[share->grant.right];
+    char *shown = tool_shown (share->path),
+         *tree = memory_printf ("%s (deleted)", shown);
+
+    if (self->table)
+        table_row (self->table, right, tree, NULL);
+    else
+        out_array_add (&self->json, json_pack ("{s:s, s:s, s:b}", "path", shown,
+                                               "right", right, "deleted", true));
+    free (tree);
+    free (shown);
+    return 0;
+}
+
 static int show_reach (dfs_t *dfs, const char *top, const char *who, dfs_error_t *err)
 {
     reach_t self = {.who = who, .top = top};
@@ -296,6 +332,8 @@ static int show_reach (dfs_t *dfs, const char *top, const char *who, dfs_error_t
     rc = disabled
              ? 0
              : settings_scan (dfs, top, SETTING_SHARES, show_if_changed, &self, err);
+    if (rc == 0 && !disabled)
+        rc = share_deleted_list (dfs, top, who, show_deleted_tree, &self, err);
     table_destroy (&self.table);
     if (tool_common.json)
         out_array_end (&self.json);

@@ -4,12 +4,15 @@
 #include <stdlib.h>
 
 #include "client/cli/access/losses.h"
+#include "client/cli/access/share_deleted.h"
 #include "client/cli/access/share_modes.h"
 #include "client/cli/access/share_public.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/paths.h"
+#include "client/lib/internal.h"
+#include "msgs/features.h"
 
 static int revoke_all (dfs_t *dfs, const char *path, char **names, bool inherit,
                        dfs_error_t *err)
@@ -46,6 +49,30 @@ const tool_option_t unshare_options[] = {
     {0},
 };
 
+/* Revokes the shares of the directory PATH, and of the deleted ones that had this path.
+ */
+static int revoke_path (dfs_t *dfs, const char *path, char **names,
+                        const unshare_args_t *args, dfs_error_t *err)
+{
+    dfs_error_t why = {0};
+    const int rc = args->dry_run
+                       ? losses_of_unshare (dfs, path, names, args->inherit, err)
+                       : revoke_all (dfs, path, names, args->inherit, err);
+
+    if (!*names || (rc < 0 && rc != DFS_ENOENT && rc != DFS_ENOTDIR && rc != DFS_EROFS))
+        return rc;
+    if (rc == 0)
+        share_warn_of_subdirectories (dfs, path, names);
+    const int found = share_deleted_revoke (dfs, path, names, args->dry_run, &why);
+    if (found < 0)
+        return fail_from (err, found, &why);
+    /* The directory of a mirror exists, and keeps its shares. */
+    return found && rc != DFS_EROFS && !args->inherit &&
+                   client_has_level (dfs, FEATURE_DELETED_SHARES)
+               ? 0
+               : rc;
+}
+
 int verb_unshare (tool_call_t *call)
 {
     dfs_error_t err = {0};
@@ -61,10 +88,7 @@ int verb_unshare (tool_call_t *call)
     if (rc == 0 && args->anonymous)
         rc = share_public_revoke (dfs, path, args->recursive, args->dry_run, &err);
     if (rc == 0 && (*names || args->inherit))
-        rc = args->dry_run ? losses_of_unshare (dfs, path, names, args->inherit, &err)
-                           : revoke_all (dfs, path, names, args->inherit, &err);
-    if (rc == 0 && *names)
-        share_warn_of_subdirectories (dfs, path, names);
+        rc = revoke_path (dfs, path, names, args, &err);
     if (rc == 0 && args->modes)
         rc = share_stop_enforcing (dfs, path, args->dry_run, &err);
     if (args->dry_run)

@@ -119,6 +119,16 @@ void *draw_share (world_t *w)
     Dfs__OpShare *body = NEW (op_share);
 
     SET_PATH (body, path, path);
+    /* forgetting.c relies on the share of a deleted directory with everyone. */
+    for (unsigned dir = ROOT; who && !w->script && dir < w->now->n_nodes; dir++) {
+        const node_t *node = &w->now->nodes[dir];
+
+        if (!node->exists && node->settings && node->settings->shares[who]) {
+            body->who = name_of (w, who);
+            message_set (body, deleted, dir);
+            return body;
+        }
+    }
     if (chance (w, w->actor == ADMIN ? 20 : 2))
         message_set (body, enforce_modes, !exotic (w, 20));
     else if (chance (w, 35))

@@ -195,7 +195,7 @@ set_t granted (const review_t *r, unsigned inode, enum action action)
     case DFS__OP__OP_KEY_EDIT:
         return granted_by_key_edit (r, r->op->key_edit, inode);
     case DFS__OP__OP_SHARE:
-        return r->actor & old_node (r, target)->may[MANAGE] &&
+        return !r->op->share->deleted && r->actor & old_node (r, target)->may[MANAGE] &&
                        is_within (r->after, inode, target)
                    ? ALL
                    : 0;
