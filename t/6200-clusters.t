@@ -69,6 +69,17 @@ test_expect_success 'holes, appended files and those that were written in places
     dfs-client cp -r away:/odd /odd >out && cat out && grep -q "^0 files copied (.* of which 0 B" out
 '
 
+test_expect_success 'no source replaces or deletes the files of another source' '
+    mkdir -p x/d y/d z/d && echo x >x/d/same && echo y >y/d/same && echo z >z/d/own && away dfs-client put -r x y z / &&
+    dfs-client mkdir /merged && dfs-client cp -r away:/x/d away:/z/d away:/x/d /merged && dfs-client get -r /merged before &&
+    test_expect_code 4 dfs-client cp away:/x/d/same away:/y/d/same /merged/d &&
+    test_expect_code 4 dfs-client cp -r away:/x/d away:/y/d /merged 2>err && grep "/y/d/same: .*another source" err &&
+    test_expect_code 2 dfs-client cp -r --delete away:/z/d away:/x/d /merged &&
+    test_expect_code 2 dfs-client cp -r --delete away:/x/d away:/y/. /merged &&
+    dfs-client get -r /merged after && diff -r before after && test_cmp x/d/same after/d/same && test_cmp z/d/own after/d/own &&
+    dfs-client cp -r --delete away:/x away:/y /merged
+'
+
 test_expect_success 'an empty source does not empty the copy' '
     away dfs-client mkdir /nothing && mkdir many && (cd many && seq 1200 | xargs touch) && dfs-client put -r many / &&
     test_expect_code 4 dfs-client cp -r --delete away:/nothing /many 2>err && cat err && grep -q "delete-max 1200" err &&

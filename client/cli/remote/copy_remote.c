@@ -2,6 +2,7 @@
 /* The plan is complete before the copy starts, so that its deletions can be counted. */
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/copy_remote.h"
+#include "client/cli/util/claims.h"
 #include "client/cli/util/losses.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/util/cluster_path.h"
@@ -25,6 +26,8 @@ typedef struct copying {
     dfs_t *from, *to;
     int status;
     losses_t losses;
+    claims_t claims;
+    const tree_options_t *tree;              /* of the current operand */
     uint64_t files, bytes, fetched, removed; /* of the finished operands */
 } copying_t;
 
@@ -93,6 +96,23 @@ int copy_check_deletions (tree_job_t *job, uint64_t limit, dfs_error_t *err)
                  deleted, total, deleted);
 }
 
+/* A conflict ends the plan, which may already replace an entry of another type. */
+static int claim (const tree_entry_t *from, const tree_entry_t *to, void *arg,
+                  dfs_error_t *err)
+{
+    copying_t *self = arg;
+    char *dest = tree_join (self->tree->to.path, to->path),
+         *source = tree_join (self->tree->from.path, from->path);
+    const bool taken = claims_taken (&self->claims, source, dest, &self->status);
+
+    if (from->type != DFS_DIRECTORY)
+        claims_take (&self->claims, dest);
+    free (dest);
+    free (source);
+    return taken ? fail (err, DFS_EEXIST, "nothing was copied from the later source")
+                 : 0;
+}
+
 static void copy (copying_t *self, const char *from, const char *to, bool directory)
 {
     const copy_remote_options_t *args = self->options;
@@ -106,14 +126,16 @@ static void copy (copying_t *self, const char *from, const char *to, bool direct
                                     .delete_extra = args->remove,
                                     .only_new = args->no_clobber && directory,
                                     .recover = link_buckets_recover,
+                                    .visit = self->claims.many ? claim : NULL,
                                     .event = on_event,
                                     .progress = progress_update,
                                     .arg = self};
     tree_job_t *job = tree_job_new (&options);
     const tree_result_t *result = tree_result (job);
     dfs_error_t err = {0};
-    int rc = tree_plan (job, &err);
 
+    self->tree = &options;
+    int rc = tree_plan (job, &err);
     self->buckets.to = &options.to;
     if (rc == 0 && args->dry_run && (rc = tree_verify (job, &err)) == 0)
         rc = copy_remote_preview (job, to, false, &err);
@@ -123,6 +145,7 @@ static void copy (copying_t *self, const char *from, const char *to, bool direct
                    !result->failed))
         tool_worst (&self->status, tool_fail (to, &err));
     self->buckets.to = NULL;
+    self->tree = NULL;
     self->files += result->progress.files;
     self->bytes += result->progress.bytes;
     self->fetched += result->progress.bytes_sent;
@@ -133,15 +156,18 @@ static void copy (copying_t *self, const char *from, const char *to, bool direct
 /* Copies one operand. A directory is copied to DEST itself, whether or not DEST exists,
  * so that the same command resumes the copy. It becomes a subdirectory of DEST only if
  * DEST ends in a slash or there are several sources. */
-static void copy_one (copying_t *self, const char *operand, const char *dest, bool many)
+static void copy_one (copying_t *self, const char *operand, const char *dest)
 {
+    const bool many = self->claims.many;
     const char *name;
     char *from = path_source (operand, &name), *to;
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
     target_t target = {0};
 
-    if (dfs_stat (self->from, from, !self->options->recursive, &st, &err) < 0)
+    if (!claims_operand (&self->claims, from, from, name))
+        ;
+    else if (dfs_stat (self->from, from, !self->options->recursive, &st, &err) < 0)
         tool_worst (&self->status, tool_fail (from, &err));
     else if (st.type == DFS_DIRECTORY && !self->options->recursive) {
         tool_error (from, "is a directory; use -r to copy directories");
@@ -213,6 +239,23 @@ static bool same (const char *a, const char *b)
     return a == b || (a && b && strcmp (a, b) == 0);
 }
 
+/* With --delete, two sources for one directory would delete each other's files. */
+static void check_separate (const char **paths, int n)
+{
+    idset_t names = {0};
+
+    for (int i = 0; i < n; i++) {
+        const char *name;
+        char *from = path_source (paths[i], &name);
+        if (!*name || !idset_add (&names, idset_text (0, name, strlen (name))))
+            tool_usage ("--delete cannot merge %s with the other sources: copy it to "
+                        "its own directory",
+                        paths[i]);
+        free (from);
+    }
+    idset_clear (&names);
+}
+
 /* Reads the whole source at one point in time. The next run copies any later
  * changes. */
 static void fix_point_in_time (dfs_t *dfs)
@@ -244,14 +287,18 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
     if (!is_remote && (self->remove || self->remove_max))
         tool_usage ("--delete and --delete-max require a path in another cluster, such "
                     "as office:/docs");
+    copying.claims.many = n > 2;
+    if (self->remove && copying.claims.many)
+        check_separate (paths, n - 1);
     if (is_remote) {
         copying.from = open_one (from);
         copying.to = open_one (to);
         fix_point_in_time (copying.from);
         progress_begin ("cp", tool_common.quiet);
         for (int i = 0; i < n - 1; i++)
-            copy_one (&copying, paths[i], paths[n - 1], n > 2);
+            copy_one (&copying, paths[i], paths[n - 1]);
         progress_end ();
+        claims_clear (&copying.claims);
         losses_finish (&copying.losses, &copying.status);
         progress_finish_signal ();
         if (copying.status == 0 && !self->dry_run)
