@@ -51,6 +51,18 @@ test_expect_success '--missing brings a directory back once, also beside one tha
     dfs-client get -q -r /beside beside.back && rm beside.back/last && diff -r beside beside.back
 '
 
+test_expect_success 'the undo command names the cluster of --config' '
+    dfs-client restore --config "$DFS_CONFIG" --at $at --to /twin /beside >first &&
+    dfs-client restore --config "$DFS_CONFIG" --at $at --to /twin /beside/src >second &&
+    (DFS_CONFIG=$PWD/another.cfg && eval "$(sed -n "s/.*to undo this: //p" second first)") &&
+    test_expect_code 3 dfs-client stat /twin
+'
+
+test_expect_success 'diff tells apart the files that one restore has created' '
+    dfs-client restore --at $at --to /twin /beside && restored=$(version /twin/src/a) && dfs-client mv /twin/src/a "/twin/src/b c" &&
+    dfs-client diff $restored /twin >out && grep "^changed  /twin/src/b c$" out && dfs-client rm -r /twin
+'
+
 test_expect_success 'a dry run counts as the restore does' '
     dfs-client snapshot create counted && dfs-client mv /beside/src/a /beside/renamed && dfs-client put -q -r tree/link /beside &&
     dfs-client restore --dry-run --json --at counted /beside >plan && dfs-client restore --json --at counted /beside >out &&

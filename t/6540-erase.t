@@ -33,7 +33,20 @@ test_expect_success 'a listing names a pruned subdirectory, also if it is pruned
     at=$(version /wide/sub/z) && dfs-client rm /wide/sub/z &&
     { dfs-client ls -R --at $at /wide 2>err; echo $? >status; } | { read -r first && dfs-client admin history prune /wide/sub && cat >out; } &&
     test "$(cat status)" = 3 && grep "/wide: subdirectory sub: .*no longer retained" err &&
-    test_expect_code 3 dfs-client get -r --at $at /wide copy 2>err && grep "/wide: subdirectory sub: " err && dfs-client rm -r --now /wide
+    test_expect_code 3 dfs-client get -r --at $at /wide copy 2>err && grep "/wide: subdirectory sub: " err
+'
+
+test_expect_success 'restore --partial and snapshot show continue after a pruned subdirectory' '
+    mkdir -p part/a part/m/a part/m/sub part/m/z part/m.z && for dir in a m/a m/sub m/z m.z; do cp one part/$dir/f || return 1; done &&
+    dfs-client put -q -r part / && dfs-client mv /wide /part/a && dfs-client snapshot create part &&
+    dfs-client snapshot show --json part >all.json &&
+    dfs-client rm /part/a/f /part/m/a/f /part/m/sub/f /part/m/z/f /part/m.z/f && dfs-client admin history prune /part/m/sub &&
+    test_expect_code 1 dfs-client snapshot show --json part >rest.json 2>err && grep "/part/m/sub: omitted" err &&
+    test "$(json 0.files rest.json)" = $(($(json 0.files all.json) - 1)) &&
+    test_expect_code 1 dfs-client restore --dry-run --partial --at part /part >out && grep "would recover 4 " out &&
+    test_expect_code 3 dfs-client restore --missing --at part /part &&
+    test_expect_code 1 dfs-client restore --missing --partial --at part /part >out 2>err &&
+    grep "^restored 4 files" out && grep "/part/m/sub: omitted" err && dfs-client snapshot remove part && dfs-client rm -r --now /part
 '
 
 test_expect_success 'a locked snapshot keeps what it has, and each command says so before and after' '

@@ -32,7 +32,8 @@ typedef struct side {
 
 typedef struct comparison {
     const char *top;
-    bool follow;   /* TOP is a symlink, and stands for its directory */
+    bool follow; /* TOP is a symlink, and stands for its directory */
+    bool partial;
     side_t before; /* sorted by path */
     side_t added;  /* the entries that BEFORE lacks */
     diff_t *out;
@@ -60,10 +61,11 @@ static void add_entry (side_t *side, const char *path, const dfs_stat_t *st,
 }
 
 /* A restored file has a new version but the same content, so the digests decide if the
- * versions differ. */
+ * versions differ. The files that one restore creates share their version. */
 static bool same_content (const entry_t *old, const dfs_stat_t *st)
 {
-    if (st->type == DFS_DIRECTORY || old->version == st->version)
+    if (st->type == DFS_DIRECTORY ||
+        (old->inode == st->inode && old->version == st->version))
         return true;
     if (old->target && st->target)
         return strcmp (old->target, st->target) == 0;
@@ -157,7 +159,10 @@ static int walk_tree (comparison_t *self, dfs_t *dfs, list_with_extra_f *visit,
     if (rc == 0)
         rc = visit ("", &st, &(tree_entry_t){0}, self);
     if (rc == 0 && st.type == DFS_DIRECTORY)
-        rc = list_with_extra (dfs, self->top, &options, visit, self, err);
+        rc = self->partial
+                 ? omitted_list_retained (dfs, self->top, visit, self,
+                                          &self->out->status, err)
+                 : list_with_extra (dfs, self->top, &options, visit, self, err);
     dfs_stat_clear (&st);
     return rc;
 }
@@ -203,11 +208,12 @@ static int is_same_symlink (dfs_t *before, dfs_t *after, const char *path,
     return rc == DFS_ENOENT ? 0 : rc;
 }
 
-int diff_trees (dfs_t *before, dfs_t *after, const char *path, bool follow, diff_t *out,
-                dfs_error_t *err)
+int diff_trees (dfs_t *before, dfs_t *after, const char *path, unsigned flags,
+                diff_t *out, dfs_error_t *err)
 {
-    int rc = follow ? is_same_symlink (before, after, path, err) : 0;
-    comparison_t self = {.top = path, .follow = rc > 0, .out = out};
+    int rc = flags & DIFF_FOLLOW ? is_same_symlink (before, after, path, err) : 0;
+    comparison_t self = {
+        .top = path, .follow = rc > 0, .partial = flags & DIFF_PARTIAL, .out = out};
     bool in_before = false, in_after = false;
     *out = (diff_t){0};
     if (rc >= 0)

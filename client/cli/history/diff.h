@@ -23,12 +23,16 @@ typedef struct diff {
     int status; /* an exit status, after a report of unreadable directories */
 } diff_t;
 
+enum {
+    DIFF_FOLLOW = 1,  /* an unchanged symlink at PATH stands for its directory */
+    DIFF_PARTIAL = 2, /* an expired subdirectory is reported, and counts as empty */
+};
+
 /* Compares the tree PATH as read through BEFORE with the same tree as read through
- * AFTER. PATH may be missing on one side. With FOLLOW, a symlink at PATH that is equal
- * on both sides stands for its directory. Free *OUT with diff_clear, even on failure.
+ * AFTER. PATH may be missing on one side. Free *OUT with diff_clear, even on failure.
  */
-int diff_trees (dfs_t *before, dfs_t *after, const char *path, bool follow, diff_t *out,
-                dfs_error_t *err);
+int diff_trees (dfs_t *before, dfs_t *after, const char *path, unsigned flags,
+                diff_t *out, dfs_error_t *err);
 void diff_clear (diff_t *self);
 
 #endif

@@ -107,6 +107,36 @@ int history_find_removal (dfs_t *dfs, const char *path, uint64_t *at, dfs_error_
                  "the path exists; use --at to choose the point in time to restore");
 }
 
+static int count_lost (const char *path, const dfs_stat_t *st, void *arg)
+{
+    (void)path;
+    (void)st;
+    (*(uint64_t *)arg)++;
+    return 0;
+}
+
+uint64_t history_count_lost (dfs_t *dfs, const char *path)
+{
+    const dfs_list_options_t options = {.recursive = true, .lost = true};
+    dfs_error_t err = {0};
+    uint64_t n = 0;
+    const int rc = dfs_list (dfs, path, &options, count_lost, &n, &err);
+
+    if (rc < 0 && rc != DFS_ENOENT && rc != DFS_ENOTDIR)
+        tool_error (path, "warning: cannot check for lost chunks: %s", err.text);
+    return n;
+}
+
+void history_print_undo (const char *command)
+{
+    tool_say ("; to undo this: dfs-client %s ", command);
+    if (!tool_common.config)
+        return;
+    char *config = tool_quoted (tool_common.config);
+    tool_say ("--config %s ", config);
+    free (config);
+}
+
 /* --- ls --deleted --- */
 
 static int print_deleted (const dfs_removed_t *removed, void *arg)
@@ -211,7 +241,7 @@ int verb_diff (tool_call_t *call)
     out_array_t array = {0};
     dfs_error_t err = {0};
     int status = 0;
-    if (diff_trees (before, after, path, true, &found, &err) < 0)
+    if (diff_trees (before, after, path, DIFF_FOLLOW, &found, &err) < 0)
         status = tool_fail (path, &err);
     for (size_t i = 0; i < found.n && !status; i++)
         print_difference (&found.rows[i], path, &array);

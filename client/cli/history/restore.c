@@ -111,18 +111,10 @@ typedef struct sums {
     uint64_t back, changed, gone, bytes, lost;
 } sums_t;
 
-static int count_lost (const char *path, const dfs_stat_t *st, void *arg)
-{
-    (void)path;
-    (void)st;
-    (*(uint64_t *)arg)++;
-    return 0;
-}
-
 static sums_t summarize (const restorer_t *self, const char *path, const diff_t *d)
 {
-    sums_t sums = {0};
-    dfs_list_options_t options = {.recursive = true, .lost = true};
+    sums_t sums = {.lost = history_count_lost (self->source, path)};
+
     for (size_t i = 0; i < d->n; i++) {
         const diff_entry_t *row = &d->rows[i];
         if (row->type == DFS_DIRECTORY)
@@ -133,7 +125,6 @@ static sums_t summarize (const restorer_t *self, const char *path, const diff_t 
         if (row->kind != DIFF_DELETED && row->type == DFS_FILE)
             sums.bytes += row->size;
     }
-    dfs_list (self->source, path, &options, count_lost, &sums.lost, NULL);
     return sums;
 }
 
@@ -212,11 +203,12 @@ static int restore_from_diff (const restorer_t *self, const char *path)
 {
     diff_t found;
     dfs_error_t err = {0};
-    int status =
-        diff_trees (self->dfs, self->source, path, self->missing, &found, &err) < 0
-            ? tool_fail (path, &err)
-        : self->dry ? print_plan (self, path, &found)
-                    : restore_missing (self, path, &found);
+    const unsigned flags =
+        (self->missing ? DIFF_FOLLOW : 0) | (self->partial ? DIFF_PARTIAL : 0);
+    int status = diff_trees (self->dfs, self->source, path, flags, &found, &err) < 0
+                     ? tool_fail (path, &err)
+                 : self->dry ? print_plan (self, path, &found)
+                             : restore_missing (self, path, &found);
     tool_worst (&status, found.status);
     diff_clear (&found);
     return status;
@@ -253,12 +245,11 @@ static void print_result (const char *dest, bool existed, const outcome_t *outco
                   report->at_ns ? out_time (report->at_ns, time, sizeof time) : "",
                   report->at_ns ? ", " : "", report->at, report->files,
                   report->files == 1 ? "" : "s");
+    history_print_undo (existed ? "restore" : "rm -r");
     if (existed)
-        tool_say ("; to undo this: dfs-client restore %s--at %" PRIu64 " %s\n",
-                  report->permissions ? "--permissions " : "", outcome->version - 1,
-                  quoted);
-    else
-        tool_say ("; to undo this: dfs-client rm -r %s\n", quoted);
+        tool_say ("%s--at %" PRIu64 " ", report->permissions ? "--permissions " : "",
+                  outcome->version - 1);
+    tool_say ("%s\n", quoted);
     if (existed && report->gone > 0)
         tool_say ("the restore has deleted %" PRIu64 " file%s in %s\n", report->gone,
                   report->gone == 1 ? "" : "s", shown);
@@ -381,7 +372,7 @@ static int restore_root (const restorer_t *self)
         return dfs_error_status (DFS_EEXIST);
     }
     if (dfs_moment (self->dfs, "0s", &now, &err) < 0 ||
-        diff_trees (self->dfs, self->source, "/", false, &found, &err) < 0)
+        diff_trees (self->dfs, self->source, "/", 0, &found, &err) < 0)
         return tool_fail ("/", &err);
     char **names = changed_names (&found, &n);
     int status = found.status;
@@ -394,9 +385,11 @@ static int restore_root (const restorer_t *self)
         free (names[i]);
     free (names);
     diff_clear (&found);
-    if (status == 0)
-        tool_say ("restored /; to undo this: dfs-client restore --at %" PRIu64 " /\n",
-                  now.version);
+    if (status == 0) {
+        tool_say ("restored /");
+        history_print_undo ("restore");
+        tool_say ("--at %" PRIu64 " /\n", now.version);
+    }
     return status;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/cli/util/idset.h"
+#include "client/cli/util/omitted.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -61,10 +62,12 @@ static bool is_covered (const contents_t *self, const dfs_stat_t *st)
 }
 
 /* Stops the walk if the root is covered, because it contains all other trees. */
-static int add_tree (const char *rel, const dfs_stat_t *st, void *arg)
+static int add_tree (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
+                     void *arg)
 {
     contents_t *self = arg;
 
+    (void)extra;
     if (!is_covered (self, st) ||
         (self->n > 0 && path_is_within (rel, self->trees[self->n - 1] + 1)))
         return 0;
@@ -73,11 +76,13 @@ static int add_tree (const char *rel, const dfs_stat_t *st, void *arg)
     return !*rel;
 }
 
-static int add_file (const char *rel, const dfs_stat_t *st, void *arg)
+static int add_file (const char *rel, const dfs_stat_t *st, const tree_entry_t *extra,
+                     void *arg)
 {
     contents_t *self = arg;
 
     (void)rel;
+    (void)extra;
     if (st->type == DFS_FILE && is_covered (self, st)) {
         self->files++;
         self->bytes += st->size;
@@ -85,16 +90,17 @@ static int add_file (const char *rel, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-static int walk (dfs_t *dfs, const char *top,
-                 int (*each) (const char *rel, const dfs_stat_t *st, void *arg),
-                 contents_t *self, dfs_error_t *err)
+/* With STATUS, the walk continues after an expired subdirectory, and notes it there. */
+static int walk (dfs_t *dfs, const char *top, list_with_extra_f *each, contents_t *self,
+                 int *status, dfs_error_t *err)
 {
+    const dfs_list_options_t options = {.recursive = true};
     dfs_stat_t st = {0};
     int rc = dfs_stat (dfs, top, false, &st, err);
 
-    if (rc == 0 && each ("", &st, self) == 0 && st.type == DFS_DIRECTORY)
-        rc = dfs_list (dfs, top, &(dfs_list_options_t){.recursive = true}, each, self,
-                       err);
+    if (rc == 0 && each ("", &st, NULL, self) == 0 && st.type == DFS_DIRECTORY)
+        rc = status ? omitted_list_retained (dfs, top, each, self, status, err)
+                    : list_with_extra (dfs, top, &options, each, self, err);
     dfs_stat_clear (&st);
     return rc;
 }
@@ -102,7 +108,7 @@ static int walk (dfs_t *dfs, const char *top,
 static int find_trees (dfs_t *dfs, contents_t *self, dfs_error_t *err)
 {
     dfs_read_at (dfs, self->version);
-    int rc = walk (dfs, "/", add_tree, self, err);
+    int rc = walk (dfs, "/", add_tree, self, NULL, err);
 
     if (rc != DFS_EPRUNED)
         return rc;
@@ -112,7 +118,7 @@ static int find_trees (dfs_t *dfs, contents_t *self, dfs_error_t *err)
     while (self->n > 0)
         free (self->trees[--self->n]);
     dfs_read_at (dfs, 0);
-    rc = walk (dfs, "/", add_tree, self, err);
+    rc = walk (dfs, "/", add_tree, self, NULL, err);
     dfs_read_at (dfs, self->version);
     return rc;
 }
@@ -144,7 +150,7 @@ static int print_trees (dfs_t *dfs, contents_t *self)
         table_row (table, "SIZE", "FILES", "TREE", NULL);
     for (size_t i = 0; i < self->n; i++) {
         self->files = self->bytes = 0;
-        int rc = walk (dfs, self->trees[i], add_file, self, &err);
+        int rc = walk (dfs, self->trees[i], add_file, self, &status, &err);
         if (rc == 0)
             print_tree (self, self->trees[i], table, &json);
         else if (rc != DFS_ENOENT) /* a tree that is newer than the snapshot */
