@@ -80,6 +80,13 @@ test_expect_success 'no source replaces or deletes the files of another source' 
     dfs-client cp -r --delete away:/x away:/y /merged
 '
 
+test_expect_success 'a path that begins with another cluster creates nothing in this one' '
+    test_expect_code 2 dfs-client put -r x away:/x 2>err && grep "names another cluster" err &&
+    test_expect_code 2 dfs-client cp -r /merged away:merged && test_expect_code 2 dfs-client mv /merged away: &&
+    dfs-client ls / >out && ! grep away out &&
+    dfs-client put x/d/same /away:file && dfs-client cat away:file >out && test_cmp x/d/same out && dfs-client rm away:file
+'
+
 test_expect_success 'an empty source does not empty the copy' '
     away dfs-client mkdir /nothing && mkdir many && (cd many && seq 1200 | xargs touch) && dfs-client put -r many / &&
     test_expect_code 4 dfs-client cp -r --delete away:/nothing /many 2>err && cat err && grep -q "delete-max 1200" err &&

@@ -21,28 +21,27 @@
 
 #define LINKS_MAX 40 /* as the kernel follows */
 
-/* Returns true if the cluster has a directory at the top whose name is the first
- * component of OPERAND. */
-static bool has_top_directory (const char *operand)
+/* Returns the type of the root's entry whose name is the first component of OPERAND. */
+static enum dfs_type top_type (const char *operand)
 {
     static char asked[NAME_MAX_LEN + 2];
-    static bool exists;
+    static enum dfs_type type;
     char path[sizeof asked];
     dfs_error_t err = {0};
     dfs_stat_t st = {0};
 
     snprintf (path, sizeof path, "/%.*s", (int)strcspn (operand, "/"), operand);
     if (strcmp (asked, path) == 0)
-        return exists;
+        return type;
     strcpy (asked, path); /* the fallback to a mirror resolves the operands again */
     dfs_t *dfs = tool_open_now ();
     int rc = dfs_stat (dfs, path, true, &st, &err);
     if (rc == DFS_EUNAVAIL || rc == DFS_ETIMEOUT)
         exit (tool_fail (NULL, &err));
-    exists = rc == 0 && st.type == DFS_DIRECTORY;
+    type = rc == 0 ? st.type : DFS_NONE;
     dfs_stat_clear (&st);
     dfs_close (&dfs);
-    return exists;
+    return type;
 }
 
 size_t path_prefix_length (const char *operand)
@@ -52,19 +51,20 @@ size_t path_prefix_length (const char *operand)
                                                  : strncmp (operand, ":/", 2) == 0;
 }
 
-/* Returns true if OPERAND has the form CLUSTER:/PATH for a remote cluster named "dfs".
- */
+/* Returns true if OPERAND begins with the name of a remote cluster and a colon. */
 static bool names_remote_cluster (const char *operand)
 {
     dfs_error_t err = {0};
-    char *config = strncmp (operand, "dfs://", 6) == 0
+    char *name = memory_strndup (operand, strcspn (operand, ":/"));
+    char *config = *name && operand[strlen (name)] == ':'
                        ? cluster_find (tool_common.config, &err)
                        : NULL;
-    char *known = config ? cluster_known (config, "dfs") : NULL;
+    char *known = config ? cluster_known (config, name) : NULL;
     const bool exists = known && access (known, F_OK) == 0;
 
     free (known);
     free (config);
+    free (name);
     return exists;
 }
 
@@ -73,7 +73,7 @@ const char *path_without_colon (const char *operand)
     const size_t len =
         names_remote_cluster (operand) ? 0 : path_prefix_length (operand);
 
-    return len && !has_top_directory (operand) ? operand + len : operand;
+    return len && top_type (operand) != DFS_DIRECTORY ? operand + len : operand;
 }
 
 static bool is_url (const char *operand)
@@ -93,9 +93,13 @@ char *path_remote (const char *operand)
     const char *from = *operand == '/' ? operand : given;
     if (*operand == 0)
         fail (&err, DFS_EINVAL, "empty path");
-    else if (is_url (operand) && !has_top_directory (operand))
+    else if (is_url (operand) && top_type (operand) != DFS_DIRECTORY)
         fail (&err, DFS_EINVAL,
               "this is a URL: name a path in the cluster, such as /a");
+    else if (names_remote_cluster (operand) && top_type (operand) == DFS_NONE)
+        fail (&err, DFS_EINVAL,
+              "this names another cluster: use 'cp' or 'sync' with CLUSTER:/PATH, or "
+              "begin a path in this cluster with a slash");
     if (err.code < 0 || path_normalise (from, strlen (from), out, &err) < 0) {
         const int status = tool_fail (operand, &err);
         if (*operand == '.')
