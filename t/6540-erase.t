@@ -49,6 +49,12 @@ test_expect_success 'restore --partial and snapshot show continue after a pruned
     grep "^restored 4 files" out && grep "/part/m/sub: omitted" err && dfs-client snapshot remove part && dfs-client rm -r --now /part
 '
 
+test_expect_success 'history prune says that it does not follow a symlink' '
+    ln -s tree shortcut && dfs-client put -q -r shortcut / && test_must_fail dfs-client admin history prune /shortcut/ >out &&
+    test_must_be_empty out && dfs-client admin history prune /shortcut 2>err && grep "warning: .*keeps its history" err &&
+    dfs-client admin history prune /tree/ 2>err && test_must_be_empty err && dfs-client rm /shortcut
+'
+
 test_expect_success 'a locked snapshot keeps what it has, and each command says so before and after' '
     dfs-client mkdir /held && dfs-client put -q one /held/a && dfs-client snapshot create legal --lock 30d && dfs-client put -q two /held/a &&
     dfs-client admin history prune --dry-run /held >out && cat out && grep "snapshot legal .*locked for another 29d" out &&

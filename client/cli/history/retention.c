@@ -9,6 +9,7 @@
 
 #include "client/cli/history/erasure.h"
 #include "client/cli/history/history_lock.h"
+#include "client/cli/util/error_path.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
@@ -386,6 +387,22 @@ static int preview_prune (dfs_t *dfs, const char *path, uint64_t up_to)
     return 0;
 }
 
+/* An erasure does not follow a symlink or a remote link at PATH. Returns false if a
+ * final slash in OPERAND asks for that. */
+static bool check_link (dfs_t *dfs, const char *operand, const char *path)
+{
+    const bool slash = path_means_directory (operand);
+
+    if (path_is_directory (dfs, path, false, NULL) != 0 ||
+        path_is_directory (dfs, path, true, NULL) <= 0)
+        return true;
+    tool_error (path,
+                "%sthis is a link, and its directory keeps its history: name that "
+                "directory instead",
+                slash ? "" : "warning: ");
+    return !slash;
+}
+
 typedef struct prune_args {
     const char *older;
     bool dry_run;
@@ -410,6 +427,8 @@ int admin_history_prune (tool_call_t *call)
     char *path = path_remote (call->operands[0]);
     int status = args->older && dfs_moment (dfs, args->older, &moment, &err) < 0
                      ? tool_fail (args->older, &err)
+                 : !check_link (dfs, call->operands[0], path)
+                     ? dfs_error_status (DFS_ENOTDIR)
                  : args->dry_run ? preview_prune (dfs, path, moment.version)
                                  : prune (dfs, path, moment.version);
     free (path);
