@@ -52,6 +52,28 @@ test_expect_success SAMBA,SMB 'two people save a document in turns, and the hist
     dfs-client history /office/files/report.docx >out && grep -w anna out && grep -w ben out && ! grep -w server out
 '
 
+# The commands of one connection run well within the time for which the kernel caches the names.
+test_expect_success SAMBA,SMB 'an open does not reach a file or a folder that another machine has moved away' '
+    office_mount desk cache=0s && test_when_finished "rm -r desk/files/moves && umount desk" &&
+    (umask 0 && mkdir desk/files/moves && cd desk/files/moves && mkdir folder &&
+        for name in saved read replaced folder/read; do echo old >$name || exit; done) &&
+    cat >elsewhere <<-\EOF &&
+	cd desk/files/moves && umask 0
+	case $1 in
+	replaced) echo new >tmp && mv tmp replaced ;;
+	folder) mv folder folder.old && mkdir folder ;;
+	*) mv "$1" "$1.old" && echo new >"$1" ;;
+	esac
+	EOF
+    printf "%s\n" "cd moves" "get saved got" "!sh elsewhere saved" "put one saved" \
+        "get read got" "!sh elsewhere read" "get read got.read" \
+        "get replaced got" "!sh elsewhere replaced" "get replaced got.replaced" \
+        "get folder/read got" "!sh elsewhere folder" "put one folder/added" |
+        smbclient //127.0.0.1/office -t 120 -U anna%secret &&
+    cmp one desk/files/moves/saved && grep -x old desk/files/moves/saved.old && cmp one desk/files/moves/folder/added &&
+    grep -x new got.read && grep -x new got.replaced
+'
+
 test_expect_success SAMBA,SMB 'a Windows ACL has the same effect in SMB and in dfs-client' '
     smb_refuses ACCESS_DENIED carl "get report.docx got" && denied carl cat /office/files/report.docx &&
     cacls anna report.docx --set-security-info=4 --add "ACL:FILES\\carl:ALLOWED/0/READ" &&

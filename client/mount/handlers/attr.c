@@ -8,6 +8,7 @@
 #include "client/mount/handlers/attr.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/read.h"
+#include "client/mount/request/caller.h"
 #include "client/mount/request/content.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/hidden_ids.h"
@@ -145,6 +146,10 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         validated_at = request.started_at - mount->cache_ns;
         rc = 0;
     }
+    /* Samba takes a file without links for a free name, which another file may have. */
+    if (rc == 0 && S_ISREG (attr.mode) && attr.nlink == 0 &&
+        caller_is_samba (request.caller))
+        attr.nlink = 1;
     reply_attr (&request, rc, &attr, validated_at, !statx_is_pending ());
 }
 

@@ -326,6 +326,8 @@ static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     readahead_raise (&mount->readahead);
     bool second_walk =
         walk_retry_reached (mount->walk_retry, request.caller, request.node, true);
+    if (second_walk && !request_confirm_samba_path (&request))
+        return;
     const bool listed = !second_walk && (file = open_listed (&request, fi->flags));
     int rc = listed        ? 0
              : second_walk ? open_node (&request, request.node, &file)
@@ -454,6 +456,8 @@ static void do_create (fuse_req_t req, fuse_ino_t parent, const char *name, mode
     mount_t *mount = request.mount;
     bool second_walk =
         walk_retry_reached (mount->walk_retry, request.caller, NULL, true);
+    if (second_walk && !request_confirm_samba_path (&request))
+        return;
     int rc = create (&request, at_name (request.node, name), mode, fi->flags,
                      second_walk, &new);
     if (rc == 0)

@@ -98,6 +98,11 @@ bool caller_is_program (pid_t thread, const char *program)
     return has_name (thread, program, '.');
 }
 
+bool caller_is_samba (pid_t thread)
+{
+    return has_name (thread, "smbd", '[');
+}
+
 bool caller_has_io_uring (pid_t thread)
 {
     static const char ring[] = "anon_inode:[io_uring]";

@@ -16,6 +16,8 @@ bool caller_is_dying (pid_t thread);
 uint32_t caller_process (pid_t thread, uint32_t guess);
 /* Returns true if THREAD has the name PROGRAM, or PROGRAM.SUFFIX. */
 bool caller_is_program (pid_t thread, const char *program);
+/* Returns true if THREAD has the name smbd, or smbd[CLIENT]. */
+bool caller_is_samba (pid_t thread);
 /* Returns true if the process of THREAD has an instance of io_uring. */
 bool caller_has_io_uring (pid_t thread);
 /* Returns true if THREAD, which must wait for a reply, runs a request of io_uring. */

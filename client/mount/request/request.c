@@ -152,6 +152,29 @@ int request_check_path (request_t *request)
                : rc;
 }
 
+bool request_confirm_samba_path (request_t *request)
+{
+    mount_t *mount = request->mount;
+    cached_path_t path;
+    dfs_attr_t attr;
+
+    /* Only a name that is proved wrong counts, because that name expires. */
+    node_table_cached_path (mount->nodes, request->node, &path);
+    if (!*path.at.path || !caller_is_samba (request->caller))
+        return true;
+    const int rc = dfs_at_stat (mount->dfs, path.at, false, &attr, &request->err);
+    node_t *found = rc == 0 ? node_table_find (mount->nodes, attr.inode) : NULL;
+    const bool confirmed = found == request->node || rc == DFS_EPERM;
+    if (found)
+        node_table_put (mount->nodes, found, 1);
+    if (confirmed)
+        return true;
+    request_end (request);
+    fuse_reply_err (request->req,
+                    rc == 0 || is_path_error (rc) ? EINTR : dfs_error_errno (rc));
+    return false;
+}
+
 bool is_path_error (int code)
 {
     return code == DFS_ENOENT || code == DFS_ESTALE || code == DFS_ENOTDIR ||

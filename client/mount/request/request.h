@@ -56,6 +56,11 @@ void request_reply_retry (request_t *request, const node_t *node, unsigned paths
 void request_reply_entry (request_t *request, const struct fuse_entry_param *entry);
 /* Returns DFS_ESTALE if the kernel may have reached the node by an outdated name. */
 int request_check_path (request_t *request);
+/* Precedes an open or a create in a second walk. Samba holds each part of its path as a
+ * descriptor, so that walk has looked up none of them. If the path is outdated, this
+ * function replies EINTR, after which Samba starts again. Returns false after a reply.
+ */
+bool request_confirm_samba_path (request_t *request);
 /* Returns true if the error CODE can be the result of an outdated path. */
 bool is_path_error (int code);
 
