@@ -45,7 +45,7 @@ kill_nodes () {
     victim=$(who_leads) && dfs-cluster kill c "$victim" KILL && dfs-cluster kill c w1 KILL
 }
 nfs () {
-    python3 -BS "$srcdir/t/mount/nfs.py" "$1"
+    NFS_MOUNT=$active python3 -BS "$srcdir/t/mount/nfs.py" "$1"
 }
 # during CASE COMMAND: runs COMMAND in the middle of CASE.
 during () {
@@ -75,6 +75,7 @@ for NFS_VERSION in 4 3; do
     test_expect_success NFS "$v: two people save a document in turns, and modes keep others out" 'server_up $active && nfs office'
     test_expect_success $needs "$v: a small save is carried in the log" 'nfs carried'
     test_expect_success $needs "$v: changes from other interfaces are visible" 'nfs elsewhere'
+    test_expect_success $needs "$v: truncations, holes and attributes are stored before the reply" 'nfs stable'
     test_expect_success $needs "$v: a person restores a previous version, which the current mode protects" 'nfs previous'
     test_expect_success $needs "$v: a save beyond a quota fails, and keeps the document" 'nfs quota'
     test_expect_success $needs "$v: a folder is renamed in a versioned bucket" 'nfs folder'

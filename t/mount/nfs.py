@@ -8,6 +8,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from ctypes import CDLL, c_uint64
 from pathlib import Path
 
 from nfs_client import Client
@@ -93,6 +94,31 @@ def elsewhere() -> None:
     names = [f"{number:03}" + "x" * 100 for number in range(150)]
     client("mkdir", *(f"{REMOTE}/{name}" for name in names))
     assert ben.names(DIR) == [*names, "report"]
+
+
+def stable() -> None:
+    """After a failover, a client repeats only its writes. All other changes must be stored before their replies."""
+    def stored() -> bytes:
+        return client("cat", REMOTE + "/report")
+
+    with anna.opened(REPORT, os.O_RDWR) as file:
+        for size in (3, 0):
+            anna.call("ftruncate", file, c_uint64(size))
+            assert stored() == b"first"[:size]
+        anna.write_file(file, b"second")
+    with anna.opened(REPORT, os.O_WRONLY | os.O_TRUNC):
+        assert stored() == b""
+    # libnfs cannot send the remaining requests, so these calls are those of the server.
+    served = Path(os.environ["NFS_MOUNT"], "files", NAME)
+    with (served / "new").open("wb", buffering=0) as new:
+        new.write(b"data")
+        os.utime(new.fileno(), (1, 1))
+        assert (LOCAL / "new").stat().st_mtime == 1
+        keep_size, punch_hole = 1, 2
+        assert CDLL(None).fallocate(new.fileno(), keep_size | punch_hole, c_uint64(0), c_uint64(2)) == 0
+        assert (LOCAL / "new").read_bytes() == b"\0\0ta"
+        with (served / "new").open("wb"):
+            assert (LOCAL / "new").read_bytes() == b""
 
 
 def previous() -> None:

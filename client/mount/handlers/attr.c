@@ -280,10 +280,13 @@ static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_
 }
 
 /* A truncate by path has no HANDLE, and no close follows it. Other attributes wait for
- * the content only in a rewrite, and for the creator of a new file, such as tar. */
+ * the content only in a rewrite, and for the creator of a new file, such as tar. An
+ * NFS client never repeats a change of attributes, so it must be durable at once. */
 static bool needs_commit (const request_t *request, const open_file_t *open, int set,
                           const handle_t *handle)
 {
+    if (request->mount->ganesha)
+        return set & DFS_ATTR_SIZE || (set && file_has_saved_attributes (open->file));
     if (set & DFS_ATTR_SIZE)
         return !handle;
     return set && open->creator != request->caller + 1 &&

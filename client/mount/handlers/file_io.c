@@ -342,6 +342,8 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
         note_change (req, fi,
                      mode & FALLOC_FL_KEEP_SIZE ? 0
                                                 : (uint64_t)offset + (uint64_t)length);
+    if (rc == 0 && request.mount->ganesha) /* NFS clients do not repeat it */
+        rc = file_io_commit (&request, handle_of (fi->fh));
     request_reply (&request, rc);
 }
 

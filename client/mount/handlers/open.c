@@ -262,13 +262,18 @@ static int make_handle (request_t *request, open_file_t *file, bool ready,
         if (rc == 0)
             rc = dfs_file_truncate (file->file, 0, &request->err);
         content_end_change (file);
+        if (rc == 0) {
+            open_files_note_truncate (request->mount->open_files, file, 0);
+            open_files_mark_dirty (file, handle);
+        }
+        if (rc == 0 && request->mount->ganesha) /* NFS clients do not repeat it */
+            rc = open_files_commit (file, &request->err);
         if (rc < 0) {
+            file_writer_leave (file->file, &handle->writer);
             shared_free (handles_get (fi->fh));
             free (handle);
             return rc;
         }
-        open_files_note_truncate (request->mount->open_files, file, 0);
-        open_files_mark_dirty (file, handle);
     }
     dfs_file_stat (file->file, &attr, NULL);
     handle_set_appends (handle, handle->writable && fi->flags & O_APPEND);
