@@ -76,6 +76,7 @@ for NFS_VERSION in 4 3; do
     test_expect_success $needs "$v: a small save is carried in the log" 'nfs carried'
     test_expect_success $needs "$v: changes from other interfaces are visible" 'nfs elsewhere'
     test_expect_success $needs "$v: truncations, holes and attributes are stored before the reply" 'nfs stable'
+    test_expect_success $needs "$v: a lookup finds a name that another machine has just replaced" 'nfs renamed'
     test_expect_success $needs "$v: a person restores a previous version, which the current mode protects" 'nfs previous'
     test_expect_success $needs "$v: a save beyond a quota fails, and keeps the document" 'nfs quota'
     test_expect_success $needs "$v: a folder is renamed in a versioned bucket" 'nfs folder'

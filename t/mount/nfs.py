@@ -18,6 +18,7 @@ anna, ben, carl = Client(1001, TEAM), Client(1002, TEAM), Client(1003, 1003)
 NAME = f"{sys.argv[1]}{anna.version}"
 # The directory through NFS, in the cluster, and on the mount of another machine.
 DIR, REMOTE, LOCAL = f"/{NAME}", f"/office/files/{NAME}", Path("desk/files", NAME)
+SERVED = Path(os.environ["NFS_MOUNT"], "files", NAME)  # on the mount of the server
 REPORT = DIR + "/report"
 
 
@@ -96,6 +97,19 @@ def elsewhere() -> None:
     assert ben.names(DIR) == [*names, "report"]
 
 
+def renamed() -> None:
+    """An editor on another machine keeps the old report as a backup. The server's lookup must find the new one."""
+    os.umask(0)
+    for turn in range(5):
+        old = (SERVED / "report").stat().st_ino
+        (LOCAL / "report").rename(LOCAL / "backup")
+        (LOCAL / "report").write_bytes(b"edited")
+        assert (SERVED / "report").stat().st_ino != old, turn
+        with ben.opened(REPORT, os.O_WRONLY | os.O_TRUNC) as file:
+            ben.write_file(file, b"saved")
+        assert (LOCAL / "report").read_bytes() == b"saved"
+
+
 def stable() -> None:
     """After a failover, a client repeats only its writes. All other changes must be stored before their replies."""
     def stored() -> bytes:
@@ -109,15 +123,14 @@ def stable() -> None:
     with anna.opened(REPORT, os.O_WRONLY | os.O_TRUNC):
         assert stored() == b""
     # libnfs cannot send the remaining requests, so these calls are those of the server.
-    served = Path(os.environ["NFS_MOUNT"], "files", NAME)
-    with (served / "new").open("wb", buffering=0) as new:
+    with (SERVED / "new").open("wb", buffering=0) as new:
         new.write(b"data")
         os.utime(new.fileno(), (1, 1))
         assert (LOCAL / "new").stat().st_mtime == 1
         keep_size, punch_hole = 1, 2
         assert CDLL(None).fallocate(new.fileno(), keep_size | punch_hole, c_uint64(0), c_uint64(2)) == 0
         assert (LOCAL / "new").read_bytes() == b"\0\0ta"
-        with (served / "new").open("wb"):
+        with (SERVED / "new").open("wb"):
             assert (LOCAL / "new").read_bytes() == b""
 
 

@@ -65,11 +65,12 @@ static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     dfs_at_t at = at_name (request.node, name);
     bool second_walk = walk_retry_lookup (mount->walk_retry, request.caller, at);
     const int sees_all = check_caller (&request, at);
-    uint64_t age =
-        second_walk ? UINT64_MAX : name_cache_find (mount->name_cache, at, &attr);
-    const int listed = age == UINT64_MAX && sees_all > 0 && !second_walk
-                           ? listings_prefetch (&request)
-                           : 0;
+    /* An NFS client keeps a name until its directory changes again. */
+    const bool fresh =
+        second_walk || (mount->ganesha && request.node->lister != request.caller);
+    uint64_t age = fresh ? UINT64_MAX : name_cache_find (mount->name_cache, at, &attr);
+    const int listed =
+        age == UINT64_MAX && sees_all > 0 && !fresh ? listings_prefetch (&request) : 0;
     if (listed > 0)
         age = name_cache_find (mount->name_cache, at, &attr);
     if (sees_all < 0 || listed < 0)

@@ -137,7 +137,7 @@ void entry_fill_node (mount_t *mount, node_t *node, dfs_attr_t attr, uint64_t ca
     entry_narrow_mode (mount, node->inode, &entry->attr);
     entry->ino = node->id;
     entry->generation = node->epoch;
-    entry->entry_timeout = seconds (cache_ns);
+    entry->entry_timeout = mount->ganesha ? 0 : seconds (cache_ns); /* see do_lookup */
     entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
     node_xattrs_set_lifetime (node, cache_ns);
     /* The cache of libdfs does not hold all entries of a very large directory. */
