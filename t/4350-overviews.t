@@ -71,6 +71,20 @@ test_expect_success 'only an administrator revokes them, also if the path exists
     dfs-client snapshot remove first && dfs-client snapshot remove second
 '
 
+test_expect_success 'a directory that was renamed and deleted has its last name' '
+    dfs-client mkdir -p /past/a/z && dfs-client put f /past/a/z/ && dfs-client share /past/a/z ben &&
+    dfs-client mv /past/a/z /past/a/y && dfs-client mv /past/a /past/b && dfs-client snapshot create first &&
+    dfs-client rm -r /past/b && dfs-client mkdir -p /past/b/y && dfs-client --user ben cat --at first /past/b/y/f &&
+    dfs-client unshare /past/b/y ben && test_expect_code 5 dfs-client --user ben cat --at first /past/b/y/f &&
+    dfs-client snapshot remove first
+'
+
+test_expect_success 'a share whose directory cannot be named is reported, and can be revoked' '
+    deep=/past$(printf "/d%.0s" $(seq 64)) && dfs-client mkdir -p $deep && dfs-client share $deep ben && dfs-client rmdir $deep &&
+    dfs-client unshare /past ben 2>err && unknown=$(grep -o "/(unknown-[0-9]*)[/d]*" err) && dfs-client unshare "$unknown" ben &&
+    dfs-client share --all >out && ! grep unknown out
+'
+
 test_expect_success 'the list of deleted shares has several pages' '
     dfs-client mkdir $(seq -f /past/%g 17) && for i in $(seq 17); do dfs-client share /past/$i ben || return 1; done &&
     dfs-client rm -r /past && test $(dfs-client share --reach ben | grep -c "/past/.* (deleted)") = 17

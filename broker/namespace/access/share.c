@@ -292,7 +292,7 @@ static int add_deleted (namespace_t *self, uint64_t dir, const Dfs__RecAcl *acl,
     shares.inode = dir;
     shares.rows =
         describe_shares (&self->catalog, acl, who, true, arena, &shares.n_rows);
-    if ((rc = dir_path_get (self, arena, dir, &shares.path, err)) < 0)
+    if ((rc = dir_path_last (self, arena, dir, &shares.path, err)) < 0)
         return rc;
     Dfs__DeletedShares *copy = arena_dup (arena, &shares, sizeof shares);
     if (!shares.rows || !copy)

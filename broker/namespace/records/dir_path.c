@@ -3,6 +3,8 @@
  * scan of the parent's entries. */
 #include "broker/namespace/records/dir_path.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
@@ -22,6 +24,7 @@ typedef struct path_builder {
     arena_t *arena;   /* holds the result */
     dfs_error_t *err;
     dir_called_t *called; /* the cache of names, or NULL */
+    bool exact;           /* see dir_path_last */
 } path_builder_t;
 
 /* Scans at most MAX rows of TABLE for the name of DIR in PARENT. Returns 1, 0 or a
@@ -36,18 +39,29 @@ static int scan_for_name (path_builder_t *builder, enum table table, int max,
         return builder->err->code;
     MDB_val k = {.mv_size = key_id (key, parent), .mv_data = key}, v;
     int rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE), found = 0;
-    for (int i = 0; rc == 0 && !found && i < max; i++) {
+    const bool latest = tail && builder->exact; /* the rows are sorted by name */
+    uint64_t newest = 0;
+    for (int i = 0; rc == 0; i++) {
         if (memcmp (k.mv_data, key, 8) != 0 || k.mv_size <= 8 + tail)
             break;
+        if (i == max) { /* a later name may follow */
+            found = 0;
+            break;
+        }
         arena_reset (builder->scratch);
         Dfs__RecDentry *dentry = dfs__rec_dentry__unpack (
             arena_allocator (builder->scratch), v.mv_size, v.mv_data);
-        *len = k.mv_size - 8 - tail;
-        found = dentry && dentry->inode == dir && *len <= NAME_MAX_LEN;
-        if (found)
-            memcpy (out, (const uint8_t *)k.mv_data + 8, *len);
-        else
-            rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
+        const uint8_t *name = (const uint8_t *)k.mv_data + 8;
+        const size_t n = k.mv_size - 8 - tail;
+        const uint64_t end = latest ? ~get_be64 (name + n + 1) : 0;
+        if (dentry && dentry->inode == dir && n <= NAME_MAX_LEN && end >= newest) {
+            memcpy (out, name, *len = n);
+            newest = end;
+            found = 1;
+        }
+        if (found && !latest)
+            break;
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
     rc = table_end_scan (builder->view, table, cursor, rc, builder->err);
     return rc < 0 ? rc : found;
@@ -113,26 +127,47 @@ static int path_of (path_builder_t *builder, uint64_t dir,
         path[--at] = '/';
         dir = parent;
     }
+    if (builder->exact && dir != ROOT_INODE) {
+        char top[48];
+        const size_t len = (size_t)sprintf (top, "(unknown-%" PRIu64 ")", dir);
+
+        if (len > at)
+            at = sizeof path - 1;
+        memcpy (path + (at -= len), top, len);
+    }
     out->len = sizeof path - at;
     out->data = arena_dup (builder->arena, path + at, out->len);
     return out->data ? 0 : refuse (builder->err, DFS_ENOMEM);
 }
 
-int dir_path_get (namespace_t *self, arena_t *arena, uint64_t dir,
-                  ProtobufCBinaryData *out, dfs_error_t *err)
+static int get_path (namespace_t *self, arena_t *arena, uint64_t dir, bool exact,
+                     ProtobufCBinaryData *out, dfs_error_t *err)
 {
     dfs_error_t why;
     path_builder_t builder = {.view = &self->view,
                               .scratch = self->scratch,
                               .arena = arena,
                               .err = err ? err : &why,
-                              .called = self->called};
+                              .called = self->called,
+                              .exact = exact};
     uint8_t none[1] = {0};
     const ProtobufCBinaryData nothing = {0, none};
     int rc = path_of (&builder, dir, &nothing, out);
     if (rc == 0 && out->len > 1) /* drop the trailing slash */
         out->len--;
     return rc;
+}
+
+int dir_path_get (namespace_t *self, arena_t *arena, uint64_t dir,
+                  ProtobufCBinaryData *out, dfs_error_t *err)
+{
+    return get_path (self, arena, dir, false, out, err);
+}
+
+int dir_path_last (namespace_t *self, arena_t *arena, uint64_t dir,
+                   ProtobufCBinaryData *out, dfs_error_t *err)
+{
+    return get_path (self, arena, dir, true, out, err);
 }
 
 int dir_path_join (view_t *view, arena_t *scratch, arena_t *arena, uint64_t dir,
@@ -148,8 +183,8 @@ int dir_path_of_link (namespace_t *self, arena_t *arena, uint64_t dir, uint64_t 
                       ProtobufCBinaryData *out, dfs_error_t *err)
 {
     dfs_error_t why;
-    path_builder_t builder = {&self->view, self->scratch, arena, err ? err : &why,
-                              self->called};
+    path_builder_t builder = {&self->view,      self->scratch, arena,
+                              err ? err : &why, self->called,  false};
     char name[NAME_MAX_LEN];
     size_t len = 0;
     const int rc = scan_for_name (&builder, T_DENTRY, SCAN_MAX, dir, inode, name, &len);

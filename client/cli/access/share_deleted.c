@@ -18,11 +18,13 @@
 static int visit (const Dfs__DeletedShares *dir, const char *top, deleted_share_f *each,
                   void *arg)
 {
-    char *path = memory_printf ("%.*s", (int)dir->path.len,
+    const bool unknown = dir->path.len && dir->path.data[0] != '/';
+    char *path = memory_printf ("%s%.*s", unknown ? "/" : "", (int)dir->path.len,
                                 dir->path.len ? (const char *)dir->path.data : "");
+    const bool listed = unknown || path_is_within (path, top);
     int rc = 0;
 
-    for (size_t i = 0; rc == 0 && i < dir->n_rows && path_is_within (path, top); i++) {
+    for (size_t i = 0; rc == 0 && listed && i < dir->n_rows; i++) {
         const Dfs__RightsRow *row = dir->rows[i];
         const dfs_grant_t grant = {.who = row->who,
                                    .right = (enum dfs_right)row->right,

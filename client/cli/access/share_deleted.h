@@ -16,7 +16,7 @@ typedef struct deleted_share {
 typedef int (deleted_share_f) (const deleted_share_t *share, void *arg);
 
 /* Calls EACH for the shares at or below TOP that apply to WHO, or to anyone if WHO is
- * NULL. */
+ * NULL. A directory whose place is unknown counts as below TOP. */
 int share_deleted_list (dfs_t *dfs, const char *top, const char *who,
                         deleted_share_f *each, void *arg, dfs_error_t *err);
 /* Revokes the shares of NAMES, which ends with NULL, on all deleted directories of
