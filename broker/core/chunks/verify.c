@@ -109,17 +109,29 @@ static bool remove_omitted (verification_t *verification)
     return true;
 }
 
-/* Returns whether a replica is on a worker that has only recently become unreachable.
- * The client then repeats the request until the worker is back or dead. */
+/* Returns whether the worker ID has only recently become unreachable. ID 0 means any
+ * worker, and also one that is still reporting its replicas. */
+static bool is_expected (const core_t *core, uint32_t id)
+{
+    size_t n;
+    worker_t *const *all = members_all (core, &n);
+
+    for (size_t i = 0; i < n; i++)
+        if ((id == 0 || all[i]->member.id == id) && worker_uncertain (all[i]) &&
+            core->now < all[i]->since + CLIENT_WAIT)
+            return true;
+    return id == 0 && n > 0 && members_uncertain (core) == 0 &&
+           !members_caught_up (core);
+}
+
+/* Returns whether an unreachable replica may be on an expected worker. The client then
+ * repeats the request until the worker is back or dead. */
 static bool is_uncertain (const core_t *core, const verification_t *verification)
 {
-    for (size_t i = 0; i < verification->n && !verification->peek; i++) {
-        const worker_t *worker = members_find (core, verification->results[i].worker);
-
-        if (verification->results[i].code == DFS_EUNAVAIL && worker &&
-            worker_uncertain (worker) && core->now < worker->since + CLIENT_WAIT)
+    for (size_t i = 0; i < verification->n && !verification->peek; i++)
+        if (verification->results[i].code == DFS_EUNAVAIL &&
+            is_expected (core, verification->results[i].worker))
             return true;
-    }
     return false;
 }
 
@@ -264,7 +276,8 @@ static void add_replicas (core_t *core, verification_t *verification,
     if (!replicated)
         add_shards (core, verification, chunk, &view);
     if (rows == 0 && view.worth == 0)
-        add_result (verification, chunk, 0, DFS_ELOST);
+        add_result (verification, chunk, 0,
+                    members_unreported (core) ? DFS_EUNAVAIL : DFS_ELOST);
 }
 
 static bool is_unknown (const core_t *core, const core_chunk_t *chunk)

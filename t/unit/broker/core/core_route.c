@@ -355,15 +355,48 @@ static void test_verify_late (void **state)
     cluster_free (&c);
 }
 
+/* Returns the result for a chunk without a known replica, or the code of a refusal. */
+static int verify_unlisted (cluster_core_t *c)
+{
+    copykey_t key = cluster_key (1);
+
+    cluster_know (c, 1, 10, 1, 2, 0);
+    cluster_step (c, (event_t){.type = EVENT_VERIFY, .u.verify = {1, 6, &key, 1}});
+    const action_verify_reply_t *reply =
+        &cluster_want (c, ACTION_VERIFY_REPLY)->u.verify_reply;
+    return reply->code < 0 ? reply->code : code_of (reply, 1, 0);
+}
+
+static void test_verify_before_a_report (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, NULL, 2, 2, 2, NULL);
+    cluster_member (&c, 3, NULL, false, false);
+    assert_int_equal (verify_unlisted (&c), DFS_EAGAIN);
+    cluster_pass (&c, 10 * SEC, 1 << 1 | 1 << 2);
+    assert_int_equal (verify_unlisted (&c), DFS_EUNAVAIL);
+    cluster_member (&c, 3, NULL, false, true);
+    assert_int_equal (verify_unlisted (&c), DFS_ELOST);
+    cluster_free (&c);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test (test_one_order_each), cmocka_unit_test (test_least_work),
-        cmocka_unit_test (test_stealing),       cmocka_unit_test (test_near),
-        cmocka_unit_test (test_nobody),         cmocka_unit_test (test_not_known_yet),
-        cmocka_unit_test (test_cancel),         cmocka_unit_test (test_verify),
-        cmocka_unit_test (test_verify_late),    cmocka_unit_test (test_all_or_none),
+        cmocka_unit_test (test_one_order_each),
+        cmocka_unit_test (test_least_work),
+        cmocka_unit_test (test_stealing),
+        cmocka_unit_test (test_near),
+        cmocka_unit_test (test_nobody),
+        cmocka_unit_test (test_not_known_yet),
+        cmocka_unit_test (test_cancel),
+        cmocka_unit_test (test_verify),
+        cmocka_unit_test (test_verify_late),
+        cmocka_unit_test (test_all_or_none),
         cmocka_unit_test (test_dead_before_its_report),
+        cmocka_unit_test (test_verify_before_a_report),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
