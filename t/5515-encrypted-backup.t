@@ -75,6 +75,7 @@ test_expect_success 'after a rotation, an older backup needs the recovery key' '
     fails_with 3 "master key has changed" dfs-client admin backup --add b.bak &&
     fails_with 5 "recovery-key" restore b.bak && dfs-broker --node b1 --restore b.bak --recovery-key recovery &&
     dfs-cluster start c && fails_with 5 "encryption recover" dfs-client cat /acme/small &&
+    wait_until 60 grep "names_not_kept.*key is not available" c/logs/w1.log && key_status_is worker_copy_current false &&
     dfs-client admin encryption recover --recovery-key recovery && readable
 '
 

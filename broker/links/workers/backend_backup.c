@@ -11,6 +11,7 @@
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/memory.h"
+#include "msgs/backup/backup.h"
 #include "msgs/backup/backup_cipher.h"
 #include "msgs/features.h"
 
@@ -155,7 +156,9 @@ int backend_backup (links_t *self, conn_t *conn, job_t *job)
     if (request->after > self->log_index &&
         request->after <= log_stats (self).last_index)
         return refuse (self, job, DFS_EAGAIN);
-    if (request->after && request->after >= self->bounds.keys.changed &&
+    /* A backup from before a restore or a rollback has other metadata. */
+    if (request->after && backup_supersedes (self->log_index, request->after) &&
+        request->after >= self->bounds.keys.changed &&
         request->after >= self->backup_due_index) {
         self->backup_due_index = self->log_index;
         self->backup_confirmed_at = self->now;
