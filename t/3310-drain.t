@@ -60,7 +60,8 @@ test_expect_success 'drained again over a restart of the broker, removed: all is
 '
 
 test_expect_success 'a restart does not bring it back' '
-    dfs-cluster stop "$PWD/c" b1 && dfs-cluster start "$PWD/c" b1 && wait_until 10 worker_is w2 up && test -z "$(worker_state w1)"
+    dfs-cluster stop "$PWD/c" b1 && dfs-cluster start "$PWD/c" b1 && wait_until 10 worker_is w2 up && test -z "$(worker_state w1)" &&
+    test_expect_code 5 dfs-cluster start "$PWD/c" w1 2>err && grep "w1: the worker was removed" err && dfs-cluster stop "$PWD/c" w1
 '
 
 test_expect_success 'a dead one is removed when all it held has copies elsewhere' '

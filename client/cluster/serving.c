@@ -36,7 +36,8 @@ static const char *state_of (const dfs_status_t *status, const char *name)
     for (size_t i = 0; i < status->n_workers; i++)
         if (strcmp (status->workers[i].name, name) == 0)
             return status->workers[i].state;
-    return "not registered with the brokers";
+    return "not registered with the brokers; if it was removed, run 'dfs-cluster "
+           "worker remove'";
 }
 
 /* A worker that drains, or was removed, is where it should be. */

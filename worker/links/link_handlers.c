@@ -307,6 +307,8 @@ static int dispatch (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env
             fail (err, DFS_EVERSION, "%s", env->status->text ? env->status->text : "");
             fatal_report (self->config.fatal, err);
         }
+        if (env->status->code == DFS_ENOENT && !peer->welcomed)
+            peer_removed (self, peer);
         /* "Say hello first", "not ready yet" pass; a refusal stays for a while. */
         bool passes = env->status->code == DFS_ESTALE ||
                       env->status->code == DFS_EUNAVAIL ||

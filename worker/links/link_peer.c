@@ -39,9 +39,14 @@ static int tell_refused (const link_config_t *config, const result_t *job,
         cluster_refused_remove (config->cluster, config->node->name);
         return DFS_OK;
     }
-    snprintf (text, sizeof text,
-              "broker %s rejects this worker's key (%s/worker-%s_secret)",
-              job->node->name, config->cluster->keys_dir, config->node->name);
+    if (job->refused == REFUSAL_REMOVED)
+        snprintf (text, sizeof text,
+                  "the worker was removed from the cluster: run 'dfs-cluster worker "
+                  "remove' to remove it from cluster.cfg too");
+    else
+        snprintf (text, sizeof text,
+                  "broker %s rejects this worker's key (%s/worker-%s_secret)",
+                  job->node->name, config->cluster->keys_dir, config->node->name);
     return cluster_refused_write (config->cluster, config->node->name, text, err);
 }
 
@@ -159,10 +164,11 @@ void peer_address (broker_link_t *self, peer_t *peer, const result_t *result)
     }
 }
 
-static void push_refused (broker_link_t *self, const peer_t *peer, bool is)
+static void push_refused (broker_link_t *self, const peer_t *peer, enum refusal why)
 {
     result_t *job = job_new (RESULT_REFUSED);
-    self->refused = job->refused = is;
+    job->refused = why;
+    self->refused = why != REFUSAL_NONE;
     job->node = peer->node;
     thread_pool_submit (self->dial, job);
 }
@@ -172,7 +178,13 @@ void peer_admitted (broker_link_t *self)
     for (size_t i = 0; i < self->n; i++)
         self->peers[i].refusals = 0;
     if (self->refused)
-        push_refused (self, &self->peers[0], false);
+        push_refused (self, &self->peers[0], REFUSAL_NONE);
+}
+
+void peer_removed (broker_link_t *self, const peer_t *peer)
+{
+    if (!self->refused)
+        push_refused (self, peer, REFUSAL_REMOVED);
 }
 
 void peer_level (broker_link_t *self, uint32_t level)
@@ -196,7 +208,7 @@ static void count_refusal (broker_link_t *self, peer_t *peer)
     for (size_t i = 0; i < self->n; i++)
         inside |= self->peers[i].connected;
     if (peer->refusals >= REFUSALS && !inside && !self->refused)
-        push_refused (self, peer, true);
+        push_refused (self, peer, REFUSAL_KEY);
 }
 
 static void refused (const peer_t *peer, const char *socket, int code)

@@ -111,6 +111,8 @@ struct broker_link {
     uint64_t admissions;
 };
 
+enum refusal { REFUSAL_NONE, REFUSAL_KEY, REFUSAL_REMOVED };
+
 /* Answer of a helper thread. */
 enum result_kind { RESULT_ADDRESS, RESULT_REFUSED, RESULT_LEVEL, RESULT_PAGE };
 typedef struct result {
@@ -122,7 +124,7 @@ typedef struct result {
     uint16_t ports[3];
     const cluster_node_t *node;
     /* REFUSED: by NODE; or it is over */
-    bool refused;
+    enum refusal refused;
     /* LEVEL */
     uint32_t level;
     /* PAGE */
@@ -153,6 +155,8 @@ void peer_address (broker_link_t *self, peer_t *peer, const result_t *result);
 void peer_close (broker_link_t *self, peer_t *peer);
 /* A broker has let us in: who was told otherwise is told. */
 void peer_admitted (broker_link_t *self);
+/* PEER reports that this worker was removed from the cluster. */
+void peer_removed (broker_link_t *self, const peer_t *peer);
 /* A broker told the level in force: the disks are marked with it. */
 void peer_level (broker_link_t *self, uint32_t level);
 /* Jobs of the dial thread. */

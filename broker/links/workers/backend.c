@@ -196,16 +196,24 @@ static bool registration_pending (const links_t *self, const char *name)
             !registry_worker_removed (self->registry, name));
 }
 
+/* Returns true if the log has removed the sender of the Hello message of JOB. */
+static bool was_removed (const links_t *self, const job_t *job)
+{
+    const ProtobufCBinaryData key = {job->from.has_key ? 32 : 0,
+                                     (uint8_t *)(uintptr_t)job->from.key};
+
+    return registry_key_removed (self->registry, job->env->hello->name, key);
+}
+
 /* Refuses a worker that has the key of the keys directory, but not that of MEMBER. If
  * the log does not know this key, a restore has undone the replacement of MEMBER. The
  * leader then removes MEMBER again, after which it registers the successor. */
 static int refuse_successor (links_t *self, const job_t *job, Dfs__Member member,
                              dfs_error_t *err)
 {
-    const ProtobufCBinaryData key = {32, (uint8_t *)(uintptr_t)job->from.key};
     Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
 
-    if (registry_key_removed (self->registry, member.name, key))
+    if (was_removed (self, job))
         return fail (err, DFS_EAUTH, "worker %s is registered with a different key",
                      member.name);
     if (self->leads && self->pending->internal_members == 0) {
@@ -247,6 +255,9 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
     if (!*member && registration_pending (self, hello->name))
         return fail (err, DFS_EUNAVAIL,
                      "worker %s is not registered in the metadata yet", hello->name);
+    if (!*member && was_removed (self, job))
+        return fail (err, DFS_ENOENT, "worker %s was removed from the cluster",
+                     hello->name);
     if (!*member)
         return fail (err, DFS_EAUTH, "%s is not a worker of this cluster", hello->name);
     if (job->from.has_key && (!(*member)->has_key || (*member)->key.len != 32 ||
