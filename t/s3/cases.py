@@ -98,6 +98,19 @@ def case_etags_are_md5s(s3, bucket):
     refused(404, "NoSuchUpload", s3.complete_multipart_upload, MultipartUpload=wish, **name)
 
 
+def case_overlapping_completions_succeed(s3, bucket):
+    """A client that has lost its connection repeats a completion that may still be running."""
+    for n in range(4):
+        name = {"Bucket": bucket, "Key": str(n)}
+        name["UploadId"] = s3.create_multipart_upload(**name)["UploadId"]
+        wish = {"Parts": [{"PartNumber": 1, "ETag": s3.upload_part(PartNumber=1, Body=b"data", **name)["ETag"]}]}
+        with ThreadPoolExecutor(6) as pool:
+            attempts = [pool.submit(s3.complete_multipart_upload, MultipartUpload=wish, **name) for _ in range(6)]
+        got = s3.get_object(Bucket=bucket, Key=str(n))
+        assert got["Body"].read() == b"data" and {attempt.result()["ETag"] for attempt in attempts} == {got["ETag"]}
+    assert "Uploads" not in s3.list_multipart_uploads(Bucket=bucket)
+
+
 def case_ranges(s3, bucket):
     data = noise(3 * MIB)
     s3.put_object(Bucket=bucket, Key="r", Body=data)

@@ -300,8 +300,10 @@ static int join_parts (completion_t *self, const backend_put_options_t *options,
     free (acl);
     if (rc == 0)
         rc = commit_object (self, &assembly, err);
-    encryption_add_header (self->s3, assembly.key_id != 0);
-    versions_add_created (self->s3, &assembly.version);
+    if (rc == 0) {
+        encryption_add_header (self->s3, assembly.key_id != 0);
+        versions_add_created (self->s3, &assembly.version);
+    }
     metadata_clear (&metadata);
     free (sources);
     free (paths);
@@ -325,7 +327,7 @@ static const failure_t *create_object (completion_t *self, dfs_t *dfs)
     if (rc < 0)
         failure = rc == DFS_EEXIST ? &FAILURE_PRECONDITION
                                    : versions_lock_failure (self->s3, &options.lock,
-                                                            &err, &FAILURE_NO_BUCKET);
+                                                            &err, &FAILURE_NO_UPLOAD);
     object_clear (&object);
     return failure;
 }
@@ -393,17 +395,19 @@ static const failure_t *complete (completion_t *self)
     if (failure && failure != &FAILURE_NO_UPLOAD)
         return failure;
     failure = find_completed (s3, &object);
+    /* A writer may be unable to read. */
+    if (failure && self->dir && failure->status < 500) {
+        object_clear (&object);
+        if (!(failure = check_parts (self, s3->dfs)) &&
+            !(failure = create_object (self, s3->dfs)))
+            return finish (self, &self->content);
+        /* An earlier attempt may have finished meanwhile, and removed the parts. */
+        failure = find_completed (s3, &object) ? failure : NULL;
+    }
     if (!failure) {
         encryption_add_header (s3, object.encrypted);
         versions_add_created (s3, &object.version);
         failure = finish (self, &object.content);
-    } else if (self->dir &&
-               failure->status < 500) { /* a writer may be unable to read */
-        failure = check_parts (self, s3->dfs);
-        if (!failure)
-            failure = create_object (self, s3->dfs);
-        if (!failure)
-            failure = finish (self, &self->content);
     }
     object_clear (&object);
     return failure;
