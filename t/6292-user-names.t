@@ -62,6 +62,11 @@ test_expect_success 'an export from before a rename keeps the access of that use
     dfs-client admin group list >out && ! grep "^left.*kim" out
 '
 
+test_expect_success 'the same holds if that user has become external' '
+    dfs-client admin user set --external 4711 kim.lee && test_expect_code 1 dfs-client admin settings import old.json &&
+    dfs-client share --reach kim.lee --json >out && test "$(json "" out path right | xargs)" = "/direct read /solo read"
+'
+
 test_expect_success 'a rename needs an administrator, a free name, and a user whose name is not fixed' '
     test_expect_code 5 on m1 admin user rename juergen.berg boss &&
     test_must_fail dfs-client admin user rename juergen.berg JÜRGEN 2>err && grep "already exists" err &&

@@ -149,8 +149,8 @@ void settings_export_reserved (settings_job_t *self);
 /* Removes the users who have left the cluster from the file of an import, together with
  * their permissions and credentials. */
 void settings_drop_removed (settings_job_t *self);
-/* Returns the permission on PATH that the file lists for an earlier name of the local
- * user NAME, or 0. The user may keep that much. */
+/* Returns the permission on PATH that the file lists for an earlier local name of
+ * the user NAME, or 0. The user may keep that much. */
 Dfs__Right settings_kept_right (settings_job_t *self, const char *path,
                                 const char *name);
 /* Removes the credentials of the user NAME from the file. Returns true if it had any.

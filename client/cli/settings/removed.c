@@ -6,6 +6,7 @@
 
 #include "client/cli/settings/job.h"
 #include "common/hash/digest.h"
+#include "msgs/auth/user_name.h"
 #include "msgs/auth/user_numbers.h"
 
 #define PLACEHOLDER "removed-"
@@ -253,14 +254,28 @@ static void keep_access (settings_job_t *self, char *name, const char *former)
     }
 }
 
+/* Returns true if the file describes USER, or gives its name to another account. */
+static bool is_listed (const Dfs__Doc__Settings *all, const Dfs__User *user)
+{
+    for (size_t i = 0; user->external && i < all->n_users; i++)
+        if (all->users[i]->external &&
+            (strcmp (all->users[i]->external, user->external) == 0 ||
+             user_name_equal (all->users[i]->name, user->name)))
+            return true;
+    for (size_t i = 0; user->external && i < all->n_groups; i++)
+        if (all->groups[i]->external &&
+            user_name_equal (all->groups[i]->name, user->name))
+            return true;
+    return SETTINGS_FIND (all, users, user->name) != NULL;
+}
+
 static void keep_renamed_users (settings_job_t *self)
 {
     const Dfs__User *user;
 
     self->kept = json_object ();
     for (size_t cursor = 0; (user = map_next (self->principals, &cursor));)
-        if (!user->removed && !user->external &&
-            !SETTINGS_FIND (self->wanted, users, user->name))
+        if (!user->removed && user->n_former_names && !is_listed (self->wanted, user))
             for (size_t i = 0; i < user->n_former_names; i++)
                 keep_access (self, user->name, user->former_names[i]);
 }
