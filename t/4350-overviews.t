@@ -79,6 +79,13 @@ test_expect_success 'a directory that was renamed and deleted has its last name'
     dfs-client snapshot remove first
 '
 
+test_expect_success 'unshare also finds a deleted directory through symbolic links' '
+    mkdir links && ln -s ../past/./b links/relative && ln -s /past/relative/y links/absolute && dfs-client sync -a links/ :/past/ &&
+    dfs-client share /past/absolute ben && dfs-client rmdir /past/b/y && dfs-client mkdir /past/b/y &&
+    dfs-client share --all /past/relative | grep "/past/b/y (deleted)" && dfs-client unshare /past/absolute ben &&
+    dfs-client share --all /past >out && ! grep /past/b/y out
+'
+
 test_expect_success 'a share whose directory cannot be named is reported, and can be revoked' '
     deep=/past$(printf "/d%.0s" $(seq 64)) && dfs-client mkdir -p $deep && dfs-client share $deep ben && dfs-client rmdir $deep &&
     dfs-client unshare /past ben 2>err && unknown=$(grep -o "/(unknown-[0-9]*)[/d]*" err) && dfs-client unshare "$unknown" ben &&

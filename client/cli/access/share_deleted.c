@@ -15,13 +15,52 @@
 #include "msgs/features.h"
 #include "msgs/message.h"
 
-static int visit (const Dfs__DeletedShares *dir, const char *top, deleted_share_f *each,
-                  void *arg)
+enum { SYMLINKS_MAX = 40 };
+
+/* Sets *OUT to PATH without symbolic links. A missing name stays as it is. The caller
+ * frees *OUT in any case. */
+static int resolve (dfs_t *dfs, const char *path, char **out, dfs_error_t *err)
+{
+    char *text = memory_strdup (path), *rest = text;
+    int rc = 0, links = 0;
+
+    *out = memory_strdup ("/");
+    for (const char *name; rc == 0 && (name = strsep (&rest, "/"));) {
+        dfs_stat_t st = {0};
+
+        if (!*name || strcmp (name, ".") == 0)
+            continue;
+        char *next = strcmp (name, "..") == 0
+                         ? path_above (*out)
+                         : memory_printf ("%s/%s", (*out)[1] ? *out : "", name);
+        rc = dfs_stat (dfs, next, false, &st, err);
+        if (rc == DFS_ENOENT || rc == DFS_ENOTDIR || rc == DFS_ELOOP)
+            rc = 0;
+        if (st.target && links++ < SYMLINKS_MAX) {
+            free (next);
+            next = memory_strdup (*st.target == '/' ? "/" : *out);
+            rest = memory_printf ("%s/%s", st.target, rest ? rest : "");
+            free (text);
+            text = rest;
+        }
+        free (*out);
+        *out = next;
+        dfs_stat_clear (&st);
+    }
+    free (text);
+    return rc;
+}
+
+/* TOP also counts literally, because a link may have replaced a deleted directory. */
+static int visit (const Dfs__DeletedShares *dir, const char *top, const char *real,
+                  deleted_share_f *each, void *arg)
 {
     const bool unknown = dir->path.len && dir->path.data[0] != '/';
     char *path = memory_printf ("%s%.*s", unknown ? "/" : "", (int)dir->path.len,
                                 dir->path.len ? (const char *)dir->path.data : "");
-    const bool listed = unknown || path_is_within (path, top);
+    const bool listed =
+        unknown || path_is_within (path, top) || path_is_within (path, real);
+    const bool at_top = strcmp (path, top) == 0 || strcmp (path, real) == 0;
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && listed && i < dir->n_rows; i++) {
@@ -30,7 +69,7 @@ static int visit (const Dfs__DeletedShares *dir, const char *top, deleted_share_
                                    .right = (enum dfs_right)row->right,
                                    .by = row->by ? row->by : "",
                                    .time_ns = row->time_ns};
-        rc = each (&(deleted_share_t){dir->inode, path, grant}, arg);
+        rc = each (&(deleted_share_t){dir->inode, path, at_top, grant}, arg);
     }
     free (path);
     return rc;
@@ -41,16 +80,20 @@ int share_deleted_list (dfs_t *dfs, const char *top, const char *who,
 {
     Dfs__Rights *request = MESSAGE (Rights, rights, .path = BYTES ("/"),
                                     .who = message_text (who), WITH (deleted_after, 0));
+    char *real = NULL;
     int rc = 0;
 
     do {
         SCOPED Dfs__RightsReply *page = NULL;
 
         rc = client_ask (dfs, request, &page, err);
+        if (rc == 0 && page->n_deleted && !real)
+            rc = resolve (dfs, top, &real, err);
         for (size_t i = 0; rc == 0 && i < page->n_deleted; i++)
-            rc = visit (page->deleted[i], top, each, arg);
+            rc = visit (page->deleted[i], top, real, each, arg);
         request->deleted_after = rc == 0 ? page->deleted_next : 0;
     } while (request->deleted_after);
+    free (real);
     return rc == DFS_EPERM ? 0 : rc; /* an older broker checks the permission on / */
 }
 
@@ -70,7 +113,7 @@ static int revoke_share (const deleted_share_t *share, void *arg)
     revocation_t *self = arg;
     const char *holder = share->grant.who,
                *right = permission_names[share->grant.right];
-    const bool here = strcmp (share->path, self->path) == 0;
+    const bool here = share->at_top;
     bool named = false;
 
     self->found += here;

@@ -9,6 +9,7 @@
 typedef struct deleted_share {
     uint64_t inode;
     const char *path; /* the last path of the directory */
+    bool at_top;      /* TOP names that path, possibly through symbolic links */
     dfs_grant_t grant;
 } deleted_share_t;
 
