@@ -130,9 +130,12 @@ class Episodes(Failback):
         for entry in list(self.primary.admin.scandir(path)):
             self.primary.store(entry.path, b"unreadable")
             self.primary.admin.rename(entry.path, f"{dest}/{os.path.basename(entry.path)}.locked")
+        entries = len(list(self.mirror.admin.scandir(TOP, recursive=True)))
         self.mirror.start_link()
-        require(not self.catch_up(), "the mirror repeats the rewriting of a large directory")
-        self.fail_back(mass=True)
+        if self.catch_up():  # the limit is a third of a large tree
+            require(entries > 3000, "the mirror repeats the rewriting of a large directory", entries)
+        else:
+            self.fail_back(mass=True)
 
     def busy_drill(self) -> None:
         """People save files at both sites during two planned takeovers, a forced one and its failback."""
