@@ -75,6 +75,12 @@ test_expect_success 'key roots that have swapped their names keep apart without 
     dfs-client cat /swap/a/g && dfs-client cat --at third /swap/a/g
 '
 
+test_expect_success 'a merge closes the renamed original of a file that the old primary has moved into an encrypted directory' '
+    away encrypted /both/safe && echo salaries | away dfs-client put - /both/open && mirror /both && dfs-client mirror promote --lost /both &&
+    dfs-client mv /both/open /both/renamed && away dfs-client mv /both/open /both/safe && fail_back /both &&
+    dfs-client ls /both >names && ! grep renamed names && dfs-client cat "/both/$(grep unplaced names)/renamed" && dfs-client cat /both/safe/open
+'
+
 test_expect_success 'a merge keeps two key roots of one name apart, and leaves the modes of renamed files' '
     away encrypted /merge/a && away dfs-client chmod 644 /merge/a/f && mirror /merge && dfs-client mirror promote --lost /merge &&
     dfs-client mv /merge/a /merge/b && encrypted /merge/a g && echo late | away dfs-client put - /merge/a/late && fail_back /merge &&

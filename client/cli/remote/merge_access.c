@@ -266,6 +266,10 @@ static int note_mine (merge_access_t *self, const pair_t *pair,
         if (my->type == DFS_FILE)
             spool_put (&self->exposed, CONTENT_OF (my), NULL);
     }
+    /* A move into an encrypted directory makes a new file, which no history pairs. */
+    if (my->type == DFS_FILE && my->key_id && !pair->found && !pair->former.path &&
+        !spool_get (&self->exposed, CONTENT_OF (my), NULL))
+        spool_put (&self->exposed, CONTENT_OF (my), &(tree_step_t){.unsure = true});
     if (my->type == DFS_DIRECTORY)
         spool_put (&self->my_directories, my->path,
                    &(tree_step_t){.set = rc > 0 || above.set ||

@@ -153,7 +153,7 @@ static int note_deleted (const tree_step_t *step, void *settled, dfs_error_t *er
 static int is_suspect (merge_access_t *self, const tree_entry_t *their,
                        dfs_error_t *err)
 {
-    tree_step_t known = {0};
+    tree_step_t known = {0}, same = {0};
     tree_entry_t my = {0};
     char key[KEY_SIZE];
     const bool sure = spool_get (&self->their_paths, KEY_OF (their), &known);
@@ -164,13 +164,15 @@ static int is_suspect (merge_access_t *self, const tree_entry_t *their,
              their->version <= self->primary->local_version &&
              spool_get (&self->their_directories, their->path, &known) && !known.first;
     else if (their->type == DFS_FILE &&
-             spool_get (&self->exposed, CONTENT_OF (their), NULL) &&
+             spool_get (&self->exposed, CONTENT_OF (their), &same) &&
+             (!same.unsure || their->version <= self->primary->local_version) &&
              (rc = tree_stat (&self->mine, sure ? known.to.path : their->path, 0, &my,
                               err)) == 0)
         rc = my.type != DFS_FILE || my.size != their->size ||
              my.mtime_ns != their->mtime_ns;
     tree_entry_clear (&my);
     tree_step_clear (&known);
+    tree_step_clear (&same);
     return rc;
 }
 
