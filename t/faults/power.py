@@ -138,7 +138,7 @@ class Rack(Cluster):
         for top, tree in self.trees.items():
             require(read_tree(reader, top) == tree, f"{top} has changed after its recovery")
         report = client_json("verify", check=False)
-        require(report["corrupt"] == report["missing"] == 0, f"a file lacks a chunk: verify finds {report}")
+        require(report["corrupt"] == report["missing"] == report["unreachable"] == 0, f"a file lacks a chunk: verify finds {report}")
         self.stop()
         for name in BROKERS:
             run("dfs-broker", "-q", "--node", name, "--fsck")

@@ -19,7 +19,7 @@ TABLE = """
 permissions     kept     kept      kept      kept        kept    none  none     none   kept       kept         none    kept   kept
 private         kept     kept      kept      kept        kept    kept  none     kept   kept       kept         none    kept   kept
 enforced-modes  kept     kept      kept      kept        kept    kept  none     kept   kept       kept         none    kept   kept
-revocation      kept     kept      kept      none        kept    none  none     none   kept       kept         none    kept   kept
+revocation      kept     kept      kept      none        kept    none  none     none   kept       kept         kept    kept   kept
 bucket-policy   kept     kept      none      none        kept    none  none     none   kept       kept         none    kept   kept
 quota           kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept   kept
 policy          kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept   kept
