@@ -189,9 +189,11 @@ static int push_level (lister_t *l, uint64_t dir)
     char shown[256];
 
     const int rc = history_names_check_complete (l->view, l->scratch, dir, l->err);
-    if (rc < 0)
-        return wrap (l->err, "subdirectory %s",
-                     path_escape (l->path, l->len, shown, sizeof shown));
+    if (rc < 0) {
+        wrap (l->err, "subdirectory %s",
+              path_escape (l->path, l->len, shown, sizeof shown));
+        return rc;
+    }
     const bool hidden = above->versions
                             ? above->hidden || !list_versions_may_read (l, dir)
                             : !list_may_read (l, dir);
