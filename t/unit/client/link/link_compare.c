@@ -354,6 +354,18 @@ static int allow_pass (const link_renames_t *, dfs_error_t *)
     return 0;
 }
 
+static int never_cancel (const dfs_progress_t *, void *)
+{
+    return 0;
+}
+
+/* This model renames only directories, so no file has a former path. */
+int dfs_history (dfs_t *, const char *, bool, size_t,
+                 int (*) (const dfs_event_t *, void *), void *, dfs_error_t *)
+{
+    return 0;
+}
+
 static void a_directory_keeps_its_identity (void **state)
 {
     size_t moved = 0;
@@ -373,11 +385,12 @@ static void a_directory_keeps_its_identity (void **state)
             rearrange (&from, step, reuse);
 
         const tree_options_t options = model_options (&from, &to);
-        link_renames_t renames = {{.from = &options.from, .to = &options.to},
-                                  .from_version = 1,
-                                  .to_version = 1,
-                                  .max_inode = 999,
-                                  .before_pass = allow_pass};
+        link_renames_t renames = {
+            {.from = &options.from, .to = &options.to, .progress = never_cancel},
+            .from_version = 1,
+            .to_version = 1,
+            .max_inode = 999,
+            .before_pass = allow_pass};
         if (!reuse && model_pick (4) == 0) { /* the last round has missed the events */
             renames.earlier = 1;
             renames.from_version = 2;
