@@ -353,8 +353,8 @@ void put_chunk_done (put_chunk_t *chunk)
     uint32_t policy = chunk->file->policy.id;
 
     chunk->put->stored += chunk->state == CHUNK_SENT;
-    /* What is enough for one file need not be for another. A stream of another put must
-     * ask while it has the bytes, because the proof of possession is for one put. */
+    /* Another file may need more replicas. A stream of another put must ask while it
+     * has the bytes, because the proof of possession is valid for only one put. */
     for (follower = chunk->followers; follower; follower = next) {
         next = follower->follow;
         if (follower->file->policy.id == policy &&
