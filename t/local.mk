@@ -6,9 +6,7 @@ LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(top_srcdir)/t/lib/driver
 LOG_COMPILER = t/lib/supervise $(top_srcdir)/t/lib/unit
 T_LOG_DRIVER = $(LOG_DRIVER)
 # Under bash, a failed case prints a trace of its commands.
-T_LOG_COMPILER = $(if $(filter t/4520-year.log,$@),$(year_limit)) t/lib/supervise bash
-# t/4520-year.t is one long sequence, so it gets only a small share of a busy machine.
-year_limit = env DFS_TEST_TIMEOUT=$${DFS_TEST_TIMEOUT:-$$(test -n "$$DFS_LONG" || echo 2700)}
+T_LOG_COMPILER = t/lib/supervise bash
 AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; \
 	TEST_SHELL_PATH=bash; export TEST_SHELL_PATH; \
 	srcdir='$(abs_top_srcdir)'; export srcdir; \

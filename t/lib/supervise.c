@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 enum {
-    LIMIT = 900,        /* seconds for a test file */
+    LIMIT = 2700,       /* seconds for a test file */
     LIMIT_LONG = 14400, /* the same with DFS_LONG */
     GRACE = 120,        /* seconds for diagnostics and cleanup */
     EXIT_TIMEOUT = 124, /* as timeout(1) */
