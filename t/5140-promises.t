@@ -111,6 +111,12 @@ test_expect_success FUSE 'a mount receives no changes from directories that it h
     before=$(received) && dfs-client mkdir /near/x && wait_until 60 received_more $before
 '
 
+# A race in this case ends the mount only under the address sanitizer.
+test_expect_success FUSE 'replies stay valid while other threads close the file' '
+    before=$(mount_pid a) && perl -e "fork; fork; for (1 .. 2000) { open F, q(<a/.dfs-stats) or die; sysread F, \$_, 9999 or die; close F }
+        1 while wait > 0" && test "$(mount_pid a)" = "$before"
+'
+
 test_expect_success FUSE 'it stops cleanly' 'umount a && umount b && cluster_down c'
 
 test_done

@@ -110,8 +110,8 @@ cluster_down () {
     refusals_judge "$PWD/$1" && dfs-cluster stop "$PWD/$1" && cluster_clean "$1"
 }
 cluster_clean () {
-    for cluster_log in "$PWD/$1"/logs/*.log; do
-        if grep -E "$diagnose_reports" "$cluster_log"; then
+    for cluster_log in "$PWD/$1"/logs/*.log "$SHARNESS_TEST_DIRECTORY"/sanitizer.*; do
+        if grep -sE "$diagnose_reports" "$cluster_log"; then
             echo "$cluster_log: see above" >&2
             return 1
         fi

@@ -95,7 +95,7 @@ diagnose () {
         ! command -v diagnose_more >/dev/null || diagnose_more
         # A test on hosts names its own client.
         echo "--- status" && ${verifier:-timeout 20 dfs-client} status --timeout 5 2>&1 | head -n 20
-        for diagnose_log in "$SHARNESS_TRASH_DIRECTORY"/*/logs/*.log; do
+        for diagnose_log in "$SHARNESS_TRASH_DIRECTORY"/*/logs/*.log "$SHARNESS_TEST_DIRECTORY"/sanitizer.*; do
             test -f "$diagnose_log" && grep -qE "$diagnose_reports" "$diagnose_log" || continue
             echo "--- ${diagnose_log#"$SHARNESS_TRASH_DIRECTORY/"}"
             grep -E -A 40 "$diagnose_reports" "$diagnose_log" | head -n 40

@@ -69,7 +69,9 @@ mount_key () {
 mount_at () {
     mount_options=${DFS_TEST_CLOSE:+close=$DFS_TEST_CLOSE,}${2:-rw}
     test ! -e "${DFS_CONFIG%/*}/keys/user-machine_secret" || mount_options=user=machine,$mount_options
-    dfs-mount -o "$mount_options" "$PWD/$1"
+    # A mount in the background has no standard error, and its supervisor hides a crash. cluster_clean reads these logs.
+    mount_reports=log_path=$SHARNESS_TEST_DIRECTORY/sanitizer
+    ASAN_OPTIONS=$ASAN_OPTIONS:$mount_reports UBSAN_OPTIONS=${UBSAN_OPTIONS-}:$mount_reports dfs-mount -o "$mount_options" "$PWD/$1"
 }
 # supervisor_pid DIR, mount_pid DIR: the process that supervises the mount, and the one that serves it.
 supervisor_pid () {

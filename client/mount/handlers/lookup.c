@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Handles the requests of a path walk in the FUSE threads: lookup, readlink and
  * forget. */
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "client/mount/handlers/handlers.h"
@@ -9,6 +10,7 @@
 #include "client/mount/request/listings.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/verdicts.h"
+#include "common/memory.h"
 
 /* Looks up AT in the cluster. A name must not count as missing because the kernel has
  * reached its directory by an outdated path, so the same request checks that path.
@@ -145,9 +147,12 @@ static void do_readlink (fuse_req_t req, fuse_ino_t id)
     else if (rc < 0)
         request_reply (&request, rc);
     else {
+        /* Another thread can forget the node before the reply has returned. */
+        char *target =
+            memory_strdup (node_table_symlink_target (nodes, request.node, NULL));
         request_end (&request);
-        fuse_reply_readlink (req,
-                             node_table_symlink_target (nodes, request.node, NULL));
+        fuse_reply_readlink (req, target);
+        free (target);
     }
 }
 

@@ -115,8 +115,10 @@ static void stats_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offs
     }
     const text_t *text = handles_get (fi->fh)->object;
     size_t from = (size_t)offset < text->len ? (size_t)offset : text->len;
-    size_t left = text->len - from;
-    fuse_reply_buf (req, text->data + from, left < size ? left : size);
+    /* Another thread can release the handle before the reply has returned. */
+    char *part = memory_strndup (text->data + from, size);
+    fuse_reply_buf (req, part, strlen (part));
+    free (part);
 }
 
 static void stats_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
