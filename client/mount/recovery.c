@@ -151,8 +151,8 @@ static void restore_opener (const saved_handle_t *saved)
     const handle_t *handle = saved->object;
 
     if (saved->kind == HANDLE_FILE && !saved->lost && handle->file->owners.used)
-        lock_owners_share (&handle->file->owners, handle->fh, LOCK_OPENER,
-                           caller_process (saved->opener, 0));
+        lock_owners_set_opener (&handle->file->owners, handle->fh,
+                                caller_process (saved->opener, 0));
 }
 
 void recovery_restore (mount_t *mount, handover_t *state)

@@ -3,12 +3,15 @@
 import errno
 import fcntl
 import mmap
+import multiprocessing
 import os
 import shutil
 import signal
 import sqlite3
 import sys
 import threading
+import time
+import traceback
 
 from draws import Draws
 from tools import (A, B, DIR, LOCK_CALLS, LONG, MIB, by_fcntl, by_flock, by_ofd, fails, fork, is_in_request, join, kill, noise,
@@ -151,7 +154,7 @@ def remove_lock_directory(path):
 
 
 def move_lock_directory(path):
-    os.rename(os.path.dirname(path), f"{os.path.dirname(path)}.{os.getpid()}")
+    os.rename(os.path.dirname(path), f"{os.path.dirname(path)}.{time.monotonic_ns()}")
     os.mkdir(os.path.dirname(path))
 
 
@@ -163,8 +166,19 @@ OVERWRITES = dict(none=lambda _: None, put=lambda _: put_by_client(DIR + "/locks
 SERVERS = sys.argv[2:]  # of the mounts a and long, which crash under the first two holders
 
 
-def hold_in_relay(number, mount, reader, lock, roles, change, release):
-    """The process that writes may have opened the lock file, taken the lock, both or neither."""
+def hold_in_relay(number, mount, reader, lock, roles, change, release, change_lock_file):
+    """The process that writes may have opened the lock file, taken the lock, both or neither.
+
+    An heir also ends the lock. A guest only inherits the descriptor and writes, like the command of flock(1)."""
+    def write_counter():
+        os.pwrite(os.open(mount + "/n", os.O_WRONLY), b"%8d" % (number + 1), 0)
+
+    def visit():
+        write_counter()
+        if release == "close" or (release == "never" and change in OVERWRITES):
+            os.close(guard)
+        os.kill(os.getpid(), signal.SIGSTOP)
+
     path = mount + "/locks/lock"
     guard = os.open(path, os.O_RDWR | os.O_CREAT)
     join(fork(lock, guard, fcntl.LOCK_EX)) if "child" in roles else lock(guard, fcntl.LOCK_EX)
@@ -180,10 +194,13 @@ def hold_in_relay(number, mount, reader, lock, roles, change, release):
             os.wait()
             os._exit(1)
         os.read(closed, 1)
-    os.pwrite(os.open(mount + "/n", os.O_WRONLY), b"%8d" % (number + 1), 0)
+    if "guest" in roles:
+        assert os.WIFSTOPPED(os.waitpid(fork(visit), os.WUNTRACED)[1])
+    else:
+        write_counter()
     if release == "before":
         lock(guard, fcntl.LOCK_UN)
-    (REPLACEMENTS | OVERWRITES)[change](path)
+    change_lock_file()
     if change in OVERWRITES and release != "before":
         fails(errno.EAGAIN, lock, os.open(B + "/locks/lock", os.O_RDWR), fcntl.LOCK_EX, False)
     if release == "after":
@@ -196,9 +213,22 @@ def lock_relay():
     """Two mounts increment a counter in turns. A holder lives on during the next turn, because its exit would commit."""
     def take_part(*turn):
         os.setpgid(0, 0)
-        hold_in_relay(*turn)
-        os.write(tell, b"!")
+        try:
+            hold_in_relay(*turn, change_lock_file if changer == "holder" else ask_outsider)
+        except BaseException:
+            traceback.print_exc()
+            os.killpg(0, signal.SIGKILL)
+        holder.send("done")
         signal.pause()
+
+    def change_lock_file():
+        if changer == "remote":
+            read(B + "/locks/lock")  # only an open is sure to find the current directory
+        (REPLACEMENTS | OVERWRITES)[change]((B if changer == "remote" else mount) + "/locks/lock")
+
+    def ask_outsider():
+        holder.send("change")
+        holder.recv()
 
     draw, groups = Draws(int(os.environ["DFS_SEED"]), os.environ.get("MODEL_CASE", "").split()), []
     is_closing = False
@@ -208,20 +238,23 @@ def lock_relay():
     try:
         for number in repeats(64, 640):
             mount, change = (A, LONG)[number % 2], draw("change", *REPLACEMENTS, *OVERWRITES, deck=str(number % 2))
-            roles = draw("roles", "self", "child", "heir", "child+heir", deck=f"{mount} {change}")
+            roles = draw("roles", "self", "child", "heir", "child+heir", "guest", "child+guest", deck=f"{mount} {change}")
             release = draw("release", "before", "after", "close", "never", deck=f"{mount} {change}")
+            # A mount cannot commit in time for a removal on another machine, so only a release orders the holders then.
+            changer = draw("changer", "holder", "outsider", *["remote"] * (release != "never"), deck=f"{roles} {release}")
             if number < len(SERVERS):
                 roles, change, release = ("child", "heir")[number], "none", "close"
             if not is_closing:  # A close releases late, and a flock does not wait for the other kinds.
                 is_flock = draw("flock", 0, 1)
             lock = by_flock if is_flock else by_fcntl if roles == "self" and draw("fcntl", 0, 1, 1) else by_ofd
             is_closing = release in ("close", "never")
-            print(f"{number}: {mount} {lock.__name__} roles={roles} change={change} release={release}", flush=True)
-            done, tell = os.pipe()
+            print(f"{number}: {mount} {lock.__name__} roles={roles} change={change} changer={changer} release={release}", flush=True)
+            outsider, holder = multiprocessing.Pipe()
             groups.append(fork(take_part, number, mount, readers[mount], lock, roles, change, release))
-            os.close(tell)
-            assert os.read(done, 1)
-            os.close(done)
+            holder.close()
+            while outsider.recv() == "change":
+                outsider.send(change_lock_file())
+            outsider.close()
             if len(groups) > 1:
                 os.killpg(groups.pop(0), signal.SIGKILL)
     finally:

@@ -241,12 +241,14 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     request_begin (&request, req, id);
     node_table_set_cached (request.mount->nodes, request.node, handle->version);
     handle->unflushed = false;
-    handle->closer = request.caller;
     file_writer_close (handle->file->file, &handle->writer);
     if (lock_owners_abandon (&handle->file->owners, &process, 0))
         rc = locks_release (&request, handle);
     else if (handle_commits (handle))
         rc = commit_and_cache (&request, handle);
+    if (lock_owners_any_through (&handle->file->owners, handle->fh))
+        open_files_commit_closer (request.mount->open_files, handle->file,
+                                  caller_process (request.caller, 0), rc);
     if (rc == 0) /* nfs-ganesha tells no client about the error of a close */
         rc = request.mount->ganesha ? handle_error (handle)
                                     : report_error (&request, handle);
@@ -267,9 +269,6 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     /* The commit of refused changes could publish the next writer's truncation. */
     if (file_writer_leave (handle->file->file, &handle->writer))
         handle->wrote = false;
-    if (owners->used) /* the last holder may have inherited the descriptor */
-        lock_owners_share (owners, handle->fh, LOCK_CLOSER,
-                           caller_process (handle->closer, 0));
     if (lock_owners_abandon (owners, NULL, handle->fh) ||
         lock_owners_any_abandoned (owners))
         locks_release (&request, handle);

@@ -61,8 +61,8 @@ static int take_lock (request_t *request, handle_t *handle, const lock_owner_t *
         lock_owners_granted (&handle->file->owners, lock, handle->fh, grant->proof);
     /* A shell opens the lock file, and lets flock(1) take the lock. */
     if (!unlocks)
-        lock_owners_share (
-            &handle->file->owners, handle->fh, LOCK_OPENER,
+        lock_owners_set_opener (
+            &handle->file->owners, handle->fh,
             caller_process (handles_get (handle->fh)->opener, lock->pid));
     return 0;
 }
@@ -76,8 +76,13 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
     const uint64_t inode = request->node->inode;
     bool unlocks = lock->type == DFS_LOCK_NONE;
     bool releases = unlocks || (lock->type == DFS_LOCK_READ && owner->exclusive);
+    /* A child can unlock the flock of its parent. */
+    const uint32_t process =
+        releases ? caller_process (request->caller, owner->pid) : 0;
     int committed = 0, rc = 0;
 
+    if (releases)
+        open_files_find_heirs (mount->open_files, handle->file, owner, process);
     if (releases && (owner->exclusive || handle_commits (handle)))
         committed = file_io_commit (request, handle);
     /* After DFS_ESTALE the changes can never be committed. */
@@ -86,9 +91,6 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
     if (rc == 0 && releases && owner->holds)
         rc = open_files_commit_owner (mount->open_files, owner, handle->file,
                                       &request->err);
-    /* A child can unlock the flock of its parent. */
-    const uint32_t process =
-        releases ? caller_process (request->caller, owner->pid) : 0;
     if (rc == 0 && owner->holds && process && process != owner->pid)
         rc = open_files_commit_process (mount->open_files, process, handle->file,
                                         &request->err);

@@ -3,7 +3,6 @@
 #include "client/mount/state/lock_owners.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/memory.h"
 
@@ -80,20 +79,31 @@ void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, uint64_t 
     owner->holds = lock->type != DFS_LOCK_NONE;
     owner->exclusive =
         owner->holds && (owner->exclusive || lock->type == DFS_LOCK_WRITE);
+    owner->whole = owner->holds && (owner->whole || (!lock->offset && !lock->length));
     owner->pid = lock->pid;
     owner->proof = proof;
     save (self, owner);
     pthread_mutex_unlock (&self->lock);
 }
 
-void lock_owners_share (lock_owners_t *self, uint64_t fh, enum lock_sharer role,
-                        uint32_t process)
+void lock_owners_set_opener (lock_owners_t *self, uint64_t fh, uint32_t process)
 {
     pthread_mutex_lock (&self->lock);
     for (size_t i = 0; i < self->n; i++)
         if (self->list[i].fh == fh)
-            self->list[i].sharers[role] = process;
+            self->list[i].opener = process;
     pthread_mutex_unlock (&self->lock);
+}
+
+bool lock_owners_any_through (lock_owners_t *self, uint64_t fh)
+{
+    bool any = false;
+
+    pthread_mutex_lock (&self->lock);
+    for (size_t i = 0; i < self->n && !any; i++)
+        any = self->list[i].fh == fh && self->list[i].holds;
+    pthread_mutex_unlock (&self->lock);
+    return any;
 }
 
 bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh)
@@ -179,8 +189,9 @@ void lock_owners_put_back (lock_owners_t *self, const lock_owner_t *owner)
     lock_owner_t *record = find_or_add (self, owner->id, owner->flock);
     record->holds = true;
     record->exclusive |= owner->exclusive;
+    record->whole |= owner->whole;
     record->pid = owner->pid;
-    memcpy (record->sharers, owner->sharers, sizeof record->sharers);
+    record->opener = owner->opener;
     record->proof = owner->proof;
     pthread_mutex_unlock (&self->lock);
 }

@@ -10,17 +10,15 @@
 
 #include "client/mount/state/handles.h"
 
-/* The other processes that have had the descriptor of a lock. */
-enum lock_sharer { LOCK_OPENER, LOCK_CLOSER, LOCK_SHARERS };
-
 typedef struct lock_owner {
     uint64_t id;
     bool flock;
     bool holds;     /* was granted a lock since it last held none */
     bool exclusive; /* one of those locks was a write lock */
+    bool whole;     /* one of them covered the whole file */
     uint32_t pid;   /* of the process that took the last one; 0: unknown */
     uint64_t fh;    /* the handle used last; 0 if the locks are abandoned */
-    uint32_t sharers[LOCK_SHARERS]; /* 0: none */
+    uint32_t opener; /* the process that has opened that handle; 0: unknown */
     lock_proof_t proof;
     saved_lock_t *saved; /* exists while the owner holds locks through a handle */
 } lock_owner_t;
@@ -45,9 +43,10 @@ lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock,
 /* Records that the cluster has granted LOCK. An unlock ends all locks of its owner. */
 void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, uint64_t fh,
                           lock_proof_t proof);
-/* Records that PROCESS shares the locks that were taken through FH. */
-void lock_owners_share (lock_owners_t *self, uint64_t fh, enum lock_sharer role,
-                        uint32_t process);
+/* Records that PROCESS has opened FH, and so shares the locks taken through it. */
+void lock_owners_set_opener (lock_owners_t *self, uint64_t fh, uint32_t process);
+/* Returns true if an owner holds locks through FH. */
+bool lock_owners_any_through (lock_owners_t *self, uint64_t fh);
 
 /* Marks the locks of LOCK's owner as abandoned, or, if LOCK is NULL, those that were
  * taken through FH. Returns true if there are any. */

@@ -39,8 +39,8 @@ typedef struct open_file {
     atomic_bool error_reported; /* as in file_failure_t */
     /* The size that the quotas allow, and its monotonic expiry; see request/quota.h. */
     atomic_ullong size_limit, size_limit_until;
-    /* The process that has made the uncommitted changes; 0 for several or unknown ones.
-     */
+    /* The process that has made the uncommitted changes. It is 0 if every unlock must
+     * commit them, as for several or unknown processes. */
     atomic_uint process;
     lock_owners_t owners;
     pthread_mutex_t releasing; /* held while abandoned locks are released */
@@ -64,7 +64,6 @@ typedef struct handle {
     /* The length of that write, if it is a buffered append without O_DIRECT, or 0. */
     atomic_size_t undo_length;
     file_writer_t writer;
-    atomic_int closer; /* the thread that has closed one of its descriptors last */
 } handle_t;
 
 /* Returns true if the commits have not covered all changes. */
@@ -177,7 +176,17 @@ open_file_t **open_files_siblings (open_files_t *self, const open_file_t *file,
  * that process ends. It fails only if the cluster is unavailable. */
 int open_files_commit_process (open_files_t *self, uint32_t process,
                                const open_file_t *except, dfs_error_t *err);
-/* Works like open_files_commit_process, for all processes of OWNER. */
+/* Commits the other files of PROCESS, which closes a descriptor that has locks on FILE.
+ * If the cluster is unavailable, or if the close has the error CODE, the release of
+ * those locks commits them instead. */
+void open_files_commit_closer (open_files_t *self, const open_file_t *file,
+                               uint32_t process, int code);
+/* Makes the next release commit the files of the processes that may have inherited the
+ * lock of OWNER on FILE, except for those of the process CALLER. It reads /proc, which
+ * can wait for a close in an exec, so file->releasing must not be held. */
+void open_files_find_heirs (open_files_t *self, const open_file_t *file,
+                            const lock_owner_t *owner, uint32_t caller);
+/* Works like open_files_commit_process, for the locking and the opening process. */
 int open_files_commit_owner (open_files_t *self, const lock_owner_t *owner,
                              const open_file_t *except, dfs_error_t *err);
 /* Commits the other files of the processes that hold locks on or below AT, before that
