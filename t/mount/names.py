@@ -86,6 +86,11 @@ def rotation_in_turns():
         os.rename(mount + "/f", mount + "/f.old")
         write(mount + "/f", b"%d" % turn)
         assert (read(B + "/f"), read(B + "/f.old")) == (b"%d" % turn, b"%d" % (turn - 1))
+    for name, make in dict(dir=os.mkdir, link=lambda path: os.symlink("f", path), fifo=os.mkfifo).items():
+        make(f"{A}/{name}")
+        for mount in (A, LONG) * 3:
+            os.rename(f"{mount}/{name}", f"{mount}/{name}.old")
+            make(f"{mount}/{name}")  # the name is still taken if the rename has done nothing
 
 
 def truncate_finds_new_file() -> None:

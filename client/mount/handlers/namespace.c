@@ -206,6 +206,8 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
 {
     request_t request;
     request_begin (&request, req, parent);
+    /* The lookups of the caller's next rename must not count as a second walk. */
+    walk_retry_reached (request.mount->walk_retry, request.caller, NULL, true);
     const bool exchange = flags == RENAME_EXCHANGE;
     if (!exchange && flags & ~(unsigned)RENAME_NOREPLACE) {
         request_reply (&request, DFS_EINVAL);

@@ -203,11 +203,12 @@ node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t nam
     *renamed = (rename_effect_t){.former.inode = entry->parent};
     bool revalidates = map_find (self->named, hash_name (self, name), &name) != NULL;
     bool new_name = !entry->name || !has_name (entry, &name);
-    /* The kernel has only one name for a directory, and moves it. */
-    if (new_name && entry->name && !S_ISDIR (attr->mode)) {
+    if (new_name && entry->name) {
         entry->ambiguous_until = entry->named_until;
-        entry->renamed = S_ISREG (attr->mode) && attr->nlink == 1;
-        renamed->former.path = entry->renamed ? strdup (entry->name) : NULL;
+        entry->renamed = S_ISDIR (attr->mode) || attr->nlink == 1;
+        /* The kernel has only one name for a directory, and moves it. */
+        if (entry->renamed && !S_ISDIR (attr->mode))
+            renamed->former.path = strdup (entry->name);
     }
     if (new_name)
         node_table_set_name (self, entry, name);
