@@ -13,16 +13,27 @@ restore () {
 
 test_expect_success 'a worker that was replaced after the backup returns with its replicas' '
     cluster_up c --workers 1 --replicas 1 && random_file file 300000 1 && dfs-client put file / &&
+    dfs-client admin user add link --admin --here &&
     dfs-cluster gateway add c && dfs-client admin backup create backup && mkdir old && cp -a c/cluster.cfg c/keys old &&
+    ln -s ../c/run old/run && dfs-client --config old/cluster.cfg --user gateway whoami &&
     move_w1 localhost && dfs-cluster replace --apply --host 127.0.0.1 c g1 &&
-    restore && dfs-cluster start c && dfs-client cat /file | cmp - file
+    restore && dfs-cluster start c 2>warnings && dfs-client cat /file | cmp - file
 '
 
-test_expect_success 'gateway add replaces a key that the restore has lost, and revokes the earlier one' '
-    ln -s ../c/run old/run && dfs-client --config old/cluster.cfg --user gateway whoami &&
+test_expect_success 'the start has revoked the key of the replaced gateway again, but not the unchanged key of link' '
+    fails_with 5 "rejects the key" dfs-client --config old/cluster.cfg --user gateway whoami &&
+    grep "gateway: warning: revoked .*gateway add" warnings && dfs-client --user link whoami
+'
+
+test_expect_success 'gateway add replaces a key that the restore has lost' '
     dfs-cluster gateway add c && dfs-client --user gateway whoami && ! cmp old/keys/user-gateway c/keys/user-gateway &&
     fails_with 5 "rejects the key" dfs-client --config old/cluster.cfg --user gateway whoami &&
     cp c/keys/user-gateway current && dfs-cluster gateway add c && cmp current c/keys/user-gateway
+'
+
+test_expect_success 'outdated key files revoke nothing once the recovery is complete' '
+    cp -a c/keys valid && dfs-client admin reclaim resume && dfs-cluster stop c b1 && cp old/keys/user-gateway* c/keys &&
+    dfs-cluster start c b1 && cp valid/user-gateway* c/keys && dfs-client --user gateway whoami
 '
 
 test_expect_success 'running workers return too, although their IDs change' '

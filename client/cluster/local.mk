@@ -11,6 +11,7 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/process.c client/cluster/process.h \
 	client/cluster/program.c client/cluster/program.h \
 	client/cluster/remote.c client/cluster/remote.h \
+	client/cluster/revived_keys.c client/cluster/revived_keys.h \
 	client/cluster/rolling.c \
 	client/cluster/seed.c client/cluster/seed.h \
 	client/cluster/serve.c \

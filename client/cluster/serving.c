@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Asks the brokers, through libdfs, whether workers are up. */
+/* Asks the brokers, through libdfs, whether workers are up. After a recovery, it also
+ * revokes the keys of replaced gateways and mirroring daemons again. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
+#include "client/cluster/revived_keys.h"
 #include "client/lib/dfs.h"
 #include "client/tool/tool.h"
 #include "common/clock.h"
@@ -64,14 +66,16 @@ static bool is_returning (const nodes_t *nodes, const node_t *node)
 }
 
 /* One question. Returns the first worker that we wait for and that is not up, NULL when
- * all are; its state goes to STATE. */
+ * all are; its state goes to STATE. *RECOVERED is set after a recent recovery. */
 static const node_t *first_missing (dfs_t *dfs, nodes_t *nodes, bool returning,
-                                    char *state, size_t cap, dfs_error_t *err)
+                                    char *state, size_t cap, bool *recovered,
+                                    dfs_error_t *err)
 {
     dfs_status_t status;
     const node_t *missing = NULL;
     memset (&status, 0, sizeof status);
     int rc = dfs_status (dfs, &status, err);
+    *recovered |= rc == 0 && revived_keys_possible (&status);
     for (size_t i = 0; i < nodes->n; i++) {
         node_t *node = &nodes->all[i];
         node->missing = false;
@@ -116,7 +120,8 @@ static uint32_t rest_ms (uint64_t deadline)
     return now >= deadline ? 1 : (uint32_t)((deadline - now) / MS) + 1;
 }
 
-static int wait_all (dfs_t *dfs, nodes_t *nodes, bool broker_started, uint64_t deadline)
+static int wait_all (dfs_t *dfs, nodes_t *nodes, bool broker_started, uint64_t deadline,
+                     bool *recovered)
 {
     uint64_t patience = clock_mono () + RETURN_MS * MS;
     int status = 0;
@@ -125,7 +130,7 @@ static int wait_all (dfs_t *dfs, nodes_t *nodes, bool broker_started, uint64_t d
         dfs_error_t err = {0};
         bool returning = broker_started && clock_mono () < patience;
         const node_t *missing =
-            first_missing (dfs, nodes, returning, state, sizeof state, &err);
+            first_missing (dfs, nodes, returning, state, sizeof state, recovered, &err);
         for (size_t i = 0; i < nodes->n; i++)
             tool_worst (&status,
                         lifecycle_check_child (nodes->cluster, &nodes->all[i]));
@@ -162,7 +167,10 @@ int serving_wait (nodes_t *nodes, uint64_t deadline)
             nodes->all[i].missing = is_worker (&nodes->all[i]);
         return tool_fail (NULL, &err);
     }
-    int status = wait_all (dfs, nodes, broker_started, deadline);
+    bool recovered = false;
+    int status = wait_all (dfs, nodes, broker_started, deadline, &recovered);
+    if (broker_started && recovered)
+        tool_worst (&status, revived_keys_revoke (dfs, nodes->cluster));
     dfs_close (&dfs);
     return status;
 }
