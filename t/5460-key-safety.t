@@ -161,6 +161,16 @@ test_expect_success 'rekey --rewrite finds a copy that is made behind its listin
     dfs-client rekey --resume --json /busy >out && test "$(json rewritten out)" = 0
 '
 
+# The warnings of nested keys fill the pipe, so each pass waits between its listing and the file.
+test_expect_success 'rekey --resume finds old content that has left a name which is in use again' '
+    deep=/logs$(seq -f /%0250g 15 | tr -d "\n") && encrypted managed /logs && dfs-client rekey /logs &&
+    nest () { seq -f "$deep/$1%g" 48 | xargs dfs-client mkdir -p --encrypt managed; } && nest first &&
+    { dfs-client rekey --resume /logs 2>&1 && >succeeded; } | {
+        read -r line && dfs-client cp /logs/f /logs/g && dfs-client put data /logs/f && nest second &&
+        test_might_fail grep -q second && dfs-client mv /logs/g /logs/h && dfs-client put data /logs/g && cat >/dev/null
+    } && test -e succeeded && dfs-client rekey --resume --json /logs >out 2>err && test "$(json rewritten out)" = 0
+'
+
 # The first write is larger than a pipe, so the upload has its key before the rekey.
 test_expect_success 'a streamed upload into a managed directory survives a rekey' '
     encrypted managed /s && { cat data && dfs-client rekey /s && cat data; } | anna put - /s/stream &&

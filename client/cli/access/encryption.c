@@ -91,19 +91,38 @@ typedef struct rewrite {
     uint64_t key_id;
     uint64_t files;
     uint64_t locked; /* files that an object lock protects from the rewrite */
-    bool again;      /* a file was rewritten or gone, so another pass must follow */
+    bool again;      /* old chunks may have a new name, so another pass must follow */
     map_t *nested;   /* the IDs of the other keys that have been reported */
     int pass;
     int status;
 } rewrite_t;
 
+/* Returns true if the content that was LISTED may have another name by now. Later
+ * passes ignore mere changes, or a file that is always written would never end them. */
+static bool has_left (const rewrite_t *self, const dfs_stat_t *listed, dfs_file_t *file)
+{
+    dfs_attr_t attr;
+
+    if (dfs_file_stat (file, &attr, NULL) < 0)
+        return true;
+    if (self->pass == 0)
+        return attr.inode != listed->inode || attr.version != listed->version;
+    if (attr.inode == listed->inode)
+        return false;
+    const int rc =
+        dfs_at_stat (self->dfs, (dfs_at_t){listed->inode, ""}, false, &attr, NULL);
+    return rc == 0 ? attr.nlink > 0 : rc != DFS_ENOENT && rc != DFS_ESTALE;
+}
+
 /* Returns the number of rewritten extents, or an error. */
-static int64_t rewrite_file (const rewrite_t *self, const char *path, dfs_error_t *err)
+static int64_t rewrite_file (rewrite_t *self, const char *path,
+                             const dfs_stat_t *listed, dfs_error_t *err)
 {
     dfs_file_t *file =
         dfs_file_open_at (self->dfs, (dfs_at_t){0, path}, O_RDWR, NULL, err);
     const int64_t rc = file ? dfs_file_reencrypt (file, err) : err->code;
 
+    self->again = self->again || (rc == 0 && has_left (self, listed, file));
     dfs_file_close (&file);
     return rc;
 }
@@ -138,7 +157,7 @@ static int rewrite_entry (const char *name, const dfs_stat_t *st,
         rc = fail (&err, DFS_EPERM, "omitted: no permission to read this directory");
     for (int i = 0; i < REWRITE_ATTEMPTS && (rc == DFS_ECONFLICT || rc == DFS_ESTALE);
          i++)
-        rc = rewrite_file (self, path, &err);
+        rc = rewrite_file (self, path, st, &err);
     self->files += rc > 0;
     self->again |= rc > 0 || rc == DFS_ENOENT;
     if (rc == DFS_EPERM && error_reason (&err) == REASON_MERGE_LOCKED_VERSION) {
