@@ -168,7 +168,18 @@ test_expect_success 'a recursive assignment frees a policy that only versions an
 test_expect_success 'shredding removes a bucket whose versions are not locked' '
     dfs-client mkdir --encrypt managed /doomed && dfs-client bucket set -q --versioning enabled /doomed &&
     dfs-client mkdir /doomed/d && dfs-client put -q data1 /doomed/d/f && dfs-client put -q data2 /doomed/d/f &&
+    test_expect_code 2 dfs-client admin encryption shred /doomed 2>err && ! grep locked err &&
     dfs-client admin encryption shred --force /doomed && test_expect_code 3 dfs-client stat /doomed
+'
+
+test_expect_success 'the preview of a shred warns of the locks that make it fail' '
+    test_expect_code 2 dfs-client admin encryption shred /top/safe 2>err && grep "/top/safe/.* is locked (compliance" err &&
+    dfs-client mkdir --encrypt managed /evidence && dfs-client mkdir /evidence/b && dfs-client bucket set -q --object-lock /evidence/b &&
+    dfs-client put -q data1 /evidence/b/f && id=$(id_of /evidence/b/f 0) && dfs-client version lock --legal-hold on /evidence/b/f "$id" &&
+    dfs-client rm /evidence/b/f && test_expect_code 5 dfs-client admin encryption shred --force /evidence &&
+    test_expect_code 2 dfs-client admin encryption shred /evidence 2>err && grep "/evidence/b/f is locked (legal hold)" err &&
+    dfs-client version lock --legal-hold off /evidence/b/f "$id" &&
+    test_expect_code 2 dfs-client admin encryption shred /evidence 2>err && ! grep locked err
 '
 
 test_expect_success 'the versions outlive their owner, and the metadata is consistent' '

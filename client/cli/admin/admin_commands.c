@@ -317,9 +317,9 @@ static const tool_verb_t encryption_commands[] = {
      .description =
          "Destroy the key of the encrypted directory PATH, and then delete the "
          "directory and its history. PATH may already be deleted. The command "
-         "fails while another directory has the same key, or while a history lock "
-         "or a locked snapshot applies. Without --force, it only shows what it "
-         "would destroy. If it is interrupted, run it again.",
+         "fails while another directory has the same key, or while a history lock, an "
+         "object lock or a locked snapshot applies. Without --force, it only shows "
+         "what it would destroy. If it is interrupted, run it again.",
      .details =
          "Without --force, the exit status is 2. While other existing directories "
          "have the same key, the command names them and exits with status 4. If only "

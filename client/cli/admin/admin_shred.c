@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/cli/buckets/lock_options.h"
 #include "client/cli/history/erasure.h"
 #include "client/cli/history/history_lock.h"
 #include "client/cli/remote/clusters.h"
@@ -13,7 +14,9 @@
 #include "client/lib/internal.h"
 #include "client/tool/admin/bucket_remove.h"
 #include "client/tool/output.h"
+#include "client/tool/paths.h"
 #include "client/tool/tool.h"
+#include "common/clock.h"
 #include "common/units.h"
 #include "msgs/features.h"
 
@@ -117,6 +120,51 @@ static int check_nested_locks (dfs_t *dfs, const char *path, bool force,
     return 0;
 }
 
+static int warn_if_locked (const dfs_listed_version_t *version, void *top)
+{
+    const dfs_object_lock_t *lock = &version->info.lock;
+    char text[LOCK_TEXT];
+
+    if (!lock->legal_hold &&
+        (lock->mode == DFS_RETENTION_NONE || lock->until_ns <= clock_wall ()))
+        return 0;
+    char *shown = tool_shown (version->path);
+    tool_error (top,
+                "warning: the shred would fail, because a version of %s is locked (%s)",
+                shown, lock_describe (lock, text));
+    free (shown);
+    return 1;
+}
+
+typedef struct bucket_search {
+    dfs_t *dfs;
+    char *top;
+} bucket_search_t;
+
+static int check_bucket (const char *name, const dfs_stat_t *st,
+                         const tree_entry_t *extra, void *arg)
+{
+    const bucket_search_t *self = arg;
+
+    if (st->type != DFS_DIRECTORY || !extra->is_bucket)
+        return 0;
+    char *path = path_join (self->top, name);
+    const int rc = dfs_versions_list (self->dfs, path, warn_if_locked, self->top, NULL);
+    free (path);
+    return rc > 0;
+}
+
+/* Names the first locked version at or below PATH. Only the preview needs this search,
+ * because the brokers enforce the locks. */
+static void warn_of_object_locks (dfs_t *dfs, const char *path)
+{
+    bucket_search_t search = {dfs, message_text (path)};
+
+    if (dfs_versions_list (dfs, path, warn_if_locked, search.top, NULL) < 0)
+        list_with_extra (dfs, path, &(dfs_list_options_t){.recursive = true},
+                         check_bucket, &search, NULL);
+}
+
 static void report_removal (const char *path, const dfs_error_t *err, void *arg)
 {
     (void)arg;
@@ -181,6 +229,8 @@ int admin_shred (dfs_t *dfs, const char *path, uint64_t at, bool force)
         mirror_fallback_each (id, path, add_path, found.mirrors);
     if (rc == 0 && plan.exists)
         rc = check_nested_locks (dfs, path, force, &err);
+    if (rc == 0 && plan.exists && !force)
+        warn_of_object_locks (dfs, path);
     if (rc == 0 && force) {
         erasure_note_interrupts ();
         rc = execute (dfs, path, &plan, &report, &err);
