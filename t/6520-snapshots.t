@@ -32,6 +32,7 @@ test_expect_success 'an erased version is not listed as a later one, and its sna
     dfs-client put small /erased/f && dfs-client admin history prune /erased/f && dfs-client sync :/erased/ later &&
     test_must_fail dfs-client sync --at erased :/erased/ later 2>err && grep "no longer retained" err &&
     test_expect_code 3 dfs-client get --at erased /erased/f 2>err && grep "nearest snapshot is now" err &&
+    test_expect_code 1 dfs-client du --at erased /erased 2>err && grep "omits 1 file" err && dfs-client du /erased &&
     dfs-client snapshot remove erased
 '
 

@@ -221,6 +221,7 @@ int verb_stat (tool_call_t *call)
 typedef struct sums {
     uint64_t files, directories, chunks, bytes;
     uint64_t versions, version_bytes; /* noncurrent ones */
+    uint64_t expired; /* files that the history lists without their attributes */
 } sums_t;
 
 static void add (sums_t *sums, const dfs_stat_t *st)
@@ -230,6 +231,7 @@ static void add (sums_t *sums, const dfs_stat_t *st)
     if (st->type == DFS_FILE) {
         sums->chunks += st->chunks;
         sums->bytes += st->size;
+        sums->expired += st->version == 0;
     }
 }
 
@@ -246,8 +248,13 @@ static bool look_up (dfs_t *dfs, const char *path, sums_t *sums)
     dfs_usage_t usage;
     if (tool_common.at || dfs_usage (dfs, (dfs_at_t){0, path}, &usage, NULL) < 0)
         return false;
-    *sums = (sums_t){usage.files, usage.directories + 1, usage.chunks,
-                     usage.bytes, usage.versions,        usage.version_bytes};
+    *sums = (sums_t){usage.files,
+                     usage.directories + 1,
+                     usage.chunks,
+                     usage.bytes,
+                     usage.versions,
+                     usage.version_bytes,
+                     0};
     return true;
 }
 
@@ -325,6 +332,13 @@ int verb_du (tool_call_t *call)
                 table_row (table, "SIZE", "BYTES", "FILES", "DIRS", "PATH", NULL);
             }
             du_show (path, &sums, table, &array);
+            if (sums.expired > 0) {
+                tool_error (path,
+                            "the size omits %" PRIu64 " file%s whose version of that "
+                            "time is no longer retained",
+                            sums.expired, sums.expired == 1 ? "" : "s");
+                tool_worst (&status, TOOL_EXIT_FAILED);
+            }
         }
         free (path);
     }
