@@ -115,6 +115,7 @@ enum {
     FEATURE_DELETED_SHARES = 6,  /* a share of a deleted directory can be revoked */
     FEATURE_DISABLED_KEYS = 6,   /* a later expiry does not enable a disabled key */
     FEATURE_HUMAN_ADMIN = 6,     /* the user link is not the last administrator */
+    FEATURE_NEW_INODE = 6,       /* a commit can replace the inode of a file */
 };
 
 #endif

@@ -179,5 +179,6 @@ const level_field_t level_fields[] = {
     {&dfs__stat_reply__descriptor, "lock_holders", LEVEL_FIRST},
     {&dfs__stat_reply__descriptor, "more_lock_holders", LEVEL_FIRST},
     {&dfs__dir_key__descriptor, "origin", 6},
+    {&dfs__op_commit__descriptor, "new_inode", 6},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];

@@ -128,6 +128,34 @@ test_expect_success 'a file is copied if it changes while it moves, so that its 
     away dfs-client put text /docs/older/draft && away dfs-client mv /docs/older/draft /docs/up && round && test "$(inode /docs/up/draft)" != "$before"
 '
 
+# Runs the commands at the primary, and expects another inode at the mirror's PATH after the next ROUND.
+renews () { # ROUND PATH COMMAND...
+    next=$1 path=/docs/$2 && shift 2 && before=$(inode $path) &&
+    for command; do away dfs-client $command || return 1; done &&
+    $next && test "$(inode $path)" != "$before" && dfs-client mirror check /docs
+}
+
+test_expect_success 'a file gets another inode exactly if it has one in the primary, even if nothing else differs' '
+    away dfs-client put text /early && away dfs-client put text /later && away dfs-client put card /docs/up/c && away dfs-client put text /twin &&
+    away dfs-client put text /docs/up/b && round &&
+    renews round up/b "rm /docs/up/b" "put text /docs/up/b" && renews round up/b "mv /twin /docs/up/b" &&
+    renews round up/b "rm --purge /docs/up/b" "mv /early /docs/up/b" &&
+    renews round up/b "mv /docs/up/b /docs/up/x" "mv /docs/up/c /docs/up/b" "mv /docs/up/x /docs/up/c" &&
+    renews round safe/in/text "rm /docs/safe/in/text" "put text /docs/safe/in/text" &&
+    moves round up/b down/b "put text /docs/up/b" "mv /docs/up /docs/down" &&
+    { "$builddir/t/sweep/mirror_steps" "$PWD/home/cluster.cfg" /docs <requests >replies & } && exec 7>requests 8<replies && next_round &&
+    renews next_round down/b "mv /later /docs/down/b" && moves next_round down/b down/b "put card /docs/down/b" &&
+    renews next_round down/b "put card /docs/down/x" "mv /docs/down/x /docs/down/b" && moves next_round down/b down/b "put text /docs/down/b" &&
+    exec 7>&- 8<&- && wait $!
+'
+
+test_expect_success 'that also holds for a file that an incomplete round has copied' '
+    away dfs-client mkdir /docs/full && round && dfs-client quota /docs/full 1 && away dfs-client put text /docs/full/ &&
+    away dfs-client put text /docs/down/new && round && lacks /docs/full/text && before=$(inode /docs/down/new) &&
+    away dfs-client put card /docs/down/new && round && test "$(inode /docs/down/new)" = "$before" &&
+    away dfs-client rm -r /docs/full && renews round down/new "rm /docs/down/new" "put text /docs/down/new"
+'
+
 # Replaces the primary's metadata with the backup.
 restore_primary () {
     dfs-cluster kill away b1 KILL && rm -rf away/data/b1 && dfs-cluster label --new away b1 &&

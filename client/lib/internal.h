@@ -36,7 +36,7 @@ typedef struct tree_entry {
     uint32_t special; /* the S_IFMT bits of a special file */
     uint64_t size, mtime_ns, rdev, device, inode;
     /* Only for an entry in a cluster: */
-    uint64_t version, chunk_size, key_id;
+    uint64_t version, ctime_ns, chunk_size, key_id;
     uint64_t xattrs_hash; /* equal in every cluster; 0: no extended attributes */
     uint8_t digest[32];   /* sha256_tree */
     char owner[64];
@@ -59,7 +59,8 @@ typedef struct tree_entry {
     bool excluded, mount_point;
     bool own_key, own_policy; /* its directory has another one */
     bool is_vault, is_public;
-    bool exact; /* this copy must not inherit a default ACL */
+    bool exact;    /* this copy must not inherit a default ACL */
+    bool obsolete; /* the copy must replace the inode of this file */
     /* These members come last. They are borrowed, except after tree_entry_copy. */
     _Alignas(8) const char *path; /* relative to the top of the listing, which is "" */
     const char *target;           /* of a symlink, otherwise NULL */
@@ -470,6 +471,7 @@ typedef struct remote_copy_item {
     bool exists;     /* DEST exists; remove the extended attributes that SOURCE lacks */
     uint64_t if_version; /* required version of DEST, else DFS_ECONFLICT; 0: any */
     bool no_replace;     /* fail with DFS_EEXIST if DEST exists */
+    bool new_inode;      /* as in OpCommit */
     bool inherit_acls;   /* the ACLs of the destination apply, as to a clone */
     uint32_t denied;     /* the bits of the mode that the copy must not have */
     /* If not NULL, this version of the key SOURCE is imported. With DEST_OBJECT and

@@ -17,19 +17,6 @@ typedef struct file_search {
     dfs_error_t *err;
 } file_search_t;
 
-/* Only an outage ends the round, because a file can be copied instead. */
-static int outage (int rc)
-{
-    return rc < 0 && dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL) ? rc : 0;
-}
-
-static int check_canceled (link_renames_t *renames, dfs_error_t *err)
-{
-    return renames->round.progress (&(dfs_progress_t){0}, renames)
-               ? fail (err, DFS_ECANCELED, "canceled")
-               : 0;
-}
-
 /* Returns 1 if the source had the file INODE at PATH when the trees matched. The
  * earlier version does not count if another file has taken PATH since, because the
  * mirror may already have that file there. */
@@ -76,18 +63,13 @@ static int on_event (const dfs_event_t *event, void *arg)
     return 0;
 }
 
-static bool is_new (const link_renames_t *renames, const tree_entry_t *file)
-{
-    return file->inode >
-           (renames->last_inode ? renames->last_inode : renames->max_inode);
-}
-
 static int note_successor (const tree_step_t *step, void *arg, dfs_error_t *err)
 {
     link_file_moves_t *self = arg;
 
     (void)err;
-    self->vacates |= step->to.type != DFS_NONE && is_new (self->renames, &step->from);
+    self->vacates |=
+        step->to.type != DFS_NONE && link_is_new (self->renames, &step->from);
     return 0;
 }
 
@@ -98,16 +80,17 @@ static int find_file (const tree_step_t *step, void *arg, dfs_error_t *err)
     link_renames_t *renames = self->renames;
     const tree_entry_t *from = &step->from;
 
-    if (is_new (renames, from) || from->nlink > 1 || (step->unsure && !step->set) ||
+    if (link_is_new (renames, from) || from->nlink > 1 ||
+        (step->unsure && !step->set) ||
         link_bucket_set_find (renames->round.set, step->to.path))
         return 0;
-    if (check_canceled (renames, err) < 0)
+    if (link_check_canceled (renames, err) < 0)
         return err->code;
     char *source = tree_join (renames->round.from->path, from->path);
     const int rc = dfs_history (renames->round.from->dfs, source, false, EVENTS_MAX,
                                 on_event, &(file_search_t){self, step, err}, err);
     free (source);
-    return outage (rc);
+    return link_outage (rc);
 }
 
 /* A rename leaves a path that is free or has a new file. Without such a path, the files
@@ -183,7 +166,7 @@ static int move_file (const link_file_moves_t *self, const tree_step_t *move,
         free (source);
         free (dest);
     }
-    return outage (rc);
+    return link_outage (rc);
 }
 
 /* A file may take the path of another renamed file, as in a rotation of logs. The
@@ -198,7 +181,7 @@ static int move_chain (const tree_step_t *step, void *arg, dfs_error_t *err)
         return 0;
     for (const char *path = step->to.path;
          rc == 0 && spool_get (&self->former, path, &former); path = link.to.path) {
-        if ((rc = check_canceled (self->renames, err)) == 0)
+        if ((rc = link_check_canceled (self->renames, err)) == 0)
             rc = move_file (self, &former, err);
         tree_step_clear (&link);
         link = former;

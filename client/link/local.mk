@@ -23,6 +23,7 @@ client_link_liblink_a_SOURCES = \
 	client/link/remote_users.c client/link/remote_users.h \
 	client/link/renames.c client/link/renames.h \
 	client/link/file_moves.c client/link/file_moves.h \
+	client/link/file_successors.c client/link/file_successors.h \
 	client/link/revocations.c client/link/revocations.h \
 	client/link/settings.c client/link/settings.h client/link/settings_file.c \
 	client/link/throttle.c client/link/throttle.h

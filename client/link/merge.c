@@ -143,6 +143,10 @@ static void add_copy (merge_t *self, const tree_step_t *my, const char *dest)
     spool_get (self->trees->closed, my->from.path, &closed);
     step.from.mode &= ~closed.to.mode;
     step.to = exists ? their.to : step.to;
+    /* The content that I have replaced must not follow the renames of its successor. */
+    step.to.obsolete = self->trees->base.dfs && my->to.type == DFS_FILE &&
+                       my->to.inode != my->from.inode &&
+                       strcmp (dest, my->to.path) == 0;
     self->trees->conflicts +=
         strcmp (basename (closed.to.path ? closed.to.path : my->from.path),
                 basename (dest)) != 0;

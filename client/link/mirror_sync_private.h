@@ -69,7 +69,8 @@ struct mirror_sync {
     uint64_t
         earlier; /* the previous version; a late event may concern a change since */
     uint64_t local_earlier;        /* the local version that matched it */
-    const link_renames_t *renames; /* of the running comparison */
+    uint64_t earlier_ns;           /* the primary's time of EARLIER */
+    link_renames_t *renames;       /* of the running comparison */
     uint64_t compare_ns;           /* the duration of the last comparison */
     bool obsolete;        /* the record was removed, or no longer needs this thread */
     uint64_t deletions;   /* those that stopped the last round, or 0 */

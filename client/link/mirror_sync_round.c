@@ -10,6 +10,7 @@
 #include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
+#include "client/link/file_successors.h"
 #include "client/link/mirror_sync_private.h"
 #include "client/link/protection.h"
 #include "common/clock.h"
@@ -174,8 +175,9 @@ static int on_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg
     const bool known =
         from->type != DFS_DIRECTORY ||
         change_tracker_note_directory (from->path, from->inode, self->tracker);
-    const int replaced =
-        known ? 0 : link_renames_is_replaced (self->renames, from, to, err);
+    const int replaced = !known
+                             ? link_renames_is_replaced (self->renames, from, to, err)
+                             : link_successors_visit (self->renames, from, to, err);
     if (replaced)
         return replaced < 0 ? replaced : TREE_RENEW;
     link_buckets_visit (from, to, arg, err);
@@ -247,6 +249,8 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
         .last_inode = self->record.max_inode,
         .earlier = dirs ? self->earlier : 0,
         .to_earlier = self->local_earlier,
+        .matched_ns =
+            dirs && self->earlier ? self->earlier_ns : self->record.version_ns,
         .before_pass = mirror_sync_note_pass};
     if (!self->record.local_version && self->record.demoted &&
         mirror_record_load (self->remote, self->record.source, &primary,
@@ -256,14 +260,21 @@ static int plan_round (link_buckets_t *round, const tree_scope_t *dirs, size_t n
             renames->from_version = primary.local_version;
         renames->to_version = self->record.rebuilt ? 0 : primary.version;
     }
+    if (renames->from_version && !renames->matched_ns) /* 0 only costs more lookups */
+        mirror_version_time (self->remote, renames->from_version, &renames->matched_ns,
+                             &(dfs_error_t){0});
     self->renames = renames;
     mirror_record_clear (&primary);
+    renames->changed.failure = renames->successors.failure = &renames->failure;
     do {
+        spool_clear (&renames->changed);
         tree_job_destroy (job);
         *job = new_job (round, dirs, n);
         if ((rc = tree_plan (*job, err)) == 0 &&
             (rc = link_renames_apply (renames, *job, err)) > 0)
             link_settings_end (self->settings, *job, false); /* of former paths */
+        else if (rc == 0)
+            rc = link_successors_find (renames, err);
     } while (rc > 0);
     self->renames = NULL;
     self->removed -= (int64_t)renames->created;
@@ -326,6 +337,8 @@ static int copy (mirror_sync_t *self, const tree_scope_t *dirs, size_t n,
                       buckets.compared);
     }
     self->over_quota = rc == DFS_EQUOTA;
+    spool_clear (&renames.changed);
+    spool_clear (&renames.successors);
     spool_clear (&renames.origins);
     spool_clear (&renames.moved);
     link_paths_clear (&omitted);
@@ -457,6 +470,7 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
     self->local_version = local.version;
     if (moment.version != self->record.version) {
         self->local_earlier = self->record.local_version;
+        self->earlier_ns = self->record.version_ns;
         self->earlier = went_back (self, moment.version) ? 0 : self->record.version;
     }
     mirror_sync_report (self,

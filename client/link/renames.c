@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A pass applies the directory steps of a plan, so that each new parent exists and is
- * protected. A directory that cannot be renamed is left to the plan, which copies it.
- */
+ * protected. The plan copies a directory that cannot be renamed. */
 #include "client/link/renames.h"
 
 #include <inttypes.h>
@@ -220,7 +219,19 @@ static int is_replaced_since (const link_renames_t *self, const tree_entry_t *fr
         return rc;
     rc = link_former_inode (round->from, from->path, from_version, round->version, &was,
                             err);
-    return rc < 0 ? rc : was && was != UNKNOWN && was != from->inode;
+    /* A missing file was erased, but before a first round its parent may be a copy. */
+    const bool erased = from->type == DFS_FILE && self->last_inode;
+    return rc < 0 ? rc : (was || erased) && was != UNKNOWN && was != from->inode;
+}
+
+int link_renames_took_name (const link_renames_t *self, const tree_entry_t *from,
+                            const tree_entry_t *to, dfs_error_t *err)
+{
+    const int rc =
+        is_replaced_since (self, from, to, self->from_version, self->to_version, err);
+    return rc ? rc
+              : is_replaced_since (self, from, to, self->to_earlier ? self->earlier : 0,
+                                   self->to_earlier, err);
 }
 
 /* Returns 1 if the origins show that the key root TO is no copy of FROM. Two originals
@@ -261,11 +272,7 @@ int link_renames_is_replaced (const link_renames_t *self, const tree_entry_t *fr
         ((from->mtime_ns == to->mtime_ns && from->version <= self->from_version) ||
          to->is_mirrored_bucket || !self->to_version))
         return 0;
-    const int rc =
-        is_replaced_since (self, from, to, self->from_version, self->to_version, err);
-    return rc ? rc
-              : is_replaced_since (self, from, to, self->to_earlier ? self->earlier : 0,
-                                   self->to_earlier, err);
+    return link_renames_took_name (self, from, to, err);
 }
 
 /* The brokers find an unchanged name even in an expired version, unless the attributes
@@ -370,14 +377,13 @@ static int note_deleted (const tree_step_t *step, void *deleted, dfs_error_t *er
 static int keep (census_t *self, const tree_step_t *step, const char *path,
                  dfs_error_t *err)
 {
-    const link_buckets_t *round = &self->renames->round;
     tree_entry_t old = {0};
 
     if (spool_get (&self->kept, path, NULL))
         return 0;
-    const int rc = round->progress (&(dfs_progress_t){0}, self->renames)
-                       ? fail (err, DFS_ECANCELED, "canceled")
-                       : tree_stat (round->to, path, 0, &old, err);
+    if (link_check_canceled (self->renames, err) < 0)
+        return err->code;
+    const int rc = tree_stat (self->renames->round.to, path, 0, &old, err);
     if (rc == 0 && old.type == step->from.type)
         spool_put (&self->kept, path, NULL);
     tree_entry_clear (&old);

@@ -19,9 +19,11 @@ typedef struct link_renames {
     uint64_t last_inode;               /* the same from the record; 0: unknown */
     /* If not 0, the trees may lack a rename since they matched at these versions. */
     uint64_t earlier, to_earlier;
+    uint64_t matched_ns; /* the source's time of the oldest version above, or 0 */
     /* Is called with the steps in PASS, before any of them is applied. */
     int (*before_pass) (const struct link_renames *self, dfs_error_t *err);
-    /* The other members start zeroed. The caller clears the first two. */
+    /* The other members start zeroed. The caller clears the first four. */
+    spool_t changed, successors; /* see file_successors.h; CHANGED is of one plan */
     spool_t origins, moved; /* the former paths by inode, and the new ones by those */
     spool_t tried;          /* the paths that this pass leaves to the next one */
     tree_job_t *pass;
@@ -29,6 +31,25 @@ typedef struct link_renames {
     bool wanted, done, files_done;
     dfs_error_t failure;
 } link_renames_t;
+
+/* Only an outage ends the round, because a file can be copied instead. */
+static inline int link_outage (int rc)
+{
+    return rc < 0 && dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL) ? rc : 0;
+}
+
+static inline int link_check_canceled (link_renames_t *self, dfs_error_t *err)
+{
+    return self->round.progress (&(dfs_progress_t){0}, self)
+               ? fail (err, DFS_ECANCELED, "canceled")
+               : 0;
+}
+
+/* Returns true if the source's FILE did not exist when the trees matched. */
+static inline bool link_is_new (const link_renames_t *self, const tree_entry_t *file)
+{
+    return file->inode > (self->last_inode ? self->last_inode : self->max_inode);
+}
 
 /* Renames the directories and files that PLAN would create under a new name. Returns 1
  * if PLAN is outdated. The caller must then make a new one, and call the function
@@ -39,6 +60,9 @@ int link_renames_apply (link_renames_t *self, const tree_job_t *plan, dfs_error_
  * deletions, it also finds moved files. */
 int link_renames_count (link_renames_t *self, const tree_job_t *plan, uint64_t *added,
                         uint64_t *kept, dfs_error_t *err);
+/* Returns 1 if the histories show that TO is the copy of another entry than FROM. */
+int link_renames_took_name (const link_renames_t *self, const tree_entry_t *from,
+                            const tree_entry_t *to, dfs_error_t *err);
 /* Returns 1 if the source's directory FROM has taken the name of another directory,
  * whose copy is TO. The settings of TO must not apply to the content of FROM. */
 int link_renames_is_replaced (const link_renames_t *self, const tree_entry_t *from,

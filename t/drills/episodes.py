@@ -333,8 +333,35 @@ class Episodes(Failback):
         self.do(self.mirror, "admin", "history", "prune", path)
         self.require_erased(versions, paths)
 
+    def erase_replaced(self, way: str) -> None:
+        """An erasure of a path covers a file whose successor has been renamed since."""
+        site, (path, other, new) = self.primary, (f"{TOP}/{self.fresh('f')}" for _ in range(3))
+        site.store(older := f"/{self.fresh('f')}", b"successor")
+        site.store(path, b"to be erased")
+        self.settle()
+        secrets = [(each, each.inode(path), each.version()) for each in (site, self.mirror)]
+        require(all(each.has_stored(inode, version) for each, inode, version in secrets), "the check is wrong")
+        self.mirror.stop_link()
+        if way == "delete":
+            self.do(site, "rm", path)
+        site.store(path if way == "delete" else other, b"successor")
+        if way != "delete":
+            self.do(site, "mv", older if way == "import" else other, path)
+        if way == "merge":
+            site.stop_link()
+            self.promote("--lost")
+            self.rejoin()
+        self.settle()
+        self.do(self.primary, "mv", path, new)
+        self.settle()
+        for each, inode, version in secrets:
+            self.do(each, "admin", "history", "prune", path)
+            require(not each.has_stored(inode, version), "erased content is stored", each.name, way)
+
     def erasure(self) -> None:
         """Erases a deleted file and shreds a moved directory at both sites."""
+        for way in self.draw.sample(["delete", "save", "import", "merge"], 4):
+            self.erase_replaced(way)
         self.erase_renamed()
         sites, plain, encrypted = (self.primary, self.mirror), f"{TOP}/{self.fresh('f')}", f"{TOP}/{self.fresh('d')}"
         self.primary.admin.mkdir_encrypted(encrypted)

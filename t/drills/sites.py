@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """One of the two clusters of search.py, with its dfs-link. Both sites keep the tree at /docs."""
 import ctypes
+import errno
 import hashlib
 import json
 import os
@@ -127,6 +128,20 @@ class Site:
         """Returns the content of PATH if it is a file."""
         return {read(self.admin, path)} if self.admin.stat(path).type == "file" else set()
 
+    def inode(self, path: str) -> int:
+        return int(json.loads(self.run("stat", "--json", path))["inode"])
+
+    def has_stored(self, inode: int, version: int) -> bool:
+        """Tells whether the history has that state of a file, even if no path leads to it."""
+        past = dfs.Client(config=self.config, user="admin", timeout=120, at=str(version))
+        try:
+            past._connections.get().call("dfs_at_stat", At(inode, b""), False, ctypes.create_string_buffer(4096), path="")
+        except OSError as error:
+            if error.errno != errno.ESTALE:
+                raise
+            return False
+        return True
+
     def is_valid(self, key: str) -> bool:
         return any(holder["name"].split("/")[-1] == key for path in [TOP, *self.paths("directory")] for holder in self.admin.who(path)["access"])
 
@@ -173,7 +188,7 @@ class Site:
         return any(self.admin.is_private(path[:end]) for end in range(1, len(path)) if path[end] == "/")
 
     def private_directories(self) -> dict[int, str]:
-        return {json.loads(self.run("stat", "--json", path))["inode"]: path for path in self.paths("directory") if self.admin.is_private(path)}
+        return {self.inode(path): path for path in self.paths("directory") if self.admin.is_private(path)}
 
     def readers(self, path: str) -> set[str]:
         """Returns the users, keys and public grants that can read PATH, by the names that they have in their own cluster."""

@@ -31,7 +31,7 @@ typedef struct plan {
     version_change_t version;
     Dfs__RecInode *old; /* the file that is there, or NULL */
     bool append;        /* to OLD */
-    bool new_inode;     /* there is no OLD, or OLD stays for its other names */
+    bool new_inode;     /* there is no OLD, or OLD loses the name */
     uint32_t policy;
     uint64_t key_id;
     bool has_upload;
@@ -87,8 +87,10 @@ static int plan_version (op_t *op, plan_t *plan, dfs_error_t *err)
 
     if (c->imported) /* it inherits nothing from the file that it displaces */
         plan->old = NULL;
+    const bool asked = c->new_inode && plan->at.name_len > 0;
     plan->new_inode =
-        !plan->old || (!plan->append && inherit_breaks_link (op, &plan->at, plan->old));
+        !plan->old ||
+        (!plan->append && (asked || inherit_breaks_link (op, &plan->at, plan->old)));
     plan->version.in_place = !plan->new_inode;
     return version_prepare (op, &plan->at, &plan->version, err);
 }

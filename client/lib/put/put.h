@@ -137,7 +137,7 @@ typedef struct put_task {
     dfs_put_item_t *item;
     const char *dest; /* the item's destination, as this cluster names it */
     Dfs__OpSetattr *attributes;
-    bool plain_attributes;
+    bool plain_attributes, new_inode;
     const write_key_t *fixed_key;
     put_version_t *version;
 

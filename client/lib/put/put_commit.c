@@ -149,6 +149,7 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
     commit->upload = file->upload;
     commit->has_placed_policy = file->policy.id != 0;
     commit->placed_policy = file->policy.id;
+    message_tell (commit, new_inode, task->new_inode);
     if (task->version) {
         commit->lock = task->version->lock;
         commit->imported = task->version->imported;

@@ -138,6 +138,7 @@ int put_commit_files (dfs_t *dfs, const put_request_t *requests, size_t n,
                                 .dest = requests[i].item->dest,
                                 .attributes = requests[i].attributes,
                                 .plain_attributes = requests[i].plain_attributes,
+                                .new_inode = requests[i].new_inode,
                                 .fixed_key = requests[i].key,
                                 .version = requests[i].version,
                                 .error = &requests[i].item->error};

@@ -160,6 +160,7 @@ typedef struct put_request {
     /* Further attributes, or NULL. They are not read before the source has ended. */
     Dfs__OpSetattr *attributes;
     bool plain_attributes; /* the engine must encrypt the "content." attributes */
+    bool new_inode;        /* as in OpCommit */
     uint64_t *key_id;      /* receives the key of the stored file; may be NULL */
     /* The only key under which the file may be stored, or NULL if the engine is to look
      * it up. For a verbatim source (source_known_t), the key has no generation. */

@@ -407,6 +407,7 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
     return (put_request_t){.source = build_source (self),
                            .version = source->object ? &self->version : NULL,
                            .item = item,
+                           .new_inode = self->item->new_inode,
                            .attributes = &source->set,
                            .plain_attributes = !self->known.verbatim,
                            .key = self->key.id ? &self->key : NULL};
@@ -460,14 +461,13 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
     int rc = versions_open (from, versions, n, err);
     pace_inline_bytes (versions, items, n, options);
     for (size_t i = 0; i < n; i++) {
-        transfer_t *file = &files[i];
-        *file = (transfer_t){.from = from,
-                             .to = to,
-                             .options = options,
-                             .item = &items[i],
-                             .source = versions[i]};
-        file->known = (source_known_t){
-            .extents = &file->source.extents, .read = read_source, .arg = file};
+        files[i] = (transfer_t){.from = from,
+                                .to = to,
+                                .options = options,
+                                .item = &items[i],
+                                .source = versions[i]};
+        files[i].known = (source_known_t){
+            .extents = &files[i].source.extents, .read = read_source, .arg = &files[i]};
         items[i].code = 0;
         items[i].same = items[i].same_content = items[i].same_xattrs = false;
         items[i].size = versions[i].at.size;

@@ -260,7 +260,10 @@ static bool plan_pair (tree_job_t *self, const tree_entry_t *from,
         fail_from (&self->fatal, verdict, &err);
     if (verdict < 0 || verdict == TREE_SKIP)
         return false;
-    if (verdict == TREE_RENEW) {
+    if (verdict == TREE_RENEW && from->type == DFS_FILE) {
+        seen.obsolete = true;
+        to = &seen;
+    } else if (verdict == TREE_RENEW) {
         if (!plan_replacement (self, from, to))
             return false;
         if (self->depth > 1)

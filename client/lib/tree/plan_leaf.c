@@ -43,7 +43,8 @@ int tree_is_copy (const tree_job_t *self, const tree_entry_t *from,
 static bool is_unsure (const tree_job_t *self, const tree_entry_t *from,
                        const tree_entry_t *to)
 {
-    return self->between && to->type == DFS_FILE && from->size == to->size &&
+    return self->between && to->type == DFS_FILE && !to->obsolete &&
+           from->size == to->size &&
            (from->key_id != to->key_id ||
             !compare_attributes (self, from, to, false).differs);
 }
@@ -61,7 +62,7 @@ static int same_content (tree_job_t *self, const tree_entry_t *from,
     const tree_options_t *options = &self->options;
     dfs_error_t err = {0};
 
-    if (to->type == DFS_NONE)
+    if (to->type == DFS_NONE || to->obsolete)
         return 0;
     if (from->type != DFS_FILE)
         return from->type == DFS_SPECIAL || strcmp (from->target ? from->target : "",

@@ -7,6 +7,7 @@
 #include "client/lib/tree/job.h"
 #include "common/thread/mailbox.h"
 #include "common/units.h"
+#include "msgs/features.h"
 
 #define STEPS_MAX      128 /* that run at a time */
 #define TRANSFERS_MAX  8
@@ -235,7 +236,11 @@ static void transfer (tree_job_t *self, tree_item_t **items, size_t n, dfs_error
         .base = options->base ? options->base->dfs : NULL,
         .window = &self->window};
     remote_copy_item_t *files = memory_calloc (n, sizeof *files);
+    bool renews = false;
 
+    for (size_t i = 0; i < n; i++)
+        renews |= items[i]->step.to.obsolete;
+    renews = renews && client_has_level (options->to.dfs, FEATURE_NEW_INODE);
     for (size_t i = 0; i < n; i++) {
         const tree_step_t *step = &items[i]->step;
         const bool exists = step->to.type == DFS_FILE;
@@ -243,6 +248,7 @@ static void transfer (tree_job_t *self, tree_item_t **items, size_t n, dfs_error
             .source = items[i]->source,
             .dest = items[i]->dest,
             .maybe_same = step->unsure,
+            .new_inode = step->to.obsolete && renews,
             .inherit_acls = job_inherits (self, &step->from),
             .denied = options->guarded ? ~step->from.mode & 0077 : 0,
             .exists = exists || !options->compare,

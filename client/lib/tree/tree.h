@@ -182,8 +182,8 @@ typedef struct tree_options {
      * below. */
     bool (*exclude) (const tree_entry_t *entry, void *arg);
     /* Receives each entry that is about to be planned. It may return TREE_SKIP to omit
-     * the subtree, TREE_RENEW to replace a directory below the top, or an error to end
-     * the job. */
+     * the subtree, TREE_RENEW to replace a directory below the top or the inode of a
+     * file in another cluster, or an error to end the job. */
     int (*visit) (const tree_entry_t *from, const tree_entry_t *to, void *arg,
                   dfs_error_t *err);
     /* Returns true to leave STEP out of the plan. */

@@ -146,6 +146,7 @@ tree_entry_t attr_to_entry (const Dfs__Attr *attr)
         .mtime_ns = attr->mtime_ns,
         .inode = attr->inode,
         .version = attr->version,
+        .ctime_ns = attr->ctime_ns,
         .chunk_size = attr->chunk_size,
         .policy = attr->policy,
         .has_digest = attr->has_sha256_tree && attr->sha256_tree.len == 32,

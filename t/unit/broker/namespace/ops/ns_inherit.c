@@ -40,6 +40,29 @@ static void a_replacement_keeps_the_owner_and_obeys_the_quota (void **state)
     assert_string_equal (ns_stat (fx, "/day1/f")->owner, "anna");
 }
 
+static void a_commit_can_ask_for_a_new_inode (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const uint32_t anna = add_user (fx, "anna");
+    Dfs__Op op = DFS__OP__INIT;
+
+    assert_ok (share (fx, 0, "/", "anna", WRITE));
+    assert_ok (put_with_mode (fx, anna, "/f", "A", 0600, true));
+    const uint64_t old = ns_stat (fx, "/f")->inode;
+    op.op_case = DFS__OP__OP_COMMIT;
+    op.commit = ns_commit_op (fx, "a", "/f", "B");
+    set_field (op.commit, new_inode, true);
+    assert_ok (apply_as (fx, 0, &op));
+    assert_int_equal (ns_stat (fx, "/f")->inode, old);
+    op.commit = ns_commit_op (fx, "r", "/f", "C");
+    set_field (op.commit, new_inode, true);
+    assert_ok (apply_as (fx, 0, &op));
+    assert_int_not_equal (ns_stat (fx, "/f")->inode, old);
+    assert_string_equal (ns_content (fx, "/f"), "C");
+    assert_string_equal (ns_stat (fx, "/f")->owner, "anna");
+    assert_int_equal (ns_stat (fx, "/f")->mode, 0600);
+}
+
 /* Brokers of release 2 may apply the same log. */
 static void level_2_keeps_its_rules (void **state)
 {
@@ -84,6 +107,7 @@ int main (void)
 #define TEST(f) cmocka_unit_test_setup_teardown (f, ns_setup, ns_teardown)
     const struct CMUnitTest tests[] = {
         TEST (a_replacement_keeps_the_owner_and_obeys_the_quota),
+        TEST (a_commit_can_ask_for_a_new_inode),
         cmocka_unit_test (level_2_keeps_its_rules),
         TEST (the_list_of_logouts_is_bounded),
     };
