@@ -74,11 +74,12 @@ cases_downgrade () {
     '
 }
 
+# The fault affects only a start. A running worker would report a fault of its disk, and the upgrade would wait instead.
 cases_failed_restart () {
     test_expect_success 'dfs-cluster upgrade stops at the first failure and reports the remaining nodes' '
-        for i in 1 2 3; do test w$i = $w || bad=w$i; done && mv c/data/$bad/dfs-mark mark &&
-        test_must_fail dfs-cluster upgrade --wait 60 "$PWD/c" 2>err && cat err && grep -q "$bad.*has no disk label" err && grep -q "nodes have not been upgraded" err &&
-        mv mark c/data/$bad/dfs-mark && load_goes_on && dfs-cluster start "$PWD/c" $bad && wait_until 60 health_is ok
+        for i in 1 2 3; do test w$i = $w || bad=w$i; done && mv c/logs/$bad.log log && mkdir c/logs/$bad.log &&
+        test_must_fail dfs-cluster upgrade --wait 60 "$PWD/c" 2>err && cat err && grep -q "$bad: cannot start .*$bad.log: Is a directory" err && grep -q "nodes have not been upgraded" err &&
+        rmdir c/logs/$bad.log && mv log c/logs/$bad.log && load_goes_on && dfs-cluster start "$PWD/c" $bad && wait_until 60 health_is ok
     '
 }
 
