@@ -204,13 +204,17 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
     return rc;
 }
 
-/* Retries after a conflict, because dfs-link stores its progress in the same record. */
+/* Retries after a conflict, because dfs-link stores its progress in the same record.
+ * Below FEATURE_STRICT_MIRRORS, the records of the root are writable only for the user
+ * who has marked it last, and the new primary may fence it meanwhile. */
 static int follow (dfs_t *dfs, const mirror_admin_options_t *args, const char *name,
                    const char *source, const char *path, dfs_error_t *err)
 {
     int rc = DFS_ECONFLICT;
 
-    for (int i = 0; i < MIRROR_RECORD_TRIES && rc == DFS_ECONFLICT; i++)
+    for (int i = 0; i < MIRROR_RECORD_TRIES &&
+                    (rc == DFS_ECONFLICT || (rc == DFS_EROFS && !path[1]));
+         i++)
         rc = follow_once (dfs, args, name, source, path, err);
     return rc;
 }
