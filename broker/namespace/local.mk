@@ -275,6 +275,10 @@ t_unit_broker_namespace_access_ns_permissions_ops_SOURCES = \
 	$(ns_fixture)
 t_unit_broker_namespace_access_ns_permissions_ops_LDADD = $(ns_libs)
 t_unit_broker_namespace_access_ns_permissions_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/broker/namespace/access/ns_refusals
+t_unit_broker_namespace_access_ns_refusals_SOURCES = \
+	t/unit/broker/namespace/access/ns_refusals.c $(ns_buckets)
+t_unit_broker_namespace_access_ns_refusals_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/access/ns_who
 t_unit_broker_namespace_access_ns_who_SOURCES = \
 	t/unit/broker/namespace/access/ns_who.c t/unit/broker/namespace/ns_users.c \

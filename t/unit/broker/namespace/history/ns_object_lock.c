@@ -238,6 +238,27 @@ static void a_merge_cannot_replace_locked_data (void **state)
     assert_ok (submit_as (fx, admin, &merge));
 }
 
+/* A draft has no lock yet, but the default retention will protect its data. */
+static void a_merge_cannot_replace_the_data_of_a_retained_draft (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__OpCommit *draft = ns_commit_op (fx, "r", KEY, "B");
+    Dfs__OpWrite merge = DFS__OP_WRITE__INIT;
+    Dfs__WriteRange *range = message_new (fx->arena, write_range);
+
+    assert_ok (set_default (fx, manager, 1, 0));
+    fx->session = 5;
+    message_set (draft, draft, true);
+    assert_ok (ns_code (ns_commit (fx, draft)));
+    ns_text (&merge.path, KEY);
+    message_set (&merge, merge, true);
+    message_set (&merge, expected_version, ns_stat (fx, KEY)->version);
+    range->n_extents = ns_extents (fx, "C", 0, &range->extents, &range->length);
+    message_add (fx->arena, &merge, ranges, range);
+    assert_code (submit_as (fx, admin, &merge), DFS_EPERM);
+    assert_string_equal (ns_content (fx, KEY), "B");
+}
+
 static int set_replicas (ns_fixture_t *fx, uint32_t id, uint32_t replicas)
 {
     Dfs__OpPolicySet request = DFS__OP_POLICY_SET__INIT;
@@ -352,6 +373,7 @@ int main (void)
         CASE (invalid_locks_and_settings_are_refused),
         CASE (the_address_of_a_locked_version_stays),
         CASE (a_merge_cannot_replace_locked_data),
+        CASE (a_merge_cannot_replace_the_data_of_a_retained_draft),
         CASE (a_locked_version_keeps_its_redundancy),
         CASE (the_old_policy_stays_redundant_during_a_recount),
         CASE (outdated_settings_are_a_conflict),

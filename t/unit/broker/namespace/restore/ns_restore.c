@@ -179,6 +179,22 @@ static void nobody_sees_half_a_restore (void **state)
     assert_string_equal (ns_content (fx, "/link"), "B");
 }
 
+static void a_restore_cannot_change_its_target_between_steps (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    put_files (fx, "/p/t", "A");
+    rollback_t r = {.path = "/p/t", .at = now (fx)};
+    put_files (fx, "/p/t", "B");
+    assert_ok (ns_put (fx, "cp", "/p/other/f", "C"));
+    assert_ok (rollback_step (fx, &r));
+    assert_true (r.goes_on && !(r.goes_on & RESTORE_DECIDED));
+    r.to = "/p/other";
+    assert_code (rollback_run (fx, &r), DFS_ECONFLICT);
+    assert_string_equal (ns_content (fx, "/p/t/0/f0"), "B");
+    assert_string_equal (ns_content (fx, "/p/other/f"), "C");
+}
+
 static void a_lost_client_leaves_all_or_nothing (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -478,6 +494,7 @@ int main (void)
         TEST (a_merge_that_changed_the_content_is_undone),
         TEST (a_write_ends_the_run),
         TEST (nobody_sees_half_a_restore),
+        TEST (a_restore_cannot_change_its_target_between_steps),
         TEST (a_lost_client_leaves_all_or_nothing),
         TEST (a_restore_waits_for_the_removal_of_its_tree),
         TEST (hard_links_inside_the_tree_stay_linked),

@@ -116,6 +116,24 @@ static void a_directory_that_only_leads_to_a_share_is_not_restored (void **state
     assert_code (restore (fx, .path = "/hr/staff", .at = at), DFS_EPERM);
 }
 
+/* The restore would create a plain directory in the place of the symbolic link. */
+static void a_deleted_symlink_does_not_return_as_an_open_directory (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    make_tree (fx);
+    add_user (fx, "ben");
+    assert_ok (share (fx, 0, "/srv", "ben", READ));
+    assert_ok (share (fx, 0, "/hr", "anna", WRITE));
+    assert_ok (ns_symlink (fx, "/hr/staff", "/srv/staff"));
+    const uint64_t at = namespace_applied (fx->ns);
+    assert_ok (ns_rm (fx, "/srv/staff"));
+    assert_code (restore (fx, .path = "/srv/staff/salaries", .at = at), DFS_EPERM);
+    assert_code (ns_stat_code (fx, "/srv/staff"), DFS_ENOENT);
+    assert_ok (share (fx, 0, "/hr", "ben", READ));
+    assert_ok (restore (fx, .path = "/srv/staff/salaries", .at = at));
+}
+
 static void an_inode_number_leads_to_the_last_of_many_heirs (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -223,6 +241,7 @@ int main (void)
         TEST (private_names_look_like_missing_names),
         TEST (a_parent_that_became_private_stays_away),
         TEST (a_directory_that_only_leads_to_a_share_is_not_restored),
+        TEST (a_deleted_symlink_does_not_return_as_an_open_directory),
         TEST (an_inode_number_leads_to_the_last_of_many_heirs),
         TEST (a_listing_hides_the_hash_of_a_closed_file),
         cmocka_unit_test (an_intersection_of_acls_has_no_new_reader),
