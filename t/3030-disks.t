@@ -32,6 +32,17 @@ test_expect_success 'formatted, it is used' '
 
 test_expect_success 'it stops cleanly' 'cluster_down c'
 
+test_expect_success 'a disk that has lost only its label is not labeled as a new disk' '
+    mv c/data/w2/dfs-mark label && test_when_finished "mv label c/data/w2/dfs-mark" &&
+    test_must_fail dfs-cluster label --new c w2 2>err && grep "it is not empty" err && test ! -e c/data/w2/dfs-mark
+'
+
+test_expect_success 'init creates no keys for a cluster that would take a disk of another cluster' '
+    dfs-cluster init --dry-run --base-port 0 --workers 2 other | sed "s|data = data/w2|data = $PWD/c/data/w2|" >other.cfg &&
+    test_must_fail dfs-cluster init --from other.cfg other 2>err && cat err && grep "w2 belongs to another cluster" err &&
+    test ! -e other/keys
+'
+
 test_expect_success 'a disk with the label of another disk keeps its volumes' '
     cksum c/data/w1/volumes/*.vol >volumes && cp c/data/w1b/dfs-mark c/data/w1 &&
     test_might_fail dfs-worker --node w1 --rebuild-index 2>err &&

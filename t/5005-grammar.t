@@ -55,6 +55,18 @@ test_expect_success 'a backup is created, extended and checked' '
     dfs-client admin backup create --append meta && test "$(wc -c <meta)" -gt "$size" && dfs-client admin backup check meta
 '
 
+# The unreadable part is longer than a block, so it cannot be an interrupted write.
+test_expect_success 'a damaged backup is neither truncated nor extended' '
+    cp meta damaged && truncate -s +3M damaged && cp damaged before &&
+    test_expect_code 7 dfs-client admin backup create --append damaged 2>err && grep "damaged at byte" err && cmp before damaged
+'
+
+test_expect_success 'the backup of another cluster is not extended' '
+    dfs-cluster init other --base-port 0 --workers 1 && test_when_finished "dfs-cluster stop other" && dfs-cluster start other b1 &&
+    dfs-client --config other/cluster.cfg admin backup create foreign && cp foreign before &&
+    test_must_fail dfs-client admin backup create --append foreign 2>err && cat err && grep "another cluster" err && cmp before foreign
+'
+
 test_expect_success 'the keys without a machine name are revoked' '
     test_expect_code 2 dfs-client admin user revoke anna && dfs-client --user anna ls /docs &&
     dfs-client admin user revoke --key-files anna && wait_until 30 test_must_fail dfs-client --user anna ls /docs

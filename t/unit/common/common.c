@@ -506,6 +506,44 @@ static void repeated_warnings_are_limited (void **state)
     assert_int_equal (lines, 3);
 }
 
+static int no_space_for_rename (enum io_op op, int fd, const char *path,
+                                const char *path2, uint64_t offset, uint64_t len,
+                                const struct iovec *iov, int n, void *arg)
+{
+    (void)fd, (void)path, (void)path2, (void)offset, (void)len, (void)iov, (void)n;
+    (void)arg;
+    return op == IO_RENAME ? ENOSPC : 0;
+}
+
+/* On a full disk, a file is overwritten in place only if that write is atomic. */
+static void a_full_disk_never_tears_a_replaced_file (void **state)
+{
+    static const io_hook_t hook = {.before = no_space_for_rename};
+    static const char large[8192];
+    char dir[] = "/tmp/dfs-common-XXXXXX", path[64];
+    dfs_error_t err;
+    void *data;
+    size_t len;
+
+    (void)state;
+    assert_non_null (mkdtemp (dir));
+    snprintf (path, sizeof path, "%s/f", dir);
+    assert_int_equal (io_replace (path, "one", 3, 0600, &err), 0);
+    io_set_hook (&hook);
+    assert_int_equal (io_replace (path, "two", 3, 0600, &err), 0);
+    assert_int_equal (io_replace (path, "x", 1, 0600, &err), DFS_ENOSPC);
+    io_set_hook (NULL);
+    assert_int_equal (io_slurp (path, 100, &data, &len, &err), 0);
+    assert_string_equal (data, "two");
+    free (data);
+    assert_int_equal (io_replace (path, large, sizeof large, 0600, &err), 0);
+    io_set_hook (&hook);
+    assert_int_equal (io_replace (path, large, sizeof large, 0600, &err), DFS_ENOSPC);
+    io_set_hook (NULL);
+    unlink (path);
+    assert_int_equal (rmdir (dir), 0);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -525,6 +563,7 @@ int main (void)
         cmocka_unit_test (test_io),
         cmocka_unit_test (test_kv),
         cmocka_unit_test (test_mailbox_awake),
+        cmocka_unit_test (a_full_disk_never_tears_a_replaced_file),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("common", tests, NULL, NULL);

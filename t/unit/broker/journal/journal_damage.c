@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "broker/journal/engine/offline.h"
 #include "broker/journal/engine/survey.h"
 #include "broker/journal/log/segment.h"
 #include "broker/journal/raft/raft_driver.h"
@@ -439,6 +440,73 @@ static void test_waits_for_peer (void **state)
     trio_destroy ();
 }
 
+/* Leaves a stopped journal whose point is at its last entry. */
+static void begin_stopped (void)
+{
+    begin (1);
+    model.point.at.index = model.applied = model.last;
+    model.point.at.term = model.terms[model.last];
+    CHECK (point_save (model.dir, POINT_FILE, &model.point, &err) == 0);
+    stop (false);
+}
+
+/* Changes one byte of the file NAME, which grows if necessary, and expects a repair. */
+static void expect_repair (const char *name, uint64_t offset)
+{
+    log_survey_t survey;
+
+    begin_stopped ();
+    char *path = memory_printf ("%s/%s", model.data, name);
+    const int fd = io_open (path, O_WRONLY, 0, &err);
+    free (path);
+    CHECK (io_pwrite (fd, "x", 1, offset, &err) == 0);
+    io_close (fd);
+    CHECK (start (&survey) == 0 && survey.damage.code == DFS_EDAMAGED);
+    check_log (&survey);
+    survey_release (&survey);
+    finish ();
+}
+
+/* No checksum covers the version fields. */
+static void test_damaged_version (void **state)
+{
+    (void)state;
+    expect_repair ("journal/vote", 8);
+    expect_repair ("journal/" POINT_FILE, 8);
+}
+
+static void test_oversized_witness (void **state)
+{
+    (void)state;
+    expect_repair (WITNESS_FILE, 1 << 16);
+}
+
+/* The disk of a running broker returns an older point. */
+static void test_old_point (void **state)
+{
+    point_t found;
+
+    (void)state;
+    begin_stopped ();
+    CHECK (survey_check_point (model.dir, model.last, &found, &err) == 0);
+    CHECK (survey_check_point (model.dir, model.last + 1, &found, &err) ==
+           DFS_EDAMAGED);
+    finish ();
+}
+
+/* A recovery must not skip the entries between an old namespace and the point. */
+static void test_tail_after_gap (void **state)
+{
+    journal_tail_t tail;
+
+    (void)state;
+    begin_stopped ();
+    CHECK (journal_read_tail (model.data, model.last, NULL, NULL, &tail, &err) == 0);
+    CHECK (journal_read_tail (model.data, model.last - 1, NULL, NULL, &tail, &err) ==
+           DFS_EDAMAGED);
+    finish ();
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -446,6 +514,10 @@ int main (void)
         cmocka_unit_test (test_power_cut),
         cmocka_unit_test (test_after_release_4),
         cmocka_unit_test (test_waits_for_peer),
+        cmocka_unit_test (test_damaged_version),
+        cmocka_unit_test (test_oversized_witness),
+        cmocka_unit_test (test_old_point),
+        cmocka_unit_test (test_tail_after_gap),
     };
 
     if (access ("/dev/shm", W_OK) == 0)

@@ -262,6 +262,40 @@ static void test_start (void **state)
     assert_int_equal (err.code, DFS_EINTERNAL);
 }
 
+static void expect_damaged_start (raft_driver_config_t config)
+{
+    dfs_error_t err = {0};
+
+    config.id = config.term = config.first = config.last = 1;
+    config.address = "a";
+    config.ops.look = look;
+    assert_null (raft_driver_new (&config, 1000, &err));
+    assert_int_equal (err.code, DFS_EDAMAGED);
+}
+
+/* The only voter would elect itself, and so give up acknowledged entries. */
+static void test_sole_voter_below_floor (void **state)
+{
+    (void)state;
+    hand_conf (1);
+    expect_damaged_start ((raft_driver_config_t){.floor = {.term = 1, .index = 2},
+                                                 .ops.read = read_conf});
+}
+
+static int read_fails (uint64_t from, uint64_t to, size_t max_bytes, bool wait,
+                       wal_entries_t *out, void *arg)
+{
+    (void)from, (void)to, (void)max_bytes, (void)wait, (void)arg;
+    *out = (wal_entries_t){0};
+    return DFS_EIO;
+}
+
+static void test_unreadable_voters (void **state)
+{
+    (void)state;
+    expect_damaged_start ((raft_driver_config_t){.ops.read = read_fails});
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -269,6 +303,8 @@ int main (void)
         cmocka_unit_test (test_g1),          cmocka_unit_test (test_g2_leader),
         cmocka_unit_test (test_g2_follower), cmocka_unit_test (test_g7),
         cmocka_unit_test (test_g8),          cmocka_unit_test (test_start),
+        cmocka_unit_test (test_sole_voter_below_floor),
+        cmocka_unit_test (test_unreadable_voters),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("raft_guards", tests, NULL, hand_teardown);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Archived segments stay readable, but cost neither memory nor reads at a start. */
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -209,6 +210,33 @@ static void only_a_full_pass_reads_the_disk (void **state)
     wal_close (&wal);
 }
 
+/* Zeros look like the end of a segment, so no CRC fails. */
+static void a_segment_without_its_records_is_given_up (void **state)
+{
+    static const uint8_t zeros[SEGMENT - SEGMENT_HEADER];
+    wal_t *wal = long_log (*state);
+    wal_entries_t read;
+
+    segment_put (*state, 1, SEGMENT_HEADER, zeros, sizeof zeros);
+    assert_int_equal (wal_read (wal, 1, 1, 1, &read, NULL), DFS_EPRUNED);
+    assert_in_range (wal_readable (wal), 2, 300);
+    wal_close (&wal);
+}
+
+static void a_log_is_not_sealed_if_the_sync_fails (void **state)
+{
+    wal_t *wal = open_wal (*state);
+    dfs_error_t err;
+
+    add (wal, 10, 1);
+    faults_hold_file (IO_FDATASYNC, ".wal", EIO);
+    const int rc = wal_seal (wal, 10, &err);
+    faults_hold (IO_FDATASYNC, 0);
+    assert_int_equal (rc, DFS_EIO);
+    assert_int_equal (wal_sealed (wal), 0);
+    wal_close (&wal);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown (name, dir_setup, dir_teardown)
 
 int main (void)
@@ -220,6 +248,8 @@ int main (void)
         TEST (a_damaged_index_is_ignored),
         TEST (a_damaged_segment_is_given_up),
         TEST (only_a_full_pass_reads_the_disk),
+        TEST (a_segment_without_its_records_is_given_up),
+        TEST (a_log_is_not_sealed_if_the_sync_fails),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

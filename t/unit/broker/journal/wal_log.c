@@ -556,6 +556,79 @@ static void test_small_segment_on_full_disk (void **state)
     assert_int_equal (segment_mib (*state, 3), 4);
 }
 
+/* Writes entries 1 to 3 of term 2, and replaces the final mark with a record whose CRC
+ * is correct. Returns the result of opening that log. */
+static int open_with_last_record (enum record_type type, uint64_t index, uint64_t term)
+{
+    const uint64_t at = FIRST + 3 * record_size (40);
+    char *dir = dir_make ();
+    uint8_t bytes[SEGMENT_HEADER];
+    segment_header_t header;
+    record_t record;
+    dfs_error_t err = {0};
+    wal_t *wal = open_wal (dir, false);
+
+    assert_int_equal (add (wal, 3, 2, 40, NULL), DFS_OK);
+    wal_close (&wal);
+    segment_get (dir, 1, 0, bytes, SEGMENT_HEADER);
+    assert_int_equal (segment_header_decode (bytes, &header, &err), DFS_OK);
+    segment_get (dir, 1, at, bytes, RECORD_HEADER);
+    assert_int_equal (record_peek (bytes, at, header.size, header.salt, &record),
+                      RECORD_VALID);
+    assert_true (record_check (bytes, header.salt, &record));
+    record.type = type;
+    record.index = index;
+    record.term = term;
+    record_encode (&record, header.salt, bytes);
+    segment_put (dir, 1, at, bytes, RECORD_HEADER);
+    wal = wal_open (&(wal_config_t){.dir = dir, .segment_size = SEGMENT}, &err);
+    const int rc = wal ? DFS_OK : err.code;
+    wal_close (&wal);
+    dir_remove (dir);
+    return rc;
+}
+
+static void test_entry_after_gap (void **state)
+{
+    (void)state;
+    assert_int_equal (open_with_last_record (RECORD_BARRIER, 4, 2), DFS_OK);
+    assert_int_equal (open_with_last_record (RECORD_BARRIER, 5, 2), DFS_EDAMAGED);
+}
+
+static void test_entry_of_earlier_term (void **state)
+{
+    (void)state;
+    assert_int_equal (open_with_last_record (RECORD_BARRIER, 4, 1), DFS_EDAMAGED);
+}
+
+static void test_truncation_past_end (void **state)
+{
+    (void)state;
+    assert_int_equal (open_with_last_record (RECORD_TRUNCATE, 4, 0), DFS_OK);
+    assert_int_equal (open_with_last_record (RECORD_TRUNCATE, 5, 0), DFS_EDAMAGED);
+}
+
+static void test_mark_past_end (void **state)
+{
+    (void)state;
+    assert_int_equal (open_with_last_record (RECORD_MARK, 3, 2), DFS_OK);
+    assert_int_equal (open_with_last_record (RECORD_MARK, 4, 2), DFS_EDAMAGED);
+}
+
+/* Even a log without syncs takes no entry unless its epoch is durable. */
+static void test_epoch_sync_fails (void **state)
+{
+    wal_t *wal = open_wal (*state, true);
+    dfs_error_t err;
+
+    faults_hold_file (IO_FDATASYNC, "0000000000000001.wal", EIO);
+    const int rc = add (wal, 1, 1, 40, &err);
+    faults_hold (IO_FDATASYNC, 0);
+    assert_int_equal (rc, DFS_EIO);
+    assert_int_equal (add (wal, 1, 1, 40, &err), DFS_EIO);
+    wal_close (&wal);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -576,6 +649,12 @@ int main (void)
         cmocka_unit_test_setup_teardown (test_no_fallocate, dir_setup, dir_teardown),
         cmocka_unit_test_setup_teardown (test_segments_grow, dir_setup, dir_teardown),
         cmocka_unit_test_setup_teardown (test_small_segment_on_full_disk, dir_setup,
+                                         dir_teardown),
+        cmocka_unit_test (test_entry_after_gap),
+        cmocka_unit_test (test_entry_of_earlier_term),
+        cmocka_unit_test (test_truncation_past_end),
+        cmocka_unit_test (test_mark_past_end),
+        cmocka_unit_test_setup_teardown (test_epoch_sync_fails, dir_setup,
                                          dir_teardown),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);

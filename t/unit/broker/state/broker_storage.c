@@ -714,6 +714,26 @@ static void a_wipe_waits_for_a_copy (void **state)
     sem_destroy (&at_gate);
 }
 
+/* Metadata that may be corrupt must not spread to other brokers. */
+static void doubted_metadata_is_not_copied (void **state)
+{
+    bench_t bench;
+    char file[96];
+    uint64_t index = 0;
+    dfs_error_t err;
+
+    (void)state;
+    storage_dir (&bench);
+    push_seed (&bench);
+    wait_durable (&bench, 1);
+    snprintf (file, sizeof file, "%s/state.part", bench.dir);
+    storage_doubt (bench.storage, true);
+    assert_int_equal (storage_copy (bench.storage, file, &index, &err), DFS_EDAMAGED);
+    storage_doubt (bench.storage, false);
+    assert_int_equal (storage_copy (bench.storage, file, &index, &err), DFS_OK);
+    storage_gone (&bench);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -726,6 +746,7 @@ int main (void)
         cmocka_unit_test (a_directory_is_marked_later),
         cmocka_unit_test (a_backup_at_the_end),
         cmocka_unit_test (a_wipe_waits_for_a_copy),
+        cmocka_unit_test (doubted_metadata_is_not_copied),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

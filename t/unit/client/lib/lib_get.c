@@ -337,6 +337,22 @@ static void test_list (void **state)
                       DFS_ESTALE);
 }
 
+/* The handle expires after the first extent, and the file has new content by then. A
+ * download must not join two versions. */
+static void test_get_replaced (void **state)
+{
+    world_t *world = *state;
+    dfs_get_item_t item;
+
+    free (store (world, "/f", 3 * 262144));
+    world->fake->knobs.extent_page = 1;
+    world->fake->knobs.rewritten = 1;
+    assert_int_equal (get_one (world, "/f", path_in (world, "out"), &item), DFS_ESTALE);
+    assert_non_null (strstr (item.error.text, "replaced while it was being read"));
+    assert_int_equal (access (path_in (world, "out"), F_OK), -1);
+    assert_tidy (world);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -357,6 +373,7 @@ int main (void)
         CASE (test_get_for_slow_reader),
         CASE (test_names),
         CASE (test_list),
+        CASE (test_get_replaced),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

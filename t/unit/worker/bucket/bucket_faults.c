@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 
+#include "common/io.h"
 #include "msgs/node.h"
 
 static bool is_healthy (fixture_t *f)
@@ -429,6 +430,47 @@ static void the_environment_has_no_effect (void **state)
     expect_recovery (f);
 }
 
+static void a_block_with_a_wrong_crc_is_refused (void **state)
+{
+    fixture_t *f = *state;
+    store_new_t what = {.true_len = LARGE, .stored_len = LARGE, .birth = 1};
+    dfs_error_t err;
+    uint32_t *crcs;
+    uint8_t *data = storetest_chunk (1, LARGE, &what.key, &crcs);
+    store_append_t *append = store_begin (f->t.store, &what, 0, &err);
+
+    assert_non_null (append);
+    data[BLOCK] ^= 1;
+    const int rc = store_write (append, 0, data, LARGE, crcs, &err);
+    store_abort (&append);
+    free (data);
+    free (crcs);
+    assert_int_equal (rc, DFS_EDAMAGED);
+}
+
+static void the_index_of_an_earlier_label_is_rebuilt (void **state)
+{
+    fixture_t *f = *state;
+    char index[400];
+    dfs_error_t err;
+    void *old;
+    size_t len;
+
+    snprintf (index, sizeof index, "%s/bucket-index/data.mdb", f->t.dirs[0]);
+    fixture_put (f, 1, SMALL);
+    storetest_close (&f->t);
+    assert_int_equal (io_slurp (index, 64 * MIB, &old, &len, &err), DFS_OK);
+    fixture_reopen (f);
+    fixture_put (f, 2, SMALL);
+    fixture_lose_directory (f);
+    fixture_reopen (f);
+    storetest_close (&f->t);
+    assert_int_equal (io_replace (index, old, len, 0600, &err), DFS_OK);
+    free (old);
+    fixture_reopen (f);
+    assert_int_equal (fixture_disk (f).chunks, 2);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -447,6 +489,8 @@ int main (void)
         FIXTURE_TEST (scrub_compares_weekly_and_reads_a_sample),
         FIXTURE_TEST (a_wrong_listing_marks_and_deletes_nothing),
         FIXTURE_TEST (the_environment_has_no_effect),
+        FIXTURE_TEST (a_block_with_a_wrong_crc_is_refused),
+        FIXTURE_TEST (the_index_of_an_earlier_label_is_rebuilt),
     };
 
     fixture_main ();

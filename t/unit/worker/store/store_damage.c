@@ -19,6 +19,7 @@
 #include <cmocka.h>
 
 #include "common/io.h"
+#include "common/kv.h"
 #include "common/rng.h"
 #include "msgs/node.h"
 #include "t/lib/seeds.h"
@@ -445,6 +446,166 @@ static void a_bad_sector_takes_only_its_own (void **state)
     }
 }
 
+/* --- faults that only one check can find --- */
+
+/* The read skips the CRCs, so only its length shows that the volume was truncated. */
+static void a_short_read_is_an_error (void **state)
+{
+    static uint8_t data[128 * KIB];
+    storetest_t t;
+    copykey_t key;
+    dfs_error_t err;
+    char path[512];
+
+    (void)state;
+    storetest_init (&t, 1);
+    storetest_open (&t);
+    assert_int_equal (storetest_put_wait (&t, 1, sizeof data, 1), 0);
+    free (storetest_chunk (1, sizeof data, &key, NULL));
+    store_chunk_t *chunk = store_open_chunk (t.store, &key, &err);
+    assert_non_null (chunk);
+    snprintf (path, sizeof path, "%s/volumes/00000001.vol", t.dirs[0]);
+    assert_int_equal (truncate (path, 64 * KIB), 0);
+    int rc = store_read (chunk, 0, data, sizeof data, NULL, false, &err);
+    store_close_chunk (&chunk);
+    /* The background check may have taken the disk out of use first. */
+    assert_true (rc == DFS_EDAMAGED || rc == DFS_EUNAVAIL);
+    storetest_end (&t);
+}
+
+static void wrong_content_with_correct_crcs_is_found (void **state)
+{
+    store_new_t what = {.true_len = 3000, .stored_len = 3000, .birth = 1};
+    storetest_t t;
+    uint32_t *crcs;
+    dfs_error_t err;
+
+    (void)state;
+    storetest_init (&t, 1);
+    storetest_open (&t);
+    void *data = storetest_chunk (1, what.true_len, &what.key, &crcs);
+    what.key.digest[0] ^= 1;
+    const int64_t cookie = storetest_cookie (&t);
+    int rc;
+    do /* a busy machine can make the disk seem to hang */
+        rc = store_put (t.store, &what, data, crcs, (uint64_t)cookie, &err);
+    while (rc == DFS_ETIMEOUT);
+    free (data);
+    free (crcs);
+    assert_int_equal (rc, DFS_OK);
+    assert_int_equal (storetest_wait (&t, cookie), DFS_OK);
+    assert_int_equal (store_verify (t.store, &what.key, NULL, &err), DFS_EDAMAGED);
+    storetest_wait_changes (&t, DAMAGED, 1);
+    storetest_end (&t);
+}
+
+/* Opens the store, stores three chunks from the seed FIRST on, and closes it. */
+static void store_three (storetest_t *t, uint64_t first)
+{
+    storetest_open (t);
+    for (uint64_t i = first; i < first + 3; i++)
+        assert_int_equal (storetest_put_wait (t, i, 3000, 1), 0);
+    storetest_close (t);
+}
+
+/* Both disks have the same layout, so every position in the index is plausible. */
+static void the_index_of_another_disk_is_rebuilt (void **state)
+{
+    storetest_t t;
+    char index[512], saved[512];
+
+    (void)state;
+    storetest_init (&t, 1);
+    snprintf (index, sizeof index, "%s/index", t.dirs[0]);
+    snprintf (saved, sizeof saved, "%s/saved", t.root);
+    store_three (&t, 0);
+    assert_int_equal (rename (index, saved), 0);
+    assert_int_equal (store_format (t.dirs[0], t.config.cluster_id, "w1", true, NULL),
+                      0);
+    store_three (&t, 3);
+    storetest_remove_tree (index);
+    assert_int_equal (rename (saved, index), 0);
+    storetest_open (&t);
+    for (uint64_t i = 0; i < 6; i++)
+        assert_int_equal (storetest_check (&t, i, 3000), i < 3 ? DFS_ENOENT : DFS_OK);
+    storetest_end (&t);
+}
+
+/* The page of the record has a correct checksum. A broker would enter the wrong birth
+ * in its location table. */
+static void a_damaged_change_record_is_not_reported (void **state)
+{
+    static const char *const tables[] = {"changes"};
+    static const uint8_t second[8] = {[7] = 2};
+    storetest_t t;
+    store_change_t changes[3];
+    dfs_error_t err;
+    char path[512];
+    uint8_t record[128];
+    const void *value;
+    size_t len;
+
+    (void)state;
+    storetest_init (&t, 1);
+    store_three (&t, 0);
+    snprintf (path, sizeof path, "%s/index", t.dirs[0]);
+    kv_t *kv = kv_open (path, tables, 1, 64 * MIB, 0, &err);
+    assert_non_null (kv);
+    kv_txn_t *txn = kv_begin (kv, true, &err);
+    assert_int_equal (kv_get (kv, txn, 0, second, sizeof second, &value, &len, &err),
+                      1);
+    assert_in_range (len, 2 + COPYKEY_LEN, sizeof record);
+    memcpy (record, value, len);
+    record[1 + COPYKEY_LEN] ^= 2;
+    assert_int_equal (kv_put (kv, txn, 0, second, sizeof second, record, len, &err), 0);
+    assert_int_equal (kv_commit (kv, &txn, &err), 0);
+    kv_close (&kv);
+    storetest_open (&t);
+    const int n = store_changes (t.store, 0, 1, changes, 3, &err);
+    for (int i = 0; i < n; i++) /* a rebuild may already have replaced the record */
+        assert_int_equal (changes[i].birth, 1);
+    storetest_end (&t);
+}
+
+/* The disk returns an index from before a compaction. The records that the index lacks
+ * were in a volume that no longer exists. */
+static void an_index_from_before_a_compaction_is_rebuilt (void **state)
+{
+    enum { CHUNKS = 40, SIZE = 60 * KIB };
+    storetest_t t;
+    dfs_error_t err;
+    char index[512], volume[512];
+    void *old;
+    size_t len;
+
+    (void)state;
+    storetest_init (&t, 1);
+    t.config.volume_size = MIB;
+    snprintf (index, sizeof index, "%s/index/data.mdb", t.dirs[0]);
+    snprintf (volume, sizeof volume, "%s/volumes/00000002.vol", t.dirs[0]);
+    store_three (&t, CHUNKS);
+    assert_int_equal (io_slurp (index, 64 * MIB, &old, &len, &err), 0);
+    storetest_open (&t);
+    uint64_t first = 0; /* the first chunk in the second volume */
+    for (uint64_t i = 0; i < CHUNKS; i++) {
+        assert_int_equal (storetest_put_wait (&t, i, SIZE, 1), 0);
+        if (!first && access (volume, F_OK) == 0)
+            first = i;
+    }
+    for (uint64_t i = first + 3; i < CHUNKS; i++)
+        storetest_drop (&t, i, SIZE);
+    assert_int_equal (store_reclaim (t.store, UINT64_MAX, &err), 0);
+    assert_int_equal (store_compact (t.store, 50, &err), 0);
+    storetest_close (&t);
+    assert_int_equal (access (volume, F_OK), -1);
+    assert_int_equal (io_replace (index, old, len, 0600, &err), 0);
+    free (old);
+    storetest_open (&t);
+    for (uint64_t i = 0; i < first + 3; i++)
+        assert_int_equal (storetest_check (&t, i, SIZE), 0);
+    storetest_end (&t);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -455,6 +616,11 @@ int main (void)
         cmocka_unit_test (a_torn_tail_is_cut_and_the_rest_kept),
         cmocka_unit_test (a_volume_that_is_gone_is_told),
         cmocka_unit_test (a_bad_sector_takes_only_its_own),
+        cmocka_unit_test (a_short_read_is_an_error),
+        cmocka_unit_test (wrong_content_with_correct_crcs_is_found),
+        cmocka_unit_test (the_index_of_another_disk_is_rebuilt),
+        cmocka_unit_test (a_damaged_change_record_is_not_reported),
+        cmocka_unit_test (an_index_from_before_a_compaction_is_rebuilt),
     };
     storetest_quiet ();
     cmocka_set_message_output (CM_OUTPUT_TAP);
