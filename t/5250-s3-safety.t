@@ -188,6 +188,33 @@ test_expect_success 'an older access key ends when an earlier file replaces its 
     dfs-client mv /.dfs/none /.dfs/s3-keys && wait_at_most 20 older_key_gets InvalidAccessKeyId
 '
 
+# Prints the secret of that key, which older releases derived from the key of the gateway's user.
+older_secret () {
+    python3 - c/keys/user-admin_secret <<-\EOF
+	import base64, hmac, re, string, sys
+	digits = string.digits + string.ascii_letters + ".-:+=^!/*?&<>()[]{}@%$#"
+	text = re.search('secret-key = "(.{40})"', open(sys.argv[1]).read())[1]
+	key = b"".join(sum(digits.index(text[i + n]) * 85 ** (4 - n) for n in range(5)).to_bytes(4, "big") for i in range(0, 40, 5))
+	for purpose in b"gateway", b"s3 secret DFSABCDEFGHIJKLMNOPQ":
+	    key = hmac.digest(key, purpose, "sha256")
+	print(base64.b64encode(key[:30]).decode())
+	EOF
+}
+test_expect_success 'an older access key reads and writes only as its entry allows' '
+    echo "[{\"name\":\"old\",\"id\":\"DFSABCDEFGHIJKLMNOPQ\",\"dir\":\"/busy\",\"read_only\":true}]" | dfs-client put - /.dfs/s3-keys &&
+    AWS_ACCESS_KEY_ID=DFSABCDEFGHIJKLMNOPQ && AWS_SECRET_ACCESS_KEY=$(older_secret) && wait_until 60 s3_curl "$s3/busy/x" &&
+    test "$(s3_status -T x "$s3/busy/older")" = 403 && test "$(s3_status "$s3/bkt")" = 403
+'
+
+test_expect_success 'it cannot watch a bucket, because the brokers would check the permissions of the gateway' '
+    test "$(s3_status --max-time 60 "$s3/busy?events=s3%3AObjectCreated%3A%2A")" = 403
+'
+
+test_expect_success 'it cannot create a temporary credential' '
+    curl -s --aws-sigv4 aws:amz:us-east-1:sts --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -d Action=AssumeRole "$s3/" >out &&
+    cat out && grep "AccessDenied.*key add --s3" out
+'
+
 test_expect_success 'the cluster stops, and its metadata is consistent' '
     cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '

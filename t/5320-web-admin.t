@@ -60,6 +60,14 @@ test_expect_success 'the last administrator stays, and a key gets only the reque
     dfs-client key list | grep "^k .* add "
 '
 
+test_expect_success 'a link lasts for at most a year' '
+    replies 400 POST "link?path=/docs/other&for=366d" && grep "one year" out
+'
+
+test_expect_success 'an unknown permission and a quota of 0 are refused' '
+    replies 400 POST "share?path=/docs&who=anna&right=none" && replies 400 POST "quota?path=/docs&size=0" && grep "greater than 0" out
+'
+
 test_expect_success BROWSER 'an administrator does all of this in a browser, and each view fits a phone' '
     node "$srcdir/t/web/admin.mjs" 360 && { test -z "$DFS_LONG" || node "$srcdir/t/web/admin.mjs" 1100; }
 '

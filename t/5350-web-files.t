@@ -119,6 +119,10 @@ test_expect_success 'a folder moves in steps into a bucket and to another key, a
     api_is 403 POST "rename?path=/library/links&to=/team/safe/links"
 '
 
+test_expect_success 'an archive has no entry with an absolute name' '
+    api_is 400 GET "archive?path=/team&only=/tree/sub" && grep "relative paths" out
+'
+
 test_expect_success 'a search, an archive and a copy report the entries that modes protect' '
     mkdir -p office/closed office/listed && for name in diary memo closed/memo listed/memo; do echo text >office/$name || return 1; done &&
     chmod -R a+rX office && chmod 600 office/diary && chmod 700 office/closed && chmod 744 office/listed &&

@@ -51,6 +51,11 @@ test_expect_success 'a wrong, a damaged and an exposed key file are reported as 
     chmod 644 c/keys/master-key && cat saved >c/keys/master-key && wait_until 30 status_says "chmod 600"
 '
 
+test_expect_success 'the broker reads only a regular key file' '
+    rm c/keys/master-key && mkdir -m 700 c/keys/master-key && test_when_finished "rmdir c/keys/master-key" &&
+    wait_until 30 status_says "not a regular file"
+'
+
 test_expect_success 'the broker finds a key that an editor has saved, without a restart' '
     printf "\357\273\277# master key\r\n%s" "$(tr a-f A-F <saved)" >c/keys/master-key && chmod 600 c/keys/master-key &&
     wait_until 30 key_status_is brokers.b1.has_master_key true && readable && ! status_says "master key"
@@ -63,6 +68,14 @@ test_expect_success 'the recovery key replaces a lost master key' '
     test ! -e c/keys/master-key &&
     dfs-client admin encryption recover --recovery-key recovery && readable && ! cmp saved c/keys/master-key &&
     dfs-client admin encryption recover --recovery-key recovery >out && grep "nothing to recover" out
+'
+
+test_expect_success 'a key file is not read in part, and a secret key is not repeated in an error' '
+    { cat recovery && seq 5000; } >long && { cat recovery && printf "%064d\n" $(seq 8); } >many &&
+    fails_with 5 "too large" dfs-client admin encryption recover --recovery-key long &&
+    fails_with 5 "more than 8 keys" dfs-client admin encryption recover --recovery-key many &&
+    key=$(grep "^dfs-recovery-" recovery) &&
+    fails_with 2 "the recovery key itself" dfs-client admin encryption recover --recovery-key "$key" && files_lack "$key" err
 '
 
 test_expect_success 'a command provides the key' '

@@ -36,6 +36,7 @@ test_expect_success 'rotate replaces the key, and keeps all chunks' '
 test_expect_success 'a rotation waits for a broker that is down' '
     old=$(key_status master_key) && dfs-cluster stop c b3 &&
     fails_with 5 "b3 (down)" dfs-client admin encryption rotate &&
+    fails_with 1 "has not confirmed" "$builddir/t/lib/rotate_crash" 100 outdated >unused &&
     key_status_is master_key $old && key_status_is rotation announced && keys_in_file 2 && readable &&
     next=$(key_status next_key) && dfs-cluster start c b3 && crash_brokers && readable &&
     dfs-client admin encryption rotate && key_status_is master_key $next && finished

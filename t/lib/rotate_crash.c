@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* rotate_crash N: works like "admin encryption rotate --recovery", but is killed after
- * N requests that change the cluster's keys. The linker routes the requests here. */
+/* rotate_crash N [outdated]: works like "admin encryption rotate --recovery", but is
+ * killed after N requests that change the cluster's keys. With "outdated", each status
+ * says that all brokers have the new key, as if one had failed just afterward. The
+ * linker routes the requests here. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +14,7 @@ __typeof__ (client_ask) real_request __asm__("__real_client_ask");
 __typeof__ (client_ask) counted_request __asm__("__wrap_client_ask");
 
 static unsigned long changes_left;
+static bool outdated;
 
 int counted_request (dfs_t *dfs, void *request, void *reply_p, dfs_error_t *err)
 {
@@ -24,6 +27,12 @@ int counted_request (dfs_t *dfs, void *request, void *reply_p, dfs_error_t *err)
     int rc = real_request (dfs, request, reply_p, err);
     if (changes && --changes_left == 0)
         raise (SIGKILL);
+    if (outdated && rc == 0 && reply_p &&
+        message->descriptor == &dfs__master_key__descriptor) {
+        const Dfs__MasterKeyReply *status = *(Dfs__MasterKeyReply **)reply_p;
+        for (size_t i = 0; i < status->n_brokers; i++)
+            status->brokers[i]->holds_next = true;
+    }
     return rc;
 }
 
@@ -33,8 +42,9 @@ int main (int argc, char **argv)
     const dfs_options_t options = {0};
     dfs_error_t err = {0};
 
-    if (argc != 2)
+    if (argc != 2 && argc != 3)
         return 2;
+    outdated = argc == 3;
     changes_left = strtoul (argv[1], NULL, 10);
     char *path = cluster_find (NULL, &err);
     cluster_t *cluster = path ? cluster_load (path, &err) : NULL;

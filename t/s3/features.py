@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Conditions, checksums, tags, CORS, forms, version 2 signatures and public ACLs: features.py ENDPOINT [CASE...]
 
-The gateway needs `s3-public = yes`. The cases run as those of cases.py do."""
+The gateway needs `s3-public = yes`, and a cluster without a master key. The cases run as those of cases.py do."""
 import base64
 import functools
 import hashlib
@@ -170,6 +170,34 @@ def case_no_checksum_goes_unchecked(s3, bucket):
     complete(MultipartUpload={"Parts": [part]}, ChecksumCRC32=crc, **name)
     copied = s3.copy_object(Bucket=bucket, Key="c", CopySource=f"{bucket}/k", ChecksumAlgorithm="SHA256")
     assert copied["CopyObjectResult"]["ChecksumSHA256"] == base64.b64encode(hashlib.sha256(b"x").digest()).decode()
+
+
+def case_a_completion_checks_the_declared_size(s3, bucket):
+    name = {"Bucket": bucket, "Key": "k"}
+    name["UploadId"] = s3.create_multipart_upload(**name)["UploadId"]
+    parts = {"Parts": [{"PartNumber": 1, "ETag": s3.upload_part(PartNumber=1, Body=b"xy", **name)["ETag"]}]}
+    for size in 1, 3:
+        refused(400, "InvalidRequest", s3.complete_multipart_upload, MultipartUpload=parts, MpuObjectSize=size, **name)
+    assert keys_of(s3, bucket)[0] == []
+    s3.complete_multipart_upload(MultipartUpload=parts, MpuObjectSize=2, **name)
+
+
+def case_a_multipart_checksum_must_be_computable(s3, bucket):
+    for algorithm, kind in ("SHA256", "FULL_OBJECT"), ("CRC64NVME", "COMPOSITE"):
+        refused(400, "InvalidRequest", s3.create_multipart_upload, Bucket=bucket, Key="k", ChecksumAlgorithm=algorithm, ChecksumType=kind)
+
+
+def case_a_malformed_batch_deletes_nothing(s3, bucket):
+    s3.put_object(Bucket=bucket, Key="k")
+    for rest in b"", b"<Object></Object></Delete>", b"<Object><Key>a</Key><Size>x</Size></Object></Delete>":
+        status, _, body = signed(s3, "POST", f"{bucket}?delete", b"<Delete><Object><Key>k</Key></Object>" + rest)
+        assert status == 400 and b"MalformedXML" in body and keys_of(s3, bucket)[0] == ["k"], rest
+
+
+def case_encryption_needs_a_master_key(s3, bucket):
+    rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}
+    refused(400, "InvalidRequest", s3.put_bucket_encryption, Bucket=bucket, ServerSideEncryptionConfiguration={"Rules": [rule]})
+    refused(404, "ServerSideEncryptionConfigurationNotFoundError", s3.get_bucket_encryption, Bucket=bucket)
 
 
 def case_tags(s3, bucket):

@@ -222,6 +222,22 @@ def case_every_kind_of_upload_takes_a_lock(s3: Any, bucket: str) -> None:
     refused(404, "NoSuchObjectLockConfiguration", s3.get_object_retention, **at)
 
 
+def case_a_misspelled_lock_stores_nothing(s3: Any, bucket: str) -> None:
+    enable_lock(s3, bucket)
+    valid = {"legal-hold": "ON", "mode": "GOVERNANCE", "retain-until-date": LATER.isoformat()}
+    replies = {}
+    for name, wrong in ("legal-hold", "on"), ("mode", "COMPLIANT"), ("retain-until-date", "tomorrow"):
+        headers = {f"x-amz-object-lock-{key}": value for key, value in (valid | {name: wrong}).items()}
+        status, _, body = signed(s3, "PUT", f"{bucket}/k", b"", headers)
+        replies[name] = status, f"{name} must be".encode() in body
+    assert set(replies.values()) == {(400, True)} and not versions_of(s3, bucket), replies
+
+
+def case_an_unclear_request_for_object_lock_creates_no_bucket(s3: Any, bucket: str) -> None:
+    assert signed(s3, "PUT", f"{bucket}-new", headers={"x-amz-bucket-object-lock-enabled": "no"})[0] == 400
+    refused(404, "404", s3.head_bucket, Bucket=f"{bucket}-new")
+
+
 def case_only_a_manager_weakens_a_lock(s3: Any, bucket: str) -> None:
     plain = new_key(s3, "plain")
     refused(403, "AccessDenied", lambda: set_versioning(plain, bucket))

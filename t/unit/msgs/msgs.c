@@ -247,6 +247,55 @@ static void test_keys (void **state)
     assert_int_equal (rmdir (dir), 0);
 }
 
+/* Reads a cluster-hmac that has MODE and LENGTH digits, and returns the result. */
+static int read_hmac (mode_t mode, off_t length)
+{
+    char dir[] = "/tmp/dfs-keys-XXXXXX", path[96];
+    uint8_t key[32] = {9, 8, 7};
+
+    assert_non_null (mkdtemp (dir));
+    assert_int_equal (keys_hmac_save (dir, key, NULL), 0);
+    snprintf (path, sizeof path, "%s/cluster-hmac", dir);
+    assert_int_equal (chmod (path, mode), 0);
+    assert_int_equal (truncate (path, length), 0);
+    const int rc = keys_hmac_read (dir, key, &(uint64_t){0}, NULL);
+    unlink (path);
+    assert_int_equal (rmdir (dir), 0);
+    return rc;
+}
+
+static void an_exposed_hmac_key_is_refused (void **state)
+{
+    (void)state;
+    assert_int_equal (read_hmac (0600, 64), 0);
+    assert_int_equal (read_hmac (0640, 64), DFS_EAUTH);
+    assert_int_equal (read_hmac (0604, 64), DFS_EAUTH);
+}
+
+static void a_truncated_hmac_key_is_refused (void **state)
+{
+    (void)state;
+    assert_int_equal (read_hmac (0600, 63), DFS_ECONFIG);
+    assert_int_equal (read_hmac (0600, 0), DFS_ECONFIG);
+}
+
+static void a_secret_key_must_match_its_public_key (void **state)
+{
+    char dir[] = "/tmp/dfs-keys-XXXXXX";
+    keypair_t pair, other;
+
+    (void)state;
+    assert_non_null (mkdtemp (dir));
+    assert_int_equal (keys_generate (&pair), 0);
+    assert_int_equal (keys_generate (&other), 0);
+    memcpy (pair.secret_text, other.secret_text, sizeof pair.secret_text);
+    assert_int_equal (keys_save (dir, "worker", "w1", &pair, NULL), 0);
+    const int rc = keys_load_secret (dir, "worker", "w1", &other, NULL);
+    keys_forget (dir, "worker", "w1");
+    assert_int_equal (rmdir (dir), 0);
+    assert_int_equal (rc, DFS_ECONFIG);
+}
+
 /* Release 1 knows no keys but those of a cluster's first user: others are made
  * elsewhere, and renamed. */
 static void test_users_of_a_directory (void **state)
@@ -413,6 +462,9 @@ int main (void)
         cmocka_unit_test (test_copykey),
         cmocka_unit_test (test_path),
         cmocka_unit_test (test_keys),
+        cmocka_unit_test (an_exposed_hmac_key_is_refused),
+        cmocka_unit_test (a_truncated_hmac_key_is_refused),
+        cmocka_unit_test (a_secret_key_must_match_its_public_key),
         cmocka_unit_test (test_users_of_a_directory),
         cmocka_unit_test (test_mark),
         cmocka_unit_test (test_check_extents),

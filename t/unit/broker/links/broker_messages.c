@@ -11,6 +11,7 @@
 #include "common/units.h"
 #include "msgs/auth/session_token.h"
 #include "msgs/message.h"
+#include "msgs/test_chunk.h"
 #include "msgs/transport/request.h"
 #include "t/unit/broker/broker_rig.h"
 
@@ -439,11 +440,63 @@ static void a_revocation_ends_a_handle (void **)
     close_office (self);
 }
 
+static void a_hello_names_the_key_of_its_connection (void **)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+
+    rig_start (rig);
+    peer_t *peer = peer_new (rig, "user", "admin");
+    peer->id.keys.public_key[0] ^= 1; /* the socket has its own copy */
+    assert_int_equal (code_of (hello (peer, "admin", NULL)), DFS_EAUTH);
+    peer->id.keys.public_key[0] ^= 1;
+    assert_int_equal (code_of (hello (peer, "admin", NULL)), 0);
+    peer_destroy (&peer);
+    rig_destroy (&rig);
+}
+
+/* Each request differs from a valid one in a single field. */
+static void fields_out_of_range_are_refused (void **)
+{
+    const enum credential who = ADMIN;
+    office_t office = {.rig = rig_new (true, 1, 1)}, *self = &office;
+    uint8_t bytes[256];
+
+    rig_start (self->rig);
+    connect_as (self, who, "admin", NULL);
+    add_files (self);
+    const Dfs__OpenResult *file =
+        ask (self->peers[who], MESSAGE (Open, open, FILE_PATHS))->opened->results[0];
+    ProtobufCBinaryData handle = {file->handle.len,
+                                  memcpy (bytes, file->handle.data, file->handle.len)};
+    Dfs__Piece *piece = MESSAGE (Piece, piece, .piece = 1, .length = 1, .handle = 1);
+    EXPECT (FOLLOWER, ADMINS, DFS_EPROTO, Fetch, fetch, .handles = &handle,
+            .n_handles = 1, .pieces = &piece, .n_pieces = 1);
+
+    Dfs__CopyKey *key = MESSAGE (CopyKey, copy_key, .digest = {32, (uint8_t[32]){1}});
+    Dfs__PlaceItem *item = MESSAGE (PlaceItem, place_item, .key = key, .length = 1);
+    Dfs__Place *place = MESSAGE (Place, place, .upload = 1, WITH (look, true),
+                                 WITH (keys_checked, true), .items = &item);
+    expect (self, who, LEADER, ADMINS, DFS_EPROTO, place);
+    place->n_items = 1;
+    expect (self, who, LEADER, ADMINS, 0, place);
+    item->length = 64 * MIB + 1;
+    expect (self, who, LEADER, ADMINS, DFS_EPROTO, place);
+    item->length = 1;
+    message_set (key, domain, TEST_CHUNK_DOMAIN);
+    expect (self, who, LEADER, ADMINS, DFS_EPROTO, place);
+    assert_int_equal (self->surprises, 0);
+    peer_destroy (&self->peers[who]);
+    rig_destroy (&self->rig);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown (each_request_has_its_senders, rig_cleanup),
         cmocka_unit_test_teardown (a_revocation_ends_a_handle, rig_cleanup),
+        cmocka_unit_test_teardown (a_hello_names_the_key_of_its_connection,
+                                   rig_cleanup),
+        cmocka_unit_test_teardown (fields_out_of_range_are_refused, rig_cleanup),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -419,6 +419,29 @@ static void added (void **state)
     rig_destroy (&rig);
 }
 
+/* Without security, no key ties a connection to a name. */
+static void names_are_checked_without_security (void **state)
+{
+    rig_t *rig = rig_new (false, 2, 1);
+    uint32_t id = 0;
+    char w1[] = "w1", w2[] = "w2", nobody[] = "nobody";
+
+    (void)state;
+    rig_start (rig);
+    peer_t *client = peer_new (rig, "user", "admin");
+    peer_hello (client, 0);
+    peer_t *worker = peer_new (rig, "worker", "w1");
+    assert_int_equal (join_as (worker, nobody, &id), DFS_EAUTH);
+    assert_int_equal (join_as (worker, w1, &id), 0);
+    assert_int_equal (join_as (worker, w2, &id), DFS_EAUTH);
+    assert_int_equal (peer_hello_code (client, rig->cluster->id, ENVELOPE_VERSION,
+                                       DFS__ROLE__ROLE_CLIENT, nobody, 0),
+                      DFS_EAUTH);
+    peer_destroy (&worker);
+    peer_destroy (&client);
+    rig_destroy (&rig);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -427,6 +450,7 @@ int main (void)
         cmocka_unit_test_teardown (sent_again, rig_cleanup),
         cmocka_unit_test_teardown (relay, rig_cleanup),
         cmocka_unit_test_teardown (added, rig_cleanup),
+        cmocka_unit_test_teardown (names_are_checked_without_security, rig_cleanup),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -109,6 +109,47 @@ static void bad_grants_are_refused (void **state)
     free (data);
 }
 
+/* Sends an intact chunk with the first GRANT_LEN bytes of a valid grant for another
+ * chunk of the same length, or with all of them for 0. Returns the refusal's code. */
+static int send_with_other_grant (rig_t *rig, uint32_t grant_len)
+{
+    enum { LEN = 1000 };
+    frame_t frame = {.kind = FRAME_DATA,
+                     .flags = FRAME_LAST,
+                     .session = CLIENT,
+                     .length = LEN,
+                     .true_len = LEN,
+                     .stored_len = LEN};
+    uint8_t header[FRAME_HEADER_MAX], *data = rig_chunk (LEN, 32, &frame.key);
+    copykey_t other;
+
+    free (rig_chunk (LEN, 33, &other));
+    const grant_t grant = rig_grant (rig, &other, LEN, 1, first);
+    const uint32_t packed = (uint32_t)grant_pack (&grant, rig->hmac, frame.grant);
+    frame.grant_len = grant_len ? grant_len : packed;
+    frame.n_crcs = (uint32_t)digest_blocks (data, LEN, frame.crcs);
+    void *push = rig_push (rig, &rig->client, 0);
+    zmq_pollitem_t item = {.socket = push, .events = ZMQ_POLLOUT};
+    assert_int_equal (zmq_poll (&item, 1, 600000), 1);
+    assert_true (zmq_send (push, header, frame_pack (&frame, header), ZMQ_SNDMORE) > 0);
+    assert_int_equal (zmq_send (push, data, LEN, 0), LEN);
+    free (data);
+    const int code = rig_wait (rig, REFUSED, 0, &frame.key)->code;
+    assert_null (rig_look (rig, CHANGES, 0, &frame.key, 0));
+    rig_close (rig, &push);
+    return code;
+}
+
+static void a_grant_admits_only_its_chunk (void **state)
+{
+    assert_int_equal (send_with_other_grant (*state, 0), DFS_EAUTH);
+}
+
+static void a_truncated_grant_is_refused (void **state)
+{
+    assert_int_equal (send_with_other_grant (*state, 3), DFS_EPROTO);
+}
+
 static void wrong_bytes_are_refused (void **state)
 {
     rig_t *rig = *state;
@@ -371,6 +412,8 @@ int main (int argc, char **argv)
         SECURE (sizes_around_blocks_and_frames),
         SECURE (bad_grants_are_refused),
         OPEN (bad_grants_are_refused),
+        SECURE (a_grant_admits_only_its_chunk),
+        SECURE (a_truncated_grant_is_refused),
         SECURE (wrong_bytes_are_refused),
         SECURE (chunks_in_turns),
         SECURE (frames_out_of_place_are_refused),

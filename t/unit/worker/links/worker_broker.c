@@ -4,6 +4,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -12,6 +13,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/check.h"
+#include "msgs/message.h"
 #include "t/unit/worker/worker_rig.h"
 #include "worker/context.h"
 
@@ -296,6 +298,35 @@ static void garbage_changes_nothing (void **state)
     rig_store (rig, 2 * FRAME_MAX, 240, 2);
 }
 
+/* Orders worker 1 to store a carried chunk, and returns the chunk's key. */
+static copykey_t order_store (rig_t *rig, unsigned seed, bool damaged)
+{
+    enum { LEN = 1000 };
+    copykey_t key;
+    Dfs__CopyKey name = DFS__COPY_KEY__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    uint8_t *data = rig_chunk (LEN, seed, &key);
+
+    data[LEN / 2] ^= damaged;
+    check_put_copykey (&key, &name);
+    env.body_case = DFS__ENVELOPE__BODY_STORE_ORDER;
+    env.store_order = MESSAGE (StoreOrder, store_order, .key = &name,
+                               .data = {LEN, data}, WITH (birth, 100));
+    rig_order (rig, 0, &env);
+    free (data);
+    return key;
+}
+
+static void a_damaged_carried_chunk_is_not_stored (void **state)
+{
+    rig_t *rig = *state;
+    const copykey_t damaged = order_store (rig, 241, true);
+    const copykey_t intact = order_store (rig, 242, false);
+
+    assert_int_equal (rig_wait (rig, CHANGES, 0, &intact)->kind, STORED);
+    assert_null (rig_look (rig, CHANGES, 0, &damaged, 100));
+}
+
 static void strangers_are_not_let_in (void **state)
 {
     rig_t *rig = *state;
@@ -317,6 +348,7 @@ int main (int argc, char **argv)
         SECURE (heartbeats_come),
         SECURE (garbage_changes_nothing),
         OPEN (garbage_changes_nothing),
+        SECURE (a_damaged_carried_chunk_is_not_stored),
         SECURE (strangers_are_not_let_in),
     };
     if (argc > 1) /* a pattern of names */
