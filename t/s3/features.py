@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Conditions, checksums, tags, CORS, forms, version 2 signatures and public ACLs: features.py ENDPOINT [CASE...]
 
-The gateway needs `s3-public = yes`, and a cluster without a master key. The cases run as those of cases.py do."""
+The gateway needs `s3-public = yes`. The cases run as those of cases.py do."""
 import base64
 import functools
 import hashlib
@@ -196,8 +196,12 @@ def case_a_malformed_batch_deletes_nothing(s3, bucket):
 
 def case_encryption_needs_a_master_key(s3, bucket):
     rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}
-    refused(400, "InvalidRequest", s3.put_bucket_encryption, Bucket=bucket, ServerSideEncryptionConfiguration={"Rules": [rule]})
-    refused(404, "ServerSideEncryptionConfigurationNotFoundError", s3.get_bucket_encryption, Bucket=bucket)
+    request = {"Bucket": bucket, "ServerSideEncryptionConfiguration": {"Rules": [rule]}}
+    if os.environ.get("DFS_TEST_ENCRYPT"):  # only such a cluster has a master key
+        s3.put_bucket_encryption(**request)
+    else:
+        refused(400, "InvalidRequest", s3.put_bucket_encryption, **request)
+        refused(404, "ServerSideEncryptionConfigurationNotFoundError", s3.get_bucket_encryption, Bucket=bucket)
 
 
 def case_tags(s3, bucket):
