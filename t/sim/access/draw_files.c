@@ -77,7 +77,6 @@ void *draw_commit (world_t *w)
     message_tell (body, replace, !body->append && !exotic (w, 10));
     message_tell (body, make_parents, body->object || exotic (w, 20));
     message_tell (body, keep_mode, !exotic (w, 25));
-    message_tell (body, new_inode, exotic (w, 15));
     if (!body->keep_mode)
         message_set (body, mode, chance (w, 50) ? 0600 : 0666);
     return body;
